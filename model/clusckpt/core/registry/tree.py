@@ -10,7 +10,7 @@ the registry has; what is here is what a call may do.
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 
 from rpds import HashTrieMap
 
@@ -39,16 +39,16 @@ class RegistryKey(Hashed):
     def with_value(self, value: Value) -> RegistryKey:
         """This key with a value set; a value that is there keeps the case of its name."""
         known = self.values.get(fold(value.name))
-        named = value if known is None else replace(value, name=known.name)
-        return replace(self, values=self.values.insert(fold(value.name), named))
+        named = value if known is None else Value(known.name, value.type, value.content)
+        return RegistryKey(self.values.insert(fold(value.name), named), self.subkeys)
 
     def without_value(self, name: str) -> RegistryKey:
         """This key without the value of that name, if it has one."""
-        return replace(self, values=self.values.discard(fold(name)))
+        return RegistryKey(self.values.discard(fold(name)), self.subkeys)
 
     def with_values_of(self, other: RegistryKey) -> RegistryKey:
         """This key's subkeys with the values of another key."""
-        return replace(self, values=other.values)
+        return RegistryKey(other.values, self.subkeys)
 
 
 EMPTY_KEY = RegistryKey()
@@ -80,7 +80,7 @@ def put_key(tree: RegistryKey, path: Path, key: RegistryKey) -> RegistryKey:
         return key
     name, below = tree.subkeys.get(fold(path[0]), (path[0], EMPTY_KEY))
     changed = put_key(below, path[1:], key)
-    return replace(tree, subkeys=tree.subkeys.insert(fold(path[0]), (name, changed)))
+    return RegistryKey(tree.values, tree.subkeys.insert(fold(path[0]), (name, changed)))
 
 
 def delete_key(tree: RegistryKey, path: Path) -> RegistryKey:
@@ -94,9 +94,10 @@ def delete_key(tree: RegistryKey, path: Path) -> RegistryKey:
         return tree
     folded = fold(path[0])
     if len(path) == 1:
-        return replace(tree, subkeys=tree.subkeys.discard(folded))
+        return RegistryKey(tree.values, tree.subkeys.discard(folded))
     name, below = tree.subkeys[folded]
-    return replace(tree, subkeys=tree.subkeys.insert(folded, (name, delete_key(below, path[1:]))))
+    changed = name, delete_key(below, path[1:])
+    return RegistryKey(tree.values, tree.subkeys.insert(folded, changed))
 
 
 def walk(tree: RegistryKey, prefix: FoldedPath = ()) -> Iterator[tuple[FoldedPath, RegistryKey]]:
