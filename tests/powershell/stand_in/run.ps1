@@ -16,7 +16,8 @@ foreach ($one in @($start.arguments.PSObject.Properties)) { $arguments[$one.Name
 $global:LASTEXITCODE = 0
 $failed = $false
 try {
-    & (Join-Path $Folder 'script.ps1') @arguments
+    # A table is held back to measure its columns, and `exit` would drop it with all that follows.
+    & (Join-Path $Folder 'script.ps1') @arguments | Out-Default
 } catch {
     $failed = $true
     [Console]::Error.WriteLine("$_")
