@@ -51,20 +51,29 @@ FIRST_PROGRAMS: Final = 30
 """A larger budget begins with the same programs, so what they show need not run on to its end."""
 
 
-def found_soon_or_late(changed: dict[str, str], options: Sequence[str]) -> Trial:
-    """What the kit says of some files of the cluster that are other ones."""
+def found_soon_or_late(changed: dict[str, str], options: Sequence[str], *, harmless: bool) -> Trial:
+    """What the kit says of some files of the cluster that are other ones.
+
+    A harmless slip does not count, so it meets the first programs only, unless a budget is named.
+    """
+    if any(one.startswith("--budget") for one in options):
+        return tried(SMALL_CLUSTER, changed, options)
     soon = tried(SMALL_CLUSTER, changed, [*options, "--budget", str(FIRST_PROGRAMS)])
-    return soon if soon.outcome is not Outcome.SURVIVED else tried(SMALL_CLUSTER, changed, options)
+    if harmless or soon.outcome is not Outcome.SURVIVED:
+        return soon
+    return tried(SMALL_CLUSTER, changed, options)
 
 
 def campaign(
-    slips: Mapping[Slip, Possible], options: Sequence[str], jobs: int
+    slips: Mapping[Slip, Possible], harmless: Collection[Slip], options: Sequence[str], jobs: int
 ) -> Iterator[tuple[Slip, Trial]]:
     """Try slips, some at a time; each comes with its result when it is done."""
     pool = ThreadPoolExecutor(jobs)
     try:
         futures = {
-            pool.submit(found_soon_or_late, {slip.file: one.source()}, options): slip
+            pool.submit(
+                found_soon_or_late, {slip.file: one.source()}, options, harmless=slip in harmless
+            ): slip
             for slip, one in slips.items()
         }
         for future in as_completed(futures):
@@ -123,7 +132,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     with chosen.results.open("wb") as file:
         for result in results.items():
             file.write(msgspec.json.encode(result) + b"\n")
-        trials = campaign(left, chosen.options, chosen.jobs)
+        trials = campaign(left, harmless, chosen.options, chosen.jobs)
         progress = Console(stderr=True)
         for slip, one in track(trials, "slips", len(left), console=progress, transient=True):
             results[slip] = one

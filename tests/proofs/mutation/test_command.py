@@ -70,7 +70,7 @@ def test_two_processes_find_the_same(
     [
         (["--reading", "nobody"], "'nobody' is not known; allowed: mscs-page, "),
         (["--action", "nothing"], "'nothing' is not known; allowed: write, "),
-        ([*CHOSEN, "--output", "/nowhere/score"], "an output file that cannot be written"),
+        ([*CHOSEN, "--output", "/nowhere/score"], "score: got a file that cannot be written"),
     ],
 )
 def test_unusable_input(
