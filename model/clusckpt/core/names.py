@@ -51,7 +51,7 @@ def fold_path(path: Path) -> FoldedPath:
     >>> fold_path(("Software", "Acme"))
     ('SOFTWARE', 'ACME')
     """
-    return tuple(fold(component) for component in path)
+    return tuple(map(fold, path))
 
 
 def parse_path(text: str) -> Path:

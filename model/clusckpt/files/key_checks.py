@@ -11,6 +11,7 @@ CKPT-NAMES-CASELESS).
 
 import re
 from collections.abc import Callable, Iterable, Iterator, Mapping
+from functools import lru_cache
 
 from clusckpt.core.containers import container_id
 from clusckpt.core.names import MOST_LEVELS, Folded, InvalidPath, fold, join_path, parse_path
@@ -44,6 +45,7 @@ WELL_WRITTEN = re.compile(
 """A key that has no fault, found in one go: a design may have a million of them."""
 
 
+@lru_cache(maxsize=1024)  # a trace names few keys, again and again
 def key_fault(key: str) -> Fault | None:
     """Find why no registry has a key of that name; None if one may."""
     return spelling_fault(key) or length_fault(key)
@@ -311,6 +313,7 @@ def _otherwise_named(
             yield (*at, name), Fault(came, f"each {kind} once", "remove one of the two")
 
 
+@lru_cache(maxsize=1024)
 def _place(key: str) -> Folded:
     """The canonical path of a key; a badly written key stands for itself."""
     try:

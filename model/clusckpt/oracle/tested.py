@@ -54,7 +54,8 @@ def at_stake(candidates: Iterable[Candidate], line: TraceLine) -> Iterator[RuleI
             yield candidate.outcome.rule
         for place in places:
             yield rule_of_mismatch(candidate.provenance, place)
-            yield rule_of_mismatch(candidate.provenance, place, line.event)
+            if place.part in (Part.STATE, Part.COPY):  # of others the event says nothing
+                yield rule_of_mismatch(candidate.provenance, place, line.event)
 
 
 def _looked_at(seen: Observation) -> Iterator[Mismatch]:

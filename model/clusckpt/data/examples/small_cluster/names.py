@@ -4,6 +4,7 @@ Not here: the keys that the 32-bit view shares with the native one, and the link
 `System\CurrentControlSet`.
 """
 
+from functools import cache
 from typing import Final
 
 SEPARATOR: Final = "\\"
@@ -12,6 +13,7 @@ MOST_LEVELS: Final = 512
 _HIVES: Final = ("HKLM", "HKEY_LOCAL_MACHINE")
 
 
+@cache
 def fold(name: str) -> str:
     """The form in which a name is compared: upper case, character by character.
 
