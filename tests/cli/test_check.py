@@ -22,9 +22,9 @@ EDITED_OFFLINE = DATA / "04-lab-offline-write-lost.jsonl"
 
 ANSWERS = {
     "01-lab-value-follows-move": None,
-    "02-altered-change-lost": "CKPT-RESTORE-BEFORE-ONLINE",
+    "02-altered-change-lost": "CKPT-CAPTURE-ONLINE",
     "04-lab-offline-write-lost": None,
-    "07-altered-change-followed": "CKPT-RESTORE-BEFORE-ONLINE",
+    "07-altered-change-followed": "CKPT-CAPTURE-ONLINE",
     "07-lab-key-recreated": None,
     "10-t1118-missing-semicolon": None,
     "no-grandchildren": "CKPT-RESTORE-BEFORE-ONLINE",
@@ -116,6 +116,49 @@ def test_a_lost_change_is_a_violation_wherever_it_stands(
     assert _run(path).exit_code == 1
 
 
+CAPTURE, RESTORE = "CKPT-CAPTURE-ONLINE", "CKPT-RESTORE-BEFORE-ONLINE"
+
+
+def _with_copy(value: str) -> dict[str, object]:
+    key = "SOFTWARE\\Probe"
+    return STALE | {"stored": {"Probe App": {key: {key: {"Intent": value}}}}}
+
+
+@pytest.mark.parametrize("reading", ["windows-observed", "mscs-page"])
+@pytest.mark.parametrize(
+    ("before", "seen", "rules"),
+    [
+        ([], STALE, (CAPTURE, RESTORE)),
+        ([{"call": "CaptureDelayPasses"}], STALE, (CAPTURE, RESTORE)),
+        ([WRITE | {"node": "NODE-C", "value": "created"}], STALE, (RESTORE, CAPTURE)),
+        ([], STALE | {"registry": {"NODE-C": {"SOFTWARE\\Probe": None}}}, (RESTORE, CAPTURE)),
+        ([], _with_copy("v2"), (RESTORE, None)),
+    ],
+    ids=["old value arrives", "after a wait", "node keeps its own", "nothing arrives", "good copy"],
+)
+def test_a_capture_or_a_restore(
+    tmp_path: Path,
+    reading: str,
+    before: list[dict[str, object]],
+    seen: dict[str, object],
+    rules: tuple[str, str | None],
+) -> None:
+    """Both are named, the likelier one first, unless somebody has looked at the stored copy."""
+    path = _written(tmp_path, ONLINE, WRITE, *before, MOVE | {"observed": seen})
+    (document,) = json.loads(_run(path, "--reading", reading, "--format", "json").stdout)["traces"]
+    (violation,) = document["violations"]
+
+    assert (violation["rule"], violation.get("or_else", {}).get("rule")) == rules
+
+
+@pytest.mark.parametrize("form", ["text", "junit", "html"])
+def test_the_observation_that_would_tell_is_named(form: str) -> None:
+    """Every form for people says which copy to look at."""
+    told = f"{RESTORE}; the stored copy of SOFTWARE\\Probe of Probe App ("
+
+    assert told in _run(LOST, "--format", form).stdout
+
+
 def test_a_verdict_says_what_it_rests_on() -> None:
     """The rules that were seen to hold, and nothing more: nothing was lost."""
     assert _run(MOVED).stdout == (
@@ -200,7 +243,7 @@ def test_an_unreadable_trace_does_not_cost_the_others(broken: tuple[Path, str]) 
 
     assert {one.exit_code for one in (text, in_json, in_junit)} == {2}
     assert text.stdout.startswith(f"conforms {MOVED} ")
-    assert f"violates CKPT-RESTORE-BEFORE-ONLINE {LOST}:4 " in text.stdout
+    assert f"violates {CAPTURE} {LOST}:4 " in text.stdout
     assert text.stdout.endswith(f"\nunreadable {reason}\n")
     assert text.stderr == ""
     assert [one["verdict"] for one in document["traces"]] == ["conforms", "violates"]

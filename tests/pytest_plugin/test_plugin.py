@@ -86,7 +86,7 @@ def test_the_example_of_the_manual(pytester: pytest.Pytester) -> None:
     result.assert_outcomes(passed=1, failed=1)
     result.stdout.fnmatch_lines(
         [
-            "*RuleBroken: CKPT-RESTORE-BEFORE-ONLINE is broken under windows-observed:",
+            "*RuleBroken: CKPT-CAPTURE-ONLINE is broken under windows-observed:",
             "* 4. Group G is moved to N2 (MoveClusterGroup)",
             "*   got      Software?Acme on N2: Port = 1",
             "*   allowed  Software?Acme on N2: Port = 2",
@@ -109,7 +109,7 @@ def test_the_example_of_the_first_page(pytester: pytest.Pytester) -> None:
     result = pytester.runpytest_inprocess()
 
     result.assert_outcomes(passed=1, failed=1)
-    result.stdout.fnmatch_lines(["*RuleBroken: CKPT-RESTORE-BEFORE-ONLINE is broken*"])
+    result.stdout.fnmatch_lines(["*RuleBroken: CKPT-CAPTURE-ONLINE is broken*"])
 
 
 def test_an_older_pytest(pytester: pytest.Pytester) -> None:

@@ -141,6 +141,8 @@ def _show_one(console: Console, where: str, violation: Violation) -> None:
         console.print(f"  {'allowed' if number == 0 else 'or     '}  {escape(allowed)}")
     console.print(f"  because  {broken.title}: “{escape(broken.sentence)}”")
     console.print(f"           {escape(broken.source)}")
+    if violation.or_else is not None:
+        console.print(f"  or else  {escape(str(violation.or_else))}")
     console.print(f"  rule     clusckpt rules {broken.id}")
 
 
@@ -255,6 +257,7 @@ def _violation(violation: Violation) -> dict[str, Any]:
         "allowed": list(violation.allowed),
         "sentence": rule(violation.rule).sentence,
         "source": rule(violation.rule).source,
+        **({"or_else": asdict(violation.or_else)} if violation.or_else else {}),
     }
 
 

@@ -1,7 +1,7 @@
 """A mismatch between an observation and a candidate, and which rule is to blame for it.
 
 What was observed shows that a copy or a tree is wrong; the oracle names the rule that put it
-there last. Some rules never do: they say how another one does it. And where a party does not show
+there last. Some rules never do: they say how another one does it. And where a system does not show
 its stored copies, a wrong copy is only seen once it has been restored.
 """
 
@@ -234,7 +234,7 @@ def told_as(observes: Iterable[Observable]) -> Mapping[RuleID, RuleID]:
     """Each of these rules with the one that the oracle names.
 
     Args:
-        observes: what the party shows.
+        observes: what the system under test shows.
 
     >>> told_as(["registry"])[RuleID.CAPTURE_ONLINE].value
     'CKPT-RESTORE-BEFORE-ONLINE'
@@ -251,4 +251,6 @@ def may_be_told(rules: frozenset[RuleID], observes: Iterable[Observable]) -> fro
     'CKPT-CAPTURE-ONLINE, CKPT-ROOT-DELETED'
     """
     others = told_as(observes)
-    return rules | {others[rule] for rule in rules if rule in others}
+    found = rules | {others[rule] for rule in rules if rule in others}
+    either = others is _WITHOUT_COPIES and RuleID.RESTORE_BEFORE_ONLINE in found
+    return found | {RuleID.CAPTURE_ONLINE} if either else found

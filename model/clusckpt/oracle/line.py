@@ -188,7 +188,7 @@ def followed(
         near = before if _failed(line) else every
         return repaired(near, line.observed), wrong_status(every, line)
     near = nearest(possible, wrong)
-    return repaired(near, line.observed), wrong_observation(possible, wrong, line, earlier)
+    return repaired(near, line.observed), wrong_observation(before, possible, wrong, line, earlier)
 
 
 def _failed(line: TraceLine) -> bool:

@@ -1,7 +1,7 @@
 """Verdicts on a trace, and what is told of a line that no state explains."""
 
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Final
 
@@ -16,6 +16,7 @@ from clusckpt.oracle.blame import (
     was_looked_at,
 )
 from clusckpt.oracle.candidates import Candidate
+from clusckpt.oracle.unseen_copy import OtherRule, capture_or_restore
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent, MoveClusterGroup
 from clusckpt_spec.formats.trace import Observation, TraceLine
@@ -38,7 +39,7 @@ class Violation:
     """Where a trace leaves what the rules allow.
 
     `got` is what the trace says, `allowed` everything the model would have accepted instead, and
-    `rule` the rule that says so.
+    `rule` the rule that says so; `or_else` is another one, if what was seen cannot tell them apart.
     """
 
     line: int
@@ -46,6 +47,7 @@ class Violation:
     got: str
     allowed: tuple[str, ...]
     rule: RuleID
+    or_else: OtherRule | None = field(default=None, compare=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -117,6 +119,7 @@ def _status_text(status: Status) -> str:
 
 
 def wrong_observation(
+    before: list[Candidate],
     possible: list[Candidate],
     wrong: list[list[Mismatch]],
     line: TraceLine,
@@ -125,7 +128,7 @@ def wrong_observation(
     """Blame the candidate that comes closest, and list what every candidate would have had.
 
     A candidate in the observed states comes closer than one with the observed contents. `earlier`
-    is what was observed before the line.
+    is what was observed before the line, and `before` what was possible then.
     """
     at = min(range(len(possible)), key=lambda at: (_distance(wrong[at]), _place(wrong[at][0])))
     mismatch = _cause(wrong[at], line)
@@ -136,12 +139,16 @@ def wrong_observation(
     shown = [f"{mismatch.what}: {text}" for text in values[:MOST_ALLOWED]]
     if len(values) > MOST_ALLOWED:
         shown.append(f"{mismatch.what}: {len(values) - MOST_ALLOWED} further possibilities")
+    rule, or_else = _blamed(possible[at], mismatch, line, earlier), None
+    if rule is RuleID.RESTORE_BEFORE_ONLINE and mismatch.part is Part.REGISTRY and line.observed:
+        rule, or_else = capture_or_restore(before, possible[at], mismatch, line.observed)
     return Violation(
         line=line.number,
         event=type(line.event).__name__,
         got=f"{mismatch.what}: {mismatch.got}",
         allowed=tuple(shown),
-        rule=_blamed(possible[at], mismatch, line, earlier),
+        rule=rule,
+        or_else=or_else,
     )
 
 

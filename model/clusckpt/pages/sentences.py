@@ -214,6 +214,7 @@ def reasons(violation: Violation) -> tuple[str, ...]:
         *allowed,
         f"   because  {broken.id} {broken.title}: “{broken.sentence}”",
         f"            {broken.source}",
+        *([f"   or else  {violation.or_else}"] if violation.or_else else []),
     )
 
 

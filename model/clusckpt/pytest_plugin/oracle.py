@@ -141,7 +141,7 @@ class CheckpointOracle:
         """Hold that a rule is broken inside a block: for tests of a system that is known bad.
 
         Args:
-            broken: the ID of the rule.
+            broken: the ID of the rule; of either, where what was told cannot tell two apart.
 
         Raises:
             AssertionError: if none is broken, or another one.
@@ -152,9 +152,11 @@ class CheckpointOracle:
             yield
             self.check()
         except RuleBroken as error:
-            if error.rule is not expected:
+            violation = self.judgement.telling.violation
+            other = violation and violation.or_else
+            if expected not in (error.rule, other and other.rule):
                 raise
-            self._expected = expected
+            self._expected = error.rule
             return
         message = f"no rule is broken; expected: {expected}; {len(self._lines)} events were told"
         raise AssertionError(message)

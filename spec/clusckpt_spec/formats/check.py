@@ -20,6 +20,13 @@ class _Part(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaul
     """What every structure of the format has in common."""
 
 
+class OtherRuleRecord(_Part, frozen=True):
+    """A rule that may be the broken one instead, and the observation that would tell."""
+
+    rule: str
+    decisive: str
+
+
 class ViolationRecord(_Part, frozen=True):
     """A line that no rule allows: what came, what was allowed, and the rule with its source."""
 
@@ -30,6 +37,7 @@ class ViolationRecord(_Part, frozen=True):
     allowed: tuple[str, ...]
     sentence: str
     source: str
+    or_else: OtherRuleRecord | None = None
 
 
 class AssumedEvents(_Part, frozen=True):

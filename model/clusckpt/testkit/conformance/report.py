@@ -1,6 +1,6 @@
 """The report on a conformance run, in `clusckpt-conformance/1`, and the difference between two."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator
 from datetime import UTC, datetime
 from importlib.metadata import version
 from pathlib import Path
@@ -131,21 +131,6 @@ def report(result: Result) -> ConformanceReport:
     )
 
 
-_OF_COPIES: Final = (
-    RuleID.CAPTURE_ONLINE,
-    RuleID.KB_SAVE_AT_OFFLINE,
-    RuleID.KB_CAPTURE_AT_ADD,
-)
-
-
-def _or_else(rule: RuleID, told: Mapping[RuleID, RuleID]) -> Iterator[str]:
-    """That the copy may have been wrong before it was restored, where nobody has seen it."""
-    others = [one.value for one in _OF_COPIES if told.get(one) is rule]
-    if others:
-        yield f"   or else  the copy was wrong before: {', '.join(others)}"
-        yield "            (an adapter that shows its stored copies, `stored`, would tell)"
-
-
 def _tried(kind: Kind, result: Result) -> TriedRecord:
     """How many programs had a kind, and why none had."""
     programs = result.tried[kind]
@@ -222,7 +207,7 @@ def _record(finding: Finding, result: Result) -> FindingRecord:
         readings=finding.readings,
         got=violation.got,
         allowed=violation.allowed,
-        story=(*story(trace, violation), *_or_else(finding.rule, told)),
+        story=story(trace, violation),
         trace=tuple(dump_trace(trace).splitlines()),
         instead_of=tuple(sorted(instead_of - {finding.rule})),
         steady=finding.steady,

@@ -1,0 +1,79 @@
+"""A tree is wrong after a restore, and nobody saw the copy: was it the capture, or the restore?
+
+Only the stored copy can tell, so both rules are named. The capture comes first where the restore
+has evidently worked: every value arrived with its type, and the node did not have them before.
+"""
+
+from collections.abc import Iterable
+from dataclasses import dataclass
+from typing import Final
+
+from clusckpt.core.names import fold, fold_path, lies_under, parse_path
+from clusckpt.core.registry import RegistryKey, canonical, find, observed_matches, value_of
+from clusckpt.core.rules import Part
+from clusckpt.oracle.blame import Mismatch
+from clusckpt.oracle.candidates import Candidate
+from clusckpt_spec.formats.trace import Observation, ObservedKey
+from clusckpt_spec.register import RuleID
+
+_CAPTURES: Final = (RuleID.CAPTURE_ONLINE, RuleID.KB_SAVE_AT_OFFLINE, RuleID.KB_CAPTURE_AT_ADD)
+
+
+@dataclass(frozen=True, slots=True)
+class OtherRule:
+    """A rule that may be the broken one instead, and the observation that would tell."""
+
+    rule: RuleID
+    decisive: str
+
+    def __str__(self) -> str:
+        return f"{self.rule}; {self.decisive} would tell"
+
+
+def capture_or_restore(
+    before: Iterable[Candidate], after: Candidate, mismatch: Mismatch, seen: Observation
+) -> tuple[RuleID, OtherRule | None]:
+    """The rule to blame for a key that is not as a restore should have left it, and the other one.
+
+    Args:
+        before: the states that were possible before the line.
+        after: the state that comes closest after it.
+        mismatch: the key, in the registry of a node.
+        seen: all that the line shows.
+    """
+    _, node, key = mismatch.place
+    path, values = canonical(parse_path(key)), seen.registry[node][key]
+    shown = {(fold(name), fold(root)) for name, roots in seen.stored.items() for root in roots}
+    unseen = [
+        f'the stored copy of {entry.given} of {resource.name} ("stored")'
+        for name, resource in after.state.hosted_on(fold(node))
+        for checkpoint, entry in resource.checkpoints.items()
+        if entry.root and lies_under(entry.folded_root, fold_path(path))
+        if (name, fold(entry.given)) not in shown
+        for _, where, rule in after.provenance.rules(Part.COPY, name)
+        if where == checkpoint and rule in _CAPTURES
+    ]
+    if not unseen:
+        return RuleID.RESTORE_BEFORE_ONLINE, None
+
+    def held(candidate: Candidate) -> RegistryKey | None:
+        return find(candidate.state.nodes[fold(node)].registry, path)
+
+    if (
+        after.touches(Part.REGISTRY, fold(node))
+        and _has_the_same_types(held(after), values)
+        and not any(observed_matches(held(one), values) for one in before)
+    ):
+        return RuleID.CAPTURE_ONLINE, OtherRule(RuleID.RESTORE_BEFORE_ONLINE, min(unseen))
+    return RuleID.RESTORE_BEFORE_ONLINE, OtherRule(RuleID.CAPTURE_ONLINE, min(unseen))
+
+
+def _has_the_same_types(key: RegistryKey | None, seen: ObservedKey) -> bool:
+    """Whether a key differs from what was seen in nothing but the contents of values."""
+    if key is None or seen is None:
+        return False
+    types = {name: value.type for name, value in key.values.items()}
+    return all(
+        types.get(fold(name)) == (None if value is None else value_of(name, value).type)
+        for name, value in seen.items()
+    )
