@@ -45,6 +45,9 @@ ServiceOption = Annotated[
 ChangedOnOption = Annotated[
     str, typer.Option("--changed-on", help="The node where the setting was changed.")
 ]
+RunningOnOption = Annotated[
+    str, typer.Option("--running-on", help="The node where the service was at that time.")
+]
 OnlineOption = Annotated[
     Known, typer.Option("--online", help="Was the service running when it was changed?")
 ]
@@ -79,6 +82,7 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
     key: KeyOption = "",
     service: ServiceOption = "",
     changed_on: ChangedOnOption = "",
+    running_on: RunningOnOption = "",
     online: OnlineOption = Known.UNKNOWN,
     then: ThenOption = None,
     right: RightOption = None,
@@ -105,6 +109,7 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
     told = told_by_options(
         Names(setting=setting, key=key, resource=service, changed_on=changed_on),
         running=online.fact,
+        running_on=running_on,
         then=then,
         listed=listed.fact,
         right=right,

@@ -12,7 +12,7 @@ from clusckpt.cli.answers import opened, write_json
 from clusckpt.cli.options import Format
 from clusckpt.core.names import fold
 from clusckpt.design.explain.answers import Verdict, explain
-from clusckpt.design.explain.courses import Seen
+from clusckpt.design.explain.courses import Cause, Seen
 from clusckpt.design.explain.evidence import comparisons, saved_as_reg, seen_in_logs, with_files
 from clusckpt.design.explain.questions import Question, next_question
 from clusckpt.design.explain.telling import told_by
@@ -44,6 +44,7 @@ def told_by_options(
     names: Names,
     *,
     running: bool | None,
+    running_on: str,
     then: Then | None,
     listed: bool | None,
     right: str | None,
@@ -55,6 +56,10 @@ def told_by_options(
         typer.BadParameter: if something is no value of a node, or no key of the computer.
     """
     told = Told(names=_with_key(names), running=running, then=then, listed=listed)
+    if running_on and names.changed_on and fold(running_on) != fold(names.changed_on):
+        apart = replace(told.names, other=running_on)
+        elsewhere = frozenset({Cause.CHANGED_ELSEWHERE})
+        return replace(told, names=apart, lost=Seen.WRONG, points_to=elsewhere)
     if now:
         return _seen_now(told, dict(map(_value_of_node, now)), right)
     return replace(told, lost=Seen.WRONG) if then else told

@@ -13,7 +13,6 @@ from clusckpt.design.explain.elsewhere import kind_of
 from clusckpt.design.explain.kinds import Kind
 from clusckpt.design.explain.telling import told_by
 from clusckpt.design.explain.text import told_as_text
-from clusckpt_spec.ambiguities import AmbiguityID
 
 CALLS = Path(__file__).parents[2] / "data" / "calls"
 PUBLISHED: list[dict[str, Any]] = yaml.safe_load(
@@ -60,7 +59,6 @@ def _outcomes(answer: Answer, kind: Kind | None) -> set[str]:
     return found | ({answer.causes[0].value} if len(answer.causes) == 1 else set())
 
 
-@pytest.mark.skipif("A45" not in AmbiguityID.__members__, reason="the model follows a new key")
 def test_a_key_that_is_made_anew() -> None:
     """A script that makes the key anew is the cause, if somebody tells of it."""
     asked = (

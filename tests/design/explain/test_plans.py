@@ -5,11 +5,11 @@ from itertools import product
 
 import pytest
 
+from clusckpt.design.explain.courses import Cause
 from clusckpt.design.explain.elsewhere import EVERY_KIND, NOTHING_FITS, NOTHING_TOLD
 from clusckpt.design.explain.instructions import Instruction
 from clusckpt.design.explain.plans import plan
 from clusckpt.design.explain.told import Names, Told
-from clusckpt.design.explain.worlds import Cause
 from tests.powershell.check import faults
 
 PLACEHOLDER = re.compile(r"<[^<>]+>")
@@ -54,6 +54,12 @@ def test_commands_for_other_trouble_have_published_parameters() -> None:
     ]
 
     assert [fault for one in every for fault in faults(one)] == []
+
+
+@pytest.mark.parametrize("cause", Cause)
+def test_the_keys_are_saved_before_anything_can_overwrite_them(cause: Cause) -> None:
+    """Whatever the cause, the first command is the export."""
+    assert commands(plan(cause, Told()))[0].startswith("reg export ")
 
 
 def test_what_is_unknown_cannot_be_run_by_mistake() -> None:

@@ -1,12 +1,14 @@
 """The reference model rules out what cannot have been: each course with the causes that remain."""
 
+from dataclasses import replace
+
 import pytest
 
-from clusckpt.design.explain.courses import Seen
-from clusckpt.design.explain.diagnosis import causes_of, possible
+from clusckpt.design.explain.answers import explain
+from clusckpt.design.explain.courses import Cause, Seen
+from clusckpt.design.explain.diagnosis import REMARKABLE, causes_of, possible
 from clusckpt.design.explain.questions import QUESTIONS, next_question
 from clusckpt.design.explain.told import Names, Then, Told, completed
-from clusckpt.design.explain.worlds import Cause
 
 WRONG = Seen.WRONG
 
@@ -65,3 +67,21 @@ def test_what_is_told_first_stays() -> None:
     names = Names(key="Software\\A", group="G")
 
     assert completed(first, more) == Told(running=False, listed=True, names=names)
+
+
+@pytest.mark.parametrize("cause", sorted(REMARKABLE))
+def test_a_circumstance_counts_only_where_the_model_agrees(cause: Cause) -> None:
+    """It explains a loss at a failover, and none while nothing is started or moved."""
+    told = Told(lost=WRONG, then=Then.FAILOVER, points_to=frozenset({cause}))
+
+    assert causes_of(possible(told)) == (cause,)
+    assert possible(replace(told, then=Then.NOTHING, worked=True)) == []
+
+
+@pytest.mark.parametrize("then", [*Then, None])
+def test_every_course_runs_in_every_world(then: Then | None) -> None:
+    """Whatever is told together, the answer has something to do."""
+    told = Told(lost=WRONG, then=then, points_to=frozenset(Cause))
+    kinds = ({}, {"broken": True}, {"back_is_right": True}, {"alternates": True}, {"apart": True})
+
+    assert all(explain(replace(told, **more)).now for more in kinds)

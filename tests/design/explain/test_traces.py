@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 
+from clusckpt.design.explain.answers import Answer
 from clusckpt.design.explain.traces import explain_trace
 from clusckpt.files.trace_file import load_trace, parse_trace
 
@@ -62,3 +63,52 @@ def test_names_are_those_of_the_trace() -> None:
 
     assert "reg export 'HKLM\\Software\\Acme' \"$HOME\\$env:COMPUTERNAME.reg\"" in commands
     assert "Move-ClusterGroup -Name 'G' -Node 'N2'" in commands
+
+
+def _answer(*lines: str) -> Answer | None:
+    online = '{"call": "OnlineClusterResource", "resource": "App", "returned": 0}'
+    trace = parse_trace("\n".join((HEADER, online, *lines)), "a trace")
+    return explain_trace(trace.header, trace.lines)
+
+
+def test_a_write_on_another_node() -> None:
+    """It is lost when the resource comes there, and not before; the run is told step by step."""
+    write = (
+        '{"call": "RegSetValueEx", "node": "N2", "key": "Software\\\\Acme", '
+        '"name": "Port", "value": 2}'
+    )
+    answer = _answer(write, '{"call": "MoveClusterGroup", "group": "G", "returned": 0}')
+
+    assert _answer(write, '{"call": "OfflineClusterResource", "resource": "App"}') is None
+    assert answer is not None
+    assert answer.steps == (
+        (
+            "On N2 the setting gets the good value, while the service runs on N1. "
+            "The cluster has not saved it."
+        ),
+        "The cluster starts the service on N2, which now has the unwanted value.",
+    )
+
+
+def test_a_resource_that_is_deleted_loses_no_setting() -> None:
+    """What the node has stays there."""
+    calls = ("OfflineClusterResource", "DeleteClusterResource")
+
+    assert (
+        _answer(*(f'{{"call": "{one}", "resource": "App", "returned": 0}}' for one in calls))
+        is None
+    )
+
+
+@pytest.mark.parametrize(
+    ("name", "causes"),
+    [("02-altered-change-lost", ["made anew"]), ("type-lost", None), ("no-grandchildren", None)],
+)
+def test_no_failed_restore_is_told_where_a_tree_arrived(
+    name: str, causes: list[str] | None
+) -> None:
+    """An old tree speaks for a capture that did not happen, a damaged one for no known mishap."""
+    trace = load_trace(Path(__file__).parents[2] / "data" / "incidents" / f"{name}.jsonl")
+    answer = explain_trace(trace.header, trace.lines)
+
+    assert (answer and [one.value for one in answer.causes]) == causes

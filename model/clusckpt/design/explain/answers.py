@@ -10,16 +10,17 @@ from enum import StrEnum
 from typing import Final
 
 from clusckpt.design.explain.causes import SAVED_COPIES, SAYINGS, SPOILT, STARTUP_TYPE
-from clusckpt.design.explain.courses import Seen
-from clusckpt.design.explain.diagnosis import causes_of, possible
+from clusckpt.design.explain.courses import Cause, Seen
+from clusckpt.design.explain.diagnosis import RARE, causes_of, hinted, possible
 from clusckpt.design.explain.elsewhere import NOTHING_FITS, NOTHING_TOLD, kind_of
 from clusckpt.design.explain.instructions import Instruction
 from clusckpt.design.explain.kinds import Kind
 from clusckpt.design.explain.plans import plan
 from clusckpt.design.explain.questions import next_question
+from clusckpt.design.explain.story import story
 from clusckpt.design.explain.told import Names, Told
 from clusckpt.design.explain.understood import understood
-from clusckpt.design.explain.worlds import HERE, THERE, Cause, Ending
+from clusckpt.design.explain.worlds import HERE, THERE, Ending
 from clusckpt_spec.register import RuleID
 
 
@@ -51,6 +52,7 @@ class Answer:
     assumed: tuple[str, ...] = ()
     question: str = ""
     causes: tuple[Cause, ...] = ()
+    steps: tuple[str, ...] = ()
 
 
 _AGAINST_RULES: Final = (
@@ -96,6 +98,7 @@ def _one(told: Told, cause: Cause, found: list[Ending]) -> Answer:
         _assumed(told, cause),
         said.ask,
         (cause,),
+        () if told.against_rules else story(found[0], told.names),
     )
 
 
@@ -134,8 +137,15 @@ def _beginning(causes: tuple[Cause, ...]) -> Iterator[str]:
 
 
 def _beside(told: Told) -> Iterator[str]:
-    """What else it may be if nobody has looked at a setting."""
-    if told.lost is Seen.BROKEN:
+    """What else it may be, beside the causes that were run."""
+    if (
+        told.running is not False
+        and not told.worked
+        and not told.back_is_right
+        and told.by_hand is None
+    ):
+        yield f"Perhaps {SAYINGS[Cause.CHANGED_ELSEWHERE].short}."
+    if told.lost is not Seen.WRONG:
         yield "Perhaps that node lacks something else: a program, a file, a certificate, a right."
 
 
@@ -169,7 +179,8 @@ def _where(names: Names, found: list[Ending]) -> str:
             f"{doubt} the registry of {place}, as long as the service is not started there again."
         )
     if THERE in nodes:
-        return f"In the registry of {names.other or 'the other node'}."
+        place = names.changed_on if found[0].world.elsewhere else names.other
+        return f"In the registry of {place or 'the other node'}, until the service starts there."
     if any(one.saved for one in found):
         return "In the saved copy of the cluster: the next start writes it into the registry."
     return (
@@ -188,6 +199,8 @@ def _assumed(told: Told, cause: Cause | None) -> tuple[str, ...]:
         found.append("The service runs on a failover cluster of Windows Server.")
     if told.running is None and cause is Cause.CHANGED_WHILE_STOPPED:
         found.append("The service was stopped when the setting was changed.")
+    if cause in RARE and cause not in hinted(told):
+        found.append("Nothing that you tell points to this cause; it is the only one that is left.")
     if told.running is False and told.broken:
         found.append("You corrected it while the service was stopped, since it does not start.")
     if told.listed is None and cause in {

@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from typing import Final
 
-from clusckpt.design.explain.worlds import Cause
+from clusckpt.design.explain.courses import Cause
 from clusckpt_spec.register import RuleID
 
 SAVED_COPIES: Final = (
@@ -172,6 +172,64 @@ SAYINGS: Final[dict[Cause, Saying]] = {
         good=(
             "In the backup file of the secret. What the nodes have is of use on one of them only."
         ),
+    ),
+    Cause.CHANGED_ELSEWHERE: Saying(
+        short="the setting was changed on a node where the service was not running",
+        happened=(
+            "The setting was changed on a node where the service was not. The cluster watches only "
+            "the node where it runs, and writes its saved copy over what another node has as soon "
+            "as the service comes there."
+        ),
+        rule=RuleID.RESTORE_BEFORE_ONLINE,
+        avoid=(
+            "Change settings only on the node where the service is running. After an update of "
+            "another node, move the service there and look at them."
+        ),
+        ask="On which node was the service running when the setting was changed?",
+    ),
+    Cause.RESOURCE_ANEW: Saying(
+        short="the resource was deleted and created again, without its list of keys",
+        happened=(
+            "The list of keys that follow a service belongs to its resource, and was deleted with "
+            "it. The new resource has none, so each node keeps its own settings."
+        ),
+        rule=RuleID.DELETED_WITH_RESOURCE,
+        avoid="Write down what Get-ClusterCheckpoint shows before you delete a resource.",
+        ask="Does Get-ClusterCheckpoint show any key for the new resource?",
+    ),
+    Cause.OLD_BACKUP: Saying(
+        short="a backup of the cluster brought an older saved copy back",
+        happened=(
+            "A backup of the cluster has the saved copies of its day. They came back with it, and "
+            "the next start wrote them over all that was changed since."
+        ),
+        rule=RuleID.IN_BACKUP,
+        avoid="Back the cluster up after changes, and export the keys before you restore it.",
+        ask="Is the backup older than the change?",
+    ),
+    Cause.COPY_LOST: Saying(
+        short="the file with the saved copy was lost from the quorum",
+        happened=(
+            "The key is on the list, but its saved copy was a file of the quorum, and is gone. So "
+            "the cluster has nothing to write, and the service finds whatever the node has."
+        ),
+        rule=RuleID.RESTORE_BEFORE_ONLINE,
+        avoid=(
+            "Back the cluster up before work on the quorum. Never delete the folder of the cluster "
+            "there, whatever an old article says: the cluster may not work afterwards."
+        ),
+        ask="On which node did the service last run well?",
+    ),
+    Cause.OTHER_VIEW: Saying(
+        short="a 32-bit program has its settings under another key than the one on the list",
+        happened=(
+            "What a 32-bit program writes to SOFTWARE is kept under SOFTWARE\\Wow6432Node. If the "
+            "list names the key without that, the cluster carries a key that the program does not "
+            "use. Below, the key of the setting is the one under Wow6432Node."
+        ),
+        rule=RuleID.ADD_REGISTRY_32BIT,
+        avoid="Look up the key in the registry editor before you list it, and test a failover.",
+        ask="Is the setting under SOFTWARE\\Wow6432Node, and does the list name that key?",
     ),
     Cause.SHARED: Saying(
         short="another service has its settings under the same registry key",

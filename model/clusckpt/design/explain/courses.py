@@ -1,4 +1,4 @@
-"""What people tell of a setting, as a course: what happened, and what was seen after it.
+"""What people tell of a setting, as a course: what happened and was seen; and its causes.
 
 Two nodes are enough for every course: the one where the service runs, and another.
 """
@@ -52,3 +52,36 @@ class Step:
 
 Course = tuple[Step, ...]
 """Steps in the order in which they happened."""
+
+
+class Cause(StrEnum):
+    """What makes a setting behave as it was told."""
+
+    NOT_YET_THERE = "not yet there"
+    """All is well: another node gets the setting when the service starts there."""
+    CHANGED_WHILE_STOPPED = "changed while stopped"
+    """It was changed while the service was stopped; the saved copy was put back at the start."""
+    STARTED_OUTSIDE = "started outside"
+    """As above, and for a time the service ran without the cluster having started it."""
+    NOT_LISTED = "not listed"
+    """The key is not on the list of what follows the service."""
+    NOT_PUT_BACK = "not put back"
+    """The saved copy could not be written on the other node."""
+    MADE_ANEW = "made anew"
+    """A script deleted the key and made it anew while the service was running."""
+    NOT_SAVED_YET = "not saved yet"
+    """The node failed before the cluster had saved the change."""
+    BOUND = "bound"
+    """The value is of use on one computer only, and is carried to the other all the same."""
+    SHARED = "shared"
+    """Two services have settings under the same key."""
+    CHANGED_ELSEWHERE = "changed elsewhere"
+    """It was changed on a node where the service was not."""
+    RESOURCE_ANEW = "resource made anew"
+    """The resource was deleted and created again, and its list went with it."""
+    OLD_BACKUP = "old backup"
+    """A backup of the cluster was restored, with the saved copy of that time."""
+    COPY_LOST = "copy lost"
+    """The key is on the list, but the file with its saved copy is gone."""
+    OTHER_VIEW = "other view"
+    """A 32-bit program has its key elsewhere than the one on the list is."""

@@ -3,11 +3,23 @@
 from collections.abc import Iterable
 from typing import Final
 
+from clusckpt.design.explain.courses import Cause
 from clusckpt.design.explain.told import Told
-from clusckpt.design.explain.worlds import Cause, Ending, endings
+from clusckpt.design.explain.worlds import Ending, endings
 
 RARE: Final = frozenset({Cause.STARTED_OUTSIDE, Cause.MADE_ANEW, Cause.BOUND, Cause.NOT_SAVED_YET})
 """Causes that are thought of if something points to them, or if nothing else is left."""
+
+REMARKABLE: Final = frozenset(
+    {
+        Cause.CHANGED_ELSEWHERE,
+        Cause.RESOURCE_ANEW,
+        Cause.OLD_BACKUP,
+        Cause.COPY_LOST,
+        Cause.OTHER_VIEW,
+    }
+)
+"""Causes that are thought of only if something points to them."""
 
 
 def possible(told: Told) -> list[Ending]:
@@ -17,18 +29,26 @@ def possible(told: Told) -> list[Ending]:
     >>> causes_of(possible(told_by("Whichever node I repair, the other one breaks.")))
     (<Cause.BOUND: 'bound'>,)
     """
-    every = [one for course in told.courses() for one in endings(course) if _fits(told, one)]
+    causes = (set(Cause) - REMARKABLE) | told.points_to
+    every = [
+        one for course in told.courses() for one in endings(course, causes) if _fits(told, one)
+    ]
     if any(one.world.cause is Cause.NOT_YET_THERE for one in every):
         return [one for one in every if one.world.cause is Cause.NOT_YET_THERE]
+    for wanted in (hinted(told), set(Cause) - RARE):
+        if chosen := [one for one in every if one.world.cause in wanted]:
+            return chosen
+    return every
+
+
+def hinted(told: Told) -> set[Cause]:
+    """The causes to which something points."""
     hints = {
         Cause.MADE_ANEW: told.made_anew,
         Cause.BOUND: told.alternates,
         Cause.NOT_SAVED_YET: told.crashed,
     }
-    for wanted in ({cause for cause, hint in hints.items() if hint}, set(Cause) - RARE):
-        if chosen := [one for one in every if one.world.cause in wanted]:
-            return chosen
-    return every
+    return {cause for cause, hint in hints.items() if hint} | told.points_to
 
 
 def causes_of(found: Iterable[Ending]) -> tuple[Cause, ...]:
@@ -43,5 +63,6 @@ def _fits(told: Told, ending: Ending) -> bool:
         told.listed in {None, world.listed}
         and told.not_put_back in {None, bool(world.blocked)}
         and told.made_anew in {None, world.made_anew}
+        and not (told.crashed is False and world.crashed)
         and (world.running or told.by_hand is not False)
     )

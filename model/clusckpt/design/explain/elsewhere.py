@@ -4,13 +4,17 @@ An answer that sees a checkpoint everywhere is as bad as none.
 """
 
 from collections.abc import Iterable
+from dataclasses import replace
 from typing import Final
 
+from clusckpt.design.explain.courses import Cause
 from clusckpt.design.explain.instructions import Instruction
 from clusckpt.design.explain.kinds import Kind
 from clusckpt.design.explain.told import Then, Told
 
 _SEE_POLICIES: Final = 'gpresult /h "$HOME\\policies-$env:COMPUTERNAME.html"'
+_OF_COPIES: Final = {Cause.COPY_LOST, Cause.OLD_BACKUP, Cause.RESOURCE_ANEW}
+"""Whoever tells of these names disks and parts of the cluster, without asking about them."""
 _MOVED: Final = (Then.FAILOVER, Then.FAILBACK, None)
 
 OTHER_CLUSTER: Final = Kind(
@@ -25,6 +29,21 @@ OTHER_CLUSTER: Final = Kind(
     now=(Instruction("Ask where this product keeps its settings, and what copies them."),),
     avoid="Change settings only where the product itself keeps them.",
     ask="Is it a failover cluster of Windows Server?",
+    also_in_registry=True,
+)
+NO_CLUSTER: Final = replace(
+    OTHER_CLUSTER,
+    words=r"no cluster\b(?! \w)|(?:is|are) not (?:clustered|(?:in|part of) a cluster)",
+    likely="A policy, a start-up script or the program itself may write the setting.",
+)
+MANUAL_START: Final = Kind(
+    words=r"automatic\b.{0,100}\bmanual\b",
+    because="Manual is the right startup type of a clustered service",
+    likely="The cluster starts it, on one node; Windows must not start it on the others.",
+    good="It is the one that you see: Manual.",
+    now=(Instruction("Leave it so, and start the service with the tools of the cluster."),),
+    avoid="Let monitoring tools and policies expect Manual of clustered services.",
+    ask="Does the service come online when the cluster starts it?",
     also_in_registry=True,
 )
 CLUSTER_SERVICE: Final = Kind(
@@ -230,8 +249,8 @@ PERSON: Final = Kind(
 CLUSTER_DATABASE: Final = Kind(
     words=(
         r"preferred owner|possible owner|dependenc|failback (?:setting|polic|window)|quorum|"
-        r"witness|(?:ip|cluster) address|\bip\b|network name|\bdns\b|restart polic|heartbeat|"
-        r"failover (?:threshold|polic)|hklm:?\\cluster\b|cluster (?:propert|param|network)|subnet"
+        r"witness|(?:ip|cluster) address|(?<!tcp.)ip\b|network name|\bdns\b|restart polic|"
+        r"heartbeat|failover (?:threshold|polic)|cluster (?:propert|param|network)|subnet"
     ),
     because="it is a setting of the cluster itself, which is the same on every node all the time",
     likely="The cluster keeps such settings in its own database.",
@@ -248,6 +267,13 @@ CLUSTER_DATABASE: Final = Kind(
     ),
     avoid="Change the cluster only with its own tools.",
     ask="With which tool was it changed, and what does the cluster show now?",
+)
+RESOURCE_PROPERTY: Final = replace(
+    CLUSTER_DATABASE,
+    words=(
+        r"(?:hklm:?|hkey_local_machine)\\cluster\b|private propert|"
+        r"(?:start(?:-?up)? param|command line)\w* of .{0,20}generic (?:service|application)"
+    ),
     also_in_registry=True,
 )
 STORAGE: Final = Kind(
@@ -272,7 +298,7 @@ FILES: Final = Kind(
     words=(
         r"(?:config\w*|ini|settings|xml|hosts|text|log) files?|\w*\.(?:ini|config|xml|conf|json|"
         r"cfg|ya?ml|txt|properties|dll|exe)\b|ntfs|applicationhost|\biis\b|drive [a-z]\b|"
-        r"(?:folders?|director(?:y|ies)) (?:is|are|was|were) (?:missing|gone|empty|not)|"
+        r"(?:folders?|director(?:y|ies)) (?:is|are|was|were|does) (?:missing|gone|empty|not)|"
         r"(?:(?:my|the|our|some|all) files?|files (?:on|in|are))\b"
         r"(?! (?:server|cluster|share|role))"
     ),
@@ -291,7 +317,8 @@ COMPUTER: Final = Kind(
         r"scheduled tasks?|task scheduler|firewall|local (?:group|admin|user|security)|"
         r"user rights?|log on as|drivers?\b|printers?\b|time ?zone|power plan|page ?file|"
         r"network (?:card|adapter)|(?:not|only) installed|installed only|"
-        r"language pack|fonts?\b|drive letters?|antivirus"
+        r"alias|environment variable|(?:performance|perfmon) counter|lock pages|"
+        r"instant file init|language pack|fonts?\b|drive letters?|antivirus"
     ),
     because="it belongs to each computer, and not to a service that moves",
     likely="Each node has its own, and only one of them was changed.",
@@ -319,6 +346,26 @@ DATABASE: Final = Kind(
     ),
     avoid="Look at the setting once more after a planned restart.",
     ask="Is the data disk the same on both nodes?",
+)
+IN_MEMORY: Final = Kind(
+    words=r"dbcc traceon",
+    because="it was set in the running program only, and was never in the registry",
+    likely="It ends with the process, and every failover starts a new one.",
+    good="In your notes, or in the error log of SQL Server from before.",
+    now=(
+        Instruction(
+            "Set it again. To make it last, add it to the startup parameters, on the node where "
+            "the service is running and while it is."
+        ),
+    ),
+    avoid="Look at such settings once more after a planned restart.",
+    ask="Is it among the startup parameters as well?",
+)
+VIRTUAL_MACHINE: Final = replace(
+    CLUSTER_DATABASE,
+    words=r"hyper-v manager|live.?migrat|(?:vm|virtual machine) (?:settings?|config|snapshot)",
+    because="a virtual machine has its settings in files of its own",
+    likely="The cluster may not know of a change that was made with another tool.",
 )
 NOTHING_TOLD: Final = Kind(
     because="nothing that you tell is about a setting that came back, vanished or differs by node",
@@ -354,7 +401,9 @@ NOTHING_FITS: Final = Kind(
 
 EVERY_KIND: Final = (
     OTHER_CLUSTER,
+    NO_CLUSTER,
     CLUSTER_SERVICE,
+    MANUAL_START,
     _WRITER,
     NAMED_WRITER,
     SHARE,
@@ -363,6 +412,9 @@ EVERY_KIND: Final = (
     COORDINATOR,
     REPLICAS,
     PERSON,
+    IN_MEMORY,
+    VIRTUAL_MACHINE,
+    RESOURCE_PROPERTY,
     CLUSTER_DATABASE,
     STORAGE,
     FILES,
@@ -378,4 +430,6 @@ def kind_of(told: Told, kinds: Iterable[Kind] = EVERY_KIND) -> Kind | None:
     >>> kind_of(Told("Our pods lose their settings")) is OTHER_CLUSTER
     True
     """
+    if told.not_put_back or told.points_to & _OF_COPIES:
+        return None
     return next((one for one in kinds if one.explains(told)), None)

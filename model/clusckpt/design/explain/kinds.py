@@ -14,6 +14,11 @@ _REGISTRY: Final = re.compile(
 )
 """Words of settings that are in the registry of the computer for certain."""
 
+_NAMES_A_THING: Final = re.compile(
+    r"\b(?:path|location|director(?:y|ies)|protocol|port)s?\b|tcp.?ip|configuration manager"
+)
+"""Words of a setting that only names a file, a disk or an address; a start can put that back."""
+
 
 @dataclass(frozen=True, slots=True, kw_only=True)
 class Kind:
@@ -39,8 +44,9 @@ class Kind:
     def explains(self, told: Told) -> bool:
         """Whether it is what somebody tells of."""
         plain = plainly(told.text)
+        put_back = told.then is Then.START and _NAMES_A_THING.search(plain)
         return (
             re.search(rf"(?<!\w)(?:{self.words})", plain) is not None
-            and (self.also_in_registry or not _REGISTRY.search(plain))
+            and (self.also_in_registry or not (_REGISTRY.search(plain) or put_back))
             and (not self.then or told.then in self.then)
         )

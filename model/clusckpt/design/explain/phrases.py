@@ -5,7 +5,16 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Final
 
-from clusckpt.design.explain.vocabulary import APART, PHRASES, WORDS, Sign
+from clusckpt.design.explain.courses import Cause
+from clusckpt.design.explain.vocabulary import (
+    APART,
+    CHANGED_ON,
+    CIRCUMSTANCES,
+    PHRASES,
+    RUNNING_ON,
+    WORDS,
+    Sign,
+)
 
 
 def _compiled(phrases: Iterable[str]) -> re.Pattern[str]:
@@ -17,13 +26,17 @@ def _compiled(phrases: Iterable[str]) -> re.Pattern[str]:
 
 _PATTERNS: Final = [(sign, _compiled(phrases)) for sign, phrases in PHRASES]
 _APART: Final = _compiled(APART)
+_CIRCUMSTANCES: Final = {cause: _compiled(phrases) for cause, phrases in CIRCUMSTANCES.items()}
+_CHANGED_ON: Final = _compiled(CHANGED_ON)
+_RUNNING_ON: Final = _compiled(RUNNING_ON)
 _LOOKED: Final = re.compile(
-    r"\b(?:says?|shows?|display\w*|regedit|registry|look\w*|number|still|passive|idle|standby)\b"
+    r"\b(?:says?|shows?|display\w*|regedit|registry|look\w*|i do not see|number|still|passive|"
+    r"idle|standby)\b"
 )
 _SETTING: Final = re.compile(
     r"\b(?:regist(?:ry|er)|hklm|reg|settings?|config\w*|values?|param\w*|keys?|options?|ports?|"
     r"paths?|modes?|propert\w+|switch(?:es)?|flags?|preferences?|entr(?:y|ies)|licen[cs]es?|types?|"
-    r"passwords?|secrets?|credentials?)\b"
+    r"passwords?|secrets?|credentials?|checkpoints?)\b"
 )
 _CLUSTERED: Final = re.compile(
     r"\b(?:cluster\w*|nodes?|fail\w*[ -]?over|services?|servers?|instances?|roles?|sql|fci|wsfc|"
@@ -77,6 +90,19 @@ def marks_in(text: str) -> list[Mark]:
             # Crossed out, so that nothing is understood twice.
             text = f"{text[:start]}{'_' * (end - start)}{text[end:]}"
     return sorted((one for one in found if one.sign is not Sign.NAME), key=lambda one: one.start)
+
+
+def pointed_to(text: str) -> frozenset[Cause]:
+    """The causes of which a text tells a circumstance.
+
+    >>> [cause.value for cause in pointed_to("i changed it on the passive node")]
+    ['changed elsewhere']
+    """
+    found = {cause for cause, pattern in _CIRCUMSTANCES.items() if pattern.search(text)}
+    changed, running = _CHANGED_ON.search(text), _RUNNING_ON.search(text)
+    if changed and running and (changed[1] or changed[2]) != running[1]:
+        found.add(Cause.CHANGED_ELSEWHERE)
+    return frozenset(found)
 
 
 def is_about_setting(text: str) -> bool:

@@ -8,10 +8,10 @@ after the correction and never before, because what is there is saved when it is
 from collections.abc import Callable, Iterator
 from typing import Final
 
+from clusckpt.design.explain.courses import Cause
 from clusckpt.design.explain.instructions import Commands, Instruction
 from clusckpt.design.explain.places import place_of
 from clusckpt.design.explain.told import Told
-from clusckpt.design.explain.worlds import Cause
 
 
 def plan(cause: Cause, told: Told) -> tuple[Instruction, ...]:
@@ -110,7 +110,8 @@ def _change_again(run: Commands) -> Iterator[Instruction]:
 def _save_anew(run: Commands) -> Iterator[Instruction]:
     yield save_first(run)
     yield Instruction(
-        "With the service running, correct the value if it is wrong there.", (run.correct,)
+        "On the node where the service is running, correct the value if it is wrong.",
+        (run.correct,),
     )
     yield Instruction(
         (
@@ -119,6 +120,19 @@ def _save_anew(run: Commands) -> Iterator[Instruction]:
         ),
         (run.unlist, run.list),
     )
+    yield _test(run)
+
+
+def _copy_again(run: Commands) -> Iterator[Instruction]:
+    yield save_first(run)
+    yield look_at_list(run)
+    yield Instruction("Take the key off the list.", (run.unlist,))
+    yield Instruction(
+        "On the node that owns the service, import the file of the node where it last ran well.",
+        (run.show_owner, run.put_back),
+    )
+    yield Instruction("Put the key on the list again: that makes a new saved copy.", (run.list,))
+    yield Instruction("Start the service, if it is not running.", (run.start,))
     yield _test(run)
 
 
@@ -232,4 +246,9 @@ _PLANS: Final[dict[Cause, Callable[[Commands], Iterator[Instruction]]]] = {
     Cause.NOT_SAVED_YET: _change_again,
     Cause.BOUND: _keep_apart,
     Cause.SHARED: _give_own_keys,
+    Cause.CHANGED_ELSEWHERE: _change_again,
+    Cause.RESOURCE_ANEW: _carry,
+    Cause.OLD_BACKUP: _change_again,
+    Cause.COPY_LOST: _copy_again,
+    Cause.OTHER_VIEW: _carry,
 }

@@ -4,6 +4,7 @@ from collections.abc import Container, Mapping
 from dataclasses import dataclass, replace
 from typing import Any, Final
 
+from clusckpt.design.explain.courses import Cause
 from clusckpt.design.explain.diagnosis import causes_of, possible
 from clusckpt.design.explain.told import Then, Told
 
@@ -18,15 +19,18 @@ class Question:
 
     def answered(self, told: Told, answer: str) -> Told:
         """What is told, with the answer."""
+        if answer == _ELSEWHERE:
+            told = replace(told, points_to=told.points_to | {Cause.CHANGED_ELSEWHERE})
         return replace(told, **{self.field: self.answers[answer]})
 
 
+_ELSEWHERE: Final = "on-another-node"
 _YES_NO: Final = {"yes": True, "no": False}
 QUESTIONS: Final = (
     Question(
         "Was the service running when the setting was changed, and on which node was that?",
         "running",
-        _YES_NO,
+        {**_YES_NO, _ELSEWHERE: True},
     ),
     Question(
         "What happened after the change, right before the setting was wrong?",

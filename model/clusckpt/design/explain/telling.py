@@ -6,7 +6,7 @@ sentence ("after the failover the old ones are back"), or in one before.
 
 import re
 
-from clusckpt.design.explain.courses import Seen
+from clusckpt.design.explain.courses import Cause, Seen
 from clusckpt.design.explain.phrases import (
     Mark,
     is_about_service,
@@ -14,6 +14,7 @@ from clusckpt.design.explain.phrases import (
     marks_in,
     only_looked,
     plainly,
+    pointed_to,
     tells_nodes_apart,
 )
 from clusckpt.design.explain.told import Then, Told
@@ -32,19 +33,35 @@ _HAPPENED = {
 _ABOUT_SETTINGS = {Sign.CHANGE, Sign.MOVE, Sign.BACK, Sign.UNMOVED, Sign.ALTERNATES}
 """A service that does not work can have any cause, unless one of these is told as well."""
 
+_RESTORING = {Sign.START, Sign.MOVE, Sign.BACK}
+"""What puts a saved copy back."""
+
 _FELT_HERE = {Then.NOTHING, Then.OTHER_SERVICE}
 """What changes a setting on a node without the service going anywhere."""
+
+_NOT_CARRIED = {Cause.RESOURCE_ANEW, Cause.COPY_LOST}
+"""With these a start that fails is no sign of a bad saved copy: there is none."""
 
 _SENTENCE = re.compile(r"[.;!?\n]+(?: |$)")
 _STARTED = re.compile(r"start|online|boot|launch|come up|run")
 _MADE_ANEW = re.compile(
-    r"new-item|delet\w+ .{0,30}(?:creat|made|mak)\w+ .{0,20}(?:new|again)|recreat"
+    r"new-item|delet\w+ .{0,30}(?:creat|made|mak)\w+ .{0,20}(?:new|again)|recreat|"
+    r"event(?: id)? 1080"
 )
-_FAILED_RESTORE = re.compile(r"\b(?:1024|1121)\b|could not be restored")
+_FAILED_RESTORE = re.compile(
+    r"(?:event|error|warning|\bid|log)\w*\b.{0,20}\b(?:1024|1121)\b|"
+    r"(?:checkpoint|key|registry).{0,80}could not be restored"
+)
+_RETURNS = re.compile(
+    r"(?:gone|missing|vanish|disappear).{0,80}(?:comes? back|returns?|reappears?|there again) "
+    r"(?:when|after|on|once|if)\b.{0,20}back|"
+    r"(?:gone|missing|vanish|disappear).{0,80}fail\w* ?back.{0,20}(?:is|are) (?:there|back)"
+)
 _UNTOUCHED = re.compile(r"(?:nobody|no ?one|nothing)(?: \w+)? (?:touch|chang|edit)\w*")
 _AT_ONCE = re.compile(r"(?:seconds?|moments?|right|immediately|just|shortly) (?:after|later)")
-_CRASH = re.compile(r"crash|blue ?screen|power|died|pulled")
+_CRASH = re.compile(r"crash|blue.?screen|power|died|pulled")
 _GUEST = re.compile(
+    r"\b(?:both|two|they)\b[^.]{0,50}\b(?:the same (?:node|server|host)|share a node|together)|"
     r"(?:second|other) one (?:moved in|joined|c[ao]me?s? (?:over|in|to))|"
     r"(?:other|second|another) (?:instance|service|application|role|group)\b.{0,60}"
     r"(?:fail\w* ?-?over|mov\w+|c[ao]me?s?|land\w*|start\w*|same node)|"
@@ -69,7 +86,9 @@ class _Story:
         self.text, self.plain = text, plainly(text)
         self.marks = marks_in(self.plain)
         self.signs = {one.sign for one in self.marks}
-        self.apart = tells_nodes_apart(self.plain)
+        self.points_to = pointed_to(self.plain)
+        self.apart = tells_nodes_apart(self.plain) and Cause.CHANGED_ELSEWHERE not in self.points_to
+        self.is_not_carried = bool(self.points_to & _NOT_CARRIED or self.has(_FAILED_RESTORE))
         self.losses = self.of(*_LOST)
 
     def of(self, *signs: Sign) -> list[Mark]:
@@ -86,6 +105,9 @@ class _Story:
         if lost is None:
             return Told(self.text)
         then = self.then()
+        is_logged = then is Then.NOTHING and self.has(_MADE_ANEW)  # the event is what repeats
+        if is_logged or (then is Then.START and self.is_not_carried):
+            then = None
         broken = Sign.FAILS in self.signs
         felt = lost is Seen.BROKEN or not only_looked(self.plain)
         if self.apart and felt and then not in _FELT_HERE:
@@ -104,7 +126,8 @@ class _Story:
             not_put_back=self.has(_FAILED_RESTORE),
             by_hand=False if self.has(_UNTOUCHED) else None,
             crashed=self.has(_CRASH) and self.has(_AT_ONCE),
-            made_anew=self.has(_MADE_ANEW),
+            made_anew=None if Cause.RESOURCE_ANEW in self.points_to else self.has(_MADE_ANEW),
+            points_to=self.points_to,
         )
 
     def lost(self) -> Seen | None:
@@ -116,11 +139,13 @@ class _Story:
         if not about_setting and not is_about_service(self.plain):
             return None
         found = next((seen for sign, seen in _LOST.items() if sign in self.signs), None)
-        if Sign.ALTERNATES in self.signs:
+        if Sign.ALTERNATES in self.signs or self.has(_FAILED_RESTORE):
             return found or Seen.BROKEN
         if found is None:
-            return Seen.WRONG if about_setting or self.apart or self.has(_GUEST) else None
-        told = self.apart or self.signs & _ABOUT_SETTINGS
+            was_otherwise = self.signs & {Sign.CHANGE, Sign.RIGHT} and self.signs & _RESTORING
+            is_told = about_setting or self.apart or was_otherwise or self.has(_GUEST)
+            return Seen.WRONG if is_told else None
+        told = self.apart or self.is_not_carried or self.signs & _ABOUT_SETTINGS
         return None if found is Seen.BROKEN and not told else found
 
     def then(self) -> Then | None:
@@ -153,6 +178,8 @@ class _Story:
 
     def running(self) -> bool | None:
         """Whether the service was running at the last change before something was wrong."""
+        if Cause.STARTED_OUTSIDE in self.points_to:
+            return None  # it ran, perhaps, but the cluster had it as stopped
         last = self.losses[-1].start if self.losses else len(self.plain)
         changes = [one for one in self.of(Sign.CHANGE) if one.start < last]
         if not changes:
@@ -177,7 +204,7 @@ class _Story:
         signs = iter(self.marks)
         back = any(one.sign is Sign.BACK for one in signs)
         right = back and any(one.sign is Sign.RIGHT for one in signs)
-        return right or self.apart or None
+        return right or self.apart or self.has(_RETURNS)
 
     def breaks_after_repair(self) -> bool:
         """Whether a node was repaired, the service went back, and the first node was broken."""

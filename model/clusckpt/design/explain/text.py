@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from clusckpt.design.explain.answers import Answer
 from clusckpt.design.explain.evidence import Comparison
 from clusckpt.files.wording import escaped
-from clusckpt_spec.register import rule
+from clusckpt_spec.register import Grade, rule
 
 WIDTH = 88
 MOST_ROWS = 20
@@ -48,10 +48,18 @@ def _lines(answer: Answer) -> Iterator[str]:
     yield from _section("What I understood", answer.understood, mark="- ")
     yield from _section("What happened", answer.happened[:1])
     yield from (line for one in answer.happened[1:] for line in _wrapped(one, "- "))
+    for number, step in enumerate(answer.steps, 1):
+        yield from _wrapped(step, f"{number}. ")
     why = [answer.why] if answer.why else []
     if answer.rule is not None:
         found = rule(answer.rule)
-        why.append(f"The published rule: “{found.sentence}” (clusckpt rules {found.id})")
+        is_published = found.grade not in {Grade.OBSERVED, Grade.INFERRED}
+        told = (
+            f"published rule: “{found.sentence}”"
+            if is_published
+            else f"rule, from what others saw on their clusters: {found.meaning}"
+        )
+        why.append(f"The {told} (clusckpt rules {found.id})")
     yield from _section("Why", why)
     yield from _section("Where the good value is", [answer.good])
     yield from _section("What to do now", ())

@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 from typing import TypeVar
 
-from clusckpt.design.explain.courses import Course, Happening, Seen, Step
+from clusckpt.design.explain.courses import Cause, Course, Happening, Seen, Step
 
 
 class Then(StrEnum):
@@ -61,6 +61,7 @@ class Told:
     `by_hand`: somebody changed something; the service itself does so only while it is running.
     `crashed`: the node failed soon after the change.
     `against_rules`: a trace shows that a published rule was broken.
+    `points_to`: causes of which a circumstance is told, such as a backup that was restored.
     """
 
     text: str = ""
@@ -80,6 +81,7 @@ class Told:
     by_hand: bool | None = None
     crashed: bool | None = None
     against_rules: bool = False
+    points_to: frozenset[Cause] = frozenset()
 
     @property
     def is_startup_type(self) -> bool:

@@ -17,11 +17,11 @@ from clusckpt.core.names import (
     lies_under,
     parse_path,
 )
-from clusckpt.core.registry import canonical, find, value_of
+from clusckpt.core.registry import canonical, find, observed_matches, value_of
 from clusckpt.core.rules import WINDOWS_OBSERVED_RULES
 from clusckpt.core.state import ClusterState
 from clusckpt.design.explain.answers import Answer, explain
-from clusckpt.design.explain.courses import Seen
+from clusckpt.design.explain.courses import Cause, Seen
 from clusckpt.design.explain.told import Names, Then, Told
 from clusckpt.oracle.replay import Follower
 from clusckpt.oracle.search_mode import SearchMode
@@ -37,6 +37,7 @@ from clusckpt_spec.formats.events import (
     RegSetValueEx,
 )
 from clusckpt_spec.formats.trace import Header, TraceLine
+from clusckpt_spec.register import RuleID
 
 MOST_LINES = 10_000
 """A trace is followed so far; help is for people, and what they write is shorter."""
@@ -54,10 +55,16 @@ class _Write:
     root: str
     running: bool | None
     anew: bool
+    before: ClusterState
+
+    @property
+    def is_elsewhere(self) -> bool:
+        """Whether the resource was on another node."""
+        return self.before.owner_of(self.resource) != fold(self.event.node)
 
 
-_Place = tuple[Folded, FoldedPath, Folded]
-"""The resource, the key and the name of a value."""
+_Place = tuple[Folded, bool, FoldedPath, Folded]
+"""The resource, whether it was on another node, and the key and the name of a value."""
 
 
 def explain_trace(header: Header, lines: Iterable[TraceLine]) -> Answer | None:
@@ -101,23 +108,41 @@ def _followed(follower: Follower, header: Header, lines: Iterable[TraceLine]) ->
         lost = []
         if isinstance(line.event, RegSetValueEx):
             changed = _path(before, line.event), fold(line.event.name)
-            written = {place: one for place, one in written.items() if place[1:] != changed}
-            written |= _writes(before, line.event, deleted)
+            new = dict(_writes(before, line.event, deleted))
+            if not new or not all(one.is_elsewhere for one in new.values()):
+                written = {place: one for place, one in written.items() if place[2:] != changed}
+                new = {place: one for place, one in new.items() if not one.is_elsewhere}
+            written |= new
         elif not isinstance(line.event, CaptureDelayPasses):
             lost = [place for place, one in written.items() if not _is_kept(possible, one)]
         crashed = isinstance(line.event, NodeCrash) or (crashed and _goes_on(line.event))
         for place in lost:
             one = written.pop(place)
             if not isinstance(line.event, RegistryWrite):
-                told = replace(
-                    _lost(one, before, _likeliest(possible, one)),
-                    crashed=crashed or None,
-                    against_rules=follower.has_violations,
-                )
+                told = replace(_lost(one, before, _likeliest(possible, one)), crashed=crashed)
+                if violations := follower.report().violations:
+                    told = _against(violations[-1].rule, told, one, line)
         if isinstance(line.event, RegDeleteTree):
             deleted.add(fold(line.event.key))
         before = possible[0]
     return told and replace(told, broken=fold(told.names.resource) in failed)
+
+
+def _against(rule: RuleID, told: Told, one: _Write, line: TraceLine) -> Told | None:
+    """What is told where a rule is broken; None if a tree arrived damaged, which no mishap does."""
+    told = replace(told, against_rules=True)
+    if rule is RuleID.CAPTURE_ONLINE:
+        return replace(told, not_put_back=False)
+    seen = line.observed.registry if line.observed else {}
+    has_its_own = all(
+        observed_matches(
+            find(one.before.nodes[fold(node)].registry, canonical(parse_path(key))), values
+        )
+        for node, tree in seen.items()
+        if fold(node) != fold(one.event.node)
+        for key, values in tree.items()
+    )
+    return told if has_its_own else None
 
 
 def _at_the_start(header: Header, state: ClusterState) -> Iterator[tuple[_Place, _Write]]:
@@ -126,7 +151,8 @@ def _at_the_start(header: Header, state: ClusterState) -> Iterator[tuple[_Place,
         for key, values in tree.items():
             for name, value in values.items():
                 for place, one in _writes(state, RegSetValueEx(node, key, name, value), ()):
-                    yield place, replace(one, running=None)
+                    if not one.is_elsewhere:
+                        yield place, replace(one, running=None)
 
 
 def _settled(possible: list[ClusterState]) -> list[ClusterState]:
@@ -156,13 +182,13 @@ def _writes(
 ) -> Iterator[tuple[_Place, _Write]]:
     """A write as a change of each resource that it concerns."""
     path = _path(state, event)
-    for name, resource in state.hosted_on(fold(event.node)):
+    for name, resource in sorted(state.resources.items()):
         for checkpoint in resource.checkpoints.values():
             if checkpoint.root and lies_under(checkpoint.folded_root, path):
                 running = resource.state is ResourceState.ONLINE
                 anew = running and fold(checkpoint.given) in deleted
-                place = name, path, fold(event.name)
-                yield place, _Write(event, name, checkpoint.given, running, anew)
+                one = _Write(event, name, checkpoint.given, running, anew, state)
+                yield (name, one.is_elsewhere, path, fold(event.name)), one
 
 
 def _path(state: ClusterState, event: RegSetValueEx) -> FoldedPath:
@@ -176,8 +202,10 @@ def _goes_on(event: AnyEvent) -> bool:
 
 
 def _has(state: ClusterState, one: _Write) -> bool:
-    """Whether the node where the resource is now has the value that was written."""
-    node = state.owner_of(one.resource)
+    """Whether the node where the resource is now has the value; or that of a write elsewhere."""
+    if one.resource not in state.resources:
+        return True  # nothing is restored any more
+    node = fold(one.event.node) if one.is_elsewhere else state.owner_of(one.resource)
     path = canonical(parse_path(one.event.key), one.event.view, platform=state.platform)
     key = find(state.nodes[node].registry, path)
     wanted = value_of(one.event.name, one.event.value)
@@ -187,7 +215,7 @@ def _has(state: ClusterState, one: _Write) -> bool:
 
 def _lost(one: _Write, before: ClusterState, after: ClusterState) -> Told:
     resource = after.resources[one.resource]
-    owner = after.owner_of(one.resource)
+    owner = (one.before if one.is_elsewhere else after).owner_of(one.resource)
     moved = owner != fold(one.event.node)
     others = [node.name for name, node in after.nodes.items() if name != fold(one.event.node)]
     stayed = before.resources[one.resource].state is resource.state is ResourceState.ONLINE
@@ -209,6 +237,7 @@ def _lost(one: _Write, before: ClusterState, after: ClusterState) -> Told:
         listed=True,
         made_anew=one.anew or None,
         by_hand=False if one.running is None else None,
+        points_to=frozenset({Cause.CHANGED_ELSEWHERE} if one.is_elsewhere else ()),
     )
 
 

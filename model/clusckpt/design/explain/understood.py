@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from clusckpt.design.explain.courses import Seen
+from clusckpt.design.explain.courses import Cause, Seen
 from clusckpt.design.explain.told import Then, Told
 
 _THEN = {
@@ -11,6 +11,14 @@ _THEN = {
     Then.FAILBACK: "The service went back to the node where it had been.",
     Then.NOTHING: "It happens while nothing is started or moved.",
     Then.OTHER_SERVICE: "Another service came to the same node.",
+}
+_CIRCUMSTANCES = {
+    Cause.STARTED_OUTSIDE: "The service was started by hand, and not by the cluster.",
+    Cause.CHANGED_ELSEWHERE: "The change was made on a node where the service was not.",
+    Cause.RESOURCE_ANEW: "The resource was deleted and created again.",
+    Cause.OLD_BACKUP: "A backup of the cluster was restored.",
+    Cause.COPY_LOST: "Files of the quorum were lost.",
+    Cause.OTHER_VIEW: "It is a 32-bit program.",
 }
 _LOST = {
     Seen.WRONG: "The setting is not as somebody left it.",
@@ -48,6 +56,7 @@ def _sentences(told: Told) -> Iterator[str]:
         "The registry key was deleted and made anew.": told.made_anew,
     }
     yield from (sentence for sentence, so in known.items() if so)
+    yield from (sentence for cause, sentence in _CIRCUMSTANCES.items() if cause in told.points_to)
 
 
 def _course(told: Told) -> Iterator[str]:

@@ -8,6 +8,8 @@ and a word in capitals for those that `WORDS` lists. What one phrase covers is n
 from enum import StrEnum
 from typing import Final
 
+from clusckpt.design.explain.courses import Cause
+
 
 class Sign(StrEnum):
     """What a phrase tells."""
@@ -100,7 +102,8 @@ PHRASES: Final[tuple[tuple[Sign, tuple[str, ...]], ...]] = (
             r"start-?up (?:type|mode|param\w*|option|account|flag|script|argument|setting|line)s?",
             r"start (?:type|mode|param\w*|menu)s?|error logs?",
             r"back(?:ed|ing)?[ -]?(?:it |them )?ups?",
-            r"(?:is|are|says?|shows?|to|as|one|still) (?:en|dis)abled",
+            r"(?:is|are|says?|shows?|to|as|one|still) (?:en|dis)abled(?! again)",
+            r"(?:starts?|comes? (?:up|online)|runs?) (?:anyway|all the same|nevertheless)",
             r"(?:do|should|must|need|can|how) (?:i|we)(?: \w+){0,3}",
         ),
     ),
@@ -174,7 +177,7 @@ PHRASES: Final[tuple[tuple[Sign, tuple[str, ...]], ...]] = (
                 r"(?: WHOSE)?(?: \w+)? OLD SETTING"
             ),
             (
-                r"(?:to|has|have|had|with|shows?|uses?|using|got|get|see|saw|at|still)"
+                r"(?:to|in|has|have|had|with|shows?|uses?|using|got|get|see|saw|at|still)"
                 r"(?: the| its| on the)? OLD"
             ),
             r"(?:do|does|did|will|would|BE) not (?:\w+ )?(?:KEPT)\w*",
@@ -230,6 +233,7 @@ PHRASES: Final[tuple[tuple[Sign, tuple[str, ...]], ...]] = (
             r"(?:chang(?:es?|ed|ing)|switch(?:es)?) (?:of )?(?:NODE|sides|owners?)",
             r"(?:ran|runs|started?|came up) there",
             r"(?:node|host|machine)~ (?:crash\w*|died|dies|(?:went|goes) down|lost power)",
+            r"blue.?screen\w*",
             r"(?:lost|losing) (?:a|one|the) node|rolling (?:update|upgrade|reboot)",
             r"(?:on the OTHER NODE now|to the OTHER NODE)",
         ),
@@ -238,7 +242,7 @@ PHRASES: Final[tuple[tuple[Sign, tuple[str, ...]], ...]] = (
         Sign.FAILS,
         (
             (
-                r"(?:goes|went|go|BE|remains?|ends? up|ended up|into?) (?:a |in )?"
+                r"(?<!while it )(?:goes|went|go|BE|remains?|ends? up|ended up|into?) (?:a |in )?"
                 r"(?:failed|down|dead|broken|useless)"
             ),
             r"crash\w*|errors?|failures?|fail(?:s|ed|ing)?(?![ -]?(?:over|back))",
@@ -278,7 +282,7 @@ PHRASES: Final[tuple[tuple[Sign, tuple[str, ...]], ...]] = (
         (
             r"(?:re-?)?start(?:s|ed|ing|up)?|re-?boot\w*|boot(?:s|ed|ing)?",
             r"(?:bring|brought|bringing|take|took|taking|GO)~(?: \w+)? on ?line",
-            r"back on ?line|online again|bring up|comes? up|came up|launch\w*|bounc(?:e|ed|ing)",
+            r"back on ?line|online again|bring~ up|comes? up|came up|launch\w*|bounc(?:e|ed|ing)",
             r"(?:try|tried|trying) (?:it )?(?:again|once more)",
             r"power(?:ed|ing)?[ -](?:on|cycl\w+|up|cut|outage|failure)",
             r"(?:once|when|as soon as) \w+ \w+ on",
@@ -312,7 +316,48 @@ APART: Final = (
     r"only on (?:the |one |this )?(?:FIRST |\w+ )?(?:NODE|\w*\d)",
     r"between (?:the |our )?(?:two |both )?NODE|depend\w* on (?:which|what|where|the) \w+",
     r"(?:both|two) NODE~ (?:different|disagree|differ)",
+    r"(?:do|can) not see~ on the OTHER NODE(?!.*(?:fail|mov))",
     r"(?:OTHER) NODE~ (?:has|have|does not)|OTHER(?: NODE)?~ (?:still|says|shows)",
     r"only (?:while|when|if|as long as) .{0,40}\bon (?:the )?(?:FIRST|OTHER|\w*\d)",
 )
 """Two nodes are told apart."""
+
+_IDLE: Final = "(?:passive|standby|inactive|idle|wrong|non-active) NODE"
+_ENDS: Final = r"(?:but|and|is|are|not|still|on)\b"
+_ANEW: Final = r"(?:re-?creat|re-?add|rebuil)\w*"
+_CLUSTER: Final = r"(?:cluster (?:config\w*|database|hive)|system state|clusdb|quorum|the cluster)"
+_HARMED: Final = r"(?:replac|format|lost|corrupt|swapp|rebuil|wip|died)\w*"
+
+CIRCUMSTANCES: Final = {
+    Cause.STARTED_OUTSIDE: (
+        r"net start|sqlservr(?:\.exe)?|outside (?:of )?the cluster",
+        r"start\w*~ (?:by hand|(?:from|in|with|at) (?:the |a )?(?:command|services))",
+    ),
+    Cause.CHANGED_ELSEWHERE: (
+        rf"(?:MADE|SET)(?: (?!{_ENDS})[\w-]+){{0,7}} on (?:the|a|our) {_IDLE}",
+        rf"(?:patch|updat|upgrad)\w* the {_IDLE}|on the {_IDLE},? (?:i|we) (?:MADE|SET)",
+        r"NODE (?:that|which|where)~ (?:did|does|BE) not (?:own|host|run|active)\w*",
+    ),
+    Cause.RESOURCE_ANEW: (
+        rf"{_ANEW}~(?: \w+)? (?:resource|role)s?|(?:resource|role)s?~ {_ANEW}",
+        r"(?:delet|remov)\w*~(?: \w+)? (?:resource|role)s?\b.{0,50}(?:creat|add|made|buil)\w*",
+    ),
+    Cause.OLD_BACKUP: (
+        rf"restor\w*(?: of)?(?: WHOSE)? {_CLUSTER}|{_CLUSTER} (?:BE restored|restore(?! ?[sd]))",
+        r"authoritative restore",
+    ),
+    Cause.COPY_LOST: (
+        rf"(?:{_HARMED}|new)~ quorum (?:disk|drive|lun)|quorum (?:disk|drive|lun)~ {_HARMED}",
+        r"(?:checkpoint|cpt) files?~ (?:missing|gone|lost|deleted|not be found|not found)",
+    ),
+    Cause.OTHER_VIEW: (r"32[- ]?bit|x86|wow6432node",),
+}
+"""What is told beside the course of events, and points to a cause; the model has the last word."""
+
+_NAMED: Final = r"((?:node|server) [a-d1-9]|[a-z][a-z-]*\d+)"
+CHANGED_ON: Final = (
+    rf"(?:i|we) (?:MADE|SET)(?: (?!{_ENDS})\w+){{0,7}} on {_NAMED}",
+    rf"on (?:to )?{_NAMED},? (?:and|i|we) (?:MADE|SET)",
+)
+RUNNING_ON: Final = (rf"was (?:running|online|active) on {_NAMED}",)
+"""The names of the node where something was changed, and of that where the service was."""

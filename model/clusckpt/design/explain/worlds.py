@@ -5,9 +5,8 @@ whether the service was running when the setting was changed, and so on. The mod
 have been seen in it. A world in which something else would have been seen is ruled out.
 """
 
-from collections.abc import Iterator
-from dataclasses import dataclass
-from enum import StrEnum
+from collections.abc import Container, Iterator
+from dataclasses import dataclass, replace
 from typing import Final
 
 from clusckpt.core.names import fold, parse_path
@@ -15,7 +14,7 @@ from clusckpt.core.registry import RegistryKey, find
 from clusckpt.core.rules import WINDOWS_OBSERVED_RULES
 from clusckpt.core.start import initial_state
 from clusckpt.core.steps import step
-from clusckpt.design.explain.courses import Course, Happening, Seen, Step
+from clusckpt.design.explain.courses import Cause, Course, Happening, Seen, Step
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.cluster import (
@@ -27,8 +26,12 @@ from clusckpt_spec.formats.cluster import (
 )
 from clusckpt_spec.formats.events import (
     AnyEvent,
+    BackupClusterDatabase,
     CaptureDelayPasses,
+    CreateClusterResource,
+    DeleteClusterResource,
     FailoverClusterGroup,
+    LoseStoredCopy,
     MoveClusterGroup,
     NodeCrash,
     NodeJoin,
@@ -37,40 +40,27 @@ from clusckpt_spec.formats.events import (
     RegDeleteTree,
     RegSetKeySecurity,
     RegSetValueEx,
+    RestoreClusterDatabase,
 )
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
 from clusckpt_spec.formats.values import WrittenTree
 
-
-class Cause(StrEnum):
-    """What makes a setting behave as it was told."""
-
-    NOT_YET_THERE = "not yet there"
-    """All is well: another node gets the setting when the service starts there."""
-    CHANGED_WHILE_STOPPED = "changed while stopped"
-    """It was changed while the service was stopped; the saved copy was put back at the start."""
-    STARTED_OUTSIDE = "started outside"
-    """As above, and for a time the service ran without the cluster having started it."""
-    NOT_LISTED = "not listed"
-    """The key is not on the list of what follows the service."""
-    NOT_PUT_BACK = "not put back"
-    """The saved copy could not be written on the other node."""
-    MADE_ANEW = "made anew"
-    """A script deleted the key and made it anew while the service was running."""
-    NOT_SAVED_YET = "not saved yet"
-    """The node failed before the cluster had saved the change."""
-    BOUND = "bound"
-    """The value is of use on one computer only, and is carried to the other all the same."""
-    SHARED = "shared"
-    """Two services have settings under the same key."""
-
-
 HERE, THERE = "N1", "N2"
+RIGHT, WRONG = "right", "wrong"
+GUESTS = "Guests"
+_KEY, _VALUE = "Software\\Setting", "Value"
+_SERVICE, _GUEST = "Service", "Guest"
+_GROUPS = {_SERVICE: "Group", _GUEST: GUESTS}
+_BACKUP = "D:\\Backup"
 
 
 @dataclass(frozen=True, slots=True)
 class World:
-    """What may be so in one cluster; `running` is about changes of which it is not told."""
+    """What may be so in one cluster; `running` is about changes of which it is not told.
+
+    `key` is where the service has its setting. `at_first` happens before anything that is told, and
+    `while_stopped` before each start or move that is.
+    """
 
     cause: Cause
     running: bool = True
@@ -81,6 +71,10 @@ class World:
     bound: bool = False
     shared: bool = False
     crashed: bool = False
+    elsewhere: bool = False
+    key: str = _KEY
+    at_first: tuple[AnyEvent, ...] = ()
+    while_stopped: tuple[AnyEvent, ...] = ()
 
 
 WORLDS: Final = (
@@ -95,13 +89,35 @@ WORLDS: Final = (
     World(Cause.NOT_SAVED_YET, crashed=True),
     World(Cause.BOUND, bound=True),
     World(Cause.SHARED, shared=True),
+    World(Cause.CHANGED_ELSEWHERE, elsewhere=True),
+    World(
+        Cause.RESOURCE_ANEW,
+        at_first=(
+            OfflineClusterResource(_SERVICE),
+            DeleteClusterResource(_SERVICE),
+            CreateClusterResource(_SERVICE, _GROUPS[_SERVICE]),
+        ),
+    ),
+    World(
+        Cause.OLD_BACKUP,
+        at_first=(BackupClusterDatabase(_BACKUP),),
+        while_stopped=(RestoreClusterDatabase(_BACKUP, HERE, force=True), NodeJoin(THERE)),
+    ),
+    World(Cause.COPY_LOST, while_stopped=(LoseStoredCopy(_SERVICE, _KEY),)),
+    World(Cause.OTHER_VIEW, key="Software\\Wow6432Node\\Setting"),
 )
 """The likelier ones first."""
 
-_KEY, _VALUE = "Software\\Setting", "Value"
-_SERVICE, _GUEST = "Service", "Guest"
-_GROUPS = {_SERVICE: "Group", _GUEST: "Guests"}
-_RIGHT, _WRONG = "right", "wrong"
+
+@dataclass(frozen=True, slots=True)
+class Moment:
+    """An event, and after it: where the service is, its value there, and that of the saved copy."""
+
+    event: AnyEvent
+    owner: str
+    running: bool
+    value: str | None
+    saved: str | None
 
 
 @dataclass(frozen=True, slots=True)
@@ -115,11 +131,12 @@ class Ending:
     owner: str
     nodes: frozenset[str]
     saved: bool
+    moments: tuple[Moment, ...]
 
 
-def endings(course: Course) -> Iterator[Ending]:
-    """Run a course in every world, and give the ends of those in which all was as it was told."""
-    for world in WORLDS:
+def endings(course: Course, causes: Container[Cause]) -> Iterator[Ending]:
+    """Run a course in the worlds of some causes, and give the ends where all was as it was told."""
+    for world in (one for one in WORLDS if one.cause in causes):
         if any(one.happening is Happening.GUEST for one in course) is world.shared:
             ending = _Run(world, course).ending()
             if ending is not None:
@@ -133,10 +150,17 @@ class _Run:
         self.world, self.course = world, course
         self.missing = any(Seen.MISSING in {one.here, one.there} for one in course)
         spoilt = any(one.happening is Happening.SPOIL for one in course)
-        self.first = _RIGHT if spoilt else None if self.missing else _WRONG
+        self.first = RIGHT if spoilt else None if self.missing else WRONG
         self.state = initial_state(self._header())
+        self.moments: list[Moment] = []
         for node in world.blocked:
             self._do(RegSetKeySecurity(node, _KEY, writable=False))
+        self._start()
+        if world.shared:
+            self._do(OnlineClusterResource(_GUEST))
+        self.moments.clear()
+        for event in world.at_first:
+            self._do(event)
         self._start()
 
     def ending(self) -> Ending | None:
@@ -145,17 +169,28 @@ class _Run:
             if not self._take(one):
                 return None
         nodes = frozenset(node for node in (HERE, THERE) if self._value(node) == self._right(node))
-        copy = next(iter(self.state.copies.values()), None)
-        saved = isinstance(copy, RegistryKey) and _text(copy) == self._right(self.owner)
-        return Ending(self.world, self.owner, nodes, saved)
+        saved = self._saved() == self._right(self.owner)
+        return Ending(self.world, self.owner, nodes, saved, tuple(self.moments))
+
+    def _saved(self) -> str | None:
+        copies = (copy for (name, _), copy in self.state.copies.items() if name == fold(_SERVICE))
+        return next((_text(copy) for copy in copies if isinstance(copy, RegistryKey)), None)
 
     @property
     def owner(self) -> str:
         """The node where the service is."""
-        return self.state.nodes[self.state.owner_of(fold(_SERVICE))].name
+        return self.state.nodes[self.state.groups[fold(_GROUPS[_SERVICE])].owner].name
+
+    @property
+    def other(self) -> str:
+        """The node where the service is not."""
+        return THERE if self.owner == HERE else HERE
 
     def _header(self) -> Header:
-        keys: WrittenTree = {_KEY: {} if self.first is None else {_VALUE: self.first}}
+        keys: WrittenTree = {
+            _KEY: {},
+            self.world.key: {} if self.first is None else {_VALUE: self.first},
+        }
         listed = (RegistryCheckpoint(_KEY),)
         cluster = Cluster(
             CLUSTER_FORMAT,
@@ -184,24 +219,28 @@ class _Run:
                     return False
                 self._change()
             case Happening.SPOIL:
-                self._write(_WRONG)
+                self._write(WRONG)
             case Happening.START:
                 self._stop()
+                self._meanwhile()
                 self._start()
             case Happening.MOVE:
-                other = THERE if self.owner == HERE else HERE
+                self._meanwhile()
                 if self.world.crashed:
-                    self._fail_over(self.owner, other)
+                    self._fail_over(self.owner, self.other)
                 else:
-                    self._do(MoveClusterGroup(_GROUPS[_SERVICE], other))
+                    self._do(MoveClusterGroup(_GROUPS[_SERVICE], self.other))
                 self._start()
             case Happening.GUEST:
-                self._do(OnlineClusterResource(_GUEST))
                 self._do(MoveClusterGroup(_GROUPS[_GUEST], self.owner))
             case Happening.WAIT:
                 self._do(CaptureDelayPasses())
-        other = THERE if self.owner == HERE else HERE
-        return self._is_seen(self.owner, one.here) and self._is_seen(other, one.there)
+        return self._is_seen(self.owner, one.here) and self._is_seen(self.other, one.there)
+
+    def _meanwhile(self) -> None:
+        for event in self.world.while_stopped:
+            self._stop()
+            self._do(event)
 
     def _change(self) -> None:
         """Somebody sets the right value; unless told otherwise, the cluster has the service run."""
@@ -215,9 +254,12 @@ class _Run:
             self._start()
 
     def _write(self, value: str) -> None:
-        self._do(RegSetValueEx(self.owner, _KEY, _VALUE, value))
+        node = self.other if self.world.elsewhere else self.owner
+        write = RegSetValueEx(node, self.world.key, _VALUE, value)
+        self._do(write)
         if not self.world.crashed:
             self._do(CaptureDelayPasses())
+            self.moments[-2:] = [replace(self.moments[-1], event=write)]
 
     def _fail_over(self, node: str, other: str) -> None:
         self._do(NodeCrash(node))
@@ -225,26 +267,30 @@ class _Run:
         self._do(NodeJoin(node))
 
     def _start(self) -> None:
-        if self._service_state() is not ResourceState.ONLINE:
+        if not self._is_running():
             self._do(OnlineClusterResource(_SERVICE))
 
     def _stop(self) -> None:
-        if self._service_state() is ResourceState.ONLINE:
+        if self._is_running():
             self._do(OfflineClusterResource(_SERVICE))
 
-    def _service_state(self) -> ResourceState:
-        return self.state.resources[fold(_SERVICE)].state
+    def _is_running(self) -> bool:
+        service = self.state.resources.get(fold(_SERVICE))
+        return service is not None and service.state is ResourceState.ONLINE
 
     def _do(self, event: AnyEvent) -> None:
         """Let an event succeed, which it can in one way only: all is chosen so."""
         outcomes = step(self.state, event, WINDOWS_OBSERVED_RULES)
         (self.state,) = {one.state for one in outcomes if one.status is Status.ERROR_SUCCESS}
+        self.moments.append(
+            Moment(event, self.owner, self._is_running(), self._value(self.owner), self._saved())
+        )
 
     def _right(self, node: str) -> str:
-        return f"{_RIGHT} on {node}" if self.world.bound else _RIGHT
+        return f"{RIGHT} on {node}" if self.world.bound else RIGHT
 
     def _value(self, node: str) -> str | None:
-        key = find(self.state.nodes[fold(node)].registry, parse_path(_KEY))
+        key = find(self.state.nodes[fold(node)].registry, parse_path(self.world.key))
         return None if key is None else _text(key)
 
     def _is_seen(self, node: str, seen: Seen | None) -> bool:
@@ -255,7 +301,7 @@ class _Run:
             case Seen.RIGHT:
                 return value == self._right(node)
             case Seen.WRONG:
-                return value == _WRONG
+                return value == WRONG
             case Seen.MISSING:
                 return value is None
             case Seen.BROKEN:
