@@ -227,8 +227,16 @@ class ModelMachine(RuleBasedStateMachine):
             if owner == name:
                 key = join_path(entry.root)
                 self._happens(events.RegSetValueEx(self._owner(name), key, "v", "last"))
-        for request in how:
-            self._happens(request(name), choice)
+        # What follows an offline has to find it pending; left to chance, it hardly ever does.
+        first, *then = (request(name) for request in how)
+        fitting = [
+            at
+            for at, outcome in enumerate(self.run.outcomes(first))
+            if all(step(outcome.state, event, self.run.rules) for event in then)
+        ]
+        self._happens(first, _pick(fitting, choice) if fitting else choice)
+        for event in then:
+            self._happens(event, choice)
 
     @rule(request=requests, resource=picks, choice=choices)
     def ask(self, request: type[Request], resource: int, choice: int) -> None:
