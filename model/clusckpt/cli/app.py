@@ -1,5 +1,6 @@
 """The application: its commands by name, and what happens to input that cannot be used."""
 
+import re
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -91,7 +92,10 @@ class Command(TyperCommand):
 def _loaded(name: str) -> Any:  # noqa: ANN401 - as above
     alone = typer.Typer(add_completion=False, rich_markup_mode="rich")
     alone.command(name, cls=Command)(getattr(import_module(f"clusckpt.cli.{name}"), name))
-    return get_command(alone)
+    command = get_command(alone)
+    # Typer keeps the line ends of a docstring, and wraps the lines once more.
+    command.help = re.sub(r"(?<=\S)\n(?!\n|Example)", " ", command.help or "")
+    return command
 
 
 UNUSABLE = 2
