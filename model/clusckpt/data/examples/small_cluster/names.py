@@ -4,7 +4,6 @@ Not here: the keys that the 32-bit view shares with the native one, and the link
 `System\CurrentControlSet`.
 """
 
-from functools import cache
 from typing import Final
 
 SEPARATOR: Final = "\\"
@@ -13,13 +12,14 @@ MOST_LEVELS: Final = 512
 _HIVES: Final = ("HKLM", "HKEY_LOCAL_MACHINE")
 
 
-@cache
 def fold(name: str) -> str:
     """The form in which a name is compared: upper case, character by character.
 
     >>> fold("Software"), fold("straße")
     ('SOFTWARE', 'STRAßE')
     """
+    if name.isascii():
+        return name.upper()
     return "".join(upper if len(upper := one.upper()) == 1 else one for one in name)
 
 

@@ -28,6 +28,7 @@ LONGEST_LINE: Final = 64 << 20
 
 PARSE_ERROR, INVALID_REQUEST, METHOD_NOT_FOUND = -32700, -32600, -32601
 INVALID_PARAMS, NOT_READY = -32602, -32000
+INTERNAL_ERROR: Final = -32603
 
 Call = Callable[[Membership, dict[str, Any]], int | dict[str, Any] | None]
 
@@ -69,6 +70,13 @@ class Fault(Exception):
         """Say what is wrong with it."""
         super().__init__(message)
         self.code = code
+
+
+class _Given(dict[str, Any]):
+    """Parameters of a request: one that is missing is the caller's fault, and no other key is."""
+
+    def __missing__(self, name: str) -> None:
+        raise Fault(INVALID_PARAMS, f"the parameter {name!r} is missing")
 
 
 class Service:
@@ -127,7 +135,7 @@ class Service:
 
 def _called(members: Membership, method: str, parameters: dict[str, Any]) -> dict[str, Any]:
     try:
-        answer = CALLS[method](members, {**parameters, "call": method})
+        answer = CALLS[method](members, _Given(parameters, call=method))
     except Refusal as refusal:
         return {"returned": refusal.status}
     return answer if isinstance(answer, dict) else {"returned": answer}
@@ -139,12 +147,13 @@ def respond(service: Service, line: bytes) -> dict[str, Any]:
     try:
         request = _request(line)
         response["id"] = request.get("id")
-        response["result"] = service.answer(request["method"], request.get("params") or {})
+        response["result"] = service.answer(request["method"], _Given(request.get("params") or {}))
     except Fault as fault:
         response["error"] = {"code": fault.code, "message": str(fault)}
-    except NodeEnded as ended:
-        response["error"] = {"code": NOT_READY, "message": str(ended)}
-    except (KeyError, TypeError, ValueError, AttributeError) as wrong:
+    except (NodeEnded, KeyError, TypeError, AttributeError) as failure:
+        # The other codes would say that nothing has happened, and the kit would go on.
+        response["error"] = {"code": INTERNAL_ERROR, "message": repr(failure)}
+    except ValueError as wrong:
         message = f"parameters that are not as the protocol says: {wrong!r}"
         response["error"] = {"code": INVALID_PARAMS, "message": message}
     return response
