@@ -61,7 +61,7 @@ def test_only_so_much_is_tried(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(silence, "MOST_LINES", 1)
     found = silence.silences(IMPOSSIBLE.header, IMPOSSIBLE.lines, WINDOWS_READINGS)
 
-    assert found == silence.Silences((), is_complete=False)
+    assert found == silence.OpenChoices((), is_complete=False)
 
 
 def test_a_choice_that_was_not_asked_for_is_not_tried() -> None:

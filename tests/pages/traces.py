@@ -8,8 +8,8 @@ from clusckpt.oracle import (
     WINDOWS_READINGS,
     Judgement,
     JudgementKind,
+    OpenChoice,
     Report,
-    Silence,
     VerdictKind,
     judge,
 )
@@ -92,7 +92,7 @@ def diagram(told: Trace, rules: Rulebook = MSCS_PAGE_RULES) -> Diagram:
 def not_judged(kind: JudgementKind) -> Judgement:
     """A judgement that is undecided, or unspecified because a single other choice explains it."""
     if kind is JudgementKind.UNSPECIFIED:
-        silence = Silence("mscs-page", AmbiguityID.A1, "optional")
+        silence = OpenChoice("mscs-page", AmbiguityID.A1, "optional")
         return replace(judged(unrestored()).judgement, silences=(silence,))
     report = Report("mscs-page", VerdictKind.UNDECIDED, 1, decisive="look at line 2")
     return Judgement({"mscs-page": report}, ("mscs-page",))

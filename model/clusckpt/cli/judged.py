@@ -15,8 +15,8 @@ from clusckpt.oracle import (
     Evidence,
     Judgement,
     JudgementKind,
+    OpenChoice,
     Report,
-    Silence,
     Violation,
 )
 from clusckpt.pages.judged import Judged, Weighed, together
@@ -100,7 +100,7 @@ def show_verdict(console: Console, judged: Judged) -> None:
             _show_violation(console, judged)
 
 
-def _show_silence(console: Console, name: str, silences: Sequence[Silence]) -> None:
+def _show_silence(console: Console, name: str, silences: Sequence[OpenChoice]) -> None:
     console.print(f"[yellow]unspecified[/yellow] {name}: the documents do not rule it out")
     for one in silences:
         record = AMBIGUITIES[one.ambiguity]

@@ -122,11 +122,13 @@ def prove(  # noqa: PLR0913, PLR0917 - what can be asked for is a parameter each
             status = 0
         else:
             coming = progressing(readings, chosen, jobs, certificates)
-            status = telling(console, coming, form, summary=summary)
+            status = show_verdicts(console, coming, form, summary=summary)
     raise typer.Exit(status)
 
 
-def telling(console: Console, coming: Iterable[Verdict], form: Format, *, summary: bool) -> int:
+def show_verdicts(
+    console: Console, coming: Iterable[Verdict], form: Format, *, summary: bool
+) -> int:
     """Write each verdict as it comes, then the totals; the exit status."""
     began = perf_counter()
     verdicts = []

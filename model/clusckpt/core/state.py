@@ -130,7 +130,7 @@ class Resource(Hashed):
 
     `restored` names the checkpoints restored since it began to come online, `failed` those whose
     restore failed and keeps the good copy from then on (A28), and `saved` those saved since it
-    began to go offline. Of the checkpoints that changed since they were captured, `due` names
+    began to go offline. Of the checkpoints that changed since they were captured, `dirty` names
     those that are still to be captured, and `doubtful` those that may or may not be. `uncaptured`
     names those that an add put on the list and nothing has captured so far (A4, A5), and `severed`
     those whose root was deleted while the resource was online (A45). `left` is the node on which

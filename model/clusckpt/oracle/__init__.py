@@ -30,7 +30,7 @@ from clusckpt.oracle.judgement import (
     with_silences,
 )
 from clusckpt.oracle.replay import replay
-from clusckpt.oracle.underspecified import Silence
+from clusckpt.oracle.underspecified import OpenChoice
 from clusckpt.oracle.verdict import Assumption, Report, VerdictKind, Violation
 
 __all__ = [
@@ -40,8 +40,8 @@ __all__ = [
     "Evidence",
     "Judgement",
     "JudgementKind",
+    "OpenChoice",
     "Report",
-    "Silence",
     "VerdictKind",
     "Violation",
     "evidence",

@@ -230,27 +230,27 @@ _WITHOUT_COPIES: Final[Mapping[RuleID, RuleID]] = MappingProxyType(
 )
 
 
-def told_as(observes: Iterable[Observable]) -> Mapping[RuleID, RuleID]:
+def blamed_instead(observes: Iterable[Observable]) -> Mapping[RuleID, RuleID]:
     """Each of these rules with the one that the oracle names.
 
     Args:
         observes: what the system under test shows.
 
-    >>> told_as(["registry"])[RuleID.CAPTURE_ONLINE].value
+    >>> blamed_instead(["registry"])[RuleID.CAPTURE_ONLINE].value
     'CKPT-RESTORE-BEFORE-ONLINE'
-    >>> RuleID.CAPTURE_ONLINE in told_as(["registry", "stored"])
+    >>> RuleID.CAPTURE_ONLINE in blamed_instead(["registry", "stored"])
     False
     """
     return _ALWAYS if "stored" in observes else _WITHOUT_COPIES
 
 
-def may_be_told(rules: frozenset[RuleID], observes: Iterable[Observable]) -> frozenset[RuleID]:
+def may_be_blamed(rules: frozenset[RuleID], observes: Iterable[Observable]) -> frozenset[RuleID]:
     """The rules that the oracle may name when one of these is broken.
 
-    >>> ", ".join(sorted(may_be_told(frozenset({RuleID.ROOT_DELETED}), ["stored"])))
+    >>> ", ".join(sorted(may_be_blamed(frozenset({RuleID.ROOT_DELETED}), ["stored"])))
     'CKPT-CAPTURE-ONLINE, CKPT-ROOT-DELETED'
     """
-    others = told_as(observes)
+    others = blamed_instead(observes)
     found = rules | {others[rule] for rule in rules if rule in others}
     either = others is _WITHOUT_COPIES and RuleID.RESTORE_BEFORE_ONLINE in found
     return found | {RuleID.CAPTURE_ONLINE} if either else found

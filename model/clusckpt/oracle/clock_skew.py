@@ -88,7 +88,7 @@ def in_every_order(
     window: Window,
     rules: Rulebook,
     skew: float | None,
-    extent: SearchMode = SearchMode.EVERY,
+    mode: SearchMode = SearchMode.EVERY,
 ) -> list[Candidate] | None:
     """The candidates after all lines of a window, in any order that fits; None if none does.
 
@@ -98,7 +98,7 @@ def in_every_order(
     """
     layer: Layer = {frozenset(): candidates}
     for _ in window:
-        layer = _one_more(layer, window, (rules, extent), skew)
+        layer = _one_more(layer, window, (rules, mode), skew)
         if sum(map(len, layer.values())) > LARGEST_SET:
             raise TooManyCandidates
     return layer.get(frozenset(range(len(window))))

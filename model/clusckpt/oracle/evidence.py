@@ -11,7 +11,7 @@ from types import MappingProxyType
 
 from clusckpt.core.rules import rulebook
 from clusckpt.oracle.replay import replay
-from clusckpt.oracle.search_mode import BY_EXTENT
+from clusckpt.oracle.search_mode import SEARCH_ORDER
 from clusckpt.oracle.verdict import VerdictKind
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.trace import Trace
@@ -101,5 +101,5 @@ def explains(reading: Reading, trace: Trace) -> bool:
     True
     """
     rules = rulebook(reading)
-    reports = (replay(trace.header, trace.lines, rules, extent) for extent in BY_EXTENT)
+    reports = (replay(trace.header, trace.lines, rules, mode) for mode in SEARCH_ORDER)
     return any(report.kind is VerdictKind.CONFORMS for report in reports)

@@ -8,7 +8,7 @@ from typing import Final
 
 from clusckpt.core.rules import rulebook
 from clusckpt.oracle.search_mode import SearchMode
-from clusckpt.oracle.underspecified import Silence, reports_on, silences
+from clusckpt.oracle.underspecified import OpenChoice, reports_on, silences
 from clusckpt.oracle.verdict import Report, VerdictKind
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.trace import Header, TraceLine
@@ -60,7 +60,7 @@ class Judgement:
 
     reports: Mapping[str, Report]
     deciding: tuple[str, ...]
-    silences: tuple[Silence, ...] = ()
+    silences: tuple[OpenChoice, ...] = ()
     all_tried: bool = True
 
     @property

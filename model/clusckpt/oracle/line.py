@@ -152,7 +152,7 @@ def followed(
     candidates: list[Candidate],
     line: TraceLine,
     rules: Rulebook,
-    extent: SearchMode = SearchMode.EVERY,
+    mode: SearchMode = SearchMode.EVERY,
     earlier: Observation | None = None,
 ) -> tuple[list[Candidate], Violation | None]:
     """The candidates after a line; if there are none, the violation, and candidates to go on.
@@ -161,7 +161,7 @@ def followed(
         candidates: the states that are possible before the line.
         line: the event, with what it returned and what was observed right after it.
         rules: the rulebook of the reading to judge by.
-        extent: how many of the possible states are followed.
+        mode: how many of the possible states are followed.
         earlier: what was observed right before the line, to tell what the event itself changed.
 
     Raises:
@@ -171,16 +171,16 @@ def followed(
     """
     looked = line.observed is not None and line.observed.logged is not None
     begun = [replace(one, logged=frozenset(), began=one.provenance.clock) for one in candidates]
-    before = reached(begun, rules, extent, with_log=looked)
+    before = reached(begun, rules, mode, with_log=looked)
     every = outcomes(before, line.event, rules)
     returned = [one for one in every if returns(one, line)]
-    possible = reached(returned, rules, extent, with_log=looked, online=seen_online(line))
+    possible = reached(returned, rules, mode, with_log=looked, online=seen_online(line))
     sight = Sight(line, rules.reading)
     wrong = [list(sight.mismatches(one)) for one in possible]
     fitting = [one for one, found in zip(possible, wrong, strict=True) if not found]
     if fitting:
         return fitting, None
-    if extent is SearchMode.LIKELY:
+    if mode is SearchMode.LIKELY:
         raise Unlikely
     if not every:
         return repaired(happened(before, line.event), line.observed), impossible(line)

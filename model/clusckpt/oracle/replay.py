@@ -47,10 +47,10 @@ class Follower:
         rules: Rulebook,
         *,
         goes_on: bool = False,
-        extent: SearchMode = SearchMode.EVERY,
+        mode: SearchMode = SearchMode.EVERY,
     ) -> None:
         """Begin with the cluster of the header."""
-        self._header, self._rules, self._extent = header, rules, extent
+        self._header, self._rules, self._mode = header, rules, mode
         self._most = MOST_VIOLATIONS if goes_on else 1
         self._explained = 0
         self._violations: list[Violation] = []
@@ -81,7 +81,7 @@ class Follower:
             TooManyCandidates: if more states remain possible than are followed.
             TooManyOrders: if more ends of an online are possible than are followed.
         """
-        return followed(self.candidates, line, self._rules, self._extent, self._looked_at)[1]
+        return followed(self.candidates, line, self._rules, self._mode, self._looked_at)[1]
 
     def follow(self, line: TraceLine) -> None:
         """Follow one more line, unless the report is fixed already."""
@@ -89,7 +89,7 @@ class Follower:
             return
         try:
             found, violation = followed(
-                self.candidates, line, self._rules, self._extent, self._looked_at
+                self.candidates, line, self._rules, self._mode, self._looked_at
             )
             if violation is not None and self._header.missing:
                 bridge = bridged(self.candidates, line, self._rules, self._header.missing)
@@ -115,7 +115,7 @@ class Follower:
         found = None
         if len(window) > 1:
             try:
-                found = in_every_order(self.candidates, window, self._rules, skew, self._extent)
+                found = in_every_order(self.candidates, window, self._rules, skew, self._mode)
             except LOST as reason:
                 self._decisive = self._would_decide(reason, window[-1])
                 return
@@ -160,7 +160,7 @@ def replay(
     header: Header,
     lines: Iterable[TraceLine],
     rules: Rulebook,
-    extent: SearchMode = SearchMode.EVERY,
+    mode: SearchMode = SearchMode.EVERY,
 ) -> Report:
     """Follow a trace to its end, to its first violation, or until it cannot be followed.
 
@@ -168,10 +168,10 @@ def replay(
         header: the cluster at the start.
         lines: the events with what was returned and observed; read one at a time.
         rules: the rulebook of the reading to judge by.
-        extent: how many of the possible states are followed; if few are, only a trace that
+        mode: how many of the possible states are followed; if few are, only a trace that
             conforms is judged.
     """
-    follower = Follower(header, rules, extent=extent)
+    follower = Follower(header, rules, mode=mode)
     for window in windows(lines, header.skew):
         follower.follow_window(window)
         if follower.has_ended:

@@ -42,14 +42,14 @@ class Unlikely(Exception):
     """No likely state fits a line; nothing is known of the others."""
 
 
-BY_EXTENT: Final = (SearchMode.LIKELY, SearchMode.EVERY)
+SEARCH_ORDER: Final = (SearchMode.LIKELY, SearchMode.EVERY)
 """What is tried first, and what only if that does not explain a trace."""
 
 
 def reached(
     candidates: Iterable[Candidate],
     rules: Rulebook,
-    extent: SearchMode,
+    mode: SearchMode,
     *,
     with_log: bool = False,
     online: frozenset[Folded] = frozenset(),
@@ -59,15 +59,15 @@ def reached(
     Args:
         candidates: the states that are possible.
         rules: the rulebook of the reading to judge by.
-        extent: whether every such state is wanted, or where the service comes to rest.
+        mode: whether every such state is wanted, or where the service comes to rest.
         with_log: whether states are told apart by what was logged.
         online: resources that were seen online; states in which they are not may be left out.
 
     Raises:
         TooManyCandidates: if every state is wanted, and there are more than are followed.
     """
-    if extent is not SearchMode.LIKELY:
-        most = MOST_FEW if extent is SearchMode.FEW else None
+    if mode is not SearchMode.LIKELY:
+        most = MOST_FEW if mode is SearchMode.FEW else None
         return closed(candidates, rules, with_log=with_log, online=online, most=most)
     known: dict[object, Candidate] = {}
     passed: set[ClusterState] = set()

@@ -124,8 +124,8 @@ def grounds(header: Header, lines: Iterable[TraceLine], rules: Rulebook) -> Grou
         lines: the events with what was returned and observed.
         rules: the rulebook of a reading that explains them.
     """
-    for extent in (SearchMode.LIKELY, SearchMode.FEW):
-        found = _grounds(Follower(header, rules, extent=extent), lines, header.skew)
+    for mode in (SearchMode.LIKELY, SearchMode.FEW):
+        found = _grounds(Follower(header, rules, mode=mode), lines, header.skew)
         if found is not None:
             return found if found.rules or found.is_whole else None
     return None

@@ -25,7 +25,7 @@ def reports_on(
     header: Header,
     lines: Iterable[TraceLine],
     rulebooks: Iterable[Rulebook],
-    extent: SearchMode = SearchMode.EVERY,
+    mode: SearchMode = SearchMode.EVERY,
     *,
     goes_on: bool = False,
 ) -> dict[str, Report]:
@@ -35,11 +35,11 @@ def reports_on(
         header: the cluster at the start.
         lines: the events with what was returned and observed; read no further than needed.
         rulebooks: those of the readings to judge by.
-        extent: how many of the possible states are followed.
+        mode: how many of the possible states are followed.
         goes_on: whether a trace is followed on after its first violation.
     """
     followers = {
-        rules.reading.name: follower_for(header, rules, goes_on=goes_on, extent=extent)
+        rules.reading.name: follower_for(header, rules, goes_on=goes_on, mode=mode)
         for rules in rulebooks
     }
     if followers:
@@ -56,7 +56,7 @@ MOST_LINES: Final = 2_000
 
 
 @dataclass(frozen=True, slots=True)
-class Silence:
+class OpenChoice:
     """A choice that the documents leave open, with which a reading explains a trace."""
 
     reading: str
@@ -65,10 +65,10 @@ class Silence:
 
 
 @dataclass(frozen=True, slots=True)
-class Silences:
+class OpenChoices:
     """The silences that were found; whether every choice was tried, or the trace is too long."""
 
-    found: tuple[Silence, ...] = ()
+    found: tuple[OpenChoice, ...] = ()
     is_complete: bool = True
 
 
@@ -77,7 +77,7 @@ def silences(
     lines: Iterable[TraceLine],
     readings: Sequence[Reading],
     settled: Container[str] = (),
-) -> Silences:
+) -> OpenChoices:
     """The single choices that would explain a trace, next to the first reading that has any.
 
     Args:
@@ -92,9 +92,9 @@ def silences(
         explained = tried.explained(reading, trace)
         if explained == len(trace):
             # The rule is broken further on: every choice would seem to explain what was read.
-            return Silences(is_complete=False)
+            return OpenChoices(is_complete=False)
         near = near_the_end(header, trace[: explained + 1])
-        found: list[Silence] = []
+        found: list[OpenChoice] = []
         for silence in next_to(reading, header, near):
             if silence.ambiguity in settled:
                 continue
@@ -102,10 +102,10 @@ def silences(
             if all(tried.explained(other, part) == len(part) for part in (near, trace)):
                 found.append(silence)
             if tried.lines >= MOST_LINES:
-                return Silences(tuple(found), is_complete=False)
+                return OpenChoices(tuple(found), is_complete=False)
         if found:
-            return Silences(tuple(found))
-    return Silences()
+            return OpenChoices(tuple(found))
+    return OpenChoices()
 
 
 class _Tried:
@@ -123,7 +123,7 @@ class _Tried:
         return explained
 
 
-def next_to(reading: Reading, header: Header, trace: Sequence[TraceLine]) -> Iterator[Silence]:
+def next_to(reading: Reading, header: Header, trace: Sequence[TraceLine]) -> Iterator[OpenChoice]:
     """Every other choice that can make a difference, those that were asked for last first."""
     noted = _Noted(reading.choices)
     asking = rulebook.__wrapped__(replace(reading, choices=noted))
@@ -131,7 +131,7 @@ def next_to(reading: Reading, header: Header, trace: Sequence[TraceLine]) -> Ite
     for ambiguity in reversed(noted.asked):
         for choice in AMBIGUITIES[ambiguity].choices:
             if choice.name != reading[ambiguity]:
-                yield Silence(reading.name, ambiguity, choice.name)
+                yield OpenChoice(reading.name, ambiguity, choice.name)
 
 
 class _Noted(dict[AmbiguityID, str]):

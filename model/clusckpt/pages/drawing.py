@@ -55,7 +55,7 @@ def followed(
     header: Header,
     lines: Iterable[TraceLine],
     rules: Rulebook,
-    extent: SearchMode = SearchMode.EVERY,
+    mode: SearchMode = SearchMode.EVERY,
 ) -> Iterator[FollowedLine]:
     """Every line of a trace, followed under one reading as far as the oracle follows it.
 
@@ -65,7 +65,7 @@ def followed(
     >>> [one.violation is None for one in followed(trace.header, trace.lines, MSCS_PAGE_RULES)]
     [True, False]
     """
-    follower = Follower(header, rules, goes_on=True, extent=extent)
+    follower = Follower(header, rules, goes_on=True, mode=mode)
     for line in lines:
         if _has_ended(follower):
             yield FollowedLine(line, is_followed=False)

@@ -126,7 +126,7 @@ def usual_history() -> Mapping[str, Definition]:
     """What the history symbols are after any action, said with the primes of the other symbols.
 
     >>> sorted(usual_history())
-    ['astray', 'seen', 'tangled', 'unchanged']
+    ['diverged', 'inconsistent', 'seen', 'unchanged']
     """
     before = declare(State, unbounded(), MSCS_PAGE)
     after = declare(State, unbounded(), MSCS_PAGE, PRIME)

@@ -126,7 +126,7 @@ class Collision:
             "with its checkpoint": end.checkpoint(e.loser, e.own_root),
             "the data are the winners": end.registry(e.shared, e.contested) == theirs,
             "the loser left others": end.mine(e.loser, e.own_root, e.contested) == e.ours,
-            "the winner brought them": end.brought(e.shared, e.contested, e.winner),
+            "the winner brought them": end.origin(e.shared, e.contested, e.winner),
         }
 
     def _owners(self, s: State) -> list[Term]:

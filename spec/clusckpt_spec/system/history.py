@@ -1,9 +1,11 @@
 """History: what the theorems speak of and no action depends on.
 
-`tangled`, `seen`, `unchanged` and `astray` follow every action in the same way; some actions say
-more about them. `mine` follows writes, adds and the restore of a database, and deliberately does
+`inconsistent`, `seen`, `unchanged` and `diverged` follow every action in the same way; some
+actions say more about them.
+
+`mine` follows writes, adds and the restore of a database, and deliberately does
 not follow another resource's restore: that difference is what the collision theorem is about.
-`brought` and `carried` say the same of where data come from, whatever waits or fails.
+`origin` and `copy_origin` say the same of where data come from, whatever waits or fails.
 """
 
 from collections.abc import Callable
@@ -46,10 +48,10 @@ def recorded(s: State, after: State) -> State:
         return And(s.unchanged(r, p, k), after.checkpoint(r, p), same)
 
     return after.updated(
-        tangled=lambda r: Or(s.tangled(r), disagreement(after, r)),
+        inconsistent=lambda r: Or(s.inconsistent(r), disagreement(after, r)),
         seen=last_seen,
         unchanged=still_unchanged,
-        astray=lambda r, p: And(after.astray(r, p), running(after, r)),
+        diverged=lambda r, p: And(after.diverged(r, p), running(after, r)),
     )
 
 

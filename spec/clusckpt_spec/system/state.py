@@ -103,10 +103,10 @@ class State(Symbols):
         Role.BACKUP, "resource key key -> data", "copy(r, p, k) in the backup"
     )
 
-    tangled: Symbol = symbol(
+    inconsistent: Symbol = symbol(
         Role.HISTORY,
         "resource -> bool",
-        "tangled(r): two copies of r have at some time disagreed about a key that both cover (A22)",
+        "inconsistent(r): two copies of r have once disagreed about a key that both cover (A22)",
     )
     seen: Symbol = symbol(
         Role.HISTORY,
@@ -118,28 +118,28 @@ class State(Symbols):
         "resource key key -> data",
         "mine(r, p, k): key k under root p as last left there other than by another's restore",
     )
-    astray: Symbol = symbol(
+    diverged: Symbol = symbol(
         Role.HISTORY,
         "resource key -> bool",
-        "astray(r, p): the tree under root p may differ from its copy, and no capture of it waits",
+        "diverged(r, p): the tree under root p may differ from its copy, and no capture waits",
     )
-    brought: Symbol = symbol(
+    origin: Symbol = symbol(
         Role.HISTORY,
         "node key resource -> bool",
-        "brought(n, k, x): what key k holds on node n was put there by a restore for x",
+        "origin(n, k, x): what key k holds on node n was put there by a restore for x",
     )
-    carried: Symbol = symbol(
+    copy_origin: Symbol = symbol(
         Role.HISTORY,
         "resource key key resource -> bool",
-        "carried(r, p, k, x): copy(r, p, k) was taken of what a restore for x had put there",
+        "copy_origin(r, p, k, x): copy(r, p, k) was taken of what a restore for x had put there",
     )
     unchanged: Symbol = symbol(
         Role.HISTORY,
         "resource key key -> bool",
         "unchanged(r, p, k): copy(r, p, k) has been what it is since the backup",
     )
-    backup_tangled: Symbol = symbol(
-        Role.HISTORY, "resource -> bool", "tangled(r) at the time of the backup"
+    backup_inconsistent: Symbol = symbol(
+        Role.HISTORY, "resource -> bool", "inconsistent(r) at the time of the backup"
     )
     backup_seen: Symbol = symbol(
         Role.HISTORY, "resource key key -> data", "seen(r, p, k) at the time of the backup"
@@ -147,10 +147,10 @@ class State(Symbols):
     backup_mine: Symbol = symbol(
         Role.HISTORY, "resource key key -> data", "mine(r, p, k) at the time of the backup"
     )
-    backup_carried: Symbol = symbol(
+    backup_copy_origin: Symbol = symbol(
         Role.HISTORY,
         "resource key key resource -> bool",
-        "carried(r, p, k, x) at the time of the backup",
+        "copy_origin(r, p, k, x) at the time of the backup",
     )
 
 

@@ -28,7 +28,7 @@ from clusckpt_spec.system.actions.restore import (
 from clusckpt_spec.system.capture import exact, severs
 from clusckpt_spec.system.clause import Claim, theorem
 from clusckpt_spec.system.invariants.auxiliary import not_replicated_over
-from clusckpt_spec.system.invariants.page import at_once, not_astray, nothing_waits, untangled
+from clusckpt_spec.system.invariants.page import at_once, consistent, not_diverged, nothing_waits
 from clusckpt_spec.system.state import State, exists, online, running
 from clusckpt_spec.system.symbols import DELETED, Term
 
@@ -109,9 +109,9 @@ def crash_loses_only_what_waits(s: State, t: State, node: Term, r: Term, p: Term
             "stored": s.stored(r, p),
             **at_once(s, "root exists", exists(s, node, p)),
             "covered": s.under(p, k),
-            **untangled(s, r),
+            **consistent(s, r),
             **nothing_waits(s, r, p),
-            **not_astray(s, r, p),
+            **not_diverged(s, r, p),
         },
         t.copy(r, p, k) == s.registry(node, k),
     )
@@ -126,7 +126,7 @@ def offline_finds_all_captured(s: State, t: State, resource: Term, p: Term, k: T
             "stored": s.stored(resource, p),
             "root exists": exists(s, n, p),
             "covered": s.under(p, k),
-            "untangled": Not(s.tangled(resource)),
+            "consistent": Not(s.inconsistent(resource)),
         },
         t.copy(resource, p, k) == s.registry(n, k),
     )
@@ -134,7 +134,7 @@ def offline_finds_all_captured(s: State, t: State, resource: Term, p: Term, k: T
 
 @theorem(RuleID.KB_SAVE_AT_OFFLINE, about=begin_offline, when=saves_at_once, p="key", k="key")
 def offline_saves_every_tree(s: State, t: State, resource: Term, p: Term, k: Term) -> Claim:
-    """An orderly offline leaves in every copy the tree as it is then, tangled or not."""
+    """An orderly offline leaves in every copy the tree as it is then, inconsistent or not."""
     n = s.owner(resource)
     return Claim(
         {
@@ -215,10 +215,10 @@ def backup_takes_everything(s: State, t: State, r: Term, p: Term, k: Term, x: Te
         t.backup_copy(r, p, k) == s.copy(r, p, k),
     )
     known = And(
-        t.backup_tangled(r) == t.tangled(r),
+        t.backup_inconsistent(r) == t.inconsistent(r),
         t.backup_seen(r, p, k) == s.seen(r, p, k),
         t.backup_mine(r, p, k) == s.mine(r, p, k),
-        t.backup_carried(r, p, k, x) == s.carried(r, p, k, x),
+        t.backup_copy_origin(r, p, k, x) == s.copy_origin(r, p, k, x),
         t.unchanged(r, p, k) == s.checkpoint(r, p),
     )
     exist = t.backup_exists(r) == (s.status(r) != DELETED)

@@ -11,7 +11,7 @@ from clusckpt.design.explain import elsewhere
 from clusckpt.design.explain.answers import Answer, Verdict, explain
 from clusckpt.design.explain.elsewhere import kind_of
 from clusckpt.design.explain.kinds import Kind
-from clusckpt.design.explain.telling import told_by
+from clusckpt.design.explain.parsing import told_by
 from clusckpt.design.explain.text import told_as_text
 
 CALLS = Path(__file__).parents[2] / "data" / "calls"

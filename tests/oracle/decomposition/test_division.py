@@ -210,7 +210,7 @@ def test_more_copies_than_are_followed(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(automaton, "LARGEST_SET", 10)
     start, lines = _copies(12)
     every = PartwiseFollower(start, WINDOWS_OBSERVED_RULES)
-    likely = PartwiseFollower(start, WINDOWS_OBSERVED_RULES, extent=SearchMode.LIKELY)
+    likely = PartwiseFollower(start, WINDOWS_OBSERVED_RULES, mode=SearchMode.LIKELY)
     for one in lines:
         every.follow(one)
         likely.follow(one)

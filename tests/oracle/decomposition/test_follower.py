@@ -41,7 +41,7 @@ def test_a_violation_is_known_while_states_are_few(few: int, data: st.DataObject
     header, lines = data.draw(traces(rules))
     plain = Follower(header, rules, goes_on=True)
     with patch.object(search_mode, "MOST_FEW", few):
-        parts = PartwiseFollower(header, rules, goes_on=True, extent=SearchMode.LIKELY)
+        parts = PartwiseFollower(header, rules, goes_on=True, mode=SearchMode.LIKELY)
         for line in lines:
             plain.follow(line)
             parts.follow(line)

@@ -119,8 +119,8 @@ WRONG = line(
 
 
 @pytest.mark.parametrize("reading", [MSCS_PAGE, WINDOWS_OBSERVED])
-@pytest.mark.parametrize("extent", [SearchMode.EVERY, SearchMode.LIKELY])
-def test_the_verdict_of_the_plain_replay(reading: Reading, extent: SearchMode) -> None:
+@pytest.mark.parametrize("mode", [SearchMode.EVERY, SearchMode.LIKELY])
+def test_the_verdict_of_the_plain_replay(reading: Reading, mode: SearchMode) -> None:
     """Whatever is written, restored and seen, a trace gets the verdict of the plain replay."""
     rules, kinds = rulebook(reading), set()
     for seed in range(10):
@@ -128,13 +128,13 @@ def test_the_verdict_of_the_plain_replay(reading: Reading, extent: SearchMode) -
         start = header(chance.choice(CLUSTERS), nodes=chance.choice((NODES, NODES[:1])))
         lines = [*_trace(chance, start, rules, 10), *[WRONG] * (seed % 2)]
         plain = Follower(start, rules)
-        parts = PartwiseFollower(start, rules, extent=extent)
+        parts = PartwiseFollower(start, rules, mode=mode)
         for one in lines:
             plain.follow(one)
             parts.follow(one)
         kinds.add(parts.report().kind)
 
-        if extent is SearchMode.EVERY or parts.report().kind is not VerdictKind.UNDECIDED:
+        if mode is SearchMode.EVERY or parts.report().kind is not VerdictKind.UNDECIDED:
             assert _told(parts.report()) == _told(plain.report())
     assert VerdictKind.CONFORMS in kinds
     assert len(kinds) > 1

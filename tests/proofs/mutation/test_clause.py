@@ -72,8 +72,8 @@ def test_what_is_overwritten_is_not_live() -> None:
     clause = straight(SYSTEM, ACTIONS["restore_database"])
     dead = {entry.name for entry in clause.definitions} - clause.live
 
-    assert "tangled.1" in dead
-    assert "tangled.2" in clause.live
+    assert "inconsistent.1" in dead
+    assert "inconsistent.2" in clause.live
 
 
 def test_dependencies_go_through_other_updates() -> None:

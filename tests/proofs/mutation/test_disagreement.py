@@ -59,5 +59,5 @@ def test_history_is_not_judged(clause: Clause, slips: dict[str, Mutant]) -> None
     calls = TransitionSystem(CALLS, MSCS_PAGE, unbounded())
     answer = straight(calls, next(one for one in CALLS.actions if one.name == "answer"))
 
-    assert Grounds(clause).disagreement(slips["tangled.1/drop-update/0"].clause) is None
+    assert Grounds(clause).disagreement(slips["inconsistent.1/drop-update/0"].clause) is None
     assert {Grounds(answer).disagreement(one.clause) for one in mutants(calls, answer)} == {None}

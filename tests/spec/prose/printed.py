@@ -30,16 +30,16 @@ history
                                  ∧ under(p, key) ∧ exists′(node, p) ∧ under(p, k)
                                  ∧ (k = key ∨ registry(node, p) = absent)
           mine(r, p, k)       otherwise
-      astray′(r, p) ↔
-          astray(r, p)
+      diverged′(r, p) ↔
+          diverged(r, p)
           ∧ ¬(online(r) ∧ owner(r) = node ∧ checkpoint(r, p) ∧ under(p, key)
               ∧ exists′(node, p))
           ∧ running(r)
-      brought′(n, k, x) ↔ brought(n, k, x) ∧ ¬(n = node ∧ k = key)
-      carried′(r, p, k, x) ↔
-          brought′(node, k, x)  if online(r) ∧ owner(r) = node ∧ checkpoint(r, p)
-                                   ∧ under(p, key) ∧ exists′(node, p) ∧ under(p, k)
-          carried(r, p, k, x)   otherwise"""
+      origin′(n, k, x) ↔ origin(n, k, x) ∧ ¬(n = node ∧ k = key)
+      copy_origin′(r, p, k, x) ↔
+          origin′(node, k, x)      if online(r) ∧ owner(r) = node ∧ checkpoint(r, p)
+                                      ∧ under(p, key) ∧ exists′(node, p) ∧ under(p, k)
+          copy_origin(r, p, k, x)  otherwise"""
 
 BEGIN_OFFLINE = """\
 begin_offline(resource : Resource)
@@ -89,10 +89,10 @@ then  stored′(r, p) ↔ stored(r, p) ∨ (r = resource ∧ p = root)
       dirty′(r, p) ↔ dirty(r, p) ∧ ¬(r = resource ∧ p = root)
 
 history
-      astray′(r, p) ↔ astray(r, p) ∧ ¬(r = resource ∧ p = root) ∧ running(r)
-      carried′(r, p, k, x) ↔
-          brought(owner(r), k, x)  if r = resource ∧ p = root ∧ under(p, k)
-          carried(r, p, k, x)      otherwise"""
+      diverged′(r, p) ↔ diverged(r, p) ∧ ¬(r = resource ∧ p = root) ∧ running(r)
+      copy_origin′(r, p, k, x) ↔
+          origin(owner(r), k, x)   if r = resource ∧ p = root ∧ under(p, k)
+          copy_origin(r, p, k, x)  otherwise"""
 
 COMPLETE_ONLINE = """\
 complete_online(resource : Resource)
@@ -115,7 +115,7 @@ history
                                     ∧ under(p, k)
           mine(r, p, k)          otherwise
   in  live-pair
-      astray′(r, p) ↔ (astray(r, p) ∨ r = resource) ∧ running′(r)"""
+      diverged′(r, p) ↔ (diverged(r, p) ∨ r = resource) ∧ running′(r)"""
 
 CAPTURED_WHILE_ONLINE = """\
 for all   r : Resource, p, k : Key
@@ -125,11 +125,11 @@ if        online(r)             (online)
   in      mscs-page, kb174070
           exists(owner(r), p)   (root exists)
   in      mscs-page, kb174070, ms-cmrp, windows-observed, vcs-regrep
-          ¬tangled(r)           (untangled)
+          ¬inconsistent(r)      (consistent)
   in      ms-cmrp, windows-observed, vcs-regrep, live-pair
           ¬dirty(r, p)          (nothing waits)
   in      windows-observed, vcs-regrep, live-pair
-          ¬astray(r, p)         (not astray)
+          ¬diverged(r, p)       (not diverged)
 then      copy(r, p, k) = registry(owner(r), k)"""
 
 COPIES_REST = """\

@@ -397,7 +397,7 @@ def test_forgotten_history_is_unusual() -> None:
     before = declare(State, unbounded(), MSCS_PAGE)
     after = before.updated(status=lambda _: OFFLINE)
 
-    assert unusual(before, after) == ("tangled", "seen", "astray", "unchanged")
+    assert unusual(before, after) == ("inconsistent", "seen", "diverged", "unchanged")
 
 
 @pytest.mark.parametrize(

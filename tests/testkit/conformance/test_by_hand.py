@@ -5,8 +5,8 @@ import pytest
 from clusckpt.core.rules import MSCS_PAGE_RULES
 from clusckpt.testkit.conformance import Program, execute
 from clusckpt.testkit.conformance.by_hand import programs_by_hand
-from clusckpt.testkit.conformance.judged_run import Course
-from clusckpt.testkit.conformance.watching import telling
+from clusckpt.testkit.conformance.judged_run import JudgedRun
+from clusckpt.testkit.conformance.watching import decisive_parts
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_spec.formats.adapter import ObserveParams, ResetParams
 from clusckpt_spec.formats.cluster import (
@@ -63,11 +63,11 @@ def test_what_is_known_is_not_asked(
     before: tuple[AnyEvent, ...], event: AnyEvent, asked: ObserveParams
 ) -> None:
     """Only what the call may have changed is looked at, and not what was just written."""
-    course = Course(Program(START, ()), [MSCS_PAGE_RULES])
+    run = JudgedRun(Program(START, ()), [MSCS_PAGE_RULES])
     for number, earlier in enumerate(before, start=2):
-        course.follow(TraceLine(number, earlier, "ERROR_SUCCESS"))
+        run.follow(TraceLine(number, earlier, "ERROR_SUCCESS"))
 
-    assert telling(course, TraceLine(9, event, "ERROR_SUCCESS"), ALL) == asked
+    assert decisive_parts(run, TraceLine(9, event, "ERROR_SUCCESS"), ALL) == asked
 
 
 def test_each_program_tests_something_new() -> None:

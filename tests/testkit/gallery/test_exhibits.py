@@ -14,7 +14,7 @@ from clusckpt.testkit.gallery import EXHIBITS, Exhibit, Kind
 from clusckpt.testkit.gallery.exhibit import UNSEEN_BUGS, UNSEEN_CHOICES
 from clusckpt.testkit.gallery.generated import GENERATED_BUGS
 from clusckpt.testkit.gallery.over_cluster import OVER_CLUSTER
-from clusckpt.testkit.gallery.over_model import MODEL_BUGS, OVER_MODEL, TOLD_AS
+from clusckpt.testkit.gallery.over_model import ALSO_BROKEN, MODEL_BUGS, OVER_MODEL
 from clusckpt.testkit.planted import GALLERY, LEGAL_BUT_ODD
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.register import RuleID
@@ -91,12 +91,12 @@ def test_every_ambiguity_has_an_exhibit() -> None:
 
 def test_lists_of_further_rules_are_short() -> None:
     """A verdict may name few further rules, none of them twice, each with a reason."""
-    assert {name: EXHIBITS[name].told_as for name in TOLD_AS} == {
-        name: tuple(rules) for name, rules in TOLD_AS.items()
+    assert {name: EXHIBITS[name].also_broken for name in ALSO_BROKEN} == {
+        name: tuple(rules) for name, rules in ALSO_BROKEN.items()
     }
     for one in EXHIBITS.values():
-        assert one.rule not in one.told_as
-        assert len(one.told_as) <= 2 or one in GENERATED_BUGS
+        assert one.rule not in one.also_broken
+        assert len(one.also_broken) <= 2 or one in GENERATED_BUGS
 
 
 @pytest.mark.parametrize(

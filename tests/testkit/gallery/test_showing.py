@@ -44,7 +44,7 @@ def made(kind: Kind, found: str, **further: object) -> Showing:
 
 def as_odd(name: str) -> Exhibit:
     """A bug that is exhibited as if it were allowed."""
-    return replace(EXHIBITS[name], kind=Kind.ODD, rule=None, told_as=())
+    return replace(EXHIBITS[name], kind=Kind.ODD, rule=None, also_broken=())
 
 
 @pytest.mark.parametrize("name", CAUGHT)

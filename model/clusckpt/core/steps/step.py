@@ -7,7 +7,6 @@ from clusckpt.core.rules import MSCS_PAGE_RULES, Rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import codes, internal, lifecycle, ownership, quorum, registry_writes
 from clusckpt.core.steps import quorum as database
-from clusckpt.core.steps import registry_writes as hindrances
 from clusckpt.core.steps.outcome import Outcome
 from clusckpt.core.steps.side_effects import with_side_effects
 from clusckpt_spec.formats import events
@@ -21,10 +20,10 @@ _HANDLERS: dict[type[events.Event], Handler] = {
     events.RegDeleteValue: registry_writes.delete_value,
     events.RegDeleteTree: registry_writes.delete_tree,
     events.CryptGenKey: registry_writes.generate_keys,
-    events.RegOpenKeyEx: hindrances.open_key,
-    events.RegCloseKey: hindrances.close_key,
-    events.RegSetKeySecurity: hindrances.set_key_security,
-    events.CryptSetProvParam: hindrances.set_container_security,
+    events.RegOpenKeyEx: registry_writes.open_key,
+    events.RegCloseKey: registry_writes.close_key,
+    events.RegSetKeySecurity: registry_writes.set_key_security,
+    events.CryptSetProvParam: registry_writes.set_container_security,
     events.ClusterResourceControl: codes.control_resource,
     events.CreateClusterResource: lifecycle.create_resource,
     events.OnlineClusterResource: lifecycle.bring_online,

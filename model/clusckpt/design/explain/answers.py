@@ -64,7 +64,7 @@ _CHECKPOINT: Final = "a checkpoint (a saved copy of registry keys that the clust
 def explain(told: Told) -> Answer:
     """Explain what became of a setting.
 
-    >>> from clusckpt.design.explain.telling import told_by
+    >>> from clusckpt.design.explain.parsing import told_by
     >>> explain(told_by("I set the port while the service was stopped. After the start it was back."
     ... )).causes
     (<Cause.CHANGED_WHILE_STOPPED: 'changed while stopped'>,)

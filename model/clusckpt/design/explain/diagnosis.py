@@ -25,7 +25,7 @@ REMARKABLE: Final = frozenset(
 def possible(told: Told) -> list[Ending]:
     """The ends of every world in which all is as it was told, without causes that nothing needs.
 
-    >>> from clusckpt.design.explain.telling import told_by
+    >>> from clusckpt.design.explain.parsing import told_by
     >>> causes_of(possible(told_by("Whichever node I repair, the other one breaks.")))
     (<Cause.BOUND: 'bound'>,)
     """

@@ -84,7 +84,7 @@ def told_by_trace(header: Header, lines: Iterable[TraceLine]) -> Told | None:
     A few likely states suffice for most traces; only if they do not, every state is followed.
     """
     first = list(islice(lines, MOST_LINES))
-    likely = Follower(header, WINDOWS_OBSERVED_RULES, goes_on=True, extent=SearchMode.LIKELY)
+    likely = Follower(header, WINDOWS_OBSERVED_RULES, goes_on=True, mode=SearchMode.LIKELY)
     told = _followed(likely, header, first)
     if not likely.has_ended and not likely.has_violations:
         return told

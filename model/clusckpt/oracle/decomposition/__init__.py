@@ -12,9 +12,9 @@ __all__ = ["PartwiseFollower", "SeparateFollower", "follower_for"]
 
 
 def follower_for(
-    header: Header, rules: Rulebook, *, goes_on: bool = False, extent: SearchMode = SearchMode.EVERY
+    header: Header, rules: Rulebook, *, goes_on: bool = False, mode: SearchMode = SearchMode.EVERY
 ) -> PartwiseFollower | SeparateFollower:
     """Begin to follow a trace, in the way that is quick for one with or without missing lines."""
-    if header.missing and extent is SearchMode.EVERY:
+    if header.missing and mode is SearchMode.EVERY:
         return SeparateFollower(header, rules, goes_on=goes_on)
-    return PartwiseFollower(header, rules, goes_on=goes_on, extent=extent)
+    return PartwiseFollower(header, rules, goes_on=goes_on, mode=mode)

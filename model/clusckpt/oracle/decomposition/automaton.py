@@ -96,14 +96,14 @@ class Automaton:
     def __init__(
         self,
         rules: Rulebook,
-        extent: SearchMode = SearchMode.EVERY,
+        mode: SearchMode = SearchMode.EVERY,
         parents: Container[FoldedPath | None] = (),
     ) -> None:
         """Know nothing yet; `remembered` counts the candidates and lines that are known.
 
         `parents` are the keys over checkpoint roots.
         """
-        self._rules, self._extent = rules, extent
+        self._rules, self._mode = rules, mode
         self._numbering = Numbering(parents)
         # Where a restore mixes what it finds with the copy, it matters what trees hold.
         self._copies_whole = rules.replacement is replaced and not rules.leaves_keys_out
@@ -146,7 +146,7 @@ class Automaton:
         """
         if known.held is None:
             return list(known.set.candidates)
-        most = MOST_LIKELY if self._extent is SearchMode.LIKELY else LARGEST_SET + 1
+        most = MOST_LIKELY if self._mode is SearchMode.LIKELY else LARGEST_SET + 1
         found = list(islice(self._with_trees(known.set, known.held), most))
         if len(found) > LARGEST_SET:
             raise TooManyCandidates
@@ -208,7 +208,7 @@ class Automaton:
         if place is None:
             return ()
         if place not in before.written:
-            every = reached(before.candidates, self._rules, self._extent)
+            every = reached(before.candidates, self._rules, self._mode)
             spots = {spot: None for one in every if (spot := _spot(one, place))}
             if any(spot.depth < access.shared for spot in spots):
                 raise CreatesAbove
@@ -290,7 +290,7 @@ class Automaton:
             found |= held[number]
         if len(found) <= LARGEST_SET:
             return found
-        if self._extent is SearchMode.LIKELY:
+        if self._mode is SearchMode.LIKELY:
             return held[numbers[-1]]
         raise TooManyCandidates
 
@@ -335,18 +335,18 @@ class Automaton:
         """The candidates after a line, with their history; None if the line fits none."""
         candidates = list(before)
         if has_event:
-            found, violation = followed(candidates, line, self._rules, self._extent)
+            found, violation = followed(candidates, line, self._rules, self._mode)
             if violation is not None:
                 return None
         else:
             sight = Sight(line, self._rules.reading)
-            every = reached(candidates, self._rules, self._extent)
+            every = reached(candidates, self._rules, self._mode)
             found = [one for one in every if not any(sight.mismatches(one))]
         return [Candidate(one.state, self._history(one.provenance)) for one in found] or None
 
     def _history(self, provenance: Provenance) -> Provenance:
         """Which rules put a state there: told of a violation, which likely states never show."""
-        return NO_PROVENANCE if self._extent is SearchMode.LIKELY else later(provenance)
+        return NO_PROVENANCE if self._mode is SearchMode.LIKELY else later(provenance)
 
 
 def _spot(candidate: Candidate, place: Place) -> Spot | None:

@@ -33,11 +33,11 @@ class Division:
         layout: Layout,
         factors: Factors,
         rules: Rulebook,
-        extent: SearchMode = SearchMode.EVERY,
+        mode: SearchMode = SearchMode.EVERY,
     ) -> None:
         """Begin with the states of the parts."""
-        self._layout, self._rules, self._extent = layout, rules, extent
-        self._automaton = Automaton(rules, extent, layout.parents)
+        self._layout, self._rules, self._mode = layout, rules, mode
+        self._automaton = Automaton(rules, mode, layout.parents)
         self._routes: dict[bytes, tuple[Access, ...] | None] = {}
         self._followed = 0
         self._begin(factors)
@@ -72,7 +72,7 @@ class Division:
         """
         route = routed(line, self._layout, self._platform)
         parts = range(len(self._parts)) if route is None else [stop.part for stop in route]
-        return followed(self._together(parts), line, self._rules, self._extent, earlier)[1]
+        return followed(self._together(parts), line, self._rules, self._mode, earlier)[1]
 
     def follow(
         self, line: TraceLine, earlier: Observation | None = None
@@ -97,8 +97,8 @@ class Division:
             route = None
         if route is None:
             every = self._together(range(len(self._parts)))
-            return followed(every, line, self._rules, self._extent, earlier)
-        if after is None and self._extent is SearchMode.LIKELY:
+            return followed(every, line, self._rules, self._mode, earlier)
+        if after is None and self._mode is SearchMode.LIKELY:
             raise Unlikely
         if after is None:
             return self._broken(line, [one.stop.part for one in route], earlier)
@@ -134,7 +134,7 @@ class Division:
     ) -> tuple[list[Candidate] | None, Violation | None]:
         """What a line violates that fits no state of the parts that it concerns."""
         together = self._together(parts)
-        found, violation = followed(together, line, self._rules, self._extent, earlier)
+        found, violation = followed(together, line, self._rules, self._mode, earlier)
         others = [part for part in range(len(self._parts)) if part not in parts]
         self._followed += 1
         factors = factored(found, self._layout, parts)
@@ -150,14 +150,14 @@ class Division:
         return self._multiplied([self._rested(part) for part in parts])
 
     def _multiplied(self, sets: Sequence[Sequence[Candidate]]) -> list[Candidate]:
-        return multiplied(sets, self._shared, self._extent)
+        return multiplied(sets, self._shared, self._mode)
 
     def _rested(self, part: int) -> Sequence[Candidate]:
         """The candidates of a part, with what the service may have done since its last line."""
         candidates = self._automaton.candidates(self._parts[part])
         if self._reached[part] == self._followed:
             return candidates
-        return reached(candidates, self._rules, self._extent)
+        return reached(candidates, self._rules, self._mode)
 
     def _forget(self) -> None:
         self._automaton.forget()
@@ -165,15 +165,15 @@ class Division:
             Known(self._automaton.set_of(one.set.candidates), one.held) for one in self._parts
         ]
 
-    def search(self, extent: SearchMode) -> None:
+    def search(self, mode: SearchMode) -> None:
         """Go on from here with more of the possible states, or with fewer."""
-        self._extent, self._automaton = extent, Automaton(self._rules, extent, self._layout.parents)
+        self._mode, self._automaton = mode, Automaton(self._rules, mode, self._layout.parents)
         self._forget()
 
     def again(self, layout: Layout, factors: Factors) -> "Division":
         """A division that begins with other states; what was learnt of the same parts is kept."""
         if layout != self._layout:
-            return Division(layout, factors, self._rules, self._extent)
+            return Division(layout, factors, self._rules, self._mode)
         self._begin(factors)
         return self
 
@@ -182,7 +182,7 @@ def divided(
     candidates: Sequence[Candidate],
     rules: Rulebook,
     earlier: Division | None = None,
-    extent: SearchMode = SearchMode.EVERY,
+    mode: SearchMode = SearchMode.EVERY,
 ) -> Division | None:
     """The division that begins with some candidates; None if they cannot be told apart exactly.
 
@@ -190,7 +190,7 @@ def divided(
         candidates: the states of the cluster that are possible.
         rules: the rulebook of the reading to judge by.
         earlier: a division of the same cluster, which this one may learn from.
-        extent: how many of the possible states are followed.
+        mode: how many of the possible states are followed.
     """
     layout = _layout_of(candidates[0])
     if layout is None or any(_layout_of(one) != layout for one in candidates[1:]):
@@ -200,7 +200,7 @@ def divided(
         return None
     if earlier is not None:
         return earlier.again(layout, factors)
-    return Division(layout, factors, rules, extent)
+    return Division(layout, factors, rules, mode)
 
 
 def _layout_of(candidate: Candidate) -> Layout | None:

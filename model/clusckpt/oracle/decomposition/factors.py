@@ -158,7 +158,7 @@ def factored(
 
 
 def multiplied(
-    sets: Sequence[Iterable[Candidate]], shared: Shared, extent: SearchMode = SearchMode.EVERY
+    sets: Sequence[Iterable[Candidate]], shared: Shared, mode: SearchMode = SearchMode.EVERY
 ) -> list[Candidate]:
     """Every combination of candidates of several parts, as candidates of one cluster.
 
@@ -168,7 +168,7 @@ def multiplied(
         TooManyCandidates: if there are more than are followed.
     """
     lists = [tuple(one) for one in sets]
-    if extent is SearchMode.LIKELY:
+    if mode is SearchMode.LIKELY:
         most = max(map(len, lists))
         return [
             _together([one[min(at, len(one) - 1)] for one in lists], shared) for at in range(most)

@@ -55,13 +55,13 @@ class PartwiseFollower(Follower):
         rules: Rulebook,
         *,
         goes_on: bool = False,
-        extent: SearchMode = SearchMode.EVERY,
+        mode: SearchMode = SearchMode.EVERY,
     ) -> None:
         """Begin with the cluster of the header."""
-        super().__init__(header, rules, goes_on=goes_on, extent=extent)
+        super().__init__(header, rules, goes_on=goes_on, mode=mode)
         self._is_divisible = header.skew is None and not header.missing
-        if extent is SearchMode.LIKELY and self._is_divisible:
-            self._extent = SearchMode.FEW
+        if mode is SearchMode.LIKELY and self._is_divisible:
+            self._mode = SearchMode.FEW
         self._earlier: Division | None = None
         self._division: Division | None = None
         self._divide()
@@ -113,20 +113,20 @@ class PartwiseFollower(Follower):
 
     def _lose(self, reason: Exception, line: TraceLine) -> None:
         """Where states are no longer few, likely ones are followed from there on."""
-        if self._extent is not SearchMode.FEW:
+        if self._mode is not SearchMode.FEW:
             super()._lose(reason, line)
             return
         self._search(SearchMode.LIKELY)
         self.follow(line)
 
-    def _search(self, extent: SearchMode) -> None:
-        self._extent, self._earlier = extent, None
+    def _search(self, mode: SearchMode) -> None:
+        self._mode, self._earlier = mode, None
         if self._division is not None:
-            self._division.search(extent)
+            self._division.search(mode)
 
     def _divide_again(self) -> None:
         """Follow parts apart if they are not; after a violation, every state is needed."""
-        if self._extent is SearchMode.FEW and self.has_violations:
+        if self._mode is SearchMode.FEW and self.has_violations:
             self._search(SearchMode.EVERY)
         if self._division is None:
             self._divide()
@@ -136,7 +136,7 @@ class PartwiseFollower(Follower):
         self._division = None
         few = len(self.candidates) <= MOST_DIVIDED
         if few and self._is_divisible and not self.has_ended:
-            self._division = divided(self.candidates, self._rules, self._earlier, self._extent)
+            self._division = divided(self.candidates, self._rules, self._earlier, self._mode)
             self._earlier = self._division or self._earlier
 
 

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from clusckpt.core.rules import rulebook
-from clusckpt.oracle.blame import may_be_told
+from clusckpt.oracle.blame import may_be_blamed
 from clusckpt.testkit.conformance.execution import execute
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.programs import callable_events, scenarios_for
@@ -32,7 +32,7 @@ def programs_by_hand(
     programs = [*map(simplest, aims)]
     tested = [_tested(program, capabilities, reading) for program in programs]
     known: frozenset[RuleID] = frozenset()
-    wanted = may_be_told(rules, capabilities.observes) or frozenset(RuleID)
+    wanted = may_be_blamed(rules, capabilities.observes) or frozenset(RuleID)
     for rule in (one for one in RuleID if one in wanted):
         able = [at for at, one in enumerate(tested) if rule in one - known]
         if able:

@@ -10,9 +10,9 @@ from clusckpt.core.rules import Rulebook
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_checks import ClusterNames, event_faults
 from clusckpt.files.trace_file import parse_line
-from clusckpt.testkit.conformance.judged_run import Course, Execution
+from clusckpt.testkit.conformance.judged_run import Execution, JudgedRun
 from clusckpt.testkit.conformance.program import Program
-from clusckpt.testkit.conformance.watching import telling, wanted
+from clusckpt.testkit.conformance.watching import decisive_parts, wanted
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault, SystemUnderTest
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats import events
@@ -39,31 +39,31 @@ def execute(
         sparing: look only at what the oracle cannot know without it.
     """
     fault = None
-    course = Course(program, rulebooks)
+    run = JudgedRun(program, rulebooks)
     try:
-        course = _set_up(system, course)
-        for line in _lines(system, capabilities, course, sparing=sparing):
-            course.follow(line)
-            if course.has_ended:
+        run = _set_up(system, run)
+        for line in _lines(system, capabilities, run, sparing=sparing):
+            run.follow(line)
+            if run.has_ended:
                 break
     except SystemFault as error:
         fault = error.fault
-    return course.execution(fault)
+    return run.execution(fault)
 
 
-def _set_up(system: SystemUnderTest, course: Course) -> Course:
+def _set_up(system: SystemUnderTest, run: JudgedRun) -> JudgedRun:
     """Set the cluster up as far as the system supports it; if it does not, there are no calls."""
-    program, rulebooks = course.program, [*course.rulebooks.values()]
+    program, rulebooks = run.program, [*run.rulebooks.values()]
     refused = 0
     for start in _starts(program.start):
         with _refusals() as refusals:
             system.reset(start)
         if not refusals:
-            able = Course(Program(start, program.events), rulebooks)
+            able = JudgedRun(Program(start, program.events), rulebooks)
             able.unsupported["reset"] += refused
             return able
         refused += 1
-    unable = Course(Program(program.start, ()), rulebooks)
+    unable = JudgedRun(Program(program.start, ()), rulebooks)
     unable.unsupported["reset"] += refused
     return unable
 
@@ -97,25 +97,25 @@ def _refusals() -> Iterator[list[Fault]]:
 
 
 def _lines(
-    system: SystemUnderTest, capabilities: Capabilities, course: Course, *, sparing: bool
+    system: SystemUnderTest, capabilities: Capabilities, run: JudgedRun, *, sparing: bool
 ) -> Iterator[TraceLine]:
     """Make each call that can happen, look at the cluster after it, and tell both as a line."""
-    program = course.program
+    program = run.program
     asked = wanted(program, capabilities.observes)
     names = ClusterNames.of(program.start.cluster)
     number = 2
     for event in program.events:
-        if next(event_faults(event, names), None) or not course.can_happen(event):
-            course.skipped += 1
+        if next(event_faults(event, names), None) or not run.can_happen(event):
+            run.skipped += 1
             continue
         with _refusals() as refusals:
             answer = system.call(event)
         if refusals:
-            course.unsupported[_named(event)] += 1
+            run.unsupported[_named(event)] += 1
             continue
         beside = _beside(event, asked)
         if sparing:
-            beside = telling(course, TraceLine(number, event, answer.returned), beside)
+            beside = decisive_parts(run, TraceLine(number, event, answer.returned), beside)
         seen = system.observe(beside)
         yield _checked(number, event, answer, seen, names)
         number += 1

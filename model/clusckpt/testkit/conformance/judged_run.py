@@ -1,4 +1,4 @@
-"""The course of a program: its trace so far, and what each reading makes of it."""
+"""The run of a program: its trace so far, and what each reading makes of it."""
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
@@ -88,7 +88,7 @@ def is_undecided(execution: Execution) -> bool:
     return VerdictKind.UNDECIDED in kinds and VerdictKind.CONFORMS not in kinds
 
 
-class Course:
+class JudgedRun:
     """The trace so far, with a follower for each reading."""
 
     def __init__(self, program: Program, rulebooks: Sequence[Rulebook]) -> None:

@@ -11,7 +11,7 @@ import msgspec
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.oracle import VerdictKind
-from clusckpt.oracle.blame import told_as
+from clusckpt.oracle.blame import blamed_instead
 from clusckpt.testkit.conformance.catalogue import CATALOGUE
 from clusckpt.testkit.conformance.programs import callable_events
 from clusckpt.testkit.conformance.run import Finding, Result
@@ -60,7 +60,10 @@ def why_not(rule: RuleID, result: Result) -> str:
         return "no reading that judges has this rule"
     if result.plan.rules and rule not in result.plan.rules:
         return "the run was asked for other rules"
-    seen, shown = told_as(["stored"]).get(rule), told_as(result.capabilities.observes).get(rule)
+    seen, shown = (
+        blamed_instead(["stored"]).get(rule),
+        blamed_instead(result.capabilities.observes).get(rule),
+    )
     if shown is not None:
         unseen = "" if shown is seen else "the implementation does not show its stored copies, and "
         return f"{unseen}a breach shows as one of {shown}"
@@ -196,7 +199,7 @@ def _reading(result: Result, name: str) -> ReadingResult:
 
 
 def _record(finding: Finding, result: Result) -> FindingRecord:
-    told = told_as(result.capabilities.observes)
+    told = blamed_instead(result.capabilities.observes)
     instead_of = {one for one in result.plan.rules if told.get(one) is finding.rule}
     reports = finding.execution.judgement.reports
     seen = [reports[name].violation for name in finding.readings if name in reports]

@@ -21,7 +21,7 @@ from clusckpt.core.state import ClusterState
 from clusckpt.core.steps.restoring import TooManyOrders
 from clusckpt.oracle.candidates import TooManyCandidates
 from clusckpt.oracle.line import followed
-from clusckpt.testkit.conformance.judged_run import Course
+from clusckpt.testkit.conformance.judged_run import JudgedRun
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.systems.model_view import StateView, observation_of
 from clusckpt_spec.api.control_codes import ControlCode, control_code
@@ -180,7 +180,7 @@ Plain = Any
 """A part of an observation, or of what is asked for, as JSON has it."""
 
 
-def telling(course: Course, line: TraceLine, asked: ObserveParams) -> ObserveParams:
+def decisive_parts(run: JudgedRun, line: TraceLine, asked: ObserveParams) -> ObserveParams:
     """Of all that can be looked at, what a call may have changed, or what is not known.
 
     What is the same in every state that remains possible, before the call and after it and under
@@ -188,12 +188,12 @@ def telling(course: Course, line: TraceLine, asked: ObserveParams) -> ObservePar
     along with a group that has moved. Where too many states remain possible, all is looked at.
 
     Args:
-        course: the course up to the call.
+        run: the run up to the call.
         line: the call with its status; it has not been followed yet.
         asked: all that can be looked at.
     """
     try:
-        states = list(_possible(course, line))
+        states = list(_possible(run, line))
     except (TooManyCandidates, TooManyOrders):
         return asked
     views = [observation_of(StateView(state), asked, reading) for state, reading in states]
@@ -208,13 +208,13 @@ def telling(course: Course, line: TraceLine, asked: ObserveParams) -> ObservePar
     return msgspec.convert(open_parts, ObserveParams)
 
 
-def _possible(course: Course, line: TraceLine) -> Iterator[tuple[ClusterState, Reading]]:
+def _possible(run: JudgedRun, line: TraceLine) -> Iterator[tuple[ClusterState, Reading]]:
     """The states after a call and, unless somebody wrote it himself, those before it."""
     written = isinstance(line.event, RegistryWrite | CryptGenKey)
-    for name, follower in course.followers.items():
+    for name, follower in run.followers.items():
         if follower.has_ended:
             continue
-        rules = course.rulebooks[name]
+        rules = run.rulebooks[name]
         after, _ = followed(follower.candidates, line, rules)
         for candidate in after if written else (*follower.candidates, *after):
             yield candidate.state, rules.reading

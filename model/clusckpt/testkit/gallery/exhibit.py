@@ -24,7 +24,7 @@ class Exhibit:
         judged_by: the one reading that the kit judges it by.
         system: makes the implementation; it has not been initialized.
         rule: the rule that a bug breaks.
-        told_as: further rules that a verdict may name, each broken along with it.
+        also_broken: further rules that a verdict may name, each broken along with it.
         ambiguities: those in which it chooses otherwise than the reading that judges it.
     """
 
@@ -35,13 +35,13 @@ class Exhibit:
     judged_by: Reading
     system: Callable[[], SystemUnderTest]
     rule: RuleID | None = None
-    told_as: tuple[RuleID, ...] = ()
+    also_broken: tuple[RuleID, ...] = ()
     ambiguities: frozenset[AmbiguityID] = frozenset()
 
     @property
     def right_rules(self) -> frozenset[RuleID]:
         """The rules for which it is rightly caught; none for an oddity."""
-        return frozenset(self.told_as if self.rule is None else (self.rule, *self.told_as))
+        return frozenset(self.also_broken if self.rule is None else (self.rule, *self.also_broken))
 
 
 _SETTLED: Final = "a call is answered when all that it sets going has ended"

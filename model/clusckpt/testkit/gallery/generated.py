@@ -46,7 +46,7 @@ def _bug(
     name: str, description: str, rules: tuple[RuleID, ...], made: Callable[[], SystemUnderTest]
 ) -> Exhibit:
     return Exhibit(
-        name, Kind.BUG, OVER, description, WINDOWS_OBSERVED, made, rules[0], told_as=rules[1:]
+        name, Kind.BUG, OVER, description, WINDOWS_OBSERVED, made, rules[0], also_broken=rules[1:]
     )
 
 

@@ -26,7 +26,7 @@ def _system(option: str, name: str) -> ProcessSystem:
     return ProcessSystem([sys.executable, str(adapter), "--delay", DELAY, option, name])
 
 
-def _bug(name: str, description: str, rule: RuleID, *told_as: RuleID) -> Exhibit:
+def _bug(name: str, description: str, rule: RuleID, *also_broken: RuleID) -> Exhibit:
     system = partial(_system, "--bug", name)
     return Exhibit(
         f"small cluster {name}",
@@ -36,7 +36,7 @@ def _bug(name: str, description: str, rule: RuleID, *told_as: RuleID) -> Exhibit
         WINDOWS_OBSERVED,
         system,
         rule,
-        told_as,
+        also_broken,
     )
 
 

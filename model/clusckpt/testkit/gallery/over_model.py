@@ -26,7 +26,7 @@ _R = RuleID
 _RESTORED = "what is seen is a tree or container that is not as a restore would leave it"
 _VIEW = "the first copy that the add takes is of the wrong tree"
 
-TOLD_AS: Final[Mapping[str, Mapping[RuleID, str]]] = MappingProxyType(
+ALSO_BROKEN: Final[Mapping[str, Mapping[RuleID, str]]] = MappingProxyType(
     {
         "lose checkpoints in a backup": {
             _R.RESTORE_BEFORE_ONLINE: "it shows when an online finds no copy after the restore",
@@ -101,7 +101,7 @@ def _system(one: PlantedBug | LegalButOdd) -> ModelSystem:
 
 
 def _bug(one: PlantedBug) -> Exhibit:
-    told = tuple(TOLD_AS.get(one.name, {}))
+    told = tuple(ALSO_BROKEN.get(one.name, {}))
     follows, judge = one.rulebook.reading, one.judged_by
     return Exhibit(
         name=one.name,
@@ -111,7 +111,7 @@ def _bug(one: PlantedBug) -> Exhibit:
         judged_by=judge,
         system=partial(_system, one),
         rule=one.rule,
-        told_as=told,
+        also_broken=told,
         ambiguities=frozenset(each for each in AmbiguityID if follows[each] != judge[each]),
     )
 
@@ -139,7 +139,7 @@ def _wrong_choice(
     ambiguity: AmbiguityID,
     choice: str,
     rule: RuleID,
-    *told_as: RuleID,
+    *also_broken: RuleID,
     judged_by: Reading = MSCS_PAGE,
 ) -> Exhibit:
     (meaning,) = (one.meaning for one in AMBIGUITIES[ambiguity].choices if one.name == choice)
@@ -151,7 +151,7 @@ def _wrong_choice(
         judged_by,
         partial(ModelSystem, _choosing(judged_by, {ambiguity: choice})),
         rule,
-        told_as,
+        also_broken,
         frozenset({ambiguity}),
     )
 

@@ -127,7 +127,7 @@ def _nested(keys: Iterable[FoldedPath]) -> Iterator[tuple[Place, Place]]:
 Cut = tuple[Header, Lines]
 
 
-def connected(header: Header, lines: Lines, telling: TraceLine) -> Iterator[Cut]:
+def connected(header: Header, lines: Lines, violating: TraceLine) -> Iterator[Cut]:
     """Parts of a trace that may hold whatever bears on its last line, the smallest first.
 
     The first one has only the resources whose roots or containers the last line speaks of, and what
@@ -138,16 +138,16 @@ def connected(header: Header, lines: Lines, telling: TraceLine) -> Iterator[Cut]
     Args:
         header: the cluster at the start.
         lines: the trace.
-        telling: the last line with no more than what contradicts the rules.
+        violating: the last line with no more than what contradicts the rules.
     """
     platform = header.cluster.platform
-    if any(part[0] == "backup_files" for part in parts(telling)):
+    if any(part[0] == "backup_files" for part in parts(violating)):
         return  # a backup holds files of every resource
     named = [places_of(line.event, platform) for line in lines]
     seen = [_seen(line, header.cluster) for line in lines]
     alone = {frozenset({place}) for places in seen for place in places}
     tied = list(ties(header.cluster, {*filter(None, named), *alone}))
-    told = named[-1] | _seen(telling, header.cluster)
+    told = named[-1] | _seen(violating, header.cluster)
     yield _cut(header, lines, _closest(tied, told))
     sets = connected_sets(tied)
     near = _reached(sets, told)

@@ -9,7 +9,7 @@ owners that were seen go together with their events.
 
 Most lines of a long trace are about other things, or the same happens again later. So of events
 that differ in nothing but a value only the last ones are kept at first, and of these what is
-connected with the telling part of the last line.
+connected with the violating part of the last line.
 """
 
 from collections import Counter
@@ -59,7 +59,7 @@ def rough_cuts(header: Header, lines: Lines, violation: Violation) -> Iterator[C
         lines: the trace; its last line breaks the rule.
         violation: what that line violates.
     """
-    told, most = telling(lines[-1], violation), 1
+    told, most = violating_part(lines[-1], violation), 1
     while len(lines) > SHORT and len(kept := latest(lines, most)) < len(lines):
         for near, (*earlier, last) in connected(header, kept, told):
             yield near, (*map(without_contents, earlier), last)
@@ -94,7 +94,7 @@ def latest(lines: Lines, most: int) -> Lines:
     return tuple(reversed(found))
 
 
-def telling(line: TraceLine, violation: Violation) -> TraceLine:
+def violating_part(line: TraceLine, violation: Violation) -> TraceLine:
     """The line with that part only of what came out which the violation speaks of.
 
     >>> from clusckpt_spec.formats.events import NodeCrash
@@ -102,7 +102,7 @@ def telling(line: TraceLine, violation: Violation) -> TraceLine:
     >>> from clusckpt_spec.register import RuleID
     >>> seen = Observation({"A": "Failed", "B": "Online"})
     >>> found = Violation(2, "NodeCrash", "state of B: Online", (), RuleID.FAILOVER)
-    >>> telling(TraceLine(2, NodeCrash("N1"), 0, seen), found).observed.states
+    >>> violating_part(TraceLine(2, NodeCrash("N1"), 0, seen), found).observed.states
     {'B': 'Online'}
     """
     if violation.got.startswith("returned "):

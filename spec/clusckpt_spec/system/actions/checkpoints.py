@@ -33,8 +33,8 @@ def add_checkpoint(s: State, resource: Term, root: Term) -> Step:
         restored=lambda r, p: Or(s.restored(r, p), And(added(r, p), online(s, r))),
         seen=lambda r, p, k: local(r, p, k, s.seen(r, p, k)),
         mine=lambda r, p, k: local(r, p, k, s.mine(r, p, k)),
-        astray=lambda r, p: And(s.astray(r, p), Not(added(r, p))),
-        carried=lambda r, p, k, x: And(s.carried(r, p, k, x), Not(added(r, p))),
+        diverged=lambda r, p: And(s.diverged(r, p), Not(added(r, p))),
+        copy_origin=lambda r, p, k, x: And(s.copy_origin(r, p, k, x), Not(added(r, p))),
     )
     guard = And(
         s.status(resource) != DELETED,
@@ -122,7 +122,7 @@ def recreate(s: State, resource: Term) -> Step:
     after = copied(s, remade).updated(
         seen=lambda r, p, k: local(r, p, k, s.seen(r, p, k)),
         mine=lambda r, p, k: local(r, p, k, s.mine(r, p, k)),
-        carried=lambda r, p, k, x: And(s.carried(r, p, k, x), Not(remade(r, p))),
+        copy_origin=lambda r, p, k, x: And(s.copy_origin(r, p, k, x), Not(remade(r, p))),
     )
     guard = And(s.status(resource) != DELETED, s.up(node))
     return Step(guard=guard, after=recorded(s, after))

@@ -20,10 +20,10 @@ def backup(s: State) -> Step:
         backup_stored=s.stored,
         backup_copy=s.copy,
         unchanged=lambda r, p, _: s.checkpoint(r, p),
-        backup_tangled=s.tangled,
+        backup_inconsistent=s.inconsistent,
         backup_seen=s.seen,
         backup_mine=s.mine,
-        backup_carried=s.carried,
+        backup_copy_origin=s.copy_origin,
     )
     return Step(guard=Exists([n], s.up(n)), after=after)
 
@@ -54,10 +54,10 @@ def restore_database(s: State, node: Term) -> Step:
         ),
     )
     after = restored.updated(
-        tangled=s.backup_tangled,
+        inconsistent=s.backup_inconsistent,
         seen=s.backup_seen,
         mine=s.backup_mine,
-        carried=s.backup_carried,
+        copy_origin=s.backup_copy_origin,
         unchanged=lambda r, p, _: s.backup_checkpoint(r, p),
     )
     only_active = And(s.up(node), ForAll([n], Implies(s.up(n), n == node)))

@@ -6,7 +6,7 @@ from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.actions.lifecycle import with_status
-from clusckpt_spec.system.capture import changed_between, either_way, gone_astray, restored_over
+from clusckpt_spec.system.capture import changed_between, diverging, either_way, restored_over
 from clusckpt_spec.system.clause import Step, action
 from clusckpt_spec.system.history import recorded
 from clusckpt_spec.system.state import State, above, exists, overlap, pending
@@ -51,8 +51,8 @@ def restore(s: State, resource: Term, root: Term) -> Step:
         registry=tree,
         restored=lambda r, p: Or(own(r, p), s.restored(r, p)),
         dirty=lambda r, p: And(s.dirty(r, p), Not(own(r, p))),
-        astray=lambda r, p: And(s.astray(r, p), Not(own(r, p))),
-        brought=brought_there(s, resource, root, node),
+        diverged=lambda r, p: And(s.diverged(r, p), Not(own(r, p))),
+        origin=origin_after_restore(s, resource, root, node),
     )
     after = restored_over(s, changed_between(s, after, node, changed), node, changed)
     free = ForAll([k], Implies(s.under(root, k), Not(s.blocked(node, k))))
@@ -73,14 +73,14 @@ def with_copy(s: State, resource: Term, root: Term, node: Term, k: Term) -> Term
     )
 
 
-def brought_there(s: State, resource: Term, root: Term, node: Term) -> Symbol:
+def origin_after_restore(s: State, resource: Term, root: Term, node: Term) -> Symbol:
     """Whose restore put there what is on a node, once a copy has replaced the tree there."""
 
-    def brought(n: Term, k: Term, x: Term) -> Term:
+    def origin(n: Term, k: Term, x: Term) -> Term:
         replaced = And(n == node, s.under(root, k))
-        return If(replaced, x == resource, s.brought(n, k, x))
+        return If(replaced, x == resource, s.origin(n, k, x))
 
-    return brought
+    return origin
 
 
 @action(RuleID.RESTORE_BEFORE_ONLINE, when=restores, resource="resource", root="key", key="key")
@@ -92,7 +92,7 @@ def fail_restore(s: State, resource: Term, root: Term, key: Term) -> Step:
 
     after = s.updated(
         restored=lambda r, p: Or(s.restored(r, p), own(r, p)),
-        astray=lambda r, p: Or(s.astray(r, p), own(r, p)),
+        diverged=lambda r, p: Or(s.diverged(r, p), own(r, p)),
     )
     if s.reading[AmbiguityID.A25] == "fatal":
         after = with_status(s, resource, FAILED)
@@ -134,7 +134,7 @@ def complete_online(s: State, resource: Term) -> Step:
         done = ForAll([p], Implies(waited(resource, p), s.restored(resource, p)))
         guard = And(guard, done)
     else:
-        after = after.updated(astray=lambda r, p: Or(s.astray(r, p), r == resource))
+        after = after.updated(diverged=lambda r, p: Or(s.diverged(r, p), r == resource))
     return Step(guard=guard, after=recorded(s, after))
 
 
@@ -161,9 +161,9 @@ def replicate(s: State, resource: Term, root: Term, node: Term) -> Step:
         registry=lambda n, k: If(
             n == node, with_copy(s, resource, root, node, k), s.registry(n, k)
         ),
-        brought=brought_there(s, resource, root, node),
+        origin=origin_after_restore(s, resource, root, node),
     )
-    after = gone_astray(s, after, node, changed)
+    after = diverging(s, after, node, changed)
     guard = And(s.status(resource) != DELETED, s.stored(resource, root), other)
     return Step(guard=guard, after=recorded(s, after))
 

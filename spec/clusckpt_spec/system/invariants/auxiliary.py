@@ -15,7 +15,7 @@ from clusckpt_spec.system.symbols import Term
 
 def not_replicated_over(s: State, r: Term, p: Term) -> Mapping[str, Term]:
     """The premise, where products replicate to any node, that none did so over this tree."""
-    return {} if restores(s.reading) else {"not astray": Not(s.astray(r, p))}
+    return {} if restores(s.reading) else {"not diverged": Not(s.diverged(r, p))}
 
 
 @invariant(RuleID.CAPTURE_ONLINE, RuleID.KB_SAVE_AT_OFFLINE, r="resource", p="key", k="key")
@@ -47,13 +47,13 @@ def saved_is_the_tree(s: State, r: Term, p: Term, k: Term) -> Claim:
 
 
 @invariant(RuleID.RESTORE_BEFORE_ONLINE, r="resource", p="key", q="key", k="key")
-def untangled_copies_agree(s: State, r: Term, p: Term, q: Term, k: Term) -> Claim:
-    """Two copies of an untangled resource agree about every key that both cover."""
+def consistent_copies_agree(s: State, r: Term, p: Term, q: Term, k: Term) -> Claim:
+    """Two copies of a consistent resource agree about every key that both cover."""
     return Claim(
         {
             "stored": And(s.stored(r, p), s.stored(r, q)),
             "covered": And(s.under(p, k), s.under(q, k)),
-            "untangled": Not(s.tangled(r)),
+            "consistent": Not(s.inconsistent(r)),
         },
         s.copy(r, p, k) == s.copy(r, q, k),
     )
@@ -61,12 +61,12 @@ def untangled_copies_agree(s: State, r: Term, p: Term, q: Term, k: Term) -> Clai
 
 @invariant(RuleID.RESTORE_DATABASE, r="resource", p="key", q="key", k="key")
 def backup_copies_agree(s: State, r: Term, p: Term, q: Term, k: Term) -> Claim:
-    """Two copies in the backup agree, if the resource was untangled then."""
+    """Two copies in the backup agree, if the resource was consistent then."""
     return Claim(
         {
             "stored": And(s.backup_stored(r, p), s.backup_stored(r, q)),
             "covered": And(s.under(p, k), s.under(q, k)),
-            "untangled": Not(s.backup_tangled(r)),
+            "consistent": Not(s.backup_inconsistent(r)),
         },
         s.backup_copy(r, p, k) == s.backup_copy(r, q, k),
     )
@@ -79,7 +79,7 @@ def backup_is_as_seen_then(s: State, r: Term, p: Term, k: Term) -> Claim:
         {
             "stored": s.backup_stored(r, p),
             "covered": s.under(p, k),
-            "untangled": Not(s.backup_tangled(r)),
+            "consistent": Not(s.backup_inconsistent(r)),
         },
         s.backup_copy(r, p, k) == s.backup_seen(r, p, k),
     )
@@ -92,7 +92,7 @@ def backup_holds_own_data(s: State, r: Term, p: Term, k: Term) -> Claim:
         {
             "stored": s.backup_stored(r, p),
             "covered": s.under(p, k),
-            "untangled": Not(s.backup_tangled(r)),
+            "consistent": Not(s.backup_inconsistent(r)),
             "no conflict": s.alone(r),
         },
         s.backup_copy(r, p, k) == s.backup_mine(r, p, k),
@@ -102,7 +102,7 @@ def backup_holds_own_data(s: State, r: Term, p: Term, k: Term) -> Claim:
 AUXILIARY = (
     seen_while_online,
     saved_is_the_tree,
-    untangled_copies_agree,
+    consistent_copies_agree,
     backup_copies_agree,
     backup_is_as_seen_then,
     backup_holds_own_data,

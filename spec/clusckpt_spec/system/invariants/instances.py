@@ -1,6 +1,6 @@
 """Instances: without a conflict, nobody else's data reach a resource, under any reading.
 
-The collision theorem. `brought` and `carried` follow where data come from: a restore for a
+The collision theorem. `origin` and `copy_origin` follow where data come from: a restore for a
 resource marks what it puts on a node, a write takes the mark away, and a capture carries it into
 the copy. What an add, or the recovery tool, finds on a node becomes the resource's own. So it
 holds also where captures wait and failed restores are survived, and data may be older ones.
@@ -29,9 +29,9 @@ def alone_means_apart(s: State, r: Term, q: Term, i: Term, j: Term, n: Term) -> 
 
 
 @invariant(RuleID.INSTANCES, n="node", k="key", x="resource")
-def brought_by_who_may(s: State, n: Term, k: Term, x: Term) -> Claim:
+def origin_is_a_possible_owner(s: State, n: Term, k: Term, x: Term) -> Claim:
     """Data are put on a node only for a resource that it can host, where that may get a root."""
-    return Claim({"brought": s.brought(n, k, x)}, And(s.covers(x, k), s.possible(x, n)))
+    return Claim({"origin": s.origin(n, k, x)}, And(s.covers(x, k), s.possible(x, n)))
 
 
 @invariant(RuleID.INSTANCES, r="resource", p="key", k="key", x="resource")
@@ -45,7 +45,7 @@ def tree_is_nobody_elses(s: State, r: Term, p: Term, k: Term, x: Term) -> Claim:
             "no conflict": s.alone(r),
             "another": x != r,
         },
-        Not(s.brought(s.owner(r), k, x)),
+        Not(s.origin(s.owner(r), k, x)),
     )
 
 
@@ -59,7 +59,7 @@ def copy_is_nobody_elses(s: State, r: Term, p: Term, k: Term, x: Term) -> Claim:
             "no conflict": s.alone(r),
             "another": x != r,
         },
-        Not(s.carried(r, p, k, x)),
+        Not(s.copy_origin(r, p, k, x)),
     )
 
 
@@ -73,13 +73,13 @@ def backup_is_nobody_elses(s: State, r: Term, p: Term, k: Term, x: Term) -> Clai
             "no conflict": s.alone(r),
             "another": x != r,
         },
-        Not(s.backup_carried(r, p, k, x)),
+        Not(s.backup_copy_origin(r, p, k, x)),
     )
 
 
 INSTANCES = (
     alone_means_apart,
-    brought_by_who_may,
+    origin_is_a_possible_owner,
     tree_is_nobody_elses,
     copy_is_nobody_elses,
     backup_is_nobody_elses,

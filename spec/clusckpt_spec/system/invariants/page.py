@@ -1,7 +1,7 @@
 """The rules of the page as invariants, in the page's order.
 
 "The copy" of a root is on the quorum; "the tree" is what the owner's registry has under it. The
-premise `untangled` says that no two copies of the resource have ever disagreed about a key that
+premise `consistent` says that no two copies of the resource have ever disagreed about a key that
 both cover: the documents do not say which of them is restored last (A22).
 """
 
@@ -22,18 +22,18 @@ def nothing_waits(s: State, r: Term, p: Term) -> Mapping[str, Term]:
     return {"nothing waits": Not(s.dirty(r, p))} if may_wait(s.reading) else {}
 
 
-def not_astray(s: State, r: Term, p: Term) -> Mapping[str, Term]:
+def not_diverged(s: State, r: Term, p: Term) -> Mapping[str, Term]:
     """The premise, where a tree can differ from its copy unnoticed, that this does not (A24, A25).
 
     A restore that failed and was survived leaves such a tree, and so does what a product that
     restores nothing at an online finds there.
     """
-    return {} if faithful(s.reading) else {"not astray": Not(s.astray(r, p))}
+    return {} if faithful(s.reading) else {"not diverged": Not(s.diverged(r, p))}
 
 
-def untangled(s: State, r: Term) -> Mapping[str, Term]:
+def consistent(s: State, r: Term) -> Mapping[str, Term]:
     """The premise, where copies are restored one over the other, that they agree (A22)."""
-    return {"untangled": Not(s.tangled(r))} if restores(s.reading) else {}
+    return {"consistent": Not(s.inconsistent(r))} if restores(s.reading) else {}
 
 
 def at_once(s: State, name: str, premise: Term) -> Mapping[str, Term]:
@@ -55,9 +55,9 @@ def captured_while_online(s: State, r: Term, p: Term, k: Term) -> Claim:
             "stored": s.stored(r, p),
             **at_once(s, "root exists", exists(s, n, p)),
             "covered": s.under(p, k),
-            **untangled(s, r),
+            **consistent(s, r),
             **nothing_waits(s, r, p),
-            **not_astray(s, r, p),
+            **not_diverged(s, r, p),
         },
         s.copy(r, p, k) == s.registry(n, k),
     )
@@ -72,7 +72,7 @@ def copy_is_as_last_seen(s: State, r: Term, p: Term, k: Term) -> Claim:
         {
             "stored": s.stored(r, p),
             "covered": s.under(p, k),
-            "untangled": Not(s.tangled(r)),
+            "consistent": Not(s.inconsistent(r)),
         },
         s.copy(r, p, k) == s.seen(r, p, k),
     )
@@ -86,7 +86,7 @@ def offline_change_overwritten(s: State, r: Term, p: Term, k: Term) -> Claim:
             "coming online": pending(s, r),
             "restored": s.restored(r, p),
             "covered": s.under(p, k),
-            "untangled": Not(s.tangled(r)),
+            "consistent": Not(s.inconsistent(r)),
         },
         s.registry(s.owner(r), k) == s.seen(r, p, k),
     )
@@ -123,9 +123,9 @@ def restored_is_the_copy(s: State, r: Term, p: Term, k: Term) -> Claim:
             **at_once(s, "coming online", pending(s, r)),
             "restored": s.restored(r, p),
             "covered": s.under(p, k),
-            "untangled": Not(s.tangled(r)),
+            "consistent": Not(s.inconsistent(r)),
             **nothing_waits(s, r, p),
-            **not_astray(s, r, p),
+            **not_diverged(s, r, p),
         },
         s.registry(s.owner(r), k) == s.copy(r, p, k),
     )
@@ -160,7 +160,7 @@ def own_data_while_online(s: State, r: Term, p: Term, k: Term) -> Claim:
             "checkpointed": s.checkpoint(r, p),
             "root exists": exists(s, n, p),
             "covered": s.under(p, k),
-            "untangled": Not(s.tangled(r)),
+            "consistent": Not(s.inconsistent(r)),
             "no conflict": s.alone(r),
         },
         s.registry(n, k) == s.mine(r, p, k),
@@ -174,7 +174,7 @@ def own_data_in_copy(s: State, r: Term, p: Term, k: Term) -> Claim:
         {
             "stored": s.stored(r, p),
             "covered": s.under(p, k),
-            "untangled": Not(s.tangled(r)),
+            "consistent": Not(s.inconsistent(r)),
             "no conflict": s.alone(r),
         },
         s.copy(r, p, k) == s.mine(r, p, k),

@@ -131,9 +131,9 @@ def nothing_is_saved_in_between(s: State, r: Term, p: Term) -> Claim:
 
 
 @invariant(RuleID.RESTORE_BEFORE_ONLINE, when=faithful, r="resource", p="key")
-def nothing_goes_astray(s: State, r: Term, p: Term) -> Claim:
-    """Where a failed restore is fatal, and every change noticed, no tree goes astray."""
-    return Claim({}, Not(s.astray(r, p)))
+def nothing_diverges(s: State, r: Term, p: Term) -> Claim:
+    """Where a failed restore is fatal, and every change noticed, no tree diverges."""
+    return Claim({}, Not(s.diverged(r, p)))
 
 
 @invariant(RuleID.IN_BACKUP, r="resource", p="key", k="key")
@@ -172,7 +172,7 @@ SHAPE = (
     saved_only_while_stopping,
     nothing_waits_to_be_captured,
     nothing_is_saved_in_between,
-    nothing_goes_astray,
+    nothing_diverges,
     unchanged_means_listed,
     backup_lists_what_it_stores,
     backup_lists_are_sound,

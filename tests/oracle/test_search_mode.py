@@ -81,7 +81,7 @@ def test_likely_states_are_possible() -> None:
     for name in bundled_names():
         trace = bundled_trace(name)
         every = Follower(trace.header, WINDOWS_OBSERVED_RULES)
-        few = Follower(trace.header, WINDOWS_OBSERVED_RULES, extent=SearchMode.LIKELY)
+        few = Follower(trace.header, WINDOWS_OBSERVED_RULES, mode=SearchMode.LIKELY)
         for line in trace.lines:
             every.follow(line)
             few.follow(line)
