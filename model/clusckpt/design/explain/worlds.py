@@ -7,6 +7,7 @@ have been seen in it. A world in which something else would have been seen is ru
 
 from collections.abc import Container, Iterator
 from dataclasses import dataclass, replace
+from functools import cache
 from typing import Final
 
 from clusckpt.core.names import fold, parse_path
@@ -138,9 +139,14 @@ def endings(course: Course, causes: Container[Cause]) -> Iterator[Ending]:
     """Run a course in the worlds of some causes, and give the ends where all was as it was told."""
     for world in (one for one in WORLDS if one.cause in causes):
         if any(one.happening is Happening.GUEST for one in course) is world.shared:
-            ending = _Run(world, course).ending()
+            ending = _ending(world, course)
             if ending is not None:
                 yield ending
+
+
+@cache  # each question that might be asked runs the same few courses again
+def _ending(world: World, course: Course) -> Ending | None:
+    return _Run(world, course).ending()
 
 
 class _Run:
