@@ -65,7 +65,7 @@ def test_what_was_observed_needs_these_readings(name: str) -> None:
         ("rc17-shared-provider-key", 3, {"Key": "of A"}, "CKPT-RESTORE-BEFORE-ONLINE"),
         ("kb188674-mark-overwritten", 6, {}, "CKPT-OFFLINE-OVERWRITTEN"),
         ("kb290651-subkeys-only", 5, {"Start": 4}, "CKPT-RESTORE-BEFORE-ONLINE"),
-        ("kb912397-removed-and-added", 7, {"Enabled": 0}, "CKPT-RESTORE-BEFORE-ONLINE"),
+        ("kb912397-removed-and-added", 7, {"Enabled": 0}, "CKPT-KB-CAPTURE-AT-ADD"),
         ("kb912397-setting-comes-back", 7, {"Enabled": 1}, "CKPT-OFFLINE-OVERWRITTEN"),
         ("suhde2009-failed-state", 9, {"Enabled": 1}, "CKPT-OFFLINE-OVERWRITTEN"),
     ],
@@ -104,7 +104,7 @@ def test_a_key_that_is_made_anew_is_not_followed(tmp_path: Path) -> None:
     report = _verdict(lines, WINDOWS_OBSERVED_RULES, tmp_path)
 
     assert report.violation is not None
-    assert report.violation.rule == "CKPT-RESTORE-BEFORE-ONLINE"
+    assert report.violation.rule == "CKPT-CAPTURE-ONLINE"
     assert report.violation.allowed == ("SOFTWARE\\Probe on NODE2: Intent = 'v5'",)
 
 

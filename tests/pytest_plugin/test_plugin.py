@@ -90,14 +90,24 @@ def test_the_example_of_the_manual(pytester: pytest.Pytester) -> None:
             "* 4. Group G is moved to N2 (MoveClusterGroup)",
             "*   got      Software?Acme on N2: Port = 1",
             "*   allowed  Software?Acme on N2: Port = 2",
-            "*   because  CKPT-RESTORE-BEFORE-ONLINE Restore before online: “If the resource *",
+            "*   because  CKPT-CAPTURE-ONLINE Capture on change while online: “Whenever *",
             "*MsCS*learn.microsoft.com*",
+            "*   or else  CKPT-RESTORE-BEFORE-ONLINE; the stored copy of * would tell",
             "*Captured trace for clusckpt check call*",
             '{"call":"MoveClusterGroup",*',
             "2 traces followed: 1 conforms, 1 violates",
-            "2 rules exercised: CKPT-ONLINE-STATES, CKPT-RESTORE-BEFORE-ONLINE",
+            "* rules exercised: CKPT-CAPTURE-ONLINE, *CKPT-ONLINE-STATES, CKPT-RESTORE-BEFORE-ONLINE",
         ]
     )
+
+
+@pytest.mark.parametrize("expected", ["CKPT-CAPTURE-ONLINE", "CKPT-RESTORE-BEFORE-ONLINE"])
+def test_either_rule_may_be_expected(pytester: pytest.Pytester, expected: str) -> None:
+    """Where nobody saw the stored copy, a test of a bad system passes with both rules."""
+    last, block = "    oracle.saw(MoveClusterGroup(", f'    with oracle.breaks("{expected}"):\n    '
+    pytester.makepyfile(FORGETFUL.replace(last, block + last))
+
+    pytester.runpytest_inprocess().assert_outcomes(passed=1)
 
 
 def test_the_example_of_the_first_page(pytester: pytest.Pytester) -> None:

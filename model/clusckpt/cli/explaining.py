@@ -44,7 +44,7 @@ def told_by_options(
     names: Names,
     *,
     running: bool | None,
-    running_on: str,
+    running_on: str = "",
     then: Then | None,
     listed: bool | None,
     right: str | None,

@@ -251,6 +251,4 @@ def may_be_blamed(rules: frozenset[RuleID], observes: Iterable[Observable]) -> f
     'CKPT-CAPTURE-ONLINE, CKPT-ROOT-DELETED'
     """
     others = blamed_instead(observes)
-    found = rules | {others[rule] for rule in rules if rule in others}
-    either = others is _WITHOUT_COPIES and RuleID.RESTORE_BEFORE_ONLINE in found
-    return found | {RuleID.CAPTURE_ONLINE} if either else found
+    return rules | {others[rule] for rule in rules if rule in others}

@@ -45,16 +45,19 @@ def capture_or_restore(
     path, values = canonical(parse_path(key)), seen.registry[node][key]
     shown = {(fold(name), fold(root)) for name, roots in seen.stored.items() for root in roots}
     unseen = [
-        f'the stored copy of {entry.given} of {resource.name} ("stored")'
+        (f'the stored copy of {entry.given} of {resource.name} ("stored")', moment, rule)
         for name, resource in after.state.hosted_on(fold(node))
         for checkpoint, entry in resource.checkpoints.items()
         if entry.root and lies_under(entry.folded_root, fold_path(path))
         if (name, fold(entry.given)) not in shown
-        for _, where, rule in after.provenance.rules(Part.COPY, name)
+        for moment, where, rule in after.provenance.rules(Part.COPY, name)
         if where == checkpoint and rule in _CAPTURES
     ]
     if not unseen:
         return RuleID.RESTORE_BEFORE_ONLINE, None
+    copy, _, last = max(unseen)
+    # A save at offline only makes up for a capture; an add takes a copy of its own.
+    capture = last if last is RuleID.KB_CAPTURE_AT_ADD else RuleID.CAPTURE_ONLINE
 
     def held(candidate: Candidate) -> RegistryKey | None:
         return find(candidate.state.nodes[fold(node)].registry, path)
@@ -64,8 +67,8 @@ def capture_or_restore(
         and _has_the_same_types(held(after), values)
         and not any(observed_matches(held(one), values) for one in before)
     ):
-        return RuleID.CAPTURE_ONLINE, OtherRule(RuleID.RESTORE_BEFORE_ONLINE, min(unseen))
-    return RuleID.RESTORE_BEFORE_ONLINE, OtherRule(RuleID.CAPTURE_ONLINE, min(unseen))
+        return capture, OtherRule(RuleID.RESTORE_BEFORE_ONLINE, copy)
+    return RuleID.RESTORE_BEFORE_ONLINE, OtherRule(capture, copy)
 
 
 def _has_the_same_types(key: RegistryKey | None, seen: ObservedKey) -> bool:

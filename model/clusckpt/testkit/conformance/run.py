@@ -12,7 +12,7 @@ from typing import Final
 import msgspec
 
 from clusckpt.oracle import PRODUCT_READINGS, VerdictKind
-from clusckpt.oracle.blame import may_be_blamed
+from clusckpt.oracle.blame import blamed_instead, may_be_blamed
 from clusckpt.testkit.conformance.by_hand import programs_by_hand
 from clusckpt.testkit.conformance.judged_run import Execution
 from clusckpt.testkit.conformance.program import Program, shortened
@@ -324,7 +324,9 @@ class _Conductor:
 
     def _matters(self, rule: RuleID) -> bool:
         rules, observes = self.plan.rules, self.session.capabilities.observes
-        return not rules or rule in may_be_blamed(rules, observes)
+        # Without stored copies, what is blamed on a capture may have been the restore.
+        either = {rule, blamed_instead(observes).get(rule)} if "stored" not in observes else {rule}
+        return not rules or not either.isdisjoint(may_be_blamed(rules, observes))
 
     def _note_refuted(self, execution: Execution) -> None:
         for name, report in execution.judgement.reports.items():
