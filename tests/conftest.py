@@ -1,5 +1,7 @@
 """How Hypothesis runs here, and which tests are left to a run of their own."""
 
+import gc
+
 import pytest
 from hypothesis import settings
 
@@ -21,3 +23,9 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     for item in items:
         if item.name in THOROUGH:
             item.add_marker("thorough")
+
+
+def pytest_collection_finish() -> None:
+    """Spare the garbage collector the tests themselves, which stay to the end."""
+    gc.freeze()
+    gc.set_threshold(20_000)

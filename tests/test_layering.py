@@ -9,6 +9,7 @@ function or under `TYPE_CHECKING` counts as much as one at the top.
 import ast
 from collections.abc import Iterator
 from dataclasses import dataclass
+from functools import cache
 from graphlib import TopologicalSorter
 from pathlib import Path
 
@@ -140,9 +141,12 @@ def modules_of(package: str) -> list[Module]:
     return found
 
 
+_parsed = cache(ast.parse)
+
+
 def imports_of(module: Module) -> Iterator[Import]:
     """Every import that the module's source states, wherever it stands."""
-    pending: list[tuple[ast.AST, bool]] = [(ast.parse(module.source), False)]
+    pending: list[tuple[ast.AST, bool]] = [(_parsed(module.source), False)]
     while pending:
         node, in_function = pending.pop()
         for target in _targets(node, module):

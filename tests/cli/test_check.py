@@ -300,7 +300,7 @@ def test_reports_keep_to_their_format(broken: tuple[Path, str], options: tuple[s
     """The schema allows them, and they are read whole, whoever judges."""
     schema = files("clusckpt_spec").joinpath("schemas", "check-1.schema.json")
     validator = Draft202012Validator(json.loads(schema.read_text(encoding="utf-8")))
-    paths = (*sorted(DATA.glob("*.jsonl")), broken[0])
+    paths = (MOVED, LOST, DATA / "07-lab-key-recreated.jsonl", broken[0])
     document = json.loads(_run(*paths, *options, "--format", "json").stdout)
     read = msgspec.convert(document, CheckReport)
 

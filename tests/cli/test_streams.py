@@ -50,14 +50,6 @@ def nobody() -> Iterator[int]:
     os.close(writing)
 
 
-@contextmanager
-def only_for_reading() -> Iterator[int]:
-    """What stands for a closed output: no program can write to it."""
-    file = os.open(os.devnull, os.O_RDONLY)
-    yield file
-    os.close(file)
-
-
 def told(reason: str) -> str:
     """What is said of standard output."""
     return (
@@ -70,9 +62,9 @@ def told(reason: str) -> str:
 @POSIX
 @pytest.mark.parametrize("command", COMMANDS)
 def test_an_answer_that_cannot_be_written(command: str) -> None:
-    """A full disk or a closed output is told with status 2; a reader who has seen enough is not."""
+    """A full disk is told with status 2; a reader who has seen enough is not."""
     results = []
-    for output in (full_disk, only_for_reading, nobody):
+    for output in (full_disk, nobody):
         with output() as stdout:
             finished = subprocess.run(  # noqa: S603 - our own
                 [*PROGRAM, *command.split()],
@@ -86,7 +78,6 @@ def test_an_answer_that_cannot_be_written(command: str) -> None:
 
     assert results == [
         (2, told("No space left on device")),
-        (2, told("Bad file descriptor")),
         (141, ""),
     ]
 

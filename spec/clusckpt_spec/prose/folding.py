@@ -65,12 +65,37 @@ def folded(term: Term, definitions: Sequence[Definition]) -> Term:
     >>> folded(z3.Or(up(m), z3.Not(up(m))), [Definition(down, (n,), z3.Not(up(n)))])
     Or(up(m), down(m))
     """
-    root = _root(term)
-    for definition in definitions:
-        arguments = definition.match(term) if definition.root == root else None
-        if arguments is not None:
-            return definition.symbol(*(folded(one, definitions) for one in arguments))
-    return _rebuilt(term, definitions)
+    return Folding(definitions)(term)
+
+
+class Folding:
+    """Folds terms by some definitions; what they have in common is folded once."""
+
+    def __init__(self, definitions: Sequence[Definition]) -> None:
+        """Take the definitions; of two that fit, the first one is used."""
+        self._definitions = definitions
+        self._known: dict[int, tuple[Term, Term]] = {}
+
+    def __call__(self, term: Term) -> Term:
+        """The folded term."""
+        number = term.get_id()
+        if number not in self._known:
+            # The term is kept as well, so that z3 gives its number to no other one.
+            self._known[number] = term, self._folded(term)
+        return self._known[number][1]
+
+    def _folded(self, term: Term) -> Term:
+        root = _root(term)
+        for definition in self._definitions:
+            arguments = definition.match(term) if definition.root == root else None
+            if arguments is not None:
+                return definition.symbol(*map(self, arguments))
+        if z3.is_quantifier(term):
+            chosen, body = opened(term)
+            close = z3.ForAll if term.is_forall() else z3.Exists
+            return close(list(chosen), self(body))
+        children = term.children()
+        return term.decl()(*map(self, children)) if children else term
 
 
 def opened(quantifier: Term) -> tuple[tuple[Term, ...], Term]:
@@ -90,16 +115,6 @@ def opened(quantifier: Term) -> tuple[tuple[Term, ...], Term]:
         chosen.append(z3.Const(name, quantifier.var_sort(position)))
     # de Bruijn indices count from the innermost variable, so the last one comes first
     return tuple(chosen), z3.substitute_vars(quantifier.body(), *reversed(chosen))
-
-
-def _rebuilt(term: Term, definitions: Sequence[Definition]) -> Term:
-    if z3.is_quantifier(term):
-        chosen, body = opened(term)
-        close = z3.ForAll if term.is_forall() else z3.Exists
-        return close(list(chosen), folded(body, definitions))
-    if not term.children():
-        return term
-    return term.decl()(*(folded(child, definitions) for child in term.children()))
 
 
 def _root(term: Term) -> int | None:

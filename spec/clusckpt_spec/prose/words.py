@@ -12,7 +12,7 @@ from typing import Final
 
 import z3
 
-from clusckpt_spec.prose.folding import Definition, folded
+from clusckpt_spec.prose.folding import Definition, Folding, folded
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system import state as predicates
 from clusckpt_spec.system.calls import CallState, answerable
@@ -101,7 +101,7 @@ def changes(
 
 def in_words(term: Term, state_type: type[Symbols]) -> Term:
     """The term, said in words about the states before and after an action."""
-    return folded(term, (*words(state_type), *words_after(state_type)))
+    return _FOLDINGS[state_type](term)
 
 
 def changes_in_words(
@@ -150,3 +150,5 @@ _WORDS_AFTER: Final[Mapping[type[Symbols], tuple[Definition, ...]]] = MappingPro
     }
 )
 """The words of each kind of state after an action that mean something else than before it."""
+
+_FOLDINGS: Final = {one: Folding((*words(one), *words_after(one))) for one in _WORDS}

@@ -15,6 +15,7 @@ from clusckpt.files.trace_checks import (
 )
 from clusckpt.oracle import VerdictKind, Violation
 from clusckpt.oracle.decomposition import PartwiseFollower
+from clusckpt.oracle.replay import Follower
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 
 Part = tuple[str, ...]
@@ -99,6 +100,8 @@ MOST_WORK: Final = 200_000
 LEAST_WORK: Final = 500
 """So much every trial may take; beyond that, twice what the last success took."""
 
+FEW_LINES: Final = 10
+
 Lines = tuple[TraceLine, ...]
 Progress = Callable[[int, int], None]
 """Told how many trials there were, and how many lines are left."""
@@ -171,7 +174,10 @@ class Trials:
         self.count += 1
         if self._progress is not None:
             self._progress(self.count, len(lines))
-        follower, work = PartwiseFollower(header, self.rules), LEAST_WORK + 2 * self.last_work
+        # Parts pay where states multiply, or where lines come again.
+        is_small = len(header.cluster.resources) == 1 and len(lines) <= FEW_LINES
+        follower = (Follower if is_small else PartwiseFollower)(header, self.rules)
+        work = LEAST_WORK + 2 * self.last_work
         for line in lines:
             used = follower.breadth
             self._left, work = self._left - used, work - used
