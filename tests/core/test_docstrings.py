@@ -7,6 +7,7 @@ from importlib import import_module
 from types import ModuleType
 
 import pytest
+from msgspec import Struct
 
 PACKAGES = [
     "clusckpt",
@@ -51,7 +52,7 @@ def speaks(module: ModuleType, name: str) -> bool:
     entry = getattr(module, name)
     text = inspect.getdoc(entry) or ""
     if inspect.isclass(entry):
-        plain = is_dataclass(entry) or issubclass(entry, Enum | Exception)
+        plain = is_dataclass(entry) or issubclass(entry, Enum | Exception | Struct)
         return bool(text) and (plain or ">>> " in text)
     if not callable(entry) or (not hasattr(entry, "__wrapped__") and not inspect.isfunction(entry)):
         return True

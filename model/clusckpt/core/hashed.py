@@ -1,5 +1,10 @@
 """Hashes that are worked out once: for immutable values that are compared again and again."""
 
+from functools import cache
+from operator import attrgetter
+
+_getter = cache(attrgetter)
+
 
 class Hashed:
     """The base of a frozen dataclass that remembers its hash.
@@ -22,9 +27,8 @@ class Hashed:
 
     def __hash__(self) -> int:
         """The hash of all fields."""
-        try:
-            return self._hash
-        except AttributeError:
-            found = hash(tuple(getattr(self, name) for name in self.__match_args__))
+        found: int | None = getattr(self, "_hash", None)
+        if found is None:
+            found = hash(_getter(*self.__match_args__)(self))
             object.__setattr__(self, "_hash", found)
-            return found
+        return found

@@ -30,6 +30,7 @@ class InvalidPath(ValueError):
     """A registry path that the control codes do not accept."""
 
 
+@lru_cache(maxsize=4096)
 def fold(name: str) -> Folded:
     """The form in which a name is compared.
 
@@ -39,7 +40,6 @@ def fold(name: str) -> Folded:
     return Folded(name.upper() if name.isascii() else _folded(name))
 
 
-@lru_cache(maxsize=4096)
 def _folded(name: str) -> str:
     """Letter by letter: what has no single letter in upper case stays as it is."""
     return "".join(upper if len(upper := one.upper()) == 1 else one for one in name)

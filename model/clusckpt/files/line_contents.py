@@ -62,6 +62,13 @@ def numbered_line(line: TraceLine) -> NumberedLine:
     return found
 
 
+def repeated_line(line: TraceLine, numbered: NumberedLine, number: int) -> TraceLine:
+    """A line that comes again under another number; it is not numbered anew."""
+    again = structs.replace(line, number=number)
+    _latest[0] = again, numbered
+    return again
+
+
 _encoded = msgspec.msgpack.Encoder().encode
 _nothing = TraceLine(0, NodeCrash(""))
 _latest: Final = [(_nothing, NumberedLine(_nothing, (), b""))]
@@ -81,7 +88,7 @@ def with_contents(line: TraceLine, change: Callable[[WrittenValue], WrittenValue
         event = structs.replace(event, value=change(event.value))
     if seen is not None and (seen.registry or seen.stored):
         registry = {node: _seen(tree, change) for node, tree in seen.registry.items()}
-        stored = {
+        stored = seen.stored and {
             name: {
                 root: None if tree is None else _seen(tree, change) for root, tree in roots.items()
             }

@@ -26,7 +26,7 @@ from clusckpt.files.hive_names import (
     observation_without_hives,
 )
 from clusckpt.files.json_text import parse_json
-from clusckpt.files.line_contents import numbered_line
+from clusckpt.files.line_contents import NumberedLine, numbered_line, repeated_line
 from clusckpt.files.source_text import empty, text_lines
 from clusckpt.files.sources import Fault, FileLine
 from clusckpt.files.trace_checks import (
@@ -199,7 +199,7 @@ class KnownLines:
             names: The names of the cluster in the header; those that lines create are added.
         """
         self._path, self._names = path, names
-        self._known: dict[str, TraceLine] = {}
+        self._known: dict[str, tuple[TraceLine, NumberedLine]] = {}
         self._allowed: set[bytes] = set()
         self._met: set[int] = set()
 
@@ -212,7 +212,7 @@ class KnownLines:
         known = self._known.get(text)
         if known is None:
             return self._learnt(text, number)
-        return TraceLine(number, known.event, known.returned, known.observed, known.at, known.clock)
+        return repeated_line(*known, number)
 
     def _learnt(self, text: str, number: int) -> TraceLine:
         line = read_quickly(text, number)
@@ -226,7 +226,7 @@ class KnownLines:
     def _remember(self, text: str, line: TraceLine) -> None:
         """Know a line from the second time on: most come once only, and would fill the memory."""
         if hash(text) in self._met and len(text) <= LONGEST_KNOWN:
-            self._known[text] = line
+            self._known[text] = line, numbered_line(line)
         self._met.add(hash(text))
         for known in (self._known, self._allowed, self._met):
             if len(known) > MOST_KNOWN:

@@ -44,9 +44,11 @@ def reports_on(
     }
     if followers:
         for window in windows(lines, header.skew):
+            all_ended = True
             for follower in followers.values():
                 follower.follow_window(window)
-            if all(follower.has_ended for follower in followers.values()):
+                all_ended &= follower.has_ended
+            if all_ended:
                 break
     return {name: one.report() for name, one in followers.items()}
 

@@ -12,14 +12,14 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
+from msgspec import Struct
 from rpds import HashTrieMap
 
 from clusckpt.core.hashed import Hashed
 from clusckpt.core.names import Folded, FoldedPath, Path, fold
 
 
-@dataclass(frozen=True, slots=True)
-class Value:
+class Value(Struct, frozen=True, gc=False):
     """A registry value: its name as written, its type number, its bytes."""
 
     name: str
@@ -38,9 +38,10 @@ class RegistryKey(Hashed):
 
     def with_value(self, value: Value) -> RegistryKey:
         """This key with a value set; a value that is there keeps the case of its name."""
-        known = self.values.get(fold(value.name))
+        name = fold(value.name)
+        known = self.values.get(name)
         named = value if known is None else Value(known.name, value.type, value.content)
-        return RegistryKey(self.values.insert(fold(value.name), named), self.subkeys)
+        return RegistryKey(self.values.insert(name, named), self.subkeys)
 
     def without_value(self, name: str) -> RegistryKey:
         """This key without the value of that name, if it has one."""

@@ -174,7 +174,8 @@ class Automaton:
         spots = self._written(before.set, access)
         if before.held is None:
             return self._after_as_written(before.set, access.stop, line)
-        held, effects = before.held, list[object]()
+        held = before.held
+        effects: list[object] = []
         for spot in spots:
             made = _made(held, spot, access, line.event)
             if made is None:
@@ -373,9 +374,9 @@ def _made(
     """What an event makes of the tree at a spot, and how many keys; None if that is not certain."""
     if spot.depth < access.depth:
         return access.made(None, event)
-    trees = iter(_trees(held, spot))
-    made = access.made(next(trees), event)
-    return made if all(access.made(one, event) == made for one in trees) else None
+    first, *others = _trees(held, spot)
+    made = access.made(first, event)
+    return None if others and any(access.made(one, event) != made for one in others) else made
 
 
 def _with(tree: RegistryKey | None, held: tuple[Held, ...]) -> tuple[tuple[Held, ...], int]:

@@ -83,7 +83,7 @@ def _without_type(kind: RegistryType, value: Value) -> Value | None:
 
 
 def _cut(length: int, value: Value) -> Value:
-    return replace(value, content=value.content[:length])
+    return Value(value.name, value.type, value.content[:length])
 
 
 def _names() -> Iterator[Exhibit]:

@@ -9,7 +9,7 @@ from collections.abc import Collection
 from dataclasses import replace
 
 from clusckpt.core.names import Folded, fold
-from clusckpt.core.registry import RegistryKey, find
+from clusckpt.core.registry import RegistryKey, Value, find
 from clusckpt.core.rules import (
     KB174070_RULES,
     MSCS_PAGE_RULES,
@@ -93,7 +93,7 @@ def written_into(there: RegistryKey | None, copy: RegistryKey) -> RegistryKey:
     values, subkeys = copy.values, copy.subkeys
     for folded, value in copy.values.items():
         known = there.values.get(folded, value)
-        values = values.insert(folded, replace(value, name=known.name))
+        values = values.insert(folded, Value(known.name, value.type, value.content))
     for folded, (_, key) in copy.subkeys.items():
         if folded in there.subkeys:
             name, below = there.subkeys[folded]
