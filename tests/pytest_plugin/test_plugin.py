@@ -96,7 +96,7 @@ def test_the_example_of_the_manual(pytester: pytest.Pytester) -> None:
             "*Captured trace for clusckpt check call*",
             '{"call":"MoveClusterGroup",*',
             "2 traces followed: 1 conforms, 1 violates",
-            "3 rules exercised: CKPT-CAPTURE-ONLINE, CKPT-ONLINE-STATES, CKPT-RESTORE-BEFORE-*",
+            "4 rules exercised: CKPT-CAPTURE-ONLINE, CKPT-MOVE-GROUP, CKPT-ONLINE-STATES, CKPT-RE*",
         ]
     )
 
