@@ -170,18 +170,25 @@ def rule_of_unasked(
     if mismatch.part is Part.COPY and isinstance(
         event, events.RegistryWrite | events.CaptureDelayPasses
     ):
-        return _rule_of_capture(state, mismatch)
-    if mismatch.part in (Part.REGISTRY, Part.CONTAINER) and isinstance(event, COMES_ONLINE):
+        return _rule_of_capture(state, mismatch, event)
+    # Only a restore changes a node on which nobody writes.
+    restores = _is_write_elsewhere(event, mismatch.subject) or isinstance(event, COMES_ONLINE)
+    if mismatch.part in (Part.REGISTRY, Part.CONTAINER) and restores:
         return RuleID.RESTORE_BEFORE_ONLINE
     return of_event
 
 
-def _rule_of_capture(state: ClusterState, mismatch: Mismatch) -> RuleID:
-    """The rule that keeps a copy as it is: its resource is not online, or only another one is."""
+def _is_write_elsewhere(event: events.Event, node: Folded) -> bool:
+    return isinstance(event, events.RegistryWrite) and fold(event.node) != node
+
+
+def _rule_of_capture(state: ClusterState, mismatch: Mismatch, event: events.Event) -> RuleID:
+    """The rule that keeps a copy as it is: its resource is not online there, or another one is."""
     resource = state.resources.get(mismatch.subject)
     if resource is None or not isinstance(mismatch.where, CheckpointName):
         return RuleID.CAPTURE_ONLINE
-    if resource.state is ResourceState.ONLINE:
+    owner = state.owner_of(mismatch.subject)
+    if resource.state is ResourceState.ONLINE and not _is_write_elsewhere(event, owner):
         return RuleID.CAPTURE_ONLINE
     shared = any(
         mismatch.where in other.checkpoints and other.state is ResourceState.ONLINE

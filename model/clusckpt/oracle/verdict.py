@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Final
 
+from clusckpt.core.names import fold
 from clusckpt.core.rules import Part
 from clusckpt.files.trace_file import status_number
 from clusckpt.oracle.blame import (
@@ -167,9 +168,15 @@ def _blamed(
     touched = candidate.touches(mismatch.part, mismatch.subject)
     if of_event and not mismatch.rule and not touched and was_looked_at(earlier, mismatch):
         return rule_of_unasked(candidate.state, mismatch, line.event, of_event)
-    if of_event in _ADDS_A_VIEW and mismatch.part is Part.COPY and mismatch.got != NO_COPY:
+    if of_event in _ADDS_A_VIEW and _is_of_the_added(mismatch, line) and mismatch.got != NO_COPY:
         return of_event
     return rule_of_mismatch(candidate.provenance, mismatch, line.event)
+
+
+def _is_of_the_added(mismatch: Mismatch, line: TraceLine) -> bool:
+    """Whether it is in the copy of the root that a control code names, and not in another one."""
+    root = getattr(line.event, "input", None)
+    return mismatch.part is Part.COPY and (root is None or fold(root) == fold(mismatch.place[-1]))
 
 
 _ADDS_A_VIEW: Final = (RuleID.ADD_REGISTRY_32BIT, RuleID.ADD_REGISTRY_64BIT)

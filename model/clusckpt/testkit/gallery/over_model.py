@@ -165,7 +165,7 @@ def _other_choices(name: str, description: str, choices: Mapping[AmbiguityID, st
 CHOICE_BUGS: Final = (
     _wrong_choice(_A.A1, "eventual", _R.CAPTURE_ONLINE),
     _wrong_choice(_A.A1, "optional", _R.CAPTURE_ONLINE),
-    _wrong_choice(_A.A2, "saved", _R.OFFLINE_OVERWRITTEN, _R.RESTORE_BEFORE_ONLINE),
+    _wrong_choice(_A.A2, "not-saved", _R.KB_SAVE_AT_OFFLINE, judged_by=WINDOWS_OBSERVED),
     _wrong_choice(_A.A4, "at-first-online", _R.KB_CAPTURE_AT_ADD),
     _wrong_choice(_A.A4, "on-change-only", _R.KB_CAPTURE_AT_ADD),
     _wrong_choice(_A.A5, "nothing-captured", _R.KB_CAPTURE_AT_ADD),
@@ -196,13 +196,25 @@ CHOICE_BUGS: Final = (
     _wrong_choice(_A.A35, "all-cpt", _R.IN_BACKUP),
     _wrong_choice(_A.A36, "registry-only", _R.IN_BACKUP),
     _wrong_choice(_A.A37, "all-may-be-waived", _R.ADD_REGISTRY, _R.DELETE_REGISTRY),
-    _wrong_choice(_A.A39, "monitored", _R.CRYPTO_CONTAINERS, _R.RESTORE_BEFORE_ONLINE),
     _wrong_choice(_A.A41, "listed-without-copy", _R.ADD_REGISTRY, _R.GET_REGISTRY),
     _wrong_choice(_A.A43, "before-2008", _R.ADD_REGISTRY_64BIT, _R.ADD_REGISTRY_32BIT),
 )
 """Each makes one other choice that shows from outside."""
 
 CHOICE_ODD: Final = (
+    replace(
+        _other_choices(
+            "choose saved for A2",
+            "An offline saves every checkpoint: the page does not ask for that, nor forbid it.",
+            {_A.A2: "saved"},
+        ),
+        ambiguities=frozenset(),  # not every choice is allowed: other readings ask for the save
+    ),
+    _other_choices(
+        "choose monitored for A39",
+        "New keys in a container are captured while online, which no document forbids.",
+        {_A.A39: "monitored"},
+    ),
     _other_choices(
         "lists in the order of the adds, and nothing in no bytes",
         "Where the page leaves lists and failures open, the choices that say most are made.",
