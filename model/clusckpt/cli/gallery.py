@@ -19,7 +19,7 @@ from clusckpt.testkit.gallery.result import dump_gallery, text
 from clusckpt.testkit.gallery.showing import showings
 
 PROGRAMS = 200
-"""Nearly twice as many programs as the rarest bug needs with the seed 0."""
+"""As many programs as `clusckpt conform` tries by default."""
 
 MOST_JOBS = 64
 
