@@ -167,6 +167,13 @@ def test_a_verdict_says_what_it_rests_on() -> None:
     )
 
 
+def test_a_longer_trace_that_tested_nothing_says_so(tmp_path: Path) -> None:
+    """Hundreds of writes, and nobody looked."""
+    path = _written(tmp_path, *[WRITE] * 300)
+
+    assert "but has tested nothing" in _run(path, "--reading", "mscs-page").stdout
+
+
 def test_a_trace_that_tested_nothing_says_so(tmp_path: Path) -> None:
     """Nobody looked at anything after the move."""
     path = _written(tmp_path, {**ONLINE, "observed": None}, WRITE, MOVE)

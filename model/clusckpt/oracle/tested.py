@@ -93,7 +93,7 @@ MOST_STATES: Final = 1_000
 """So many states are gone through for the grounds of a verdict: they must not cost more than it."""
 
 MOST_LINES: Final = 200
-"""And so many lines, which take ten times as long here as for the verdict."""
+"""And so many lines, once a rule was seen to hold: until then it may have tested nothing."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -141,7 +141,7 @@ def _grounds(follower: Follower, lines: Iterable[TraceLine], skew: float | None)
     unread: dict[tuple[Folded, FoldedPath], Unread] = {}
     before = follower.candidates[0].state
     for window in windows(lines, skew):
-        if states > MOST_STATES or number >= MOST_LINES:
+        if states > MOST_STATES or (decided and number >= MOST_LINES):
             # What was not looked at so far may be looked at later.
             return Grounds(tuple(sorted(decided)), (), number, is_whole=False)
         follower.follow_window(window)
