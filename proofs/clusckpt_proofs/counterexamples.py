@@ -23,8 +23,9 @@ from clusckpt_spec.system.clause import Invariant
 from clusckpt_spec.system.invariants.page import PAGE
 from clusckpt_spec.system.program import Concrete, Program
 from clusckpt_spec.system.state import State
-from clusckpt_spec.system.symbols import Term, declare
+from clusckpt_spec.system.symbols import declare
 from clusckpt_spec.system.system import Specification
+from clusckpt_spec.system.terms import Term
 
 N1, N2 = range(2)
 (R1,) = range(1)

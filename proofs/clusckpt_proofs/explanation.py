@@ -17,7 +17,8 @@ from clusckpt_proofs.recheck.records import Applies, Breaks, Happens, Met, Run, 
 from clusckpt_spec.register import RULES
 from clusckpt_spec.system.clause import ActionTheorem, StepTheorem
 from clusckpt_spec.system.program import Concrete, Table
-from clusckpt_spec.system.symbols import Declaration, Term, declarations
+from clusckpt_spec.system.symbols import Declaration, declarations
+from clusckpt_spec.system.terms import Term
 
 
 @dataclass(frozen=True)

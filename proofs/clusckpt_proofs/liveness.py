@@ -15,8 +15,9 @@ from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action, Step, equalities
 from clusckpt_spec.system.progress import PROGRESS, Progress
-from clusckpt_spec.system.symbols import Term, unbounded
+from clusckpt_spec.system.symbols import unbounded
 from clusckpt_spec.system.system import Specification, TransitionSystem
+from clusckpt_spec.system.terms import Term
 
 
 def progress_obligations(specification: Specification, reading: Reading) -> Iterator[Obligation]:

@@ -7,7 +7,7 @@ from time import perf_counter
 
 from clusckpt_proofs.recheck.records import Run
 from clusckpt_spec.register.record import RuleID
-from clusckpt_spec.system.symbols import Term
+from clusckpt_spec.system.terms import Term
 
 Refutation = Callable[[], list[Term]]
 """Makes the terms that cannot hold together if what is to be proved is so."""

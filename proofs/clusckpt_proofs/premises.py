@@ -16,10 +16,10 @@ from clusckpt_proofs.obligation import Answer, Kind, Obligation, Result
 from clusckpt_proofs.unbounded import TIMEOUT_MILLISECONDS
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.clause import Action, Invariant
-from clusckpt_spec.system.program import ground
 from clusckpt_spec.system.solving import solved
-from clusckpt_spec.system.symbols import Scope, Term, enumerated
+from clusckpt_spec.system.symbols import Scope, enumerated
 from clusckpt_spec.system.system import Specification, TransitionSystem
+from clusckpt_spec.system.terms import Term, ground
 
 SCOPE = Scope(node=2, resource=2, key=2, data=3)
 """Large enough for a counterexample to every weakened invariant."""
@@ -36,7 +36,10 @@ class FiniteSystem:
     def __init__(self, specification: Specification, reading: Reading) -> None:
         """Take the specification under one reading; nothing is grounded before it is needed."""
         self.system = TransitionSystem(specification, reading, enumerated(SCOPE))
-        self._context = z3.Context()
+
+    @cached_property
+    def _context(self) -> z3.Context:
+        return z3.Context()
 
     @cached_property
     def lawful(self) -> Term:
@@ -89,7 +92,8 @@ class FiniteSystem:
         solver.set("timeout", TIMEOUT_MILLISECONDS)
         simple = tuple(_simple(term, solver.ctx) for term in further)
         solver.add(self.lawful.translate(solver.ctx), *simple)
-        return solver, (self.lawful, *simple)
+        # Whoever keeps a term keeps its context, and each one takes megabytes.
+        return solver, (self.lawful, *(term.translate(z3.main_ctx()) for term in simple))
 
     def _decoded(
         self, action: Action | None, solver: z3.Solver, satisfied: tuple[Term, ...]

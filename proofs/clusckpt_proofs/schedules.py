@@ -18,8 +18,9 @@ from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Step, equalities
 from clusckpt_spec.system.collision import COLLISION_RULE, MOVERS, Collision
 from clusckpt_spec.system.state import State
-from clusckpt_spec.system.symbols import Term, declare, unbounded
+from clusckpt_spec.system.symbols import declare, unbounded
 from clusckpt_spec.system.system import Specification
+from clusckpt_spec.system.terms import Term
 
 
 def schedule_obligations(specification: Specification, reading: Reading) -> Iterator[Obligation]:
@@ -77,12 +78,16 @@ class _Played:
 
         return proof(f"{self.prefix}/{name}", Kind.COLLISION, (COLLISION_RULE,), refutation)
 
-    def _until(self, number: int) -> list[Term]:
-        """The axioms, the start, and so many steps."""
-        start = self.states[0]
-        terms = [
-            *CHECKPOINTS.axioms(start).values(),
-            *CHECKPOINTS.initial(start).values(),
-            *self.collision.premises(start).values(),
+    @cached_property
+    def start(self) -> list[Term]:
+        """The axioms, and what is so of the first state."""
+        first = self.states[0]
+        return [
+            *CHECKPOINTS.axioms(first).values(),
+            *CHECKPOINTS.initial(first).values(),
+            *self.collision.premises(first).values(),
         ]
-        return [*terms, *chain.from_iterable(self.frames[:number])]
+
+    def _until(self, number: int) -> list[Term]:
+        """The start, and so many steps."""
+        return [*self.start, *chain.from_iterable(self.frames[:number])]

@@ -9,7 +9,7 @@ from dataclasses import dataclass
 
 import z3
 
-from clusckpt_spec.system.symbols import Sort, Term
+from clusckpt_spec.system.terms import Sort, Term, memoized
 
 _OPERATORS = {
     z3.Z3_OP_TRUE: "true",
@@ -49,8 +49,7 @@ class Writer:
 
     def __init__(self) -> None:
         """Begin with nothing written."""
-        # The terms are kept, so that z3 gives no two of a context the same number.
-        self._written: dict[tuple[int, int], tuple[Term, _Written]] = {}
+        self._term = memoized(_written)
 
     def text(self, terms: Sequence[Term], expected: str) -> str:
         """The text of some terms, as the function `text` has it."""
@@ -60,15 +59,6 @@ class Writer:
         head = [f"; clusckpt: the answer is {expected}", "(set-logic ALL)"]
         asserted = [f"(assert {one.text})" for one in every]
         return "\n".join([*head, *sorts, *functions, *asserted, "(check-sat)"]) + "\n"
-
-    def _term(self, term: Term) -> "_Written":
-        key = id(term.ctx), term.get_id()
-        if key not in self._written:
-            writing = _Writing()
-            written = writing.term(term, ())
-            sorts, functions = writing.sorts.values(), writing.functions.values()
-            self._written[key] = term, _Written(written, tuple(sorts), tuple(functions))
-        return self._written[key][1]
 
 
 @dataclass(frozen=True)
@@ -80,20 +70,21 @@ class _Written:
     functions: tuple[str, ...]
 
 
+def _written(term: Term) -> _Written:
+    writing = _Writing()
+    written = writing.term(term, ())
+    return _Written(written, tuple(writing.sorts.values()), tuple(writing.functions.values()))
+
+
 class _Writing:
     """Text of terms, with the declarations of all that they mention, by name."""
 
     def __init__(self) -> None:
         self.sorts: dict[str, str] = {}
         self.functions: dict[str, str] = {}
-        # Equal parts are written once; the terms are kept, so that z3 gives no number twice.
-        self._written: dict[tuple[int, tuple[str, ...]], tuple[Term, str]] = {}
-
-    def term(self, term: Term, enclosing: tuple[str, ...]) -> str:
-        key = term.get_id(), enclosing
-        if key not in self._written:
-            self._written[key] = term, self._term(term, enclosing)
-        return self._written[key][1]
+        self.term = memoized(self._term)
+        self.head = memoized(self._head)
+        self.sort = memoized(self._sort)
 
     def _term(self, term: Term, enclosing: tuple[str, ...]) -> str:
         if z3.is_quantifier(term):
@@ -101,12 +92,11 @@ class _Writing:
         if z3.is_var(term):
             index: int = z3.get_var_index(term)
             return enclosing[-1 - index]
-        head = self._head(term)
+        head = self.head(term.decl())
         parts = [self.term(part, enclosing) for part in term.children()]
         return f"({' '.join([head, *parts])})" if parts else head
 
-    def _head(self, term: Term) -> str:
-        declaration = term.decl()
+    def _head(self, declaration: z3.FuncDeclRef) -> str:
         kind, name = declaration.kind(), str(declaration.name())
         if kind not in _NAMED and kind not in _OPERATORS:
             message = f"the certificates have no operator {name!r}"
@@ -128,7 +118,7 @@ class _Writing:
         quantifier = "forall" if term.is_forall() else "exists"
         return f"({quantifier} ({bound}) {self.term(term.body(), (*enclosing, *names))})"
 
-    def sort(self, sort: Sort) -> str:
+    def _sort(self, sort: Sort) -> str:
         name = str(sort.name())
         if sort.kind() == z3.Z3_DATATYPE_SORT:
             elements = (sort.constructor(at).name() for at in range(sort.num_constructors()))

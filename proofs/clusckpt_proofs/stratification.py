@@ -12,8 +12,9 @@ from dataclasses import dataclass
 import networkx as nx
 import z3
 
-from clusckpt_spec.system.symbols import Term, declarations
+from clusckpt_spec.system.symbols import declarations
 from clusckpt_spec.system.system import TransitionSystem
+from clusckpt_spec.system.terms import Term, has_quantifier
 
 Edge = tuple[str, str]
 
@@ -53,6 +54,8 @@ def quantifier_edges(formula: Term) -> Iterator[Edge]:
 
 
 def _edges(term: Term, bound: tuple[_Bound, ...], *, positive: bool) -> Iterator[Edge]:
+    if not has_quantifier(term):
+        return
     if z3.is_quantifier(term):
         yield from _quantifier_edges(term, bound, positive=positive)
     elif z3.is_not(term):

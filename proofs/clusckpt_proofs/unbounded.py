@@ -19,11 +19,11 @@ from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action, ActionTheorem, Invariant, StepTheorem
 from clusckpt_spec.system.independence import INDEPENDENCE, RULES, independent, twin
-from clusckpt_spec.system.program import ground
 from clusckpt_spec.system.solving import solved
 from clusckpt_spec.system.state import State
-from clusckpt_spec.system.symbols import Scope, Sorts, Term, declare, enumerated, unbounded
+from clusckpt_spec.system.symbols import Scope, Sorts, declare, enumerated, unbounded
 from clusckpt_spec.system.system import Specification, TransitionSystem
+from clusckpt_spec.system.terms import Term, ground
 
 Question = Callable[[TransitionSystem], list[Term]]
 """The terms that cannot hold together if what is to be proved is so, over the sorts of a system."""
@@ -128,7 +128,7 @@ def _preserved(
     system: TransitionSystem, action: Action, invariant: Invariant, prefix: str
 ) -> Obligation:
     def question(over: TransitionSystem) -> list[Term]:
-        return after_action(over, action, invariant.formula(over.after))
+        return after_action(over, action, over.invariants_after[invariant.name])
 
     name = f"{prefix}/step/{invariant.name}/{action.name}"
     return about_steps(system, action, (name, Kind.STEP, invariant.rules), question)

@@ -19,8 +19,8 @@ from clusckpt_proofs import PROVED_READINGS, Kind, Obligation, Verdict, prove
 from clusckpt_proofs.unbounded import unbounded_obligations
 from clusckpt_spec.readings import READINGS, Reading
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
-from clusckpt_spec.system.program import ground
 from clusckpt_spec.system.symbols import Scope, Sorts, enumerated, unbounded
+from clusckpt_spec.system.terms import ground
 
 EXECUTED = (Kind.WITNESS, Kind.NEEDED)
 """What is executed, or looked for at a finite size, and not proved for any."""

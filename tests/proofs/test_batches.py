@@ -9,7 +9,7 @@ from clusckpt_proofs.unbounded import proof, unbounded_obligations
 from clusckpt_spec.readings import KB174070, MSCS_PAGE
 from clusckpt_spec.register import RuleID
 from clusckpt_spec.system.calls import CALLS
-from clusckpt_spec.system.symbols import Term
+from clusckpt_spec.system.terms import Term
 from tests.undecided import undecided
 
 RULES = (RuleID.NOT_PASSED_TO_DLL,)

@@ -13,7 +13,7 @@ from clusckpt_spec.register import RuleID
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action, Step
 from clusckpt_spec.system.state import State
-from clusckpt_spec.system.symbols import Term
+from clusckpt_spec.system.terms import Term
 from tests.undecided import undecided
 
 COUNTS = {

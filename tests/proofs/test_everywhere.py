@@ -13,8 +13,9 @@ from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action, Step, action
 from clusckpt_spec.system.independence import independent, twin
 from clusckpt_spec.system.state import State
-from clusckpt_spec.system.symbols import OFFLINE, ONLINE, Term, declare, unbounded
+from clusckpt_spec.system.symbols import OFFLINE, ONLINE, declare, unbounded
 from clusckpt_spec.system.system import TransitionSystem
+from clusckpt_spec.system.terms import Term
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-TREE-REPLACED", "CKPT-OFFLINE-OVERWRITTEN")

@@ -15,8 +15,9 @@ from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Step, action
 from clusckpt_spec.system.progress import captured_in_the_end, comes
 from clusckpt_spec.system.state import State
-from clusckpt_spec.system.symbols import Term, unbounded
+from clusckpt_spec.system.symbols import unbounded
 from clusckpt_spec.system.system import TransitionSystem
+from clusckpt_spec.system.terms import Term
 
 NEW = 3
 

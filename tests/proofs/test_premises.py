@@ -15,8 +15,9 @@ from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Claim, Invariant
 from clusckpt_spec.system.state import State
-from clusckpt_spec.system.symbols import Term, unbounded
+from clusckpt_spec.system.symbols import unbounded
 from clusckpt_spec.system.system import TransitionSystem
+from clusckpt_spec.system.terms import Term
 
 
 def _stored(s: State, r: Term, p: Term) -> Claim:

@@ -18,8 +18,9 @@ from clusckpt_spec.system.containers import CONTAINERS
 from clusckpt_spec.system.lists import LISTS
 from clusckpt_spec.system.lists.state import ListState
 from clusckpt_spec.system.program import Concrete, Program
-from clusckpt_spec.system.symbols import Term, declare
+from clusckpt_spec.system.symbols import declare
 from clusckpt_spec.system.system import Specification
+from clusckpt_spec.system.terms import Term
 
 Tour = tuple[Program, list[Concrete], Schedule]
 Moments = tuple[tuple[Concrete, tuple[int, ...]], ...]

@@ -10,7 +10,8 @@ from clusckpt_proofs.unbounded import unbounded_obligations
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
-from clusckpt_spec.system.symbols import Term, unbounded
+from clusckpt_spec.system.symbols import unbounded
+from clusckpt_spec.system.terms import Term
 
 
 def _some() -> list[list[Term]]:

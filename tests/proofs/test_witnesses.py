@@ -14,7 +14,8 @@ from clusckpt_spec.register import RuleID
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Claim, Invariant
 from clusckpt_spec.system.state import State, online
-from clusckpt_spec.system.symbols import DELETED, Term
+from clusckpt_spec.system.symbols import DELETED
+from clusckpt_spec.system.terms import Term
 
 
 def test_a_run_that_may_not_happen_is_an_error() -> None:

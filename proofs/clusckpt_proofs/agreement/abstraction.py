@@ -6,6 +6,7 @@ must be captured later or only may.
 """
 
 from collections.abc import Callable
+from functools import lru_cache
 
 from rpds import HashTrieMap
 
@@ -34,6 +35,9 @@ _STATUS = {
 }
 _DELETED = 4
 
+_MOST_KNOWN = 4096
+"""More states than a carrier has: dozens of steps lead to each, and from it."""
+
 
 class Abstraction:
     """The abstraction of one carrier."""
@@ -44,9 +48,13 @@ class Abstraction:
         self._data = {content: number for number, content in enumerate(carrier.data)}
         self._resources = [fold(name) for name in carrier.resource_names]
         self._names = [CheckpointName(CheckpointKind.REGISTRY, fold(key)) for key in carrier.keys]
+        self._known = lru_cache(_MOST_KNOWN)(self._tables)
 
     def state(self, state: ClusterState) -> Concrete:
         """The state of the transition system that a state of the model stands for."""
+        return self._known(state)
+
+    def _tables(self, state: ClusterState) -> Concrete:
         backup = state.backups.get(fold(BACKUP_PATH))
         backup = backup or Backup(HashTrieMap(), HashTrieMap())
         return self.carrier.program.concrete(

@@ -19,8 +19,9 @@ from clusckpt_proofs.mutation.finite import (
 )
 from clusckpt_proofs.mutation.interpretation import Interpretation
 from clusckpt_spec.system.clause import Action, ActionTheorem, StepTheorem
-from clusckpt_spec.system.symbols import Term, bound, changing
+from clusckpt_spec.system.symbols import bound, changing
 from clusckpt_spec.system.system import TransitionSystem
+from clusckpt_spec.system.terms import Term
 
 _FRESH_CASES = 6
 """So many new cases are put beside the known ones at a time; then all rows are made anew."""

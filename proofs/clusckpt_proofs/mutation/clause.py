@@ -14,8 +14,9 @@ from typing import Any
 import z3
 
 from clusckpt_spec.system.clause import Action
-from clusckpt_spec.system.symbols import Symbol, Symbols, Term, changing, variables
+from clusckpt_spec.system.symbols import Symbol, Symbols, changing, variables
 from clusckpt_spec.system.system import TransitionSystem
+from clusckpt_spec.system.terms import Term
 
 FREE = ".any"
 """Ends the name of a symbol's value after an action that says nothing of it."""

@@ -10,8 +10,9 @@ import z3
 
 from clusckpt_proofs.mutation.clause import FREE, Clause, Definition
 from clusckpt_proofs.mutation.mutants import GUARD, Mutant
-from clusckpt_spec.system.symbols import Term, changing, variables
+from clusckpt_spec.system.symbols import changing, variables
 from clusckpt_spec.system.system import TransitionSystem
+from clusckpt_spec.system.terms import Term
 
 
 def relation(system: TransitionSystem, clause: Clause) -> Term:

@@ -13,7 +13,7 @@ import z3
 
 from clusckpt_proofs.mutation.conditions import Choice, Condition, Logic, spread
 from clusckpt_spec.system.program import element_number
-from clusckpt_spec.system.symbols import Term
+from clusckpt_spec.system.terms import Term
 
 _KINDS = {
     z3.Z3_OP_TRUE: "true",

@@ -11,7 +11,8 @@ from clusckpt_proofs.mutation.interpretation import Interpretation
 from clusckpt_proofs.mutation.judge import Fate, Judgement
 from clusckpt_proofs.mutation.tasks import Task, drawn, judge_of
 from clusckpt_spec.system.program import Table
-from clusckpt_spec.system.symbols import Declaration, Role, Term, changing, declarations
+from clusckpt_spec.system.symbols import Declaration, Role, changing, declarations
+from clusckpt_spec.system.terms import Term
 
 _IDLE = (False, "false", "absent", "offline")
 """What is not worth saying of a state."""

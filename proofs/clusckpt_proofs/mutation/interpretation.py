@@ -10,7 +10,7 @@ from dataclasses import dataclass, field, replace
 from clusckpt_proofs.mutation.clause import Clause, Definition
 from clusckpt_proofs.mutation.conditions import Logic
 from clusckpt_proofs.mutation.evaluation import Place, Reader, Value, evaluated
-from clusckpt_spec.system.symbols import Term
+from clusckpt_spec.system.terms import Term
 
 Leaf = Callable[[str, str, tuple[int, ...]], Value]
 """What a function that nothing defines comes to: from its name, its sort and its arguments."""

@@ -7,8 +7,9 @@ import z3
 
 from clusckpt_proofs.mutation.clause import Clause, Context, opened
 from clusckpt_proofs.mutation.operators import OPERATORS
-from clusckpt_spec.system.symbols import Term, declarations
+from clusckpt_spec.system.symbols import declarations
 from clusckpt_spec.system.system import TransitionSystem
+from clusckpt_spec.system.terms import Term
 
 DROP_UPDATE = "drop-update"
 SKIP_FRAME = "skip-frame"

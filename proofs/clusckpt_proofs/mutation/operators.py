@@ -9,7 +9,8 @@ from collections.abc import Callable, Iterator, Mapping
 import z3
 
 from clusckpt_proofs.mutation.clause import Context, opened
-from clusckpt_spec.system.symbols import STATUS, Term, elements
+from clusckpt_spec.system.symbols import STATUS
+from clusckpt_spec.system.terms import Term, elements
 
 Rewriting = Callable[[Term, Context], Iterator[Term]]
 """An operator: from a part of a clause and its context to what may stand in its place."""

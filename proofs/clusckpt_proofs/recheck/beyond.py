@@ -5,8 +5,7 @@ show that it is not so there.
 """
 
 from collections.abc import Iterator
-from functools import partial
-from itertools import chain
+from functools import cache, partial
 
 from z3 import Not, Or
 
@@ -21,8 +20,9 @@ from clusckpt_spec.system.independence import INDEPENDENCE, RULES, independent, 
 from clusckpt_spec.system.invariants.page import PAGE
 from clusckpt_spec.system.progress import PROGRESS, Progress
 from clusckpt_spec.system.state import State
-from clusckpt_spec.system.symbols import Term, declare
+from clusckpt_spec.system.symbols import declare
 from clusckpt_spec.system.system import TransitionSystem
+from clusckpt_spec.system.terms import Term
 
 Named = Iterator[tuple[str, CalledFor]]
 
@@ -101,11 +101,13 @@ def _collision(collision: Collision) -> Named:
         yield name, CalledFor("collision", (COLLISION_RULE,), refutation)
 
 
+@cache
 def _states(collision: Collision) -> list[State]:
     marks = ["", *(f"_{number + 1}" for number in range(len(collision.schedule)))]
     return [declare(State, collision.sorts, collision.reading, mark) for mark in marks]
 
 
+@cache
 def _steps(collision: Collision) -> list[Step]:
     given, states = collision.elements, _states(collision)
     return [
@@ -114,18 +116,14 @@ def _steps(collision: Collision) -> list[Step]:
     ]
 
 
-def _until(collision: Collision, number: int) -> list[Term]:
-    first, *later = _states(collision)
-    happened = (
-        [step.guard, *equalities(step.after, after)]
-        for step, after in zip(_steps(collision)[:number], later, strict=False)
-    )
-    return [
-        *CHECKPOINTS.axioms(first).values(),
-        *CHECKPOINTS.initial(first).values(),
-        *collision.premises(first).values(),
-        *chain.from_iterable(happened),
-    ]
+@cache
+def _until(collision: Collision, number: int) -> tuple[Term, ...]:
+    state = _states(collision)[number]
+    if number == 0:
+        start = CHECKPOINTS.axioms(state), CHECKPOINTS.initial(state), collision.premises(state)
+        return tuple(term for named in start for term in named.values())
+    step = _steps(collision)[number - 1]
+    return (*_until(collision, number - 1), step.guard, *equalities(step.after, state))
 
 
 def _stopped(collision: Collision, number: int) -> list[Term]:

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 from clusckpt_proofs.recheck.records import Run
 from clusckpt_spec.register.record import RuleID
-from clusckpt_spec.system.symbols import Term
+from clusckpt_spec.system.terms import Term
 
 
 @dataclass(frozen=True)

@@ -21,8 +21,9 @@ from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action, ActionTheorem, Invariant, StepTheorem
 from clusckpt_spec.system.containers import CONTAINERS
 from clusckpt_spec.system.lists import LISTS
-from clusckpt_spec.system.symbols import Term, unbounded
+from clusckpt_spec.system.symbols import unbounded
 from clusckpt_spec.system.system import Specification, TransitionSystem
+from clusckpt_spec.system.terms import Term
 
 SPECIFICATIONS: Mapping[str, Specification] = {
     one.name: one for one in (CHECKPOINTS, CALLS, LISTS, CONTAINERS)
@@ -121,7 +122,7 @@ def _unlike_initially(system: TransitionSystem, claim: Invariant) -> list[Term]:
 
 
 def _broken(system: TransitionSystem, action: Action, claim: Invariant) -> list[Term]:
-    return _step(system, action, z3.Not(claim.formula(system.after)))
+    return _step(system, action, z3.Not(system.invariants_after[claim.name]))
 
 
 def _otherwise(system: TransitionSystem, claim: ActionTheorem) -> list[Term]:

@@ -5,6 +5,7 @@ A solver also obeys commands that write files, so a file is looked at before a s
 
 import re
 from collections.abc import Callable, Iterable, Mapping
+from functools import lru_cache
 
 import cvc5
 import z3
@@ -95,6 +96,7 @@ def refusal(text: str) -> str | None:
     return None
 
 
+@lru_cache(maxsize=256)  # most lines are in hundreds of files
 def _harmless(line: str) -> bool:
     """Whether a line is one command of those allowed, and no more than one."""
     if not _ALLOWED.match(line) or not _CHARACTERS.fullmatch(line):

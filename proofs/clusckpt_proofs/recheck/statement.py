@@ -15,7 +15,8 @@ from clusckpt_proofs.recheck.execution import executed
 from clusckpt_proofs.recheck.records import Run
 from clusckpt_proofs.recheck.solvers import declares
 from clusckpt_spec.system.program import Table
-from clusckpt_spec.system.symbols import Declaration, Sort, Sorts, Term, declarations, elements
+from clusckpt_spec.system.symbols import Declaration, Sorts, declarations
+from clusckpt_spec.system.terms import Sort, Term, elements
 
 _DECLARED = re.compile(r"^\(declare-[a-z]+ \(*([^ ()]+)")
 _NAME = re.compile(r"[^ ()]+")
@@ -42,7 +43,8 @@ class Comparison:
         if any(key not in self._known for key in keys):
             parsed = z3.parse_smt2_string(text, ctx=z3.Context())
             for key, one, term in zip(keys, parsed, terms, strict=True):
-                self._known[key] = term, same(one, term)
+                if key not in self._known:
+                    self._known[key] = term, same(one, term)
         return all(self._known[key][1] for key in keys)
 
 

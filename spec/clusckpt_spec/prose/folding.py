@@ -12,7 +12,7 @@ from typing import Any
 
 import z3
 
-from clusckpt_spec.system.symbols import Term
+from clusckpt_spec.system.terms import Term, memoized
 
 
 @dataclass(frozen=True)
@@ -74,15 +74,11 @@ class Folding:
     def __init__(self, definitions: Sequence[Definition]) -> None:
         """Take the definitions; of two that fit, the first one is used."""
         self._definitions = definitions
-        self._known: dict[int, tuple[Term, Term]] = {}
+        self._known = memoized(self._folded)
 
     def __call__(self, term: Term) -> Term:
         """The folded term."""
-        number = term.get_id()
-        if number not in self._known:
-            # The term is kept as well, so that z3 gives its number to no other one.
-            self._known[number] = term, self._folded(term)
-        return self._known[number][1]
+        return self._known(term)
 
     def _folded(self, term: Term) -> Term:
         root = _root(term)
@@ -94,10 +90,21 @@ class Folding:
             chosen, body = opened(term)
             close = z3.ForAll if term.is_forall() else z3.Exists
             return close(list(chosen), self(body))
-        children = term.children()
-        return term.decl()(*map(self, children)) if children else term
+        children = _children(term)
+        return _with_children(term, *map(self, children)) if children else term
 
 
+@memoized
+def _children(term: Term) -> tuple[Term, ...]:
+    return tuple(term.children())
+
+
+@memoized
+def _with_children(term: Term, *children: Term) -> Term:
+    return term.decl()(*children)
+
+
+@memoized
 def opened(quantifier: Term) -> tuple[tuple[Term, ...], Term]:
     """A quantifier's variables as constants, and its body about them; no name has two meanings.
 
@@ -117,6 +124,7 @@ def opened(quantifier: Term) -> tuple[tuple[Term, ...], Term]:
     return tuple(chosen), z3.substitute_vars(quantifier.body(), *reversed(chosen))
 
 
+@memoized
 def _root(term: Term) -> int | None:
     """The number that z3 gives the outermost symbol; a quantifier has none."""
     return int(term.decl().get_id()) if z3.is_app(term) else None
@@ -126,11 +134,11 @@ def _matches(pattern: Term, term: Term, parameters: frozenset[int], found: dict[
     if pattern.get_id() in parameters:
         known: Term = found.setdefault(pattern.get_id(), term)
         return bool(known.eq(term))
-    if not (z3.is_app(pattern) and z3.is_app(term)) or not pattern.decl().eq(term.decl()):
+    if _root(pattern) is None or _root(pattern) != _root(term):
         return False
-    pairs = zip(pattern.children(), term.children(), strict=False)
-    return pattern.num_args() == term.num_args() and all(
-        _matches(left, right, parameters, found) for left, right in pairs
+    wanted, there = _children(pattern), _children(term)
+    return len(wanted) == len(there) and all(
+        _matches(left, right, parameters, found) for left, right in zip(wanted, there, strict=True)
     )
 
 

@@ -11,7 +11,7 @@ from typing import Final
 import z3
 
 from clusckpt_spec.prose.folding import opened
-from clusckpt_spec.system.symbols import Term
+from clusckpt_spec.system.terms import Term, memoized
 
 AND: Final = "\N{LOGICAL AND}"
 OR: Final = "\N{LOGICAL OR}"
@@ -86,6 +86,7 @@ _RELATIONS: Final = {
 }
 
 
+@memoized
 def formula(term: Term) -> Formula:
     """The tree of a term.
 

@@ -21,15 +21,8 @@ from clusckpt_spec.readings import MSCS_PAGE, Reading
 from clusckpt_spec.system.clause import Action, ActionTheorem, Claim, Invariant, StepTheorem
 from clusckpt_spec.system.history import recorded
 from clusckpt_spec.system.state import State
-from clusckpt_spec.system.symbols import (
-    Role,
-    Symbols,
-    Term,
-    changing,
-    declarations,
-    declare,
-    unbounded,
-)
+from clusckpt_spec.system.symbols import Role, Symbols, changing, declarations, declare, unbounded
+from clusckpt_spec.system.terms import Term
 
 _ACTION_MARGIN: Final = len("then  ")
 """Where the parts of an action begin."""

@@ -20,7 +20,8 @@ from clusckpt_spec.system.containers import state as containers
 from clusckpt_spec.system.containers.state import ContainerState
 from clusckpt_spec.system.lists.state import ListState, native_entry, registry_entry
 from clusckpt_spec.system.state import State
-from clusckpt_spec.system.symbols import Symbols, Term, changing, declare, unbounded, variables
+from clusckpt_spec.system.symbols import Symbols, changing, declare, unbounded, variables
+from clusckpt_spec.system.terms import Term
 
 PRIME: Final = "\N{PRIME}"
 """Marks what a symbol is after an action."""

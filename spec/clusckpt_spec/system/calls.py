@@ -14,8 +14,9 @@ from z3 import And, BoolVal, ForAll, Implies, Not, Or
 
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.clause import Claim, Step, action, invariant
-from clusckpt_spec.system.symbols import Role, Symbol, Symbols, Term, bound, symbol
+from clusckpt_spec.system.symbols import Role, Symbol, Symbols, bound, symbol
 from clusckpt_spec.system.system import Specification
+from clusckpt_spec.system.terms import Term
 
 
 @dataclass(frozen=True)

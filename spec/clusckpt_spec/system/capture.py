@@ -13,7 +13,7 @@ from z3 import And, If, Not, Or
 from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.state import State, exists, online, pending, running, stopping
-from clusckpt_spec.system.symbols import Term
+from clusckpt_spec.system.terms import Term
 
 Changed = Callable[[Term, Term], Term]
 """Which trees changed: whether that under root `p`, as resource `r` sees it, did."""

@@ -8,8 +8,9 @@ from clusckpt_spec.system.actions import ACTIONS
 from clusckpt_spec.system.invariants import INVARIANTS
 from clusckpt_spec.system.state import State, exists, overlap
 from clusckpt_spec.system.step_theorems import STEP_THEOREMS
-from clusckpt_spec.system.symbols import OFFLINE, Term, bound
+from clusckpt_spec.system.symbols import OFFLINE, bound
 from clusckpt_spec.system.system import Specification
+from clusckpt_spec.system.terms import Term
 from clusckpt_spec.system.theorems import THEOREMS
 
 

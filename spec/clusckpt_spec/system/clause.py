@@ -17,7 +17,8 @@ import z3
 
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
-from clusckpt_spec.system.symbols import Sorts, Symbols, Term, bound, changing, variables
+from clusckpt_spec.system.symbols import Sorts, Symbols, bound, changing, variables
+from clusckpt_spec.system.terms import Term, memoized
 
 
 @dataclass(frozen=True)
@@ -59,9 +60,14 @@ def equalities(left: Symbols, right: Symbols) -> list[Term]:
     terms = []
     for entry in changing(type(left)):
         bound = variables(left.sorts, entry)
-        equation = getattr(right, entry.name)(*bound) == getattr(left, entry.name)(*bound)
-        terms.append(z3.ForAll(list(bound), equation) if bound else equation)
+        sides = getattr(right, entry.name)(*bound), getattr(left, entry.name)(*bound)
+        terms.append(_equation(*sides, *bound))
     return terms
+
+
+@memoized
+def _equation(left: Term, right: Term, *bound: Term) -> Term:
+    return z3.ForAll(list(bound), left == right) if bound else left == right
 
 
 def always(_: Reading) -> bool:

@@ -23,7 +23,8 @@ from clusckpt_spec.system.actions.registry import write
 from clusckpt_spec.system.actions.restore import complete_online, replicate, restore, restores
 from clusckpt_spec.system.clause import Action
 from clusckpt_spec.system.state import State, exists, online
-from clusckpt_spec.system.symbols import Sorts, Term
+from clusckpt_spec.system.symbols import Sorts
+from clusckpt_spec.system.terms import Term
 
 COLLISION_RULE = RuleID.INSTANCES
 """The rule that the theorem is about."""

@@ -14,7 +14,8 @@ from z3 import And, Exists, If, Or
 
 from clusckpt_spec.system.capture import Changed, watched
 from clusckpt_spec.system.state import State, exists, online, running
-from clusckpt_spec.system.symbols import Term, bound
+from clusckpt_spec.system.symbols import bound
+from clusckpt_spec.system.terms import Term
 
 Keys = Callable[[Term], Term]
 """A set of keys, as a predicate."""

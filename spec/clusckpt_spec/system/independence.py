@@ -11,7 +11,8 @@ from z3 import And, ForAll, Implies
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.clause import Action
 from clusckpt_spec.system.state import State
-from clusckpt_spec.system.symbols import Term, bound
+from clusckpt_spec.system.symbols import bound
+from clusckpt_spec.system.terms import Term
 
 INDEPENDENCE = "copy_depends_on_its_owner_only"
 """The name of the theorem."""

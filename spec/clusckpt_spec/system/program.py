@@ -1,10 +1,8 @@
-"""Running the clauses: the z3 terms of an action, grounded and compiled to a Python function.
+"""Running the clauses: the z3 terms of an action, compiled to a Python function.
 
 The term that is proved is the term that is run. A concrete state is a tuple with one table per
 symbol that changes; a table is nested tuples indexed by element numbers (a bare element for a
 symbol without arguments). History symbols can be left out, because nothing depends on them.
-
-The solver then decides witnesses and counterexamples without searching for instances.
 
 Elements become their numbers, a symbol becomes a table that is indexed, and a quantifier becomes
 `all` or `any` over the numbers of its sort.
@@ -26,14 +24,13 @@ from clusckpt_spec.system.symbols import (
     Role,
     Scope,
     Symbols,
-    Term,
     declarations,
     declare,
-    elements,
     enumerated,
     variables,
 )
 from clusckpt_spec.system.system import Specification
+from clusckpt_spec.system.terms import Term, memoized
 
 _INFIX = {
     z3.Z3_OP_AND: " and ",
@@ -54,19 +51,25 @@ _PATTERNS = {
 }
 
 
-def source(term: Term, enclosing: tuple[str, ...] = ()) -> str:
-    """Python source text for a term; `enclosing` names the variables of quantifiers around it.
+def source(term: Term) -> str:
+    """Python source text for a term.
 
     >>> up = z3.Function("up", z3.BoolSort(), z3.BoolSort())
     >>> source(z3.Not(up(z3.Bool("flag"))))
     '(not up[flag])'
     """
+    return _source(term, ())
+
+
+@memoized
+def _source(term: Term, enclosing: tuple[str, ...]) -> str:
+    """The same inside quantifiers, whose variables `enclosing` names."""
     if z3.is_quantifier(term):
         return _quantified(term, enclosing)
     if z3.is_var(term):
         index: int = z3.get_var_index(term)
         return enclosing[-1 - index]
-    parts = [source(part, enclosing) for part in term.children()]
+    parts = [_source(part, enclosing) for part in term.children()]
     kind = term.decl().kind()
     if kind in _INFIX and parts:
         return f"({_INFIX[kind].join(parts)})"
@@ -77,6 +80,7 @@ def source(term: Term, enclosing: tuple[str, ...] = ()) -> str:
     return str(term.decl().name()) + "".join(f"[{part}]" for part in parts)
 
 
+@memoized
 def element_number(term: Term) -> int:
     """The position of an element in its enumerated sort."""
     sort = term.sort()
@@ -86,7 +90,7 @@ def element_number(term: Term) -> int:
 
 def _quantified(term: Term, enclosing: tuple[str, ...]) -> str:
     inner = tuple(f"{term.var_name(at)}_{len(enclosing) + at}" for at in range(term.num_vars()))
-    body = source(term.body(), enclosing + inner)
+    body = _source(term.body(), enclosing + inner)
     loops = " ".join(
         f"for {name} in range({term.var_sort(at).num_constructors()})"
         for at, name in enumerate(inner)
@@ -168,9 +172,9 @@ class Program:
     def steps(self, concrete: Concrete) -> Iterator[tuple[Instance, Concrete]]:
         """Every action that may happen, with the state after it."""
         for instance in self.instances:
-            successor = self.step(concrete, instance)
-            if successor is not None:
-                yield instance, successor
+            guard, after = self._function(instance[0])
+            if guard(concrete, *instance[1]):
+                yield instance, after(concrete, *instance[1])
 
     def predicate(self, formula: Term, *names: str) -> Callable[..., bool]:
         """Compile a formula about the symbols of `state` and the constants called `names`."""
@@ -257,45 +261,3 @@ def compilation(
     """The compiled clauses of a specification, made once."""
     state = declare(specification.state_type, enumerated(scope), reading)
     return Compilation(specification, state, history=history)
-
-
-def ground(term: Term) -> Term:
-    """The same formula without quantifiers; every quantified sort must be enumerated.
-
-    >>> from clusckpt_spec.system.symbols import Scope, enumerated
-    >>> node = enumerated(Scope(node=2, resource=1, key=1, data=2)).node
-    >>> n, up = z3.Const("n", node), z3.Function("up", node, z3.BoolSort())
-    >>> ground(z3.ForAll([n], up(n)))
-    And(up(n0of2), up(n1of2))
-    """
-    return _ground(term, {})
-
-
-def _ground(term: Term, known: dict[int, tuple[Term, Term]]) -> Term:
-    """Ground each shared part once; `known` keeps the parts, so that z3 gives no number twice."""
-    found = known.get(term.get_id())
-    if found is None:
-        found = known[term.get_id()] = (term, _made(term, known))
-    return found[1]
-
-
-def _made(term: Term, known: dict[int, tuple[Term, Term]]) -> Term:
-    if z3.is_quantifier(term):
-        return _expanded(term, known)
-    children = term.children()
-    if not children:
-        return term
-    return term.decl()(*(_ground(child, known) for child in children))
-
-
-def _expanded(term: Term, known: dict[int, tuple[Term, Term]]) -> Term:
-    # The body is grounded once, about constants, which then become every choice of elements.
-    sorts = [term.var_sort(position) for position in range(term.num_vars())]
-    chosen = [z3.FreshConst(sort) for sort in sorts]
-    # De Bruijn indices count from the innermost variable, so the last one comes first.
-    body = _ground(z3.substitute_vars(term.body(), *reversed(chosen)), known)
-    instances = [
-        z3.substitute(body, *zip(chosen, choice, strict=True))
-        for choice in product(*(elements(sort) for sort in sorts))
-    ]
-    return z3.And(*instances) if term.is_forall() else z3.Or(*instances)

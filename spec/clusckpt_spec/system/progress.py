@@ -21,7 +21,8 @@ from clusckpt_spec.system.actions.checkpoints import capture
 from clusckpt_spec.system.capture import followed, may_wait
 from clusckpt_spec.system.clause import Action
 from clusckpt_spec.system.state import State, exists, online
-from clusckpt_spec.system.symbols import Symbols, Term, bound
+from clusckpt_spec.system.symbols import Symbols, bound
+from clusckpt_spec.system.terms import Term
 
 
 @dataclass(frozen=True)

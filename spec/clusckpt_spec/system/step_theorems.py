@@ -38,9 +38,9 @@ from clusckpt_spec.system.symbols import (
     OFFLINE_PENDING,
     ONLINE,
     ONLINE_PENDING,
-    Term,
     bound,
 )
+from clusckpt_spec.system.terms import Term
 
 
 @step_theorem(RuleID.CAPTURE_ONLINE, RuleID.KB_CAPTURE_ONLINE, r="resource", p="key")

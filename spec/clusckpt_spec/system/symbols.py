@@ -4,7 +4,7 @@ Rigid symbols describe the cluster and never change. Proper and backup symbols a
 History symbols only record what happened, so that a rule such as "what was left there" can be
 said at all; no guard and no other symbol ever depends on one (a test asserts it).
 
-The same clauses are built over either. Over uninterpreted sorts a proof holds for any number of
+The same clauses are built over any sorts. Over uninterpreted ones a proof holds for any number of
 nodes, resources and keys; over enumerated sorts of two or three elements the solver finds
 witnesses and counterexamples, and the clauses can be run.
 """
@@ -18,12 +18,7 @@ from typing import Any, Self, TypeVar
 import z3
 
 from clusckpt_spec.readings import Reading
-
-Term = Any
-"""A z3 expression. The z3 package carries no type information."""
-
-Sort = Any
-"""A z3 sort."""
+from clusckpt_spec.system.terms import Sort, Term, memoized
 
 
 @dataclass(frozen=True, slots=True)
@@ -36,7 +31,7 @@ class Scope:
     data: int
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, eq=False)
 class Sorts:
     """The sorts that a system is built over.
 
@@ -86,11 +81,6 @@ def enumerated(scope: Scope) -> Sorts:
 def _enumeration(name: str, prefix: str, size: int) -> Sort:
     elements = [f"{prefix}{number}" for number in range(size)]
     return z3.EnumSort(f"{name}{size}", [f"{element}of{size}" for element in elements])[0]
-
-
-def elements(sort: Sort) -> list[Term]:
-    """The elements of an enumerated sort, in order."""
-    return [sort.constructor(position)() for position in range(sort.num_constructors())]
 
 
 Symbol = Callable[..., Any]
@@ -156,6 +146,7 @@ def declarations(state_type: type[Symbols]) -> Iterator[Declaration]:
             )
 
 
+@cache
 def changing(state_type: type[Symbols]) -> tuple[Declaration, ...]:
     """The symbols that actions may change: all but the rigid ones."""
     return tuple(entry for entry in declarations(state_type) if entry.role is not Role.RIGID)
@@ -165,20 +156,31 @@ def declare(
     state_type: type[StateType], sorts: Sorts, reading: Reading, suffix: str = ""
 ) -> StateType:
     """A state of fresh z3 symbols; `suffix` marks the ones that change, e.g. `_next`."""
-
-    def function(entry: Declaration) -> Symbol:
-        name = entry.name if entry.role is Role.RIGID else entry.name + suffix
-        signature = [sorts.named(sort) for sort in (*entry.domain, entry.range)]
-        declared: Symbol = z3.Function(name, *signature)
-        return declared
-
-    symbols = {entry.name: function(entry) for entry in declarations(state_type)}
+    symbols = {
+        entry.name: _function(entry, sorts, "" if entry.role is Role.RIGID else suffix)
+        for entry in declarations(state_type)
+    }
     return state_type(reading, sorts, **symbols)
+
+
+class _Function(z3.FuncDeclRef):  # type: ignore[misc]
+    """A z3 function, which clauses apply to the same few variables again and again."""
+
+    __call__ = memoized(z3.FuncDeclRef.__call__)
+
+
+@cache
+def _function(entry: Declaration, sorts: Sorts, suffix: str) -> Symbol:
+    declared = z3.Function(entry.name + suffix, *map(sorts.named, (*entry.domain, entry.range)))
+    return _Function(declared.ast, declared.ctx)
 
 
 def bound(s: Symbols, sort: str, names: str) -> tuple[Term, ...]:
     """Variables of one sort to quantify over, from names separated by blanks."""
-    return tuple(z3.Const(name, s.sorts.named(sort)) for name in names.split())
+    return tuple(_constant(name, s.sorts.named(sort)) for name in names.split())
+
+
+_constant = memoized(z3.Const)
 
 
 _NAMES = {
@@ -198,6 +200,7 @@ _NAMES = {
 }
 
 
+@cache
 def variables(sorts: Sorts, entry: Declaration) -> tuple[Term, ...]:
     """Variables over the domain of a symbol, named as its meaning names them."""
     names = _NAMES[entry.domain]

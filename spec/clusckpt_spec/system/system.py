@@ -9,7 +9,8 @@ import z3
 
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.clause import Action, ActionTheorem, Invariant, StepTheorem
-from clusckpt_spec.system.symbols import Sorts, Symbols, Term, declare
+from clusckpt_spec.system.symbols import Sorts, Symbols, declare
+from clusckpt_spec.system.terms import Term
 
 
 @dataclass(frozen=True)
@@ -80,6 +81,12 @@ class TransitionSystem:
         """All invariants of the state `before`."""
         promised = self.specification.invariants_under(self.reading)
         return z3.And(*(entry.formula(self.before) for entry in promised))
+
+    @cached_property
+    def invariants_after(self) -> Mapping[str, Term]:
+        """Each invariant of the state `after`, by name."""
+        promised = self.specification.invariants_under(self.reading)
+        return {entry.name: entry.formula(self.after) for entry in promised}
 
     @cached_property
     def relations(self) -> Mapping[str, Term]:

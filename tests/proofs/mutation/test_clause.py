@@ -7,8 +7,9 @@ from clusckpt_proofs.mutation.clause import Clause, function_names, straight
 from clusckpt_proofs.mutation.equivalence import expanded
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
-from clusckpt_spec.system.symbols import Term, changing, unbounded, variables
+from clusckpt_spec.system.symbols import changing, unbounded, variables
 from clusckpt_spec.system.system import TransitionSystem
+from clusckpt_spec.system.terms import Term
 
 SYSTEM = TransitionSystem(CHECKPOINTS, MSCS_PAGE, unbounded())
 ACTIONS = {entry.name: entry for entry in CHECKPOINTS.actions_under(MSCS_PAGE)}

@@ -8,8 +8,9 @@ from clusckpt_proofs.mutation.equivalence import equivalent, relation
 from clusckpt_proofs.mutation.mutants import mutants
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system.calls import CALLS
-from clusckpt_spec.system.symbols import Term, unbounded
+from clusckpt_spec.system.symbols import unbounded
 from clusckpt_spec.system.system import TransitionSystem
+from clusckpt_spec.system.terms import Term
 from tests.proofs.mutation.toy import LAMPS, SYSTEM
 
 CALL_SYSTEM = TransitionSystem(CALLS, MSCS_PAGE, unbounded())

@@ -11,8 +11,9 @@ from clusckpt_proofs.mutation.operators import OPERATORS
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
-from clusckpt_spec.system.symbols import OFFLINE, Term, bound, declarations, unbounded
+from clusckpt_spec.system.symbols import OFFLINE, bound, declarations, unbounded
 from clusckpt_spec.system.system import TransitionSystem
+from clusckpt_spec.system.terms import Term
 
 S: Any = TransitionSystem(CHECKPOINTS, MSCS_PAGE, unbounded()).before
 CALL: Any = TransitionSystem(CALLS, MSCS_PAGE, unbounded()).before

@@ -11,17 +11,9 @@ from clusckpt_proofs.mutation.judge import Judge, Judgement
 from clusckpt_proofs.mutation.mutants import mutants
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system.clause import Claim, Step, action, invariant
-from clusckpt_spec.system.symbols import (
-    Role,
-    Scope,
-    Symbol,
-    Symbols,
-    Term,
-    bound,
-    symbol,
-    unbounded,
-)
+from clusckpt_spec.system.symbols import Role, Scope, Symbol, Symbols, bound, symbol, unbounded
 from clusckpt_spec.system.system import Specification, TransitionSystem
+from clusckpt_spec.system.terms import Term
 
 SCOPE = Scope(node=1, resource=2, key=1, data=2)
 

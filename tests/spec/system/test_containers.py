@@ -13,7 +13,8 @@ from clusckpt_spec.system.clause import Step
 from clusckpt_spec.system.containers import CONTAINERS
 from clusckpt_spec.system.containers.state import ContainerState
 from clusckpt_spec.system.program import Concrete, Program, Table
-from clusckpt_spec.system.symbols import DELETED, ONLINE, Term, declare, unbounded
+from clusckpt_spec.system.symbols import DELETED, ONLINE, declare, unbounded
+from clusckpt_spec.system.terms import Term
 from tests.spec.system.small_variants import choosing, refuted
 
 ACTIONS = {action.name: action for action in CONTAINERS.actions}

@@ -11,7 +11,8 @@ from clusckpt_spec.system.clause import Step
 from clusckpt_spec.system.lists import LISTS
 from clusckpt_spec.system.lists.state import ListState
 from clusckpt_spec.system.program import Concrete, Program, Table
-from clusckpt_spec.system.symbols import Term, declare, unbounded
+from clusckpt_spec.system.symbols import declare, unbounded
+from clusckpt_spec.system.terms import Term
 from tests.spec.system.small_variants import choosing, refuted
 
 ACTIONS = {action.name: action for action in LISTS.actions}

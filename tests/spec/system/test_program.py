@@ -17,9 +17,10 @@ from clusckpt_proofs.witness_run import (
 )
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
-from clusckpt_spec.system.program import Concrete, Program, Table, ground, source
+from clusckpt_spec.system.program import Concrete, Program, Table, source
 from clusckpt_spec.system.state import State
-from clusckpt_spec.system.symbols import Sorts, Symbols, Term, declare, elements
+from clusckpt_spec.system.symbols import Sorts, Symbols, declare
+from clusckpt_spec.system.terms import Term, elements, ground
 
 REGISTRY, COPY = "registry", "copy"
 

@@ -16,8 +16,9 @@ from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action
 from clusckpt_spec.system.containers import CONTAINERS
 from clusckpt_spec.system.lists import LISTS
-from clusckpt_spec.system.symbols import Role, Term, declarations, declare, unbounded, variables
+from clusckpt_spec.system.symbols import Role, declarations, declare, unbounded, variables
 from clusckpt_spec.system.system import Specification, TransitionSystem
+from clusckpt_spec.system.terms import Term
 from tests.spec.system.small_variants import VARIANTS, proofs
 
 SMALL = (LISTS, CONTAINERS)

@@ -11,15 +11,8 @@ from clusckpt_spec.system.clause import Action, ActionTheorem, Invariant, StepTh
 from clusckpt_spec.system.containers import CONTAINERS
 from clusckpt_spec.system.lists import LISTS
 from clusckpt_spec.system.state import State
-from clusckpt_spec.system.symbols import (
-    Role,
-    Symbols,
-    Term,
-    declarations,
-    declare,
-    unbounded,
-    variables,
-)
+from clusckpt_spec.system.symbols import Role, Symbols, declarations, declare, unbounded, variables
+from clusckpt_spec.system.terms import Term
 
 CLAUSES = (
     *CHECKPOINTS.actions,

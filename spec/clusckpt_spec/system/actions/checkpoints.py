@@ -8,7 +8,8 @@ from clusckpt_spec.system.capture import capturable, copied, may_wait
 from clusckpt_spec.system.clause import Step, action
 from clusckpt_spec.system.history import recorded
 from clusckpt_spec.system.state import State, exists, online
-from clusckpt_spec.system.symbols import DELETED, Term
+from clusckpt_spec.system.symbols import DELETED
+from clusckpt_spec.system.terms import Term
 
 
 @action(RuleID.ADD_REGISTRY, RuleID.KB_CAPTURE_AT_ADD, resource="resource", root="key")

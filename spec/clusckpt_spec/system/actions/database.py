@@ -6,7 +6,8 @@ from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.clause import Step, action
 from clusckpt_spec.system.history import recorded
 from clusckpt_spec.system.state import State
-from clusckpt_spec.system.symbols import DELETED, OFFLINE, Term, bound
+from clusckpt_spec.system.symbols import DELETED, OFFLINE, bound
+from clusckpt_spec.system.terms import Term
 
 
 @action(RuleID.IN_BACKUP)

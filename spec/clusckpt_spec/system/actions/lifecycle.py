@@ -18,9 +18,9 @@ from clusckpt_spec.system.symbols import (
     OFFLINE,
     OFFLINE_PENDING,
     ONLINE_PENDING,
-    Term,
     bound,
 )
+from clusckpt_spec.system.terms import Term
 
 
 @action(RuleID.ONLINE_STATES, resource="resource")

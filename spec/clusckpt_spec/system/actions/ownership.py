@@ -6,7 +6,8 @@ from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.clause import Step, action
 from clusckpt_spec.system.history import recorded
 from clusckpt_spec.system.state import State, resting, running
-from clusckpt_spec.system.symbols import DELETED, OFFLINE, Term
+from clusckpt_spec.system.symbols import DELETED, OFFLINE
+from clusckpt_spec.system.terms import Term
 
 
 @action(RuleID.MOVE_GROUP, resource="resource", node="node")

@@ -7,7 +7,8 @@ from clusckpt_spec.system.capture import Changed, captured, changed_between, sev
 from clusckpt_spec.system.clause import Step, action
 from clusckpt_spec.system.history import Keys, left_there, recorded
 from clusckpt_spec.system.state import State, above, exists, online, overlap
-from clusckpt_spec.system.symbols import Symbol, Term, bound
+from clusckpt_spec.system.symbols import Symbol, bound
+from clusckpt_spec.system.terms import Term
 
 
 @action(

@@ -10,7 +10,8 @@ from clusckpt_spec.system.capture import changed_between, diverging, either_way,
 from clusckpt_spec.system.clause import Step, action
 from clusckpt_spec.system.history import recorded
 from clusckpt_spec.system.state import State, above, exists, overlap, pending
-from clusckpt_spec.system.symbols import DELETED, FAILED, ONLINE, Symbol, Term, bound
+from clusckpt_spec.system.symbols import DELETED, FAILED, ONLINE, Symbol, bound
+from clusckpt_spec.system.terms import Term
 
 
 def restores(reading: Reading) -> bool:

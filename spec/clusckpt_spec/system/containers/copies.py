@@ -18,7 +18,8 @@ from clusckpt_spec.system.containers.state import (
     online,
     pending,
 )
-from clusckpt_spec.system.symbols import DELETED, FAILED, Term
+from clusckpt_spec.system.symbols import DELETED, FAILED
+from clusckpt_spec.system.terms import Term
 
 
 def overwritten(reading: Reading) -> bool:

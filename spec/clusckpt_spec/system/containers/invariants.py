@@ -16,7 +16,8 @@ from clusckpt_spec.system.containers.state import (
     running,
     stopping,
 )
-from clusckpt_spec.system.symbols import DELETED, Term
+from clusckpt_spec.system.symbols import DELETED
+from clusckpt_spec.system.terms import Term
 
 
 def put_back_until_online(reading: Reading) -> bool:

@@ -28,9 +28,9 @@ from clusckpt_spec.system.symbols import (
     OFFLINE_PENDING,
     ONLINE,
     ONLINE_PENDING,
-    Term,
     bound,
 )
+from clusckpt_spec.system.terms import Term
 
 Taken = Callable[[Term, Term], Term]
 """Which containers of which resources are saved."""

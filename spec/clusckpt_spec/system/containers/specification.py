@@ -31,8 +31,9 @@ from clusckpt_spec.system.containers.lifecycle import (
 )
 from clusckpt_spec.system.containers.state import ContainerState
 from clusckpt_spec.system.containers.theorems import CONTAINER_STEP_THEOREMS
-from clusckpt_spec.system.symbols import OFFLINE, Term, bound
+from clusckpt_spec.system.symbols import OFFLINE, bound
 from clusckpt_spec.system.system import Specification
+from clusckpt_spec.system.terms import Term
 
 
 def initial(s: ContainerState) -> Mapping[str, Term]:

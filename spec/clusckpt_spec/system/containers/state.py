@@ -18,9 +18,9 @@ from clusckpt_spec.system.symbols import (
     Role,
     Symbol,
     Symbols,
-    Term,
     symbol,
 )
+from clusckpt_spec.system.terms import Term
 
 
 @dataclass(frozen=True)

@@ -8,7 +8,7 @@ from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.actions.lifecycle import saves_at_once, saves_in_between
 from clusckpt_spec.system.clause import Claim, step_theorem
 from clusckpt_spec.system.containers.state import ContainerState, online, stopping
-from clusckpt_spec.system.symbols import Term
+from clusckpt_spec.system.terms import Term
 
 
 def unwatched(reading: Reading) -> bool:

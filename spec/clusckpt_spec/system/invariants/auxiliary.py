@@ -10,7 +10,7 @@ from clusckpt_spec.system.actions.restore import restores
 from clusckpt_spec.system.capture import exact
 from clusckpt_spec.system.clause import Claim, invariant
 from clusckpt_spec.system.state import State, exists, online
-from clusckpt_spec.system.symbols import Term
+from clusckpt_spec.system.terms import Term
 
 
 def not_replicated_over(s: State, r: Term, p: Term) -> Mapping[str, Term]:

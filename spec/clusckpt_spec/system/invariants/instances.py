@@ -11,7 +11,7 @@ from z3 import And, Not
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.clause import Claim, invariant
 from clusckpt_spec.system.state import State, overlap, running
-from clusckpt_spec.system.symbols import Term
+from clusckpt_spec.system.terms import Term
 
 
 @invariant(RuleID.INSTANCES, r="resource", q="resource", i="key", j="key", n="node")

@@ -14,7 +14,8 @@ from clusckpt_spec.system.actions.restore import restores
 from clusckpt_spec.system.capture import exact, faithful, may_wait
 from clusckpt_spec.system.clause import Claim, invariant
 from clusckpt_spec.system.state import State, exists, online, pending
-from clusckpt_spec.system.symbols import DELETED, Term
+from clusckpt_spec.system.symbols import DELETED
+from clusckpt_spec.system.terms import Term
 
 
 def nothing_waits(s: State, r: Term, p: Term) -> Mapping[str, Term]:

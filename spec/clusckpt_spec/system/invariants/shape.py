@@ -9,7 +9,7 @@ from clusckpt_spec.system.actions.lifecycle import saves_in_between
 from clusckpt_spec.system.capture import faithful, may_wait, severs
 from clusckpt_spec.system.clause import Claim, invariant
 from clusckpt_spec.system.state import State, exists, online, pending, running, stopping
-from clusckpt_spec.system.symbols import Term
+from clusckpt_spec.system.terms import Term
 
 
 def add_needs_the_key(reading: Reading) -> bool:

@@ -26,7 +26,8 @@ from clusckpt_spec.system.lists.state import (
     native_entry,
     registry_entry,
 )
-from clusckpt_spec.system.symbols import Symbol, Term, bound
+from clusckpt_spec.system.symbols import Symbol, bound
+from clusckpt_spec.system.terms import Term
 
 Named = Callable[[Term], Term]
 """Which keys a path names, each by a path of the native view."""

@@ -12,7 +12,7 @@ from clusckpt_spec.system.lists.state import (
     native_entry,
     registry_entry,
 )
-from clusckpt_spec.system.symbols import Term
+from clusckpt_spec.system.terms import Term
 
 
 @invariant(

@@ -26,8 +26,9 @@ from clusckpt_spec.system.lists.codes import (
 from clusckpt_spec.system.lists.invariants import LIST_INVARIANTS
 from clusckpt_spec.system.lists.state import ListState, registry_entry
 from clusckpt_spec.system.lists.theorems import LIST_THEOREMS
-from clusckpt_spec.system.symbols import Symbol, Term, bound
+from clusckpt_spec.system.symbols import Symbol, bound
 from clusckpt_spec.system.system import Specification
+from clusckpt_spec.system.terms import Term
 
 
 def axioms(s: ListState) -> Mapping[str, Term]:

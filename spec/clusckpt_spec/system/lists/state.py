@@ -11,7 +11,8 @@ from dataclasses import dataclass
 from z3 import And, Exists, Or
 
 from clusckpt_spec.ambiguities.record import AmbiguityID
-from clusckpt_spec.system.symbols import Role, Symbol, Symbols, Term, bound, symbol
+from clusckpt_spec.system.symbols import Role, Symbol, Symbols, bound, symbol
+from clusckpt_spec.system.terms import Term
 
 
 @dataclass(frozen=True)

@@ -13,7 +13,7 @@ from clusckpt_spec.system.lists.codes import (
     unlist_root,
 )
 from clusckpt_spec.system.lists.state import ListState, alike, equals_listed_root, registry_entry
-from clusckpt_spec.system.symbols import Term
+from clusckpt_spec.system.terms import Term
 
 
 @theorem(

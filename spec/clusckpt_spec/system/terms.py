@@ -1,0 +1,84 @@
+"""Terms of z3: worked on once each, and grounded.
+
+Actions, readings and obligations have most of their terms in common, and every look at a term from
+Python is several calls into z3. Without remembering, these take longer than the solver does.
+"""
+
+from collections.abc import Callable
+from functools import wraps
+from itertools import product
+from typing import Any, Final, TypeVar, TypeVarTuple
+
+import z3
+
+Term = Any
+"""A z3 expression. The z3 package carries no type information."""
+
+Sort = Any
+"""A z3 sort."""
+
+Arguments = TypeVarTuple("Arguments")
+Answer = TypeVar("Answer")
+
+MOST_MEMOIZED: Final = 50_000
+"""So many answers of a function are remembered; then all are forgotten."""
+
+
+def memoized(function: Callable[[*Arguments], Answer]) -> Callable[[*Arguments], Answer]:
+    """`functools.cache` for a function of terms, of which `==` would make an equation.
+
+    >>> children = memoized(z3.ExprRef.children)
+    >>> children(z3.Not(z3.Bool("a"))) is children(z3.Not(z3.Bool("a")))
+    True
+    >>> children(z3.Not(z3.Bool("b")))
+    [b]
+    """
+    known: dict[object, tuple[Answer, object]] = {}
+
+    @wraps(function)
+    def remembering(*arguments: *Arguments) -> Answer:
+        # z3 has equal terms at one address. They are kept, so that no other one gets it.
+        key = tuple([one.ast.value if isinstance(one, z3.AstRef) else (one,) for one in arguments])
+        found = known.get(key)
+        if found is None:
+            if len(known) >= MOST_MEMOIZED:
+                known.clear()
+            found = known[key] = function(*arguments), arguments
+        return found[0]
+
+    return remembering
+
+
+@memoized
+def elements(sort: Sort) -> tuple[Term, ...]:
+    """The elements of an enumerated sort, in order."""
+    return tuple(sort.constructor(position)() for position in range(sort.num_constructors()))
+
+
+@memoized
+def ground(term: Term) -> Term:
+    """The same formula without quantifiers; every quantified sort must be enumerated.
+
+    >>> from clusckpt_spec.system.symbols import Scope, enumerated
+    >>> node = enumerated(Scope(node=2, resource=1, key=1, data=2)).node
+    >>> n, up = z3.Const("n", node), z3.Function("up", node, z3.BoolSort())
+    >>> ground(z3.ForAll([n], up(n)))
+    And(up(n0of2), up(n1of2))
+    """
+    if not has_quantifier(term):
+        return term
+    if not z3.is_quantifier(term):
+        return term.decl()(*map(ground, term.children()))
+    body = term.body()
+    choices = product(*(elements(term.var_sort(at)) for at in range(term.num_vars())))
+    # De Bruijn indices count from the innermost variable, so the last one comes first.
+    instances = [z3.substitute_vars(body, *reversed(choice)) for choice in choices]
+    if has_quantifier(body):
+        instances = [ground(one) for one in instances]
+    return z3.And(*instances) if term.is_forall() else z3.Or(*instances)
+
+
+@memoized
+def has_quantifier(term: Term) -> bool:
+    """Whether a quantifier stands anywhere in a term."""
+    return z3.is_quantifier(term) or any(map(has_quantifier, term.children()))
