@@ -1,4 +1,4 @@
-"""The tours of the small systems: one run each through every action, as `tour` has for the large.
+"""The witness runs of the small systems: one each, through every action.
 
 Each meets the premises of everything that is proved of its system.
 """
@@ -143,14 +143,14 @@ _TO_THE_END: Schedule = (
 )
 
 
-def list_tour(reading: Reading) -> Schedule:
+def list_witness_run(reading: Reading) -> Schedule:
     """The run through every code of the lists that exists under a reading."""
     every = deletes_every_kind(reading)
     chapters = (*_ROOTS, *(_OF_EVERY_KIND if every else ()), *_CONTAINERS)
     return _existing(LISTS, chapters, reading)
 
 
-def container_tour(reading: Reading) -> Schedule:
+def container_witness_run(reading: Reading) -> Schedule:
     """The run through every action about key containers that exists under a reading."""
     fatal = restores(reading) and reading[AmbiguityID.A25] == "fatal"
     chapters = (

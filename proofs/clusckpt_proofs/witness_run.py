@@ -1,8 +1,8 @@
-"""The tour: one run through every action, which meets the premises of everything that is proved.
+"""The witness run: it takes every action, and meets the premises of everything that is proved.
 
-A proof about states that cannot occur says nothing. The tour is executed, not solved, so what it
-meets is reachable; it is short enough to be read. Readings have different actions, so each has a
-tour of its own, made of the same chapters.
+A proof about states that cannot occur says nothing. The witness run is executed, not solved, so
+what it meets is reachable; it is short enough to be read. Readings have different actions, so each
+has a witness run of its own, made of the same chapters.
 """
 
 from clusckpt_spec.ambiguities.record import AmbiguityID
@@ -198,7 +198,7 @@ def _last_chapters(reading: Reading, *, fatal: bool) -> Schedule:
     )
 
 
-def checkpoint_tour(reading: Reading) -> Schedule:
+def checkpoint_witness_run(reading: Reading) -> Schedule:
     """The run through every action that exists under a reading; the others are left out of it."""
     fatal = restores(reading) and reading[AmbiguityID.A25] == "fatal"
     chapters = (
@@ -220,7 +220,7 @@ def checkpoint_tour(reading: Reading) -> Schedule:
     return tuple(instance for instance in chapters if instance[0] in existing)
 
 
-CALL_TOUR: Schedule = (
+CALL_WITNESS_RUN: Schedule = (
     ("call_entry_point", (R1,)),
     ("issue_checkpoint_code", (R1, R1)),
     ("answer", (R1, R1)),
@@ -239,7 +239,7 @@ DEADLOCK: Schedule = (
 
 
 def checkpoint_program(reading: Reading) -> tuple[Program, Concrete]:
-    """The small cluster of the tour and its initial state: empty registries, no conflict."""
+    """The small cluster of the witness run and its initial state: empty registries, no conflict."""
     everywhere = ((True, True), (True, True))
     rigid = {
         "under": ((True, True, False), (False, True, False), (False, False, True)),

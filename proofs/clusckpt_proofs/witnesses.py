@@ -1,4 +1,4 @@
-"""Witnesses: the tour meets every action and the premises of every invariant and theorem."""
+"""Witnesses: the witness run meets every action and the premises of every invariant and theorem."""
 
 from collections.abc import Callable, Iterator, Mapping
 from functools import cached_property
@@ -12,18 +12,18 @@ from clusckpt_proofs.recheck.records import Applies, Happens, Met, Shown, Stuck
 from clusckpt_proofs.runs import recorded
 from clusckpt_proofs.small_witness_runs import (
     container_program,
-    container_tour,
+    container_witness_run,
     list_program,
-    list_tour,
+    list_witness_run,
 )
 from clusckpt_proofs.witness_run import (
-    CALL_TOUR,
+    CALL_WITNESS_RUN,
     DEADLOCK,
     R1,
     Schedule,
     call_program,
     checkpoint_program,
-    checkpoint_tour,
+    checkpoint_witness_run,
     run,
 )
 from clusckpt_spec.readings import Reading
@@ -37,28 +37,28 @@ from clusckpt_spec.system.program import Concrete, Instance, Program
 from clusckpt_spec.system.system import Specification
 
 Maker = Callable[[Reading], tuple[Program, Concrete]]
-"""Makes the finite instance that a tour runs on, and its first state."""
+"""Makes the finite instance that a witness run runs on, and its first state."""
 
-TOURS: Mapping[str, tuple[Maker, Callable[[Reading], Schedule]]] = {
-    CHECKPOINTS.name: (checkpoint_program, checkpoint_tour),
-    CALLS.name: (call_program, lambda _: CALL_TOUR),
-    LISTS.name: (list_program, list_tour),
-    CONTAINERS.name: (container_program, container_tour),
+WITNESS_RUNS: Mapping[str, tuple[Maker, Callable[[Reading], Schedule]]] = {
+    CHECKPOINTS.name: (checkpoint_program, checkpoint_witness_run),
+    CALLS.name: (call_program, lambda _: CALL_WITNESS_RUN),
+    LISTS.name: (list_program, list_witness_run),
+    CONTAINERS.name: (container_program, container_witness_run),
 }
 
 
-class Tour:
+class WitnessRun:
     """An executed run of one specification, made when it is first asked for."""
 
     def __init__(self, specification: Specification, reading: Reading) -> None:
-        """Take the tour of a specification; it is run when its states are first asked for."""
-        make, schedule = TOURS[specification.name]
+        """Take that of a specification; it is executed when its states are first asked for."""
+        make, schedule = WITNESS_RUNS[specification.name]
         self._made = make(reading)
         self.schedule = schedule(reading)
 
     @property
     def program(self) -> Program:
-        """The finite instance that the tour runs on."""
+        """The finite instance that the witness run runs on."""
         return self._made[0]
 
     @cached_property
@@ -67,7 +67,7 @@ class Tour:
         return run(self.program, self._made[1], self.schedule)
 
     def shown(self, shows: Shown, story: str) -> Answer:
-        """The answer that the tour shows something."""
+        """The answer that the witness run shows something."""
         run = recorded(self.program, self._made[1], self.schedule, shows)
         return Answer(Result.HOLDS, (story,), run)
 
@@ -80,23 +80,29 @@ class Tour:
 
 def witness_obligations(specification: Specification, reading: Reading) -> Iterator[Obligation]:
     """One witness for each action, each invariant and each theorem of the reading."""
-    tour = Tour(specification, reading)
+    witness_run = WitnessRun(specification, reading)
     prefix = f"{reading.name}/{specification.name}/witness"
     for action in specification.actions_under(reading):
         yield Obligation(
-            f"{prefix}/{action.name}", Kind.WITNESS, action.rules, _happens(tour, action)
+            f"{prefix}/{action.name}", Kind.WITNESS, action.rules, _happens(witness_run, action)
         )
     for invariant in specification.invariants_under(reading):
         yield Obligation(
-            f"{prefix}/{invariant.name}", Kind.WITNESS, invariant.rules, _met(tour, invariant)
+            f"{prefix}/{invariant.name}",
+            Kind.WITNESS,
+            invariant.rules,
+            _met(witness_run, invariant),
         )
     for theorem in specification.theorems_under(reading):
         yield Obligation(
-            f"{prefix}/{theorem.name}", Kind.WITNESS, theorem.rules, _applies(tour, theorem)
+            f"{prefix}/{theorem.name}", Kind.WITNESS, theorem.rules, _applies(witness_run, theorem)
         )
     for everywhere in specification.step_theorems_under(reading):
         yield Obligation(
-            f"{prefix}/{everywhere.name}", Kind.WITNESS, everywhere.rules, _arises(tour, everywhere)
+            f"{prefix}/{everywhere.name}",
+            Kind.WITNESS,
+            everywhere.rules,
+            _arises(witness_run, everywhere),
         )
     if specification is CALLS:
         yield Obligation(
@@ -107,67 +113,73 @@ def witness_obligations(specification: Specification, reading: Reading) -> Itera
         )
 
 
-def _happens(tour: Tour, action: Action) -> Callable[[], Answer]:
+def _happens(witness_run: WitnessRun, action: Action) -> Callable[[], Answer]:
     def discharge() -> Answer:
-        for number, _, instance in tour.moments(action):
-            story = f"step {number} of the tour: {instance_name(tour.program, instance)}"
-            return tour.shown(Happens(action=action.name, step=number), story)
-        return _not_found(f"the tour never does {action.name}")
+        for number, _, instance in witness_run.moments(action):
+            story = (
+                f"step {number} of the witness run: {instance_name(witness_run.program, instance)}"
+            )
+            return witness_run.shown(Happens(action=action.name, step=number), story)
+        return _not_found(f"the witness run never does {action.name}")
 
     return discharge
 
 
-def _met(tour: Tour, invariant: Invariant) -> Callable[[], Answer]:
+def _met(witness_run: WitnessRun, invariant: Invariant) -> Callable[[], Answer]:
     def discharge() -> Answer:
-        premises = z3.And(*invariant.claim(tour.program.state).premises.values())
+        premises = z3.And(*invariant.claim(witness_run.program.state).premises.values())
         names = [name for name, _ in invariant.variables]
-        met = tour.program.predicate(premises, *names)
-        sizes = [range(tour.program.size(sort)) for _, sort in invariant.variables]
-        for number, state in enumerate(tour.states):
+        met = witness_run.program.predicate(premises, *names)
+        sizes = [range(witness_run.program.size(sort)) for _, sort in invariant.variables]
+        for number, state in enumerate(witness_run.states):
             for chosen in product(*sizes):
                 if met(state, *chosen):
-                    whom = _named(tour, invariant, chosen)
+                    whom = _named(witness_run, invariant, chosen)
                     shows = Met(invariant=invariant.name, elements=chosen, step=number)
-                    return tour.shown(shows, f"after step {number} of the tour, for {whom}")
-        return _not_found("the premises are never met in the tour")
+                    return witness_run.shown(
+                        shows, f"after step {number} of the witness run, for {whom}"
+                    )
+        return _not_found("the premises are never met in the witness run")
 
     return discharge
 
 
-def _applies(tour: Tour, theorem: ActionTheorem) -> Callable[[], Answer]:
+def _applies(witness_run: WitnessRun, theorem: ActionTheorem) -> Callable[[], Answer]:
     def discharge() -> Answer:
-        program = tour.program
+        program = witness_run.program
         premises = z3.And(*theorem.claim(program.state, program.next_state).premises.values())
         names = [name for name, _ in (*theorem.action.parameters, *theorem.variables)]
         met = program.predicate(premises, *names)
         sizes = [range(program.size(sort)) for _, sort in theorem.variables]
-        for number, state, instance in tour.moments(theorem.action):
+        for number, state, instance in witness_run.moments(theorem.action):
             for chosen in product(*sizes):
                 if met(state, *instance[1], *chosen):
-                    whom = _named(tour, theorem, chosen)
+                    whom = _named(witness_run, theorem, chosen)
                     shows = Applies(theorem=theorem.name, elements=chosen, step=number)
-                    return tour.shown(shows, f"step {number} of the tour, for {whom}")
-        return _not_found(f"the premises are never met where the tour does {theorem.action.name}")
+                    return witness_run.shown(shows, f"step {number} of the witness run, for {whom}")
+        return _not_found(
+            f"the premises are never met where the witness run does {theorem.action.name}"
+        )
 
     return discharge
 
 
-def _arises(tour: Tour, theorem: StepTheorem) -> Callable[[], Answer]:
-    """Where the tour meets the premises of a theorem about every action, in a step it is about."""
+def _arises(witness_run: WitnessRun, theorem: StepTheorem) -> Callable[[], Answer]:
+    """Where the run meets the premises of a theorem about every action, in a step it is about."""
 
     def discharge() -> Answer:
-        program = tour.program
+        program = witness_run.program
         premises = z3.And(*theorem.claim(program.state, program.next_state).premises.values())
         met = program.step_predicate(premises, *(name for name, _ in theorem.variables))
-        sizes = [range(tour.program.size(sort)) for _, sort in theorem.variables]
+        sizes = [range(witness_run.program.size(sort)) for _, sort in theorem.variables]
         left_out = {action.name for action in theorem.except_for}
-        for number, state, instance in tour.moments():
+        for number, state, instance in witness_run.moments():
             for chosen in product(*sizes) if instance[0] not in left_out else ():
-                if met(state, tour.states[number], *chosen):
-                    whom = _named(tour, theorem, chosen)
+                if met(state, witness_run.states[number], *chosen):
+                    whom = _named(witness_run, theorem, chosen)
                     shows = Applies(theorem=theorem.name, elements=chosen, step=number)
-                    return tour.shown(shows, f"step {number} of the tour, for {whom}")
-        return _not_found("the premises are never met in the tour")
+                    return witness_run.shown(shows, f"step {number} of the witness run, for {whom}")
+        return _not_found("the premises are never met in the witness run")
 
     return discharge
 
@@ -183,10 +195,10 @@ def _deadlock(reading: Reading) -> Answer:
 
 
 def _named(
-    tour: Tour, claim: Invariant | ActionTheorem | StepTheorem, chosen: tuple[int, ...]
+    witness_run: WitnessRun, claim: Invariant | ActionTheorem | StepTheorem, chosen: tuple[int, ...]
 ) -> str:
     return ", ".join(
-        f"{name} = {element_name(sort, number, tour.program.rigid)}"
+        f"{name} = {element_name(sort, number, witness_run.program.rigid)}"
         for (name, sort), number in zip(claim.variables, chosen, strict=True)
     )
 

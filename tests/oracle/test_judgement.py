@@ -39,7 +39,7 @@ def test_undecided_is_no_violation(monkeypatch: pytest.MonkeyPatch) -> None:
     judgement = judge(trace.header, trace.lines, [LIVE_PAIR], [LIVE_PAIR])
 
     assert judgement.kind is JudgementKind.UNDECIDED
-    assert judgement.telling.kind is VerdictKind.UNDECIDED
+    assert judgement.deciding_report.kind is VerdictKind.UNDECIDED
 
 
 def test_only_the_deciding_readings_make_the_verdict() -> None:
@@ -57,4 +57,4 @@ def test_the_telling_report_explains_most() -> None:
     late = Report(WINDOWS_OBSERVED.name, VerdictKind.VIOLATES, 5)
     judgement = Judgement({early.reading: early, late.reading: late}, (early.reading, late.reading))
 
-    assert judgement.telling is late
+    assert judgement.deciding_report is late

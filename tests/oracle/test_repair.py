@@ -45,7 +45,7 @@ def _sees(node: str, text: str | None) -> Observation:
 
 
 def _broken(judgement: Judgement) -> list[tuple[int, RuleID]]:
-    return [(one.line, one.rule) for one in judgement.telling.violations]
+    return [(one.line, one.rule) for one in judgement.deciding_report.violations]
 
 
 def test_every_violation_of_a_trace_is_reported() -> None:
@@ -60,7 +60,7 @@ def test_every_violation_of_a_trace_is_reported() -> None:
     )
 
     assert [line for line, _ in _broken(judgement)] == [4, 7]
-    assert judgement.telling.explained == 2
+    assert judgement.deciding_report.explained == 2
 
 
 def test_what_was_seen_is_taken_as_it_is() -> None:
@@ -113,5 +113,5 @@ def test_a_trace_that_conforms_has_no_violation() -> None:
     """The positive control: nothing is repaired where nothing is wrong."""
     judgement = _judged((OnlineClusterResource("A"), 0, _sees("N1", "old")))
 
-    assert judgement.telling.kind is VerdictKind.CONFORMS
-    assert judgement.telling.violations == ()
+    assert judgement.deciding_report.kind is VerdictKind.CONFORMS
+    assert judgement.deciding_report.violations == ()

@@ -92,8 +92,8 @@ def diagram(told: Trace, rules: Rulebook = MSCS_PAGE_RULES) -> Diagram:
 def not_judged(kind: JudgementKind) -> Judgement:
     """A judgement that is undecided, or unspecified because a single other choice explains it."""
     if kind is JudgementKind.UNSPECIFIED:
-        silence = OpenChoice("mscs-page", AmbiguityID.A1, "optional")
-        return replace(judged(unrestored()).judgement, silences=(silence,))
+        open_choice = OpenChoice("mscs-page", AmbiguityID.A1, "optional")
+        return replace(judged(unrestored()).judgement, open_choices=(open_choice,))
     report = Report("mscs-page", VerdictKind.UNDECIDED, 1, decisive="look at line 2")
     return Judgement({"mscs-page": report}, ("mscs-page",))
 
@@ -107,7 +107,7 @@ def judged(told: Trace, path: str = "trace.jsonl") -> Judged:
 def explained(told: Trace) -> Judged:
     """A trace that breaks a rule, with the judgement and the slice that explains it."""
     found = judged(told)
-    telling = found.judgement.telling
+    telling = found.judgement.deciding_report
     assert telling.violation is not None
     rules = rulebook(READINGS[telling.reading])
     return replace(found, slice=sliced(told.header, told.lines, rules, telling.violation))
@@ -116,5 +116,5 @@ def explained(told: Trace) -> Judged:
 def subject(told: Trace, path: str = "trace.jsonl") -> Subject:
     """A trace as it stands on the page, judged by every reading."""
     found = judged(told, path)
-    by = READINGS[found.judgement.telling.reading]
+    by = READINGS[found.judgement.deciding_report.reading]
     return Subject(found, diagram(told, rulebook(by)))

@@ -22,14 +22,16 @@ WINDOWS = [MSCS_PAGE, WINDOWS_OBSERVED]
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-@pytest.mark.parametrize("reading", [*WINDOWS, LIVE_PAIR], ids=lambda one: one.name)
-def test_it_works_for_any_conflict(reading: Reading) -> None:
-    """Every step may happen, and in the end the one resource is online with the other's data."""
-    verdicts = [one.verdict() for one in schedule_obligations(CHECKPOINTS, reading)]
+def test_it_works_for_any_conflict() -> None:
+    """Every step may happen, and in the end the one resource is online with the other's data.
+
+    Under the readings about Windows that is proved with all other obligations.
+    """
+    verdicts = [one.verdict() for one in schedule_obligations(CHECKPOINTS, LIVE_PAIR)]
 
     assert {one.kind for one in verdicts} == {Kind.COLLISION}
     assert [one.name for one in verdicts if one.result is not Result.HOLDS] == []
-    assert list(schedule_obligations(CALLS, reading)) == []
+    assert list(schedule_obligations(CALLS, LIVE_PAIR)) == []
 
 
 @pytest.mark.rule("CKPT-INSTANCES")

@@ -1,4 +1,4 @@
-"""The tours of the small systems are runs, and they meet what is proved."""
+"""The witness runs of the small systems are runs, and they meet what is proved."""
 
 from collections.abc import Callable
 from itertools import product
@@ -8,9 +8,9 @@ import z3
 
 from clusckpt_proofs.small_witness_runs import (
     container_program,
-    container_tour,
+    container_witness_run,
     list_program,
-    list_tour,
+    list_witness_run,
 )
 from clusckpt_proofs.witness_run import Schedule, run
 from clusckpt_spec.readings import READINGS, Reading
@@ -22,7 +22,7 @@ from clusckpt_spec.system.symbols import declare
 from clusckpt_spec.system.system import Specification
 from clusckpt_spec.system.terms import Term
 
-Tour = tuple[Program, list[Concrete], Schedule]
+WitnessRun = tuple[Program, list[Concrete], Schedule]
 Moments = tuple[tuple[Concrete, tuple[int, ...]], ...]
 NOTHING: tuple[int, ...] = ()
 
@@ -33,23 +33,23 @@ def _state_of(program: Program) -> ListState:
     return program.state
 
 
-def _list_tour(reading: Reading) -> Tour:
-    """The executed tour of the lists."""
+def _list_witness_run(reading: Reading) -> WitnessRun:
+    """The witness run of the lists."""
     program, start = list_program(reading)
-    schedule = list_tour(reading)
+    schedule = list_witness_run(reading)
     return program, run(program, start, schedule), schedule
 
 
-def _container_tour(reading: Reading) -> Tour:
-    """The executed tour of the key containers."""
+def _container_witness_run(reading: Reading) -> WitnessRun:
+    """The witness run of the key containers."""
     program, start = container_program(reading)
-    schedule = container_tour(reading)
+    schedule = container_witness_run(reading)
     return program, run(program, start, schedule), schedule
 
 
 BOTH = pytest.mark.parametrize(
     ("specification", "made"),
-    [(LISTS, _list_tour), (CONTAINERS, _container_tour)],
+    [(LISTS, _list_witness_run), (CONTAINERS, _container_witness_run)],
     ids=("lists", "containers"),
 )
 BY_READING = pytest.mark.parametrize("reading", READINGS.values(), ids=lambda one: one.name)
@@ -57,10 +57,10 @@ BY_READING = pytest.mark.parametrize("reading", READINGS.values(), ids=lambda on
 
 @BOTH
 @BY_READING
-def test_tours_do_every_action(
-    specification: Specification, made: Callable[[Reading], Tour], reading: Reading
+def test_witness_runs_do_every_action(
+    specification: Specification, made: Callable[[Reading], WitnessRun], reading: Reading
 ) -> None:
-    """A tour does every action of its reading, and no other."""
+    """A witness run does every action of its reading, and no other."""
     _, _, schedule = made(reading)
 
     assert {name for name, _ in schedule} == {
@@ -70,10 +70,10 @@ def test_tours_do_every_action(
 
 @BOTH
 @BY_READING
-def test_tours_start_lawfully_and_stay_so(
-    specification: Specification, made: Callable[[Reading], Tour], reading: Reading
+def test_witness_runs_start_lawfully_and_stay_so(
+    specification: Specification, made: Callable[[Reading], WitnessRun], reading: Reading
 ) -> None:
-    """A tour starts in an initial state of a given cluster, and every invariant holds all along."""
+    """A witness run starts in an initial state, and every invariant holds all along."""
     program, states, _ = made(reading)
     given = [*specification.axioms(program.state).values()]
     first = [*given, *specification.initial(program.state).values()]
@@ -85,8 +85,8 @@ def test_tours_start_lawfully_and_stay_so(
 
 @BOTH
 @BY_READING
-def test_tours_meet_every_premise(
-    specification: Specification, made: Callable[[Reading], Tour], reading: Reading
+def test_witness_runs_meet_every_premise(
+    specification: Specification, made: Callable[[Reading], WitnessRun], reading: Reading
 ) -> None:
     """The premises of every invariant hold somewhere, and of every theorem at its action."""
     program, states, schedule = made(reading)
@@ -129,8 +129,8 @@ def _met(
 
 
 def test_a_premise_that_cannot_be_met_is_found_out() -> None:
-    """A resource that is there and is not is met nowhere in the tour."""
-    program, states, _ = _list_tour(READINGS["mscs-page"])
+    """A resource that is there and is not is met nowhere in the witness run."""
+    program, states, _ = _list_witness_run(READINGS["mscs-page"])
     r = z3.Const("r", program.state.sorts.resource)
     there = _state_of(program).present(r)
     moments = tuple((state, NOTHING) for state in states)

@@ -7,7 +7,7 @@ from z3 import BoolVal
 
 from clusckpt_proofs import Result
 from clusckpt_proofs.decode import differences, instance_name
-from clusckpt_proofs.witness_run import checkpoint_program, checkpoint_tour, run
+from clusckpt_proofs.witness_run import checkpoint_program, checkpoint_witness_run, run
 from clusckpt_proofs.witnesses import witness_obligations
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, Reading
 from clusckpt_spec.register import RuleID
@@ -45,26 +45,26 @@ def test_premises_that_cannot_be_met_fail() -> None:
 def test_steps_are_told_in_words() -> None:
     """A step is named with its elements, and so is everything that it changed."""
     program, start = checkpoint_program(MSCS_PAGE)
-    tour = checkpoint_tour(MSCS_PAGE)
-    states = run(program, start, tour[:1])
+    witness_run = checkpoint_witness_run(MSCS_PAGE)
+    states = run(program, start, witness_run[:1])
 
-    assert instance_name(program, tour[0]) == "write(N1, K1, D2)"
+    assert instance_name(program, witness_run[0]) == "write(N1, K1, D2)"
     assert list(differences(program, *states)) == ["registry(N1, K1): absent -> D2"]
 
 
 def test_every_state_of_a_resource_has_a_name() -> None:
     """The state that was added last is told by its name, as every other."""
     program, start = checkpoint_program(MSCS_PAGE)
-    tour = checkpoint_tour(MSCS_PAGE)
-    number = tour.index(("begin_offline", (0,)))
-    states = run(program, start, tour)[number : number + 2]
+    witness_run = checkpoint_witness_run(MSCS_PAGE)
+    number = witness_run.index(("begin_offline", (0,)))
+    states = run(program, start, witness_run)[number : number + 2]
 
     assert "status(R1): online -> offline pending" in list(differences(program, *states))
 
 
 @pytest.mark.parametrize("reading", READINGS.values(), ids=lambda one: one.name)
-def test_tours_differ_in_actions_only(reading: Reading) -> None:
-    """A tour does every action of its reading, and no other."""
-    done = {name for name, _ in checkpoint_tour(reading)}
+def test_witness_runs_differ_in_actions_only(reading: Reading) -> None:
+    """A witness run does every action of its reading, and no other."""
+    done = {name for name, _ in checkpoint_witness_run(reading)}
 
     assert done == {action.name for action in CHECKPOINTS.actions_under(reading)}

@@ -31,7 +31,7 @@ from clusckpt.oracle import (
     JudgementKind,
     evidence,
     judge,
-    with_silences,
+    with_open_choices,
 )
 from clusckpt.oracle.evidence import explains, with_choice
 from clusckpt.oracle.own_failures import WithOwnFailures, own_failures
@@ -191,7 +191,7 @@ def checked(
         # What was observed is settled, whatever a document leaves open.
         settled = () if by_all else WINDOWS_OBSERVED.reasons
         judgement = judge(trace.header, trace.lines, readings, deciding)
-        judgement = with_silences(judgement, trace.header, trace.lines, deciding, settled)
+        judgement = with_open_choices(judgement, trace.header, trace.lines, deciding, settled)
     weighed = _weighed(trace, judgement, readings) if with_evidence else None
     if _loses_a_new_key(trace, judgement):
         advice.append(MADE_ANEW)
@@ -222,7 +222,7 @@ def _grounds(trace: TraceFile, judgement: Judgement, readings: Sequence[Reading]
     """What a verdict rests on that a trace conforms."""
     if judgement.kind is not JudgementKind.CONFORMS:
         return None
-    by = next(one for one in readings if one.name == judgement.telling.reading)
+    by = next(one for one in readings if one.name == judgement.deciding_report.reading)
     return grounds(trace.header, trace.lines, rulebook(by))
 
 

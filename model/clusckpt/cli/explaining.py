@@ -12,11 +12,11 @@ from clusckpt.cli.answers import opened, write_json
 from clusckpt.cli.options import Format
 from clusckpt.core.names import fold
 from clusckpt.design.explain.answers import Verdict, explain
-from clusckpt.design.explain.courses import Cause, Seen
 from clusckpt.design.explain.evidence import comparisons, saved_as_reg, seen_in_logs, with_files
 from clusckpt.design.explain.parsing import told_by
 from clusckpt.design.explain.questions import Question, next_question
 from clusckpt.design.explain.text import compared_as_text, told_as_text
+from clusckpt.design.explain.timelines import Cause, Seen
 from clusckpt.design.explain.told import Names, Then, Told, completed
 from clusckpt.design.explain.traces import told_by_trace
 from clusckpt.design.review.inputs import ReviewInput, read_design

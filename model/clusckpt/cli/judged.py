@@ -39,7 +39,7 @@ def show_all(console: Console, judged: Sequence[Judged]) -> None:
         show_verdict(console, one)
         for heading, told in resting_on(one.grounds):
             console.print(f"  {heading:<14} {escape(told)}")
-        for told in (*assumptions(one.judgement.telling), *one.advice):
+        for told in (*assumptions(one.judgement.deciding_report), *one.advice):
             console.print(f"  {escape(told)}")
         if by_several:
             _show_readings(console, one.judgement)
@@ -80,7 +80,7 @@ def _show_help(console: Console, judged: Judged, *, in_full: bool) -> None:
 def show_verdict(console: Console, judged: Judged) -> None:
     """Write the verdict on one trace."""
     judgement, name = judged.judgement, escape(judged.path)
-    deciding = judgement.telling
+    deciding = judgement.deciding_report
     extent = f"{deciding.explained} {'event' if deciding.explained == 1 else 'events'}"
     match judgement.kind:
         case JudgementKind.CONFORMS:
@@ -92,7 +92,7 @@ def show_verdict(console: Console, judged: Judged) -> None:
             listed = escape(f"{{{allowing(judgement)}}}")
             console.print(f"[yellow]allowed only under readings[/yellow] {listed} {name}")
         case JudgementKind.UNSPECIFIED:
-            _show_silence(console, name, judgement.silences)
+            _show_open_choices(console, name, judgement.open_choices)
             _show_violation(console, judged)
         case JudgementKind.UNDECIDED:
             console.print(f"[yellow]undecided[/yellow] {name}: {escape(deciding.decisive)}")
@@ -100,9 +100,9 @@ def show_verdict(console: Console, judged: Judged) -> None:
             _show_violation(console, judged)
 
 
-def _show_silence(console: Console, name: str, silences: Sequence[OpenChoice]) -> None:
+def _show_open_choices(console: Console, name: str, open_choices: Sequence[OpenChoice]) -> None:
     console.print(f"[yellow]unspecified[/yellow] {name}: the documents do not rule it out")
-    for one in silences:
+    for one in open_choices:
         record = AMBIGUITIES[one.ambiguity]
         chosen = f"{one.choice}, next to {one.reading}"
         console.print(
@@ -113,7 +113,7 @@ def _show_silence(console: Console, name: str, silences: Sequence[OpenChoice]) -
 
 
 def _show_violation(console: Console, judged: Judged) -> None:
-    report = judged.judgement.telling
+    report = judged.judgement.deciding_report
     for violation in report.violations:
         where = f"{judged.path}:{violation.line} ({report.reading})"
         _show_one(console, escape(where), violation)
@@ -197,13 +197,13 @@ def _trace(judged: Judged) -> dict[str, Any]:
     judgement = judged.judgement
     document: dict[str, Any] = {"trace": judged.path}
     if len(judgement.reports) == 1:
-        document |= _report(judgement.telling)
+        document |= _report(judgement.deciding_report)
     else:
         document["verdict"] = judgement.kind.value
         document["consistent_with"] = list(judgement.consistent)
         document["silences"] = [
             {"reading": one.reading, "ambiguity": one.ambiguity.value, "choice": one.choice}
-            for one in judgement.silences
+            for one in judgement.open_choices
         ]
         document["readings"] = [_report(report) for report in judgement.reports.values()]
     if judged.grounds is not None:

@@ -21,7 +21,9 @@ def judged_page(judged: Sequence[Judged], chosen: Reading | None) -> str:
         judged: the traces with their judgements.
         chosen: the one reading that judged, if there was one.
     """
-    return page([_drawn(one, chosen or READINGS[one.judgement.telling.reading]) for one in judged])
+    return page(
+        [_drawn(one, chosen or READINGS[one.judgement.deciding_report.reading]) for one in judged]
+    )
 
 
 def _drawn(judged: Judged, by: Reading) -> Subject:
@@ -32,7 +34,7 @@ def _drawn(judged: Judged, by: Reading) -> Subject:
     diagram = drawn(judged.header, first[:MOST_STEPS], rulebook(by))
     if judged.slice is not None and any(step.cells is None for step in diagram.steps):
         return _slice_drawn(judged, judged.slice, by)
-    rest = max(0, judged.judgement.telling.explained - len(diagram.steps))
+    rest = max(0, judged.judgement.deciding_report.explained - len(diagram.steps))
     return Subject(judged, replace(diagram, steps_left_out=rest))
 
 

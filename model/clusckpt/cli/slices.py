@@ -42,13 +42,13 @@ def with_slice(judged: Judged, chosen: Reading | None, *, is_written: bool) -> J
         chosen: the one reading that judged, if it was chosen.
         is_written: whether the slice is to be written, and may take longer to be the shortest.
     """
-    violation = judged.judgement.telling.violation
+    violation = judged.judgement.deciding_report.violation
     if judged.judgement.kind not in BROKEN or violation is None:
         return judged
     from clusckpt.testkit.slicing import NotViolated, sliced  # noqa: PLC0415 - only where a rule is broken
     from clusckpt.testkit.slicing.trials import MOST_WORK  # noqa: PLC0415 - as above
 
-    rules = rulebook(chosen or READINGS[judged.judgement.telling.reading])
+    rules = rulebook(chosen or READINGS[judged.judgement.deciding_report.reading])
     with notes().status("slicing") as status:
         try:
             found = sliced(
@@ -85,12 +85,12 @@ def write_slices(judged: Sequence[Judged], folder: Path, chosen: Reading | None)
         if one.slice is None:
             console.print(f"{one.path}: no slice, for the violation depends on what is not known")
             continue
-        rules = rulebook(chosen or READINGS[one.judgement.telling.reading])
+        rules = rulebook(chosen or READINGS[one.judgement.deciding_report.reading])
         written = write_slice(folder, name, one.slice, rules)
         console.print(f"{one.path}:{one.slice.lines[-1]} explained by {len(one.slice.lines)} lines")
         console.print(f"   slice    {written.trace}")
         console.print(f"   vector   {written.vector or written.why_no_vector}")
-        reading = one.reading or one.judgement.telling.reading
+        reading = one.reading or one.judgement.deciding_report.reading
         again = replace(one, path=str(written.trace), reading=reading).again
         console.print(f"   again    {again}")
 

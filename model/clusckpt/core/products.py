@@ -19,7 +19,6 @@ further, which is the least that it says.
 """
 
 from collections.abc import Iterable
-from dataclasses import replace
 
 from clusckpt.core.names import FoldedPath, fold_path, lies_under, parse_path
 from clusckpt.core.registry.tree import EMPTY_KEY, RegistryKey, delete_key, find
@@ -124,7 +123,7 @@ def replicated(
     [(), ('KEPT',)]
     """
     if ignores_subkeys(root, product):
-        return replace(tree, subkeys=EMPTY_KEY.subkeys)
+        return RegistryKey(tree.values, EMPTY_KEY.subkeys)
     for top in effective_excludes(roots, folded(product.exclude_keys)):
         if lies_under(root, top):
             tree = delete_key(tree, top[len(root) :])
@@ -192,4 +191,4 @@ def _overlaid(tree: RegistryKey, local: RegistryKey, path: FoldedPath) -> Regist
     name, below = local.subkeys[path[0]]
     name, known = tree.subkeys.get(path[0], (name, EMPTY_KEY))
     changed = _overlaid(known, below, path[1:])
-    return replace(tree, subkeys=tree.subkeys.insert(path[0], (name, changed)))
+    return RegistryKey(tree.values, tree.subkeys.insert(path[0], (name, changed)))

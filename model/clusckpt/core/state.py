@@ -11,6 +11,7 @@ from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import TypeAlias
 
+from msgspec import Struct
 from rpds import HashTrieMap
 
 from clusckpt.core.hashed import Hashed
@@ -34,8 +35,7 @@ class CheckpointKind(StrEnum):
     CRYPTO = "crypto"
 
 
-@dataclass(frozen=True, slots=True, order=True)
-class CheckpointName:
+class CheckpointName(Struct, frozen=True, order=True, cache_hash=True):
     """What identifies a checkpoint within a resource: its kind and its folded name.
 
     `alternate` tells a root of the alternate registry from one of the native registry, under a

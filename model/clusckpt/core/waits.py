@@ -12,8 +12,8 @@ checkpoints could be spoken of.
 Nobody in a closed cycle can go on. An entry point that has issued no code waits for nobody and
 returns by itself, so only those with a call are in the graph.
 
-The one subtle fact: the cluster service is one party for each call, because it answers a call
-while others wait. One single party for all of them would close cycles that do not exist: a DLL
+The one subtle fact: the cluster service is one waiter for each call, because it answers a call
+while others wait. One single waiter for all of them would close cycles that do not exist: a DLL
 that adds a checkpoint while another DLL's code is on its way to it would then wait for itself.
 """
 
@@ -37,9 +37,9 @@ __all__ = [
     "DllEntryPoint",
     "EntryPoint",
     "OrdinaryCode",
-    "Party",
     "ResourceMonitor",
     "WaitForGraph",
+    "Waiter",
     "closed_cycle",
     "explain_cycle",
     "wait_for_graph",
@@ -132,7 +132,7 @@ class Caller:
     call: int
 
     def __str__(self) -> str:
-        """Name the party in a sentence."""
+        """Name the waiter in a sentence."""
         return f"the caller of call {self.call}"
 
 
@@ -143,7 +143,7 @@ class ClusterService:
     call: int
 
     def __str__(self) -> str:
-        """Name the party in a sentence."""
+        """Name the waiter in a sentence."""
         return f"the cluster service, busy with call {self.call}"
 
 
@@ -154,7 +154,7 @@ class ResourceMonitor:
     resource: str
 
     def __str__(self) -> str:
-        """Name the party in a sentence."""
+        """Name the waiter in a sentence."""
         return f"the resource monitor of {self.resource}"
 
 
@@ -166,15 +166,15 @@ class DllEntryPoint:
     entry_point: EntryPoint
 
     def __str__(self) -> str:
-        """Name the party in a sentence."""
+        """Name the waiter in a sentence."""
         return f"{self.entry_point} of {self.resource}"
 
 
-Party = Caller | ClusterService | ResourceMonitor | DllEntryPoint
+Waiter = Caller | ClusterService | ResourceMonitor | DllEntryPoint
 
 
-WaitForGraph: TypeAlias = "nx.DiGraph[Party]"
-Wait = tuple[Party, Party, str]
+WaitForGraph: TypeAlias = "nx.DiGraph[Waiter]"
+Wait = tuple[Waiter, Waiter, str]
 """Who waits, for whom, and why."""
 
 ONE_AT_A_TIME = "a DLL answers no code for a resource while it is inside another call for it"
@@ -200,12 +200,12 @@ def wait_for_graph(calls: Iterable[ControlCall]) -> WaitForGraph:
     return graph
 
 
-def closed_cycle(graph: WaitForGraph) -> list[Party] | None:
+def closed_cycle(graph: WaitForGraph) -> list[Waiter] | None:
     """Parties of which each waits for the next and the last for the first; None if there are none.
 
     >>> from clusckpt.core.waits import OrdinaryCode
     >>> ask = ControlCall("SQL", EntryPoint.ONLINE, OrdinaryCode.GET_PRIVATE_PROPERTIES, "SQL")
-    >>> [str(party) for party in closed_cycle(wait_for_graph([ask]))][-1]
+    >>> [str(waiter) for waiter in closed_cycle(wait_for_graph([ask]))][-1]
     'ResourceControl of SQL'
     """
     try:
@@ -226,7 +226,7 @@ def _waits(numbered: Sequence[tuple[int, ControlCall]]) -> Iterator[Wait]:
             yield due, DllEntryPoint(call.resource, call.inside), ONE_AT_A_TIME
 
 
-def _issuer(number: int, call: ControlCall) -> Party:
+def _issuer(number: int, call: ControlCall) -> Waiter:
     if call.resource is None or call.inside is None:
         return Caller(number)
     return DllEntryPoint(call.resource, call.inside)
@@ -259,7 +259,7 @@ NO_CYCLE = (
 
 
 def explain_cycle(calls: Iterable[ControlCall]) -> str:
-    r"""Tell which parties wait for each other, and why; or that nobody does.
+    r"""Tell which waiters wait for each other, and why; or that nobody does.
 
     Rule: CKPT-NOT-PASSED-TO-DLL.
 
@@ -268,7 +268,7 @@ def explain_cycle(calls: Iterable[ControlCall]) -> str:
     >>> def told(code):
     ...     print(explain_cycle([ControlCall("SQL", EntryPoint.ONLINE, code, "SQL")]))
     >>> told(OrdinaryCode.GET_PRIVATE_PROPERTIES)  # doctest: +NORMALIZE_WHITESPACE
-    deadlock: 4 parties wait for each other, for ever:
+    deadlock: 4 waiters wait for each other, for ever:
       Online of SQL
         waits for the cluster service, busy with call 1:
         it has issued CLUSCTL_RESOURCE_GET_PRIVATE_PROPERTIES for SQL
@@ -289,11 +289,11 @@ def explain_cycle(calls: Iterable[ControlCall]) -> str:
     cycle = closed_cycle(graph)
     if cycle is None:
         return NO_CYCLE
-    heading = f"deadlock: {len(cycle)} parties wait for each other, for ever:"
+    heading = f"deadlock: {len(cycle)} waiters wait for each other, for ever:"
     waits = (_wait(graph, one, other) for one, other in pairwise([*cycle, cycle[0]]))
     return "\n".join((heading, *waits))
 
 
-def _wait(graph: WaitForGraph, waiting: Party, awaited: Party) -> str:
+def _wait(graph: WaitForGraph, waiting: Waiter, awaited: Waiter) -> str:
     because: str = graph.edges[waiting, awaited]["because"]
     return f"  {waiting}\n    waits for {awaited}:\n    {because}"

@@ -15,7 +15,7 @@ the functions that `clusckpt` offers to programs, which check what they are give
 >>> judge(header, lines, WINDOWS_READINGS).consistent
 ('mscs-page', 'kb174070', 'ms-cmrp', 'windows-observed')
 >>> judgement = judge(header, lines, WINDOWS_READINGS)
->>> with_silences(judgement, header, lines, WINDOWS_READINGS).kind.value
+>>> with_open_choices(judgement, header, lines, WINDOWS_READINGS).kind.value
 'conforms'
 """
 
@@ -27,7 +27,7 @@ from clusckpt.oracle.judgement import (
     JudgementKind,
     for_products,
     judge,
-    with_silences,
+    with_open_choices,
 )
 from clusckpt.oracle.replay import replay
 from clusckpt.oracle.underspecified import OpenChoice
@@ -48,5 +48,5 @@ __all__ = [
     "for_products",
     "judge",
     "replay",
-    "with_silences",
+    "with_open_choices",
 ]

@@ -11,7 +11,7 @@ from clusckpt.core.rules import Change, LogEntry, Part, Rulebook
 from clusckpt.core.rules.clause import Where
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import Outcome, internal_events, step
-from clusckpt.oracle.partial_order import steps_toward
+from clusckpt.oracle.partial_order import ample_steps
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.events import AnyEvent, InternalEvent
 from clusckpt_spec.register import RuleID
@@ -127,11 +127,11 @@ def _further(
     candidate: Candidate, rules: Rulebook, online: frozenset[Folded]
 ) -> Iterator[Candidate]:
     """The candidate after each step that the cluster service may take by itself."""
-    events = steps_toward(candidate.state, rules, online)
+    events = ample_steps(candidate.state, rules, online)
     found = [one for event in events for one in unasked(candidate, event, rules)]
     if online and any(_has_failed(candidate.state, one.state) for one in found):
         # Once something fails, the order makes a difference.
-        events = steps_toward(candidate.state, rules, frozenset())
+        events = ample_steps(candidate.state, rules, frozenset())
         found = [one for event in events for one in unasked(candidate, event, rules)]
     yield from found
 

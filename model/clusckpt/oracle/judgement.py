@@ -8,7 +8,7 @@ from typing import Final
 
 from clusckpt.core.rules import rulebook
 from clusckpt.oracle.search_mode import SearchMode
-from clusckpt.oracle.underspecified import OpenChoice, reports_on, silences
+from clusckpt.oracle.underspecified import OpenChoice, open_choices, reports_on
 from clusckpt.oracle.verdict import Report, VerdictKind
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.trace import Header, TraceLine
@@ -54,13 +54,13 @@ class JudgementKind(StrEnum):
 class Judgement:
     """The reports on one trace by reading; `deciding` are the readings that make the verdict.
 
-    `silences` are the choices with which one of those would explain it, if none does; `all_tried`
-    says whether every such choice was tried.
+    `open_choices` are the choices with which one of those would explain it, if none does;
+    `all_tried` says whether every such choice was tried.
     """
 
     reports: Mapping[str, Report]
     deciding: tuple[str, ...]
-    silences: tuple[OpenChoice, ...] = ()
+    open_choices: tuple[OpenChoice, ...] = ()
     all_tried: bool = True
 
     @property
@@ -85,14 +85,22 @@ class Judgement:
             return JudgementKind.ALLOWED_ONLY_UNDER
         if VerdictKind.UNDECIDED in kinds:
             return JudgementKind.UNDECIDED
-        return JudgementKind.UNSPECIFIED if self.silences else JudgementKind.VIOLATES
+        return JudgementKind.UNSPECIFIED if self.open_choices else JudgementKind.VIOLATES
 
     @property
-    def telling(self) -> Report:
+    def deciding_report(self) -> Report:
         """The deciding report that says most: the one that explains the most lines."""
         reports = [self.reports[name] for name in self.deciding]
         undecided = [one for one in reports if one.kind is VerdictKind.UNDECIDED]
         return max(undecided or reports, key=lambda one: one.explained)
+
+    # The names of the first release.
+    telling = deciding_report
+
+    @property
+    def silences(self) -> tuple[OpenChoice, ...]:
+        """The open choices."""
+        return self.open_choices
 
 
 def judge(
@@ -124,7 +132,7 @@ def judge(
     return Judgement(reports, tuple(one.name for one in deciding if one.name in reports))
 
 
-def with_silences(
+def with_open_choices(
     judgement: Judgement,
     header: Header,
     lines: Iterable[TraceLine],
@@ -144,5 +152,5 @@ def with_silences(
         return judgement
     explained = {name: report.explained for name, report in judgement.reports.items()}
     likeliest = sorted(readings, key=lambda one: -explained.get(one.name, 0))
-    found = silences(header, lines, likeliest, settled)
-    return replace(judgement, silences=found.found, all_tried=found.is_complete)
+    found = open_choices(header, lines, likeliest, settled)
+    return replace(judgement, open_choices=found.found, all_tried=found.is_complete)

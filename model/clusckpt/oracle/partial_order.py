@@ -25,7 +25,7 @@ def seen_online(line: TraceLine) -> frozenset[Folded]:
     return frozenset(fold(name) for name, label in states.items() if label == ONLINE)
 
 
-def steps_toward(
+def ample_steps(
     state: ClusterState, rules: Rulebook, online: frozenset[Folded]
 ) -> list[InternalEvent]:
     """What the cluster service may do next, without what can as well be done later.

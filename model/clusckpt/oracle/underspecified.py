@@ -68,13 +68,13 @@ class OpenChoice:
 
 @dataclass(frozen=True, slots=True)
 class OpenChoices:
-    """The silences that were found; whether every choice was tried, or the trace is too long."""
+    """The choices that were found; whether every choice was tried, or the trace is too long."""
 
     found: tuple[OpenChoice, ...] = ()
     is_complete: bool = True
 
 
-def silences(
+def open_choices(
     header: Header,
     lines: Iterable[TraceLine],
     readings: Sequence[Reading],
@@ -97,12 +97,12 @@ def silences(
             return OpenChoices(is_complete=False)
         near = near_the_end(header, trace[: explained + 1])
         found: list[OpenChoice] = []
-        for silence in next_to(reading, header, near):
-            if silence.ambiguity in settled:
+        for open_choice in next_to(reading, header, near):
+            if open_choice.ambiguity in settled:
                 continue
-            other = with_choice(reading, silence.ambiguity, silence.choice)
+            other = with_choice(reading, open_choice.ambiguity, open_choice.choice)
             if all(tried.explained(other, part) == len(part) for part in (near, trace)):
-                found.append(silence)
+                found.append(open_choice)
             if tried.lines >= MOST_LINES:
                 return OpenChoices(tuple(found), is_complete=False)
         if found:

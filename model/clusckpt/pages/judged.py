@@ -54,7 +54,7 @@ class Judged:
         """The command that shows the telling report again."""
         if self.reading is None and len(self.judgement.deciding) == 1:
             return typed(("clusckpt", "check", self.path))
-        reading = self.reading or self.judgement.telling.reading
+        reading = self.reading or self.judgement.deciding_report.reading
         return typed(("clusckpt", "check", "--reading", reading, self.path))
 
 

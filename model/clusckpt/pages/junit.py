@@ -56,7 +56,7 @@ def junit(judged: Sequence[Judged]) -> str:
 def _add(suite: ET.Element, judged: Judged) -> None:
     case = ET.SubElement(suite, "testcase", classname="clusckpt check", name=clean(judged.path))
     judgement = judged.judgement
-    telling = judgement.telling
+    telling = judgement.deciding_report
     explained = () if judged.slice is None else explaining(judged.slice)
     lines = (*_violations(judged.path, telling), *explained, f"again: {judged.again}")
     told = clean("\n".join(lines))
@@ -84,4 +84,4 @@ def _readings(judgement: Judgement) -> Iterator[str]:
         first = report.violation
         where = "" if first is None else f" {first.rule} at line {first.line}"
         yield f"{name}: {report.kind.value}{where}"
-    yield from assumptions(judgement.telling)
+    yield from assumptions(judgement.deciding_report)

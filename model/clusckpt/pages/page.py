@@ -64,7 +64,7 @@ def page(subjects: Sequence[Subject]) -> str:
 
 def _filled(number: int, subject: Subject) -> Mapping[str, object]:
     judgement = subject.judged.judgement
-    telling = judgement.telling
+    telling = judgement.deciding_report
     return {
         "id": f"t{number}",
         "subject": subject.judged,

@@ -131,7 +131,7 @@ class CheckpointOracle:
             RuleBroken: if no reading explains it.
         """
         __tracebackhide__ = True
-        report = self.judgement.telling if self.is_broken else None
+        report = self.judgement.deciding_report if self.is_broken else None
         if report is None or report.violation is None or report.violation.rule is self._expected:
             return
         raise RuleBroken(report.violation.rule, self._message(report))
@@ -152,7 +152,7 @@ class CheckpointOracle:
             yield
             self.check()
         except RuleBroken as error:
-            violation = self.judgement.telling.violation
+            violation = self.judgement.deciding_report.violation
             other = violation and violation.or_else
             if expected not in (error.rule, other and other.rule):
                 raise
@@ -176,7 +176,7 @@ class CheckpointOracle:
         """Warn if what was told cannot be judged, or tests nothing, with what would decide."""
         message = ""
         if self._lines and self.judgement.kind is JudgementKind.UNDECIDED:
-            message = f"undecided: {self.judgement.telling.decisive}"
+            message = f"undecided: {self.judgement.deciding_report.decisive}"
         elif not self._has_results:
             message = _NOTHING_TESTED
         if message:

@@ -53,12 +53,13 @@ def claims(system: TransitionSystem, action: Action) -> dict[str, Term]:
 class Bench:
     """An action in a finite instance, with the claims about it and the cases known so far.
 
-    `tours` gives the moments of each tour that do the action, by the name of the reading.
+    `witness_runs` gives the moments of each witness run that do the action, by the name of the
+    reading.
     """
 
     instance: Instance
     action: Action
-    tours: Mapping[str, tuple[Case, ...]] = field(default_factory=dict)
+    witness_runs: Mapping[str, tuple[Case, ...]] = field(default_factory=dict)
     found: list[Case] = field(default_factory=list)
     _fresh: int = 0
 
@@ -86,8 +87,11 @@ class Bench:
 
     @property
     def cases(self) -> tuple[Case, ...]:
-        """The known cases; those of the tours come first, in order."""
-        return (*(case for tour in self.tours.values() for case in tour), *self.found)
+        """The known cases; those of the witness runs come first, in order."""
+        return (
+            *(case for witness_run in self.witness_runs.values() for case in witness_run),
+            *self.found,
+        )
 
     def example(self, wanted: Mapping[str, Condition]) -> Example | None:
         """A case in which one of the conditions holds; it is known from then on.
@@ -145,8 +149,8 @@ class Bench:
             if condition is True or (condition is not False and condition >> at & 1)
         ]
 
-    def off_tour(self, mutant: Clause) -> dict[str, int]:
-        """For each reading whose tour is not possible with the mutant, the first such moment.
+    def off_witness_run(self, mutant: Clause) -> dict[str, int]:
+        """For each reading whose witness run is impossible with the mutant, the first such moment.
 
         What comes of another state after a step is not followed.
         """
@@ -156,11 +160,11 @@ class Bench:
         differing = self._numbers(world.logic.no(world.formula(mutant.guard)))
         found = {}
         start = 0
-        for reading, tour in self.tours.items():
-            moments = [at - start for at in differing if start <= at < start + len(tour)]
+        for reading, witness_run in self.witness_runs.items():
+            moments = [at - start for at in differing if start <= at < start + len(witness_run)]
             if moments:
                 found[reading] = moments[0]
-            start += len(tour)
+            start += len(witness_run)
         return found
 
     def _after(self) -> Iterator[tuple[str, str, tuple[int, ...]]]:

@@ -39,8 +39,8 @@ def mutate(
         bool,
         typer.Option(
             "--quick",
-            help="Do not ask whether a claim catches what the model or the tour does, nor look "
-            "in the larger instance: what stays open there is unknown.",
+            help="Do not ask whether a claim catches what the model or the witness run does, "
+            "nor look in the larger instance: what stays open there is unknown.",
         ),
     ] = False,
     seed: Annotated[int, typer.Option(help="Draw other mutants with --sample.")] = 0,
@@ -57,7 +57,7 @@ def mutate(
     """Score the rules by mutation: who notices a slip in a clause, and which ones does nobody?
 
     A mutant is killed by a claim that fails, by the reference model, which does otherwise on a
-    small cluster, or by the executed tour; or it is proved equivalent.
+    small cluster, or by the witness run; or it is proved equivalent.
     Exit status 0: all of them. 1: some survived. 3: some are unknown, and none survived.
 
     Example: python -m clusckpt_proofs.mutation --reading mscs-page --action delete

@@ -95,8 +95,8 @@ class Finding:
     """What became of a mutant: which part of which clause was replaced, and who noticed.
 
     `killers` are the claims that fail; `carrier` is the cluster on which the reference model does
-    otherwise; `moment` is the first of the tour's moments of the action that cannot be; the story
-    says why nobody noticed.
+    otherwise; `moment` is the first of the witness run's moments of the action that cannot be; the
+    story says why nobody noticed.
     """
 
     reading: str
@@ -113,7 +113,7 @@ class Finding:
 
     @property
     def killed(self) -> bool:
-        """Whether a claim, the reference model or the tour notices the mutant."""
+        """Whether a claim, the reference model or the witness run notices the mutant."""
         return self.fate in {Fate.PROOF, Fate.AGREEMENT, Fate.WITNESS}
 
 

@@ -3,8 +3,9 @@
 The formula is propositional. An element is coded by one variable for each element but the first,
 of which the last that is true counts: every assignment is a state, and none has to be ruled out.
 
-The cases of an action are the moments of the tour that do it, and every counterexample that the
-solver has found for a mutant of it: most mutants break something in a state that is already known.
+The cases of an action are the moments of the witness run that do it, and every counterexample that
+the solver has found for a mutant of it: most mutants break something in a state that is already
+known.
 """
 
 from collections.abc import Callable, Iterator, Mapping, Sequence

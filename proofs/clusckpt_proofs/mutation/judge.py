@@ -1,4 +1,4 @@
-"""The judge: is a mutant caught by a claim, the reference model or the tour, or is it no change?"""
+"""The judge: is a mutant caught by a claim, the model or the witness run, or is it no change?"""
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
@@ -23,7 +23,7 @@ class Fate(StrEnum):
     AGREEMENT = "killed by agreement"
     """No claim fails, but the reference model does otherwise on a small carrier."""
     WITNESS = "killed by witness"
-    """Neither notices, but the executed tour is not possible any more."""
+    """Neither notices, but the witness run is not possible any more."""
     EQUIVALENT = "equivalent"
     """It is proved to be the same relation on all lawful states."""
     SURVIVED = "survived"
@@ -37,8 +37,9 @@ class Judgement:
     """What became of a mutant, and why.
 
     `killers` are the claims that fail in known cases; `carrier` is one on which the reference model
-    disagrees; `moments` are the first moments of the tours that cannot be, by reading; `otherwise`
-    is the fate where nothing notices. `case` is a state in which the mutant does otherwise.
+    disagrees; `moments` are the first moments of the witness runs that cannot be, by reading;
+    `otherwise` is the fate where nothing notices. `case` is a state in which the mutant does
+    otherwise.
     """
 
     mutant: Mutant
@@ -50,7 +51,7 @@ class Judgement:
     reason: str = ""
 
     def fate(self, reading: str) -> Fate:
-        """The fate under a reading: the claims are the same, and the tour is its own."""
+        """The fate under a reading: the claims are the same, and the witness run is its own."""
         if self.killers:
             return Fate.PROOF
         if self.carrier is not None:
@@ -78,7 +79,7 @@ class Judge:
             return Judgement(mutant, Fate.UNKNOWN, reason=f"the solver gave up: {timeout}")
 
     def _judged(self, mutant: Mutant) -> Judgement:
-        moments = self.bench.off_tour(mutant.clause)
+        moments = self.bench.off_witness_run(mutant.clause)
         killers = self.bench.known_broken(mutant.clause)
         carrier = None if killers else self._grounds.disagreement(mutant.clause)
         case = None
@@ -90,7 +91,7 @@ class Judge:
                 case = _difference(self.wide, mutant.clause)
             if case is None:
                 return Judgement(mutant, Fate.UNKNOWN, reason=_UNDECIDED)
-        noticed = carrier is not None or len(moments) == len(self.bench.tours) > 0
+        noticed = carrier is not None or len(moments) == len(self.bench.witness_runs) > 0
         if not killers and (self.thorough or not noticed):
             killers = self._killers(mutant.clause)
         return Judgement(mutant, Fate.SURVIVED, killers, carrier, moments, case)

@@ -14,7 +14,7 @@ from clusckpt_proofs.mutation.finite import Case, Instance
 from clusckpt_proofs.mutation.judge import Judge
 from clusckpt_proofs.mutation.mutants import Mutant, mutants
 from clusckpt_proofs.recheck.expectation import SPECIFICATIONS
-from clusckpt_proofs.witnesses import Tour
+from clusckpt_proofs.witnesses import WitnessRun
 from clusckpt_spec.readings import READINGS, Reading
 from clusckpt_spec.system.clause import Action
 from clusckpt_spec.system.symbols import Scope, declarations, unbounded
@@ -32,7 +32,7 @@ class Task:
     """An action under readings that say the same of it, and how many of its mutants to draw.
 
     A sample of 0 is all of them. If the task is `quick`, the solver is not asked whether a claim
-    fails too where the tour does, nor for larger instances.
+    fails too where the witness run does, nor for larger instances.
     """
 
     readings: tuple[str, ...]
@@ -65,11 +65,11 @@ def judge_of(task: Task) -> Judge:
     """The judge of the mutants of a task."""
     specification = SPECIFICATIONS[task.specification]
     action = next(one for one in specification.actions if one.name == task.action)
-    runs = {name: Tour(specification, READINGS[name]) for name in task.readings}
-    tours = {name: tuple(_cases(tour, action)) for name, tour in runs.items()}
+    runs = {name: WitnessRun(specification, READINGS[name]) for name in task.readings}
+    witness_runs = {name: tuple(_cases(witness_run, action)) for name, witness_run in runs.items()}
     scope = runs[task.readings[0]].program.scope
     small, large = (_instance(task, one) for one in (_narrowed(specification, scope), WIDE))
-    bench = Bench(small, action, tours)
+    bench = Bench(small, action, witness_runs)
     return Judge(bench, None if task.quick else Bench(large, action), thorough=not task.quick)
 
 
@@ -104,12 +104,12 @@ def _narrowed(specification: Specification, scope: Scope) -> Scope:
     return replace(scope, data=min(scope.data, _CONTENTS))
 
 
-def _cases(tour: Tour, action: Action) -> Iterator[Case]:
-    """The moments of a tour that do an action, as cases."""
-    program = tour.program
+def _cases(witness_run: WitnessRun, action: Action) -> Iterator[Case]:
+    """The moments of a witness run that do an action, as cases."""
+    program = witness_run.program
     names = [entry.name for entry in program.symbols]
     parameters = [name for name, _ in action.parameters]
-    for _, state, (_, elements) in tour.moments(action):
+    for _, state, (_, elements) in witness_run.moments(action):
         tables = {**program.rigid, **dict(zip(names, state, strict=True))}
         yield Case(tables, dict(zip(parameters, elements, strict=True)), program.scope)
 

@@ -65,7 +65,7 @@ def watched(s: State, after: State, n: Term, changed: Changed, r: Term, p: Term)
 
 
 def captured(s: State, after: State, n: Term, changed: Changed) -> State:
-    """The state `after`, with every copy taken, or due, that the change on node `n` calls for.
+    """The state `after`, with every copy taken, or dirty, that the change on node `n` calls for.
 
     A copy that had been lost is there again, and counts as what the node has.
     """

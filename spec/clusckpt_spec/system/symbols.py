@@ -146,7 +146,7 @@ def declarations(state_type: type[Symbols]) -> Iterator[Declaration]:
             )
 
 
-@cache
+@memoized
 def changing(state_type: type[Symbols]) -> tuple[Declaration, ...]:
     """The symbols that actions may change: all but the rigid ones."""
     return tuple(entry for entry in declarations(state_type) if entry.role is not Role.RIGID)

@@ -4,7 +4,7 @@ import pytest
 
 from clusckpt.core.names import fold
 from clusckpt.core.registry import EMPTY_KEY
-from clusckpt.core.rules import MSCS_PAGE_RULES, Course, LogEntry
+from clusckpt.core.rules import MSCS_PAGE_RULES, LogEntry, Transition
 from clusckpt.core.rules.capture import SAVE_FAILED, local_copy
 from clusckpt.core.start import crypto_checkpoint, registry_checkpoint
 from clusckpt.core.state import Container
@@ -226,9 +226,9 @@ def test_the_clause_of_the_page() -> None:
     """To the letter of the page, a change concerns the trees of online resources (A29, A39)."""
     cluster = online()
     state = cluster.state.with_registry(fold("N1"), EMPTY_KEY)
-    course = MSCS_PAGE_RULES.capture(Course(state), fold("N1"), lambda _: True)
+    transition = MSCS_PAGE_RULES.capture(Transition(state), fold("N1"), lambda _: True)
 
-    assert course.logged == {LogEntry(SAVE_FAILED, fold("A"), KEY)}
+    assert transition.logged == {LogEntry(SAVE_FAILED, fold("A"), KEY)}
 
 
 def test_what_a_node_has() -> None:

@@ -6,7 +6,7 @@ import pytest
 
 from clusckpt.core.names import fold
 from clusckpt.core.registry import EMPTY_KEY, find, value_of
-from clusckpt.core.rules import Course
+from clusckpt.core.rules import Transition
 from clusckpt.core.rules.restore import (
     every_checkpoint,
     every_stored_copy,
@@ -68,13 +68,13 @@ def test_the_copy_replaces_the_tree() -> None:
 def test_a_copy_is_put_back(cluster: Driver) -> None:
     """A tree goes back under its root, and keys into the container of the same name."""
     box, root = listed(cluster)
-    course = put_back(Course(cluster.state), N2, A, root)
-    course = put_back(course, N2, A, box)
-    node = course.state.nodes[N2]
+    transition = put_back(Transition(cluster.state), N2, A, root)
+    transition = put_back(transition, N2, A, box)
+    node = transition.state.nodes[N2]
 
     assert find(node.registry, root.root) == cluster.copy("A", KEY)
     assert list(node.containers.values()) == [Container("k1")]
-    assert [change.subject for change in course.changes] == [N2, N2]
+    assert [change.subject for change in transition.changes] == [N2, N2]
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
@@ -82,9 +82,9 @@ def test_a_copy_of_no_tree_removes_the_root(cluster: Driver) -> None:
     """The copy of a tree that was not there takes the root away again (A6)."""
     _, root = listed(cluster)
     nothing_there = cluster.state.copies.insert((A, root.name), NoTree())
-    course = put_back(Course(replace(cluster.state, copies=nothing_there)), N1, A, root)
+    transition = put_back(Transition(replace(cluster.state, copies=nothing_there)), N1, A, root)
 
-    assert find(course.state.nodes[N1].registry, root.root) is None
+    assert find(transition.state.nodes[N1].registry, root.root) is None
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")

@@ -3,7 +3,7 @@
 import pytest
 
 from clusckpt.core.names import fold
-from clusckpt.core.rules import Course, rulebook
+from clusckpt.core.rules import Transition, rulebook
 from clusckpt.core.steps import restoring as completion
 from clusckpt.core.steps import step
 from clusckpt.core.steps.elementary import begin_online
@@ -32,7 +32,7 @@ def _nested(levels: int) -> Driver:
 def test_copies_that_agree_need_one_order() -> None:
     """Twenty nested roots whose copies agree come to one end, at once."""
     cluster = _nested(20)
-    ends = completed(RULES, begin_online(Course(cluster.state), fold("A")), fold("A"))
+    ends = completed(RULES, begin_online(Transition(cluster.state), fold("A")), fold("A"))
 
     assert len(ends) == 1
     assert next(iter(ends)).state.resources[fold("A")].state is ResourceState.ONLINE
@@ -45,7 +45,7 @@ def test_copies_that_disagree_have_every_end() -> None:
     cluster.write("N1", "Software\\L0\\Inner", "edited offline")
     cluster.control("A", ADD, "Software\\L0\\Inner")
     ends = set()
-    for end in completed(RULES, begin_online(Course(cluster.state), fold("A")), fold("A")):
+    for end in completed(RULES, begin_online(Transition(cluster.state), fold("A")), fold("A")):
         cluster.state = end.state
         ends.add(cluster.value("N1", "Software\\L0\\Inner"))
 
@@ -80,7 +80,9 @@ def test_a_copy_of_no_tree_disagrees_with_a_tree() -> None:
     cluster.write("N1", "Software\\Outer\\Inner", "made later")
     cluster.control("A", ADD, "Software\\Outer\\Inner")
     ends = set()
-    for end in completed(cluster.rules, begin_online(Course(cluster.state), fold("A")), fold("A")):
+    for end in completed(
+        cluster.rules, begin_online(Transition(cluster.state), fold("A")), fold("A")
+    ):
         cluster.state = end.state
         ends.add(cluster.value("N1", "Software\\Outer\\Inner"))
 

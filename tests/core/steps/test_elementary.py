@@ -3,7 +3,7 @@
 import pytest
 
 from clusckpt.core.names import fold
-from clusckpt.core.rules import MSCS_PAGE_RULES, Course
+from clusckpt.core.rules import MSCS_PAGE_RULES, Transition
 from clusckpt.core.steps.elementary import (
     at_rest,
     begin_online,
@@ -47,10 +47,10 @@ def cluster() -> Driver:
 def test_who_may_begin_to_come_online(cluster: Driver) -> None:
     """A resource at rest may, on an active owner; one that runs may not."""
     assert may_begin_online(cluster.state, A)
-    pending = begin_online(Course(cluster.state), A).state
+    pending = begin_online(Transition(cluster.state), A).state
     assert not may_begin_online(pending, A)
-    assert may_begin_online(fail(Course(pending), A).state, A)
-    assert not may_begin_online(crash(Course(cluster.state), N1).state, A)
+    assert may_begin_online(fail(Transition(pending), A).state, A)
+    assert not may_begin_online(crash(Transition(cluster.state), N1).state, A)
 
 
 @pytest.mark.rule("CKPT-ONLINE-STATES")
@@ -64,16 +64,16 @@ def test_only_a_possible_owner_brings_online() -> None:
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 def test_online_after_every_restore(cluster: Driver) -> None:
     """The Online of the DLL may run when each checkpoint has been restored, and not before."""
-    course = begin_online(Course(cluster.state), A)
+    transition = begin_online(Transition(cluster.state), A)
     assert not may_complete_online(PAGE, cluster.state, A)
     for entry in in_order(cluster.state.resources[A]):
-        assert not may_complete_online(PAGE, course.state, A)
-        course = attempted(PAGE, course, A, entry)
+        assert not may_complete_online(PAGE, transition.state, A)
+        transition = attempted(PAGE, transition, A, entry)
 
-    assert may_complete_online(PAGE, course.state, A)
-    course = complete_online(PAGE, course, A)
-    assert course.state.resources[A].state is ResourceState.ONLINE
-    assert [move.action for move in course.moves] == [
+    assert may_complete_online(PAGE, transition.state, A)
+    transition = complete_online(PAGE, transition, A)
+    assert transition.state.resources[A].state is ResourceState.ONLINE
+    assert [move.action for move in transition.moves] == [
         "begin_online",
         "restore",
         "restore",
@@ -86,30 +86,30 @@ def test_online_after_what_it_needs() -> None:
     """The Online of the DLL waits for what the resource depends on."""
     needing = Resource("B", group="GA", dependencies=("A",))
     cluster = Driver(PAGE, Resource("A", group="GA"), needing)
-    course = begin_online(begin_online(Course(cluster.state), A), B)
+    transition = begin_online(begin_online(Transition(cluster.state), A), B)
 
-    assert not may_complete_online(PAGE, course.state, B)
-    assert may_complete_online(PAGE, complete_online(PAGE, course, A).state, B)
+    assert not may_complete_online(PAGE, transition.state, B)
+    assert may_complete_online(PAGE, complete_online(PAGE, transition, A).state, B)
 
 
 @pytest.mark.rule("CKPT-OFFLINE-STATES")
 def test_nothing_is_under_way_at_rest(cluster: Driver) -> None:
     """A resource that failed, was terminated or lost its node has nothing restored any more."""
-    course = begin_online(Course(cluster.state), A)
+    transition = begin_online(Transition(cluster.state), A)
     (_, root) = in_order(cluster.state.resources[A])
-    course = attempted(PAGE, course, A, root)
-    for end in (fail(course, A), terminate(course, A), crash(course, N1)):
+    transition = attempted(PAGE, transition, A, root)
+    for end in (fail(transition, A), terminate(transition, A), crash(transition, N1)):
         resource = end.state.resources[A]
 
         assert resource == rested(resource, resource.state)
         assert end.state.copies == cluster.state.copies
-    assert at_rest(course.state, A, ResourceState.FAILED) == fail(course, A).state
+    assert at_rest(transition.state, A, ResourceState.FAILED) == fail(transition, A).state
 
 
 @pytest.mark.rule("CKPT-FAILOVER")
 def test_a_crash_stops_what_runs_there(cluster: Driver) -> None:
     """A crash makes what runs on the node offline, and nothing else changes but the node."""
-    running = begin_online(Course(cluster.state), A)
+    running = begin_online(Transition(cluster.state), A)
     elsewhere = crash(running, N2)
     here = crash(running, N1)
 
@@ -127,7 +127,7 @@ def test_who_can_host_a_group() -> None:
 
     assert can_host(cluster.state, GA, N1)
     assert not can_host(cluster.state, GA, N2)
-    assert not can_host(crash(Course(cluster.state), N1).state, GA, N1)
+    assert not can_host(crash(Transition(cluster.state), N1).state, GA, N1)
 
 
 @pytest.mark.rule("CKPT-DELETED-WITH-RESOURCE")
@@ -135,8 +135,8 @@ def test_a_deletion_goes_by_the_rulebook(cluster: Driver) -> None:
     """What a deletion takes along is a clause of the rulebook (A42)."""
     later = rules_with({AmbiguityID.A42: "two-steps"})
 
-    assert len(delete(PAGE, Course(cluster.state), A).state.copies) == 0
-    assert len(delete(later, Course(cluster.state), A).state.copies) == 2
+    assert len(delete(PAGE, Transition(cluster.state), A).state.copies) == 0
+    assert len(delete(later, Transition(cluster.state), A).state.copies) == 2
 
 
 @pytest.mark.rule("CKPT-ONLINE-STATES")

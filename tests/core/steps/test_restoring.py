@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from clusckpt.core.names import fold
-from clusckpt.core.rules import Course, LogEntry
+from clusckpt.core.rules import LogEntry, Transition
 from clusckpt.core.rules.restore import nothing
 from clusckpt.core.state import RESTING
 from clusckpt.core.steps.restoring import (
@@ -288,10 +288,10 @@ def test_restores_that_come_late() -> None:
     assert there(cluster) == ("local", "local", "local")
     cluster.do(RestoreCheckpoint("A", KEY))
     assert cluster.value("N1", KEY) == "stored"
-    course = attempted(
+    transition = attempted(
         cluster.rules,
-        Course(cluster.state),
+        Transition(cluster.state),
         A,
         unrestored(cluster.rules, cluster.state, A)[0],
     )
-    assert course.state.resources[A].state not in RESTING
+    assert transition.state.resources[A].state not in RESTING

@@ -3,7 +3,7 @@
 import pytest
 
 from clusckpt.core.names import fold
-from clusckpt.core.rules import MSCS_PAGE_RULES, Course
+from clusckpt.core.rules import MSCS_PAGE_RULES, Transition
 from clusckpt.core.steps.dependencies import all_offline, all_online
 from clusckpt.core.steps.elementary import begin_online
 from clusckpt_spec.ambiguities import AmbiguityID
@@ -21,7 +21,7 @@ MEMBERS = (Resource("A", group="GA"), Resource("B", group="GA"))
 def test_only_the_pending_ones_come_online() -> None:
     """A resource that has not begun to come online stays as it is."""
     cluster = Driver(MSCS_PAGE_RULES, *MEMBERS)
-    (end,) = all_online(cluster.rules, begin_online(Course(cluster.state), A), [A, B])
+    (end,) = all_online(cluster.rules, begin_online(Transition(cluster.state), A), [A, B])
 
     assert end.state.resources[A].state is ResourceState.ONLINE
     assert end.state.resources[B].state is ResourceState.OFFLINE
@@ -35,8 +35,8 @@ def test_every_end_is_followed() -> None:
     cluster.control("A", ADD, KEY)
     cluster.write("N1", INNER, "inner")
     cluster.control("A", ADD, INNER)
-    course = begin_online(begin_online(Course(cluster.state), A), B)
-    ends = all_online(cluster.rules, course, [A, B])
+    transition = begin_online(begin_online(Transition(cluster.state), A), B)
+    ends = all_online(cluster.rules, transition, [A, B])
 
     assert len(ends) == 2
     assert {end.state.resources[B].state for end in ends} == {ResourceState.ONLINE}
@@ -50,7 +50,11 @@ def test_all_go_offline_in_good_order() -> None:
     cluster.write("N1", KEY, "first")
     cluster.control("A", ADD, KEY)
     cluster.do(OnlineClusterResource("A"))
-    course = all_offline(rules, Course(cluster.state), [A, B])
+    transition = all_offline(rules, Transition(cluster.state), [A, B])
 
-    assert [move.action for move in course.moves] == ["begin_offline", "save", "complete_offline"]
-    assert course.state.resources[A].state is ResourceState.OFFLINE
+    assert [move.action for move in transition.moves] == [
+        "begin_offline",
+        "save",
+        "complete_offline",
+    ]
+    assert transition.state.resources[A].state is ResourceState.OFFLINE

@@ -13,8 +13,8 @@ from clusckpt.core.waits import (
     DllEntryPoint,
     EntryPoint,
     OrdinaryCode,
-    Party,
     ResourceMonitor,
+    Waiter,
     closed_cycle,
     explain_cycle,
     wait_for_graph,
@@ -25,7 +25,7 @@ ASK = OrdinaryCode.GET_PRIVATE_PROPERTIES
 ADD = ControlCode.ADD_REGISTRY_CHECKPOINT
 
 
-def cycle_of(*calls: ControlCall) -> list[Party] | None:
+def cycle_of(*calls: ControlCall) -> list[Waiter] | None:
     """The closed cycle of some calls."""
     return closed_cycle(wait_for_graph(calls))
 

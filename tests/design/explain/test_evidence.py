@@ -3,8 +3,8 @@
 from pathlib import Path
 
 from clusckpt.core.registry import EMPTY_KEY, value_of
-from clusckpt.design.explain.courses import Seen
 from clusckpt.design.explain.evidence import comparisons, seen_in_logs, with_files
+from clusckpt.design.explain.timelines import Seen
 from clusckpt.design.explain.told import Names, Then, Told
 from clusckpt.design.review.inputs import design_of
 from clusckpt.importers.facts import ExportedKey, Facts, Sighting, SightingKind

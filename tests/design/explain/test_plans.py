@@ -5,10 +5,10 @@ from itertools import product
 
 import pytest
 
-from clusckpt.design.explain.courses import Cause
 from clusckpt.design.explain.elsewhere import EVERY_KIND, NOTHING_FITS, NOTHING_TOLD
 from clusckpt.design.explain.instructions import Instruction
 from clusckpt.design.explain.plans import plan
+from clusckpt.design.explain.timelines import Cause
 from clusckpt.design.explain.told import Names, Told
 from tests.powershell.check import faults
 

@@ -1,13 +1,13 @@
-"""The reference model rules out what cannot have been: each course with the causes that remain."""
+"""The model rules out what cannot have been: each timeline with the causes that remain."""
 
 from dataclasses import replace
 
 import pytest
 
 from clusckpt.design.explain.answers import explain
-from clusckpt.design.explain.courses import Cause, Seen
 from clusckpt.design.explain.diagnosis import REMARKABLE, causes_of, possible
 from clusckpt.design.explain.questions import QUESTIONS, next_question
+from clusckpt.design.explain.timelines import Cause, Seen
 from clusckpt.design.explain.told import Names, Then, Told, completed
 
 WRONG = Seen.WRONG
@@ -79,7 +79,7 @@ def test_a_circumstance_counts_only_where_the_model_agrees(cause: Cause) -> None
 
 
 @pytest.mark.parametrize("then", [*Then, None])
-def test_every_course_runs_in_every_world(then: Then | None) -> None:
+def test_every_timeline_runs_in_every_world(then: Then | None) -> None:
     """Whatever is told together, the answer has something to do."""
     told = Told(lost=WRONG, then=then, points_to=frozenset(Cause))
     kinds = ({}, {"broken": True}, {"back_is_right": True}, {"alternates": True}, {"apart": True})

@@ -55,7 +55,7 @@ def test_every_carrier_is_pinned() -> None:
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
 def test_a_model_that_does_less_disagrees() -> None:
     """A model that never captures is told apart, at a write, by the state that it comes to."""
-    lazy = replace(MSCS_PAGE_RULES, capture=lambda course, _node, _changed: course)
+    lazy = replace(MSCS_PAGE_RULES, capture=lambda transition, _node, _changed: transition)
     found = compare(SMALLEST, lazy).disagreement
 
     assert found is not None
@@ -116,7 +116,7 @@ def test_every_shipped_reading_has_a_carrier() -> None:
 def test_a_model_that_forgets_what_is_due_disagrees() -> None:
     """Under delayed capture, a model that notices no change has no later capture to offer."""
     carrier = next(one for one in CARRIERS if one.name == "observed, hindrances")
-    deaf = replace(WINDOWS_OBSERVED_RULES, capture=lambda course, _node, _changed: course)
+    deaf = replace(WINDOWS_OBSERVED_RULES, capture=lambda transition, _node, _changed: transition)
     found = compare(carrier, deaf).disagreement
 
     assert found is not None

@@ -50,7 +50,7 @@ def test_wrong_graph_is_noticed() -> None:
     assert len(wrong.disagreements) > 0
 
 
-def test_the_deadlock_of_the_tour_is_stuck() -> None:
+def test_the_deadlock_of_the_witness_run_is_stuck() -> None:
     """The run that ends in a deadlock ends in a stuck state with a cycle; the state before not."""
     program, start = calls()
     *_, before, after = run(program, start, DEADLOCK)

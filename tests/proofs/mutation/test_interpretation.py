@@ -9,7 +9,7 @@ from clusckpt_proofs.mutation.evaluation import Reader
 from clusckpt_proofs.mutation.finite import places
 from clusckpt_proofs.mutation.interpretation import Interpretation
 from clusckpt_proofs.mutation.tasks import Task, judge_of, planned
-from clusckpt_proofs.witness_run import SCOPE, checkpoint_program, checkpoint_tour, run
+from clusckpt_proofs.witness_run import SCOPE, checkpoint_program, checkpoint_witness_run, run
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.symbols import Declaration
@@ -31,11 +31,11 @@ def _holds(condition: int, moment: int) -> bool:
 
 
 @pytest.mark.parametrize("name", ["mscs-page", "windows-observed"])
-def test_clauses_do_what_the_tour_did(name: str) -> None:
-    """At every moment of the tour the clause may happen, and comes to the state that was run."""
+def test_clauses_do_what_the_witness_run_did(name: str) -> None:
+    """All along the witness run the clause may happen, and comes to the state that was run."""
     reading = READINGS[name]
     program, start = checkpoint_program(reading)
-    schedule = checkpoint_tour(reading)
+    schedule = checkpoint_witness_run(reading)
     states = run(program, start, schedule)
     wrong, checked = [], 0
     for task in planned([reading]):

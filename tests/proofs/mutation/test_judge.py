@@ -34,8 +34,8 @@ def test_what_claims_catch() -> None:
     }
 
 
-def test_what_the_tour_catches() -> None:
-    """What no claim catches, the tour does where it is not possible any more."""
+def test_what_the_witness_run_catches() -> None:
+    """What no claim catches, the witness run does where it is not possible any more."""
     caught = _of(Fate.WITNESS, "dim", toured=True)
 
     assert caught == {
@@ -54,7 +54,7 @@ def test_what_is_no_change() -> None:
 
 
 def test_what_nothing_catches() -> None:
-    """What no claim speaks of survives, even on the tour: that it is lit, and where the dust is."""
+    """What no claim speaks of survives the witness run too: that it is lit, where the dust is."""
     assert _of(Fate.SURVIVED, "light", toured=True) == {
         "light/dusty/skip-frame/0",
         "light/guard/change-symbol/0",

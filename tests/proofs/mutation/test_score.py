@@ -92,7 +92,7 @@ def test_every_small_system_can_be_mutated(specification: str) -> None:
 
 
 def test_quick_leaves_out_proofs_only() -> None:
-    """What is killed is the same where the solver is not asked about what the tour catches."""
+    """The same is killed where the solver is not asked about what the witness run catches."""
     task = Task(("mscs-page",), "calls", "answer")
     every, fewer = (
         {one.name: one.fate for one in judged(replace(task, quick=quick))}
@@ -105,10 +105,10 @@ def test_quick_leaves_out_proofs_only() -> None:
     }
 
 
-def test_each_reading_has_its_own_tour() -> None:
-    """Where a tour does not do the action, it does not catch what another reading's tour does."""
+def test_each_reading_has_its_own_witness_run() -> None:
+    """A witness run without the action does not catch what that of another reading does."""
     bench = judge_of(Task(("mscs-page",), "calls", "answer")).bench
-    two = replace(bench, tours={**bench.tours, "idle": ()})
+    two = replace(bench, witness_runs={**bench.witness_runs, "idle": ()})
     judge = Judge(two)
     every = [judge.judgement(one) for one in mutants(two.instance.system, two.clause)]
     caught = [one for one in every if one.fate("mscs-page") is Fate.WITNESS]

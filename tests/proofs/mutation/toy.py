@@ -63,7 +63,7 @@ LAMPS = Specification("lamps", Lamps, lambda _: {}, initial, (light, dim), (lit_
 SYSTEM = TransitionSystem(LAMPS, MSCS_PAGE, unbounded())
 
 DARK = {"lit": (False, False), "known": (False, False), "dusty": (False, False)}
-TOUR = {
+WITNESS_RUN = {
     "light": (Case(DARK, {"resource": 0}, SCOPE),),
     "dim": (Case({**DARK, "lit": (True, False), "known": (True, False)}, {"resource": 0}, SCOPE),),
 }
@@ -71,9 +71,11 @@ TOUR = {
 
 
 def bench(name: str, *, toured: bool = True) -> Bench:
-    """The bench of one of the two actions, with its moments of the tour or without."""
+    """The bench of one of the two actions, with its moments of the witness run or without."""
     chosen = next(entry for entry in LAMPS.actions if entry.name == name)
-    return Bench(Instance(SYSTEM, SCOPE), chosen, {MSCS_PAGE.name: TOUR[name]} if toured else {})
+    return Bench(
+        Instance(SYSTEM, SCOPE), chosen, {MSCS_PAGE.name: WITNESS_RUN[name]} if toured else {}
+    )
 
 
 def fates(name: str, *, toured: bool = True) -> dict[str, Judgement]:

@@ -19,7 +19,7 @@ ACTIONS = {action.name: action for action in LISTS.actions}
 
 
 def _ran(schedule: Schedule, reading: Reading = MSCS_PAGE) -> tuple[Program, Concrete]:
-    """The program, and the state that a run on the names of the tour comes to."""
+    """The program, and the state that a run on the names of the witness run comes to."""
     program, start = list_program(reading)
     return program, run(program, start, schedule)[-1]
 

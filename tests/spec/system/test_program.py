@@ -12,7 +12,7 @@ from clusckpt_proofs.witness_run import (
     R1,
     TREE,
     checkpoint_program,
-    checkpoint_tour,
+    checkpoint_witness_run,
     run,
 )
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED, Reading
@@ -31,11 +31,11 @@ def _table(program: Program, concrete: Concrete, name: str) -> Table:
 
 
 def test_a_run_captures_what_is_written_online() -> None:
-    """After the write online of the tour, the copy on the quorum is what was written."""
+    """After the write online of the witness run, the copy on the quorum is what was written."""
     program, start = checkpoint_program(MSCS_PAGE)
-    tour = checkpoint_tour(MSCS_PAGE)
-    states = run(program, start, tour)
-    after = states[tour.index(("write", (N1, TREE, NEW))) + 1]
+    witness_run = checkpoint_witness_run(MSCS_PAGE)
+    states = run(program, start, witness_run)
+    after = states[witness_run.index(("write", (N1, TREE, NEW))) + 1]
     registry, copy = (_table(program, after, name) for name in (REGISTRY, COPY))
 
     assert registry[N1][TREE] == copy[R1][TREE][TREE] == NEW
@@ -44,9 +44,9 @@ def test_a_run_captures_what_is_written_online() -> None:
 def test_a_run_captures_later_what_waits() -> None:
     """Where a change may wait, the copy is what was written after the capture, not before."""
     program, start = checkpoint_program(WINDOWS_OBSERVED)
-    tour = checkpoint_tour(WINDOWS_OBSERVED)
-    states = run(program, start, tour)
-    at = tour.index(("capture", (R1, TREE)))
+    witness_run = checkpoint_witness_run(WINDOWS_OBSERVED)
+    states = run(program, start, witness_run)
+    at = witness_run.index(("capture", (R1, TREE)))
     copies = [_table(program, states[number], COPY)[R1][TREE][TREE] for number in (at, at + 1)]
 
     assert copies == [OLD, NEW]

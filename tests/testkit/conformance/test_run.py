@@ -18,7 +18,7 @@ from clusckpt.testkit.systems.system import Fault, FaultKind, SystemUnderTest
 from clusckpt_spec.formats.events import AnyEvent, OfflineClusterResource
 from clusckpt_spec.readings import KB174070, MS_CMRP, MSCS_PAGE, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID
-from tests.testkit.conformance.faulty_party import CrashingParty, ShyParty, planted_bug, with_bug
+from tests.testkit.conformance.faulty_system import CrashingParty, ShyParty, planted_bug, with_bug
 
 CAUGHT = {
     "skip capture": 4,

@@ -10,12 +10,10 @@ the registry has; what is here is what a call may do.
 from __future__ import annotations
 
 from collections.abc import Iterator
-from dataclasses import dataclass, field
 
-from msgspec import Struct
+from msgspec import Struct, field
 from rpds import HashTrieMap
 
-from clusckpt.core.hashed import Hashed
 from clusckpt.core.names import Folded, FoldedPath, Path, fold
 
 
@@ -27,14 +25,11 @@ class Value(Struct, frozen=True, gc=False):
     content: bytes
 
 
-@dataclass(frozen=True, slots=True)
-class RegistryKey(Hashed):
+class RegistryKey(Struct, frozen=True, cache_hash=True, gc=False):
     """A key: its values and subkeys by folded name. A subkey's own name is kept beside it."""
 
     values: HashTrieMap[Folded, Value] = field(default_factory=HashTrieMap)
     subkeys: HashTrieMap[Folded, tuple[str, RegistryKey]] = field(default_factory=HashTrieMap)
-
-    __hash__ = Hashed.__hash__
 
     def with_value(self, value: Value) -> RegistryKey:
         """This key with a value set; a value that is there keeps the case of its name."""

@@ -3,7 +3,7 @@
 Start by reading `capture` and `restore`; `choices` says which clause a reading calls for.
 """
 
-from clusckpt.core.rules.clause import Change, Course, LogEntry, Move, Part, clauses
+from clusckpt.core.rules.clause import Change, LogEntry, Move, Part, Transition, clauses
 from clusckpt.core.rules.rulebook import (
     KB174070_RULES,
     MS_CMRP_RULES,
@@ -19,11 +19,11 @@ __all__ = [
     "MS_CMRP_RULES",
     "WINDOWS_OBSERVED_RULES",
     "Change",
-    "Course",
     "LogEntry",
     "Move",
     "Part",
     "Rulebook",
+    "Transition",
     "clauses",
     "rulebook",
 ]

@@ -1,8 +1,8 @@
 """Capture: what follows from a change for the copies on the quorum.
 
-A change of a tree can be captured at once, be due for a later capture, be doubtful (it may be
-captured or not), or be undone by another restore. Which of these follows, for a resource in which
-state, a reading says; `choices` puts the answers together.
+A change of a tree can be captured at once, leave it dirty until a later capture, be doubtful (it
+may be captured or not), or be undone by another restore. Which of these follows, for a resource in
+which state, a reading says; `choices` puts the answers together.
 """
 
 from collections.abc import Callable
@@ -11,7 +11,7 @@ from dataclasses import replace
 from clusckpt.core.containers import container_id
 from clusckpt.core.names import Folded, FoldedPath, lies_under
 from clusckpt.core.registry import find
-from clusckpt.core.rules.clause import Change, Course, LogEntry, Part, clause
+from clusckpt.core.rules.clause import Change, LogEntry, Part, Transition, clause
 from clusckpt.core.state import (
     Checkpoint,
     CheckpointKind,
@@ -31,7 +31,7 @@ SAVE_FAILED = 1080
 Changed = Callable[[Checkpoint], bool]
 """Whether the tree or the container of a checkpoint changed."""
 
-Consequence = Callable[[Course, Folded, Changed], Course]
+Consequence = Callable[[Transition, Folded, Changed], Transition]
 """What follows from a change on a node."""
 
 Concerned = Callable[[Resource, CheckpointName], bool]
@@ -39,70 +39,76 @@ Concerned = Callable[[Resource, CheckpointName], bool]
 
 
 @clause(RuleID.CAPTURE_ONLINE, RuleID.KB_CAPTURE_ONLINE)
-def captured(course: Course, node: Folded, changed: Changed, concerned: Concerned) -> Course:
+def captured(
+    transition: Transition, node: Folded, changed: Changed, concerned: Concerned
+) -> Transition:
     """Copy every changed tree of every resource concerned, as part of the change.
 
     CKPT-CAPTURE-ONLINE: "Whenever anything changes on the checkpointed registry tree and the
     resource is online, the Cluster service stores a copy of the tree on the quorum resource."
     A tree whose root is gone cannot be copied; the last good copy stays (CKPT-ROOT-DELETED).
-    While the quorum cannot be written, the capture stays due.
+    While the quorum cannot be written, the tree stays dirty.
     """
-    for name, checkpoint in affected(course.state, node, changed, concerned):
-        course = stored(course, name, checkpoint, RuleID.CAPTURE_ONLINE)
-        if course.state.quorum is not Quorum.ONLINE:
-            course = _noted(course, name, checkpoint.name, dirty=True)
-    return course
+    for name, checkpoint in affected(transition.state, node, changed, concerned):
+        transition = stored(transition, name, checkpoint, RuleID.CAPTURE_ONLINE)
+        if transition.state.quorum is not Quorum.ONLINE:
+            transition = _noted(transition, name, checkpoint.name, dirty=True)
+    return transition
 
 
 @clause(RuleID.CAPTURE_ONLINE, RuleID.KB_CAPTURE_ONLINE)
-def marked_dirty(course: Course, node: Folded, changed: Changed, concerned: Concerned) -> Course:
-    """Every changed tree of every resource concerned is due to be captured (A1).
+def marked_dirty(
+    transition: Transition, node: Folded, changed: Changed, concerned: Concerned
+) -> Transition:
+    """Every changed tree of every resource concerned is dirty, to be captured later (A1).
 
     KB897666 shows captures "due to timer", three seconds apart; one serves all changes so far.
     """
-    for name, checkpoint in affected(course.state, node, changed, concerned):
-        course = _noted(course, name, checkpoint.name, dirty=True)
-    return course
+    for name, checkpoint in affected(transition.state, node, changed, concerned):
+        transition = _noted(transition, name, checkpoint.name, dirty=True)
+    return transition
 
 
-def marked_doubtful(course: Course, node: Folded, changed: Changed, concerned: Concerned) -> Course:
+def marked_doubtful(
+    transition: Transition, node: Folded, changed: Changed, concerned: Concerned
+) -> Transition:
     """Every changed tree concerned may be captured or not: the documents do not say."""
-    for name, checkpoint in affected(course.state, node, changed, concerned):
-        course = _noted(course, name, checkpoint.name, dirty=False)
-    return course
+    for name, checkpoint in affected(transition.state, node, changed, concerned):
+        transition = _noted(transition, name, checkpoint.name, dirty=False)
+    return transition
 
 
-def ignored(course: Course, _node: Folded, _changed: Changed) -> Course:
+def ignored(transition: Transition, _node: Folded, _changed: Changed) -> Transition:
     """Nothing follows from the change."""
-    return course
+    return transition
 
 
 @clause(RuleID.OFFLINE_OVERWRITTEN)
-def restored_again(course: Course, node: Folded, changed: Changed) -> Course:
+def restored_again(transition: Transition, node: Folded, changed: Changed) -> Transition:
     """Let changed trees of resources that are still coming online be restored once more.
 
     Reading A3: a change made before the resource is online counts as an offline change, and is
     overwritten.
     """
-    state = course.state
-    for name, resource in course.state.hosted_on(node):
+    state = transition.state
+    for name, resource in transition.state.hosted_on(node):
         if resource.state is ResourceState.ONLINE_PENDING:
             kept = frozenset(
                 entry for entry in resource.restored if not changed(resource.checkpoints[entry])
             )
             state = state.with_resource(name, replace(resource, restored=kept))
-    return course.to(state)
+    return transition.to(state)
 
 
 @clause(RuleID.ROOT_DELETED)
-def severed(course: Course, node: Folded, gone: FoldedPath) -> Course:
+def severed(transition: Transition, node: Folded, gone: FoldedPath) -> Transition:
     """A key is about to be deleted, and the service holds roots of online resources in that tree.
 
     It goes on to hold the deleted ones: a key that is made in the place of such a root is another
     one, which is not followed before the resource has been offline (A45).
     """
-    state = course.state
-    for name, resource in course.state.hosted_on(node):
+    state = transition.state
+    for name, resource in transition.state.hosted_on(node):
         if resource.state is ResourceState.ONLINE:
             lost = frozenset(
                 entry.name
@@ -111,7 +117,7 @@ def severed(course: Course, node: Folded, gone: FoldedPath) -> Course:
                 if find(state.nodes[node].registry, entry.root) is not None
             )
             state = state.with_resource(name, replace(resource, severed=resource.severed | lost))
-    return course.to(state)
+    return transition.to(state)
 
 
 def affected(
@@ -132,29 +138,34 @@ def affected(
 
 @clause(RuleID.ROOT_DELETED)
 def stored(
-    course: Course, resource: Folded, checkpoint: Checkpoint, rule: RuleID, *, anew: bool = False
-) -> Course:
+    transition: Transition,
+    resource: Folded,
+    checkpoint: Checkpoint,
+    rule: RuleID,
+    *,
+    anew: bool = False,
+) -> Transition:
     """Store what the owner has for a checkpoint; what cannot be stored leaves the good copy.
 
     That is a tree without its root (KB897666: status 1018, event 1080), keys that cannot be
     exported, and anything on a full quorum (KB251284: event 1080). With `anew`, a root that was
     deleted and made anew is stored as well.
     """
-    state = course.state
+    state = transition.state
     copy = followed_copy(state, resource, checkpoint, anew=anew)
     if copy is None or state.quorum is not Quorum.ONLINE or not _exportable(copy):
-        return course.log(LogEntry(SAVE_FAILED, resource, checkpoint.given))
-    return copied(course, resource, checkpoint, copy, rule)
+        return transition.log(LogEntry(SAVE_FAILED, resource, checkpoint.given))
+    return copied(transition, resource, checkpoint, copy, rule)
 
 
 def copied(
-    course: Course, name: Folded, checkpoint: Checkpoint, copy: Copy, rule: RuleID
-) -> Course:
+    transition: Transition, name: Folded, checkpoint: Checkpoint, copy: Copy, rule: RuleID
+) -> Transition:
     """The quorum has this copy of a checkpoint; nothing of it waits any more.
 
     Online, the node has what is stored; a copy that had been lost needs no restore.
     """
-    resource = course.state.resources[name]
+    resource = transition.state.resources[name]
     online = resource.state is ResourceState.ONLINE
     changed = replace(
         resource,
@@ -163,10 +174,10 @@ def copied(
         uncaptured=resource.uncaptured - {checkpoint.name},
         restored=resource.restored | ({checkpoint.name} if online else frozenset()),
     )
-    state = course.state.with_resource(name, changed)
+    state = transition.state.with_resource(name, changed)
     copies = state.copies.insert((name, checkpoint.name), copy)
     change = Change(Part.COPY, name, rule, checkpoint.name)
-    return course.to(replace(state, copies=copies), change)
+    return transition.to(replace(state, copies=copies), change)
 
 
 def followed_copy(
@@ -192,10 +203,12 @@ def _exportable(copy: Copy) -> bool:
     return not isinstance(copy, Container) or copy.exportable
 
 
-def _noted(course: Course, name: Folded, checkpoint: CheckpointName, *, dirty: bool) -> Course:
-    resource = course.state.resources[name]
+def _noted(
+    transition: Transition, name: Folded, checkpoint: CheckpointName, *, dirty: bool
+) -> Transition:
+    resource = transition.state.resources[name]
     if dirty:
         changed = replace(resource, dirty=resource.dirty | {checkpoint})
     else:
         changed = replace(resource, doubtful=resource.doubtful | {checkpoint})
-    return course.to(course.state.with_resource(name, changed))
+    return transition.to(transition.state.with_resource(name, changed))

@@ -14,7 +14,7 @@ from clusckpt.core.rules.capture import (
     marked_doubtful,
     restored_again,
 )
-from clusckpt.core.rules.clause import Course
+from clusckpt.core.rules.clause import Transition
 from clusckpt.core.rules.removal import (
     BackUp,
     Comparison,
@@ -99,12 +99,12 @@ def comparison_of(reading: Reading) -> Comparison:
     return compared_without_case if caseless else compared_with_case
 
 
-_Effect = Callable[[Course, Folded, Changed, Concerned], Course]
+_Effect = Callable[[Transition, Folded, Changed, Concerned], Transition]
 
 
 def _applied(effect: _Effect, concerned: Concerned) -> Consequence:
-    def follow(course: Course, node: Folded, changed: Changed) -> Course:
-        return effect(course, node, changed, concerned)
+    def follow(transition: Transition, node: Folded, changed: Changed) -> Transition:
+        return effect(transition, node, changed, concerned)
 
     return follow
 

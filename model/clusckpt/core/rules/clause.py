@@ -1,4 +1,4 @@
-"""Clauses: the functions that say what a rule says, and the course of a state that they work on.
+"""Clauses: the functions that say what a rule says, and the transition that they work on.
 
 Each elementary step notes its move under the name that the transition system gives it, so that
 the two readings of the rules can be held against each other step by step, and each part of the
@@ -6,9 +6,11 @@ state that a rule changed, so that a report can say which rule put it there.
 """
 
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass, replace
 from enum import StrEnum
 from typing import Any, TypeVar
+
+from msgspec import Struct
+from msgspec.structs import replace
 
 from clusckpt.core.names import Folded, FoldedPath
 from clusckpt.core.registry import RegistryKey
@@ -40,8 +42,7 @@ def clauses() -> Iterator[tuple[str, tuple[RuleID, ...]]]:
     yield from sorted(_CLAUSES.items())
 
 
-@dataclass(frozen=True, slots=True)
-class LogEntry:
+class LogEntry(Struct, frozen=True):
     """An event that the cluster service wrote to the event log: its number, and about what.
 
     `about` is the root or the container as it was added.
@@ -58,8 +59,7 @@ Where = FoldedPath | CheckpointName | Folded | None
 """A place within an object: a key, a checkpoint, a container, or the object as a whole."""
 
 
-@dataclass(frozen=True, slots=True)
-class Move:
+class Move(Struct, frozen=True):
     """An elementary step: the action of the transition system and what it is about."""
 
     action: str
@@ -79,8 +79,7 @@ class Part(StrEnum):
     BACKUP = "backup"
 
 
-@dataclass(frozen=True, slots=True)
-class Change:
+class Change(Struct, frozen=True):
     """A part of the state that a rule determined.
 
     `subject` names the object (a resource, a group or a node) and `where` the key, the
@@ -93,8 +92,7 @@ class Change:
     where: Where = None
 
 
-@dataclass(frozen=True, slots=True)
-class Course:
+class Transition(Struct, frozen=True):
     """A state, with the moves that led to it and what the rules changed on the way."""
 
     state: ClusterState
@@ -102,11 +100,11 @@ class Course:
     changes: tuple[Change, ...] = ()
     logged: frozenset[LogEntry] = frozenset()
 
-    def to(self, state: ClusterState, *changes: Change, move: Move | None = None) -> "Course":
-        """The course after a further step."""
+    def to(self, state: ClusterState, *changes: Change, move: Move | None = None) -> "Transition":
+        """The transition with a further step."""
         moves = self.moves if move is None else (*self.moves, move)
-        return replace(self, state=state, moves=moves, changes=(*self.changes, *changes))
+        return Transition(state, moves, (*self.changes, *changes), self.logged)
 
-    def log(self, entry: LogEntry) -> "Course":
-        """The course on which the cluster service has logged an event as well."""
+    def log(self, entry: LogEntry) -> "Transition":
+        """The transition in which the cluster service has logged an event as well."""
         return replace(self, logged=self.logged | {entry})

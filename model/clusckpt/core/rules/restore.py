@@ -8,7 +8,7 @@ from clusckpt.core.containers import container_id
 from clusckpt.core.names import Folded, overlap
 from clusckpt.core.registry import RegistryKey, delete_key, find, put_key
 from clusckpt.core.rules.capture import Consequence
-from clusckpt.core.rules.clause import Change, Course, Move, MoveArgument, Part, clause
+from clusckpt.core.rules.clause import Change, Move, MoveArgument, Part, Transition, clause
 from clusckpt.core.state import Checkpoint, CheckpointName, ClusterState, Container, NoTree
 from clusckpt_spec.register.record import RuleID
 
@@ -78,49 +78,51 @@ class Restoring:
     recapture: Consequence
 
 
-Restoration = Callable[[Course, Folded, Checkpoint, Restoring], Course]
+Restoration = Callable[[Transition, Folded, Checkpoint, Restoring], Transition]
 """How one checkpoint of a resource is restored."""
 
 
 @clause(RuleID.INSTANCES)
-def restored(course: Course, resource: Folded, checkpoint: Checkpoint, by: Restoring) -> Course:
+def restored(
+    transition: Transition, resource: Folded, checkpoint: Checkpoint, by: Restoring
+) -> Transition:
     """Restore one checkpoint of a resource that is coming online, whoever left what is there.
 
     CKPT-INSTANCES: "If Resource A[1] fails over to node 0, the Cluster service will replace
     data[0] with data[1] in checkpoint A."
     """
-    node = by.target(course.state, resource)
-    entry = course.state.resources[resource]
+    node = by.target(transition.state, resource)
+    entry = transition.state.resources[resource]
     others = replace(entry, restored=frozenset(), doubtful=entry.doubtful - {checkpoint.name})
-    course = course.to(
-        course.state.with_resource(resource, others),
+    transition = transition.to(
+        transition.state.with_resource(resource, others),
         move=Move("restore", (resource, checkpoint.name)),
     )
-    course = put_back(course, node, resource, checkpoint, by.replacement)
-    course = by.between(course, node, lambda other: _touches(other, checkpoint))
-    course = by.recapture(course, node, lambda other: _touches(other, checkpoint))
-    return course.to(marked(course.state, resource, entry.restored | {checkpoint.name}))
+    transition = put_back(transition, node, resource, checkpoint, by.replacement)
+    transition = by.between(transition, node, lambda other: _touches(other, checkpoint))
+    transition = by.recapture(transition, node, lambda other: _touches(other, checkpoint))
+    return transition.to(marked(transition.state, resource, entry.restored | {checkpoint.name}))
 
 
 def put_back(
-    course: Course,
+    transition: Transition,
     node: Folded,
     resource: Folded,
     checkpoint: Checkpoint,
     replacement: Replacement = replaced,
-) -> Course:
+) -> Transition:
     """The stored copy of a checkpoint takes the place of what a node has for it."""
-    copy = course.state.copies[resource, checkpoint.name]
+    copy = transition.state.copies[resource, checkpoint.name]
     if isinstance(copy, Container):
-        return _container_restored(course, node, checkpoint, copy)
-    registry = course.state.nodes[node].registry
+        return _container_restored(transition, node, checkpoint, copy)
+    registry = transition.state.nodes[node].registry
     if isinstance(copy, NoTree):
         changed = delete_key(registry, checkpoint.root)
     else:
         tree = replacement(find(registry, checkpoint.root), copy)
         changed = put_key(registry, checkpoint.root, tree)
     change = Change(Part.REGISTRY, node, RuleID.RESTORE_BEFORE_ONLINE, checkpoint.folded_root)
-    return course.to(course.state.with_registry(node, changed), change)
+    return transition.to(transition.state.with_registry(node, changed), change)
 
 
 def hindrance(
@@ -145,13 +147,13 @@ def marked(state: ClusterState, name: Folded, restored: frozenset[CheckpointName
 
 @clause(RuleID.CRYPTO_CONTAINERS)
 def _container_restored(
-    course: Course, node: Folded, checkpoint: Checkpoint, copy: Container
-) -> Course:
+    transition: Transition, node: Folded, checkpoint: Checkpoint, copy: Container
+) -> Transition:
     """The container of the same name gets the stored keys."""
-    there, container = course.state.nodes[node], container_id(checkpoint.given)
+    there, container = transition.state.nodes[node], container_id(checkpoint.given)
     changed = replace(there, containers=there.containers.insert(container, copy))
     change = Change(Part.CONTAINER, node, RuleID.RESTORE_BEFORE_ONLINE, container)
-    return course.to(course.state.with_node(node, changed), change)
+    return transition.to(transition.state.with_node(node, changed), change)
 
 
 def _touches(other: Checkpoint, restored: Checkpoint) -> bool:

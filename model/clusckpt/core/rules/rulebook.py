@@ -20,7 +20,7 @@ from clusckpt.core.rules.choices import (
     recapture_of,
     waits_of,
 )
-from clusckpt.core.rules.clause import Course
+from clusckpt.core.rules.clause import Transition
 from clusckpt.core.rules.removal import BackUp, Comparison, Deletion
 from clusckpt.core.rules.restore import (
     Replacement,
@@ -142,8 +142,8 @@ class Rulebook:
         recapture = self.capture if self.recapture is None else self.recapture
         return Restoring(self.replacement, self.target, self.between, recapture)
 
-    def restore(self, course: Course, resource: Folded, checkpoint: Checkpoint) -> Course:
-        """Restore one checkpoint by this rulebook's clauses."""
+    def restore(self, course: Transition, resource: Folded, checkpoint: Checkpoint) -> Transition:
+        """Restore one checkpoint by this rulebook's clauses; `course` is a released name."""
         by = self.restoring
         if self.leaves_keys_out:
             by = replace(by, replacement=self.replacing(course.state, resource, checkpoint))

@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 from clusckpt.core.names import Folded, overlap
-from clusckpt.core.rules import Change, Course, Move, Part, Rulebook
+from clusckpt.core.rules import Change, Move, Part, Rulebook, Transition
 from clusckpt.core.rules.capture import copied, local_copy
 from clusckpt.core.rules.clause import clause
 from clusckpt.core.rules.removal import forgotten
@@ -34,13 +34,13 @@ def added(
     online = resource.state is ResourceState.ONLINE
     restored = resource.restored | ({checkpoint.name} if online else frozenset())
     changed = _listed(state, name, checkpoint)
-    course = Course(state).to(
+    transition = Transition(state).to(
         changed.with_resource(name, replace(changed.resources[name], restored=restored)),
         Change(Part.LIST, name, rule),
         move=Move("add_checkpoint", (name, checkpoint.name)),
     )
-    course = _first_copy(rules, course, name, checkpoint, executor)
-    return frozenset({outcome(Status.ERROR_SUCCESS, course, rule)})
+    transition = _first_copy(rules, transition, name, checkpoint, executor)
+    return frozenset({outcome(Status.ERROR_SUCCESS, transition, rule)})
 
 
 def _refused(rules: Rulebook, state: ClusterState, name: Folded, checkpoint: Checkpoint) -> bool:
@@ -65,31 +65,31 @@ def _shares(one: Checkpoint, other: Checkpoint) -> bool:
 @clause(RuleID.KB_CAPTURE_AT_ADD)
 def _first_copy(
     rules: Rulebook,
-    course: Course,
+    transition: Transition,
     name: Folded,
     checkpoint: Checkpoint,
     executor: Folded | None,
-) -> Course:
+) -> Transition:
     """CKPT-KB-CAPTURE-AT-ADD: "the specified key is checkpointed", or later (A4, A5).
 
     A root that does not exist, where that is accepted, has the copy of an absent tree (A6).
     """
-    rule, state = RuleID.KB_CAPTURE_AT_ADD, course.state
+    rule, state = RuleID.KB_CAPTURE_AT_ADD, transition.state
     online = state.resources[name].state is ResourceState.ONLINE
     if not rules.chooses(AmbiguityID.A4, "at-add"):
-        return _to_be_captured(course, name, checkpoint)
+        return _to_be_captured(transition, name, checkpoint)
     if not online and rules.chooses(AmbiguityID.A5, "nothing-captured"):
-        return _to_be_captured(course, name, checkpoint)
+        return _to_be_captured(transition, name, checkpoint)
     copy = local_copy(state, executor or state.owner_of(name), checkpoint)
     if copy is None and rules.chooses(AmbiguityID.A6, "succeeds-empty"):
         copy = NoTree()
-    return course if copy is None else copied(course, name, checkpoint, copy, rule)
+    return transition if copy is None else copied(transition, name, checkpoint, copy, rule)
 
 
-def _to_be_captured(course: Course, name: Folded, checkpoint: Checkpoint) -> Course:
-    resource = course.state.resources[name]
+def _to_be_captured(transition: Transition, name: Folded, checkpoint: Checkpoint) -> Transition:
+    resource = transition.state.resources[name]
     waiting = replace(resource, uncaptured=resource.uncaptured | {checkpoint.name})
-    return course.to(course.state.with_resource(name, waiting))
+    return transition.to(transition.state.with_resource(name, waiting))
 
 
 def _listed(state: ClusterState, name: Folded, checkpoint: Checkpoint) -> ClusterState:
@@ -104,21 +104,21 @@ def removed(
     rules: Rulebook, state: ClusterState, name: Folded, identity: CheckpointName, rule: RuleID
 ) -> frozenset[Outcome]:
     """The entry leaves the list, and its copy the quorum, at once or when the resource rests."""
-    course = Course(state).to(
+    transition = Transition(state).to(
         forgotten(state, name, identity, keeps_copy=rules.keeps_removed_copies),
         Change(Part.LIST, name, rule),
         Change(Part.COPY, name, rule, identity),
         move=Move("remove_checkpoint", (name, identity)),
     )
-    return frozenset({outcome(Status.ERROR_SUCCESS, course, rule)})
+    return frozenset({outcome(Status.ERROR_SUCCESS, transition, rule)})
 
 
 def listed_without_copy(
     state: ClusterState, name: Folded, checkpoint: Checkpoint, status: Status, rule: RuleID
 ) -> frozenset[Outcome]:
     """An add that failed has put the entry on the list all the same, and no copy is taken (A41)."""
-    course = Course(state).to(
+    transition = Transition(state).to(
         _listed(state, name, checkpoint),
         Change(Part.LIST, name, rule),
     )
-    return frozenset({outcome(status, course, rule)})
+    return frozenset({outcome(status, transition, rule)})

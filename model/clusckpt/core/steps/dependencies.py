@@ -7,7 +7,7 @@ before, and comes online after, all of its dependencies.
 from collections.abc import Sequence
 
 from clusckpt.core.names import Folded
-from clusckpt.core.rules import Course, Rulebook
+from clusckpt.core.rules import Rulebook, Transition
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps.elementary import (
     RUNNING,
@@ -85,11 +85,13 @@ def _needs(state: ClusterState, name: Folded) -> list[Folded]:
     ]
 
 
-def all_online(rules: Rulebook, course: Course, names: Sequence[Folded]) -> frozenset[Course]:
-    """Every course on which the pending ones of these resources have come online, or failed."""
-    ends = frozenset({course})
+def all_online(
+    rules: Rulebook, transition: Transition, names: Sequence[Folded]
+) -> frozenset[Transition]:
+    """Every transition in which the pending ones of these resources have come online, or failed."""
+    ends = frozenset({transition})
     for name in names:
-        reached: dict[ClusterState, Course] = {}
+        reached: dict[ClusterState, Transition] = {}
         for one in ends:
             for end in completed(rules, one, name):
                 reached.setdefault(end.state, end)
@@ -97,13 +99,13 @@ def all_online(rules: Rulebook, course: Course, names: Sequence[Folded]) -> froz
     return ends
 
 
-def all_offline(rules: Rulebook, course: Course, names: Sequence[Folded]) -> Course:
-    """The course on which these resources have gone offline in good order, dependents first."""
+def all_offline(rules: Rulebook, transition: Transition, names: Sequence[Folded]) -> Transition:
+    """The transition in which these resources have gone offline in good order, dependents first."""
     for name in names:
-        if course.state.resources[name].state is ResourceState.ONLINE:
-            course = begin_offline(rules, course, name)
-        if course.state.resources[name].state is ResourceState.OFFLINE_PENDING:
-            for checkpoint in unsaved(rules, course.state, name):
-                course = save(course, name, checkpoint)
-            course = complete_offline(rules, course, name)
-    return course
+        if transition.state.resources[name].state is ResourceState.ONLINE:
+            transition = begin_offline(rules, transition, name)
+        if transition.state.resources[name].state is ResourceState.OFFLINE_PENDING:
+            for checkpoint in unsaved(rules, transition.state, name):
+                transition = save(transition, name, checkpoint)
+            transition = complete_offline(rules, transition, name)
+    return transition

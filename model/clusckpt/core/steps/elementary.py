@@ -1,14 +1,14 @@
 """Elementary steps of the life of a resource: one for each action of the transition system.
 
-Each takes a course and answers the course after the step. Whether the step may be taken is asked
-first, by the function of the same subject that starts with `may_`.
+Each takes a transition and answers the transition after the step. Whether the step may be taken is
+asked first, by the function of the same subject that starts with `may_`.
 """
 
 from collections.abc import Iterable
 from dataclasses import replace
 
 from clusckpt.core.names import Folded
-from clusckpt.core.rules import Change, Course, Move, Part, Rulebook
+from clusckpt.core.rules import Change, Move, Part, Rulebook, Transition
 from clusckpt.core.rules.capture import followed_copy, stored
 from clusckpt.core.rules.clause import clause
 from clusckpt.core.rules.removal import without_unlisted
@@ -31,9 +31,9 @@ def may_begin_online(state: ClusterState, name: Folded) -> bool:
 
 
 @clause(RuleID.ONLINE_STATES)
-def begin_online(course: Course, name: Folded) -> Course:
+def begin_online(transition: Transition, name: Folded) -> Transition:
     """The resource is accepted to come online; nothing has been restored yet."""
-    return _with_state(course, name, ResourceState.ONLINE_PENDING, "begin_online")
+    return _with_state(transition, name, ResourceState.ONLINE_PENDING, "begin_online")
 
 
 def may_complete_online(rules: Rulebook, state: ClusterState, name: Folded) -> bool:
@@ -50,54 +50,56 @@ def may_complete_online(rules: Rulebook, state: ClusterState, name: Folded) -> b
 
 
 @clause(RuleID.RESTORE_BEFORE_ONLINE)
-def complete_online(rules: Rulebook, course: Course, name: Folded) -> Course:
+def complete_online(rules: Rulebook, transition: Transition, name: Folded) -> Transition:
     """The resource DLL's Online has run; the resource is online.
 
     Where the first online after an add captures (A4, A5), it does so now.
     """
-    resource = replace(course.state.resources[name], state=ResourceState.ONLINE)
+    resource = replace(transition.state.resources[name], state=ResourceState.ONLINE)
     change = Change(Part.STATE, name, RuleID.RESTORE_BEFORE_ONLINE)
-    course = course.to(
-        course.state.with_resource(name, resource), change, move=Move("complete_online", (name,))
+    transition = transition.to(
+        transition.state.with_resource(name, resource),
+        change,
+        move=Move("complete_online", (name,)),
     )
     if rules.first_copy_at_online:
         for checkpoint in in_order(resource):
             if checkpoint.name in resource.uncaptured:
-                course = stored(course, name, checkpoint, RuleID.KB_CAPTURE_AT_ADD)
-    return course
+                transition = stored(transition, name, checkpoint, RuleID.KB_CAPTURE_AT_ADD)
+    return transition
 
 
 @clause(RuleID.OFFLINE_STATES, RuleID.KB_SAVE_AT_OFFLINE)
-def begin_offline(rules: Rulebook, course: Course, name: Folded) -> Course:
+def begin_offline(rules: Rulebook, transition: Transition, name: Folded) -> Transition:
     """An online resource is accepted to go offline.
 
     CKPT-KB-SAVE-AT-OFFLINE: "When the resource is brought offline, all the checkpoints
     associated with this resource are saved." At once, unless later changes may count (A2, A3).
     """
-    resource = course.state.resources[name]
+    resource = transition.state.resources[name]
     if rules.saves_at_offline and not rules.saves_in_between:
-        course = _saved(course, name)
-    resource = course.state.resources[name]
-    course = _with_state(course, name, ResourceState.OFFLINE_PENDING, "begin_offline")
+        transition = _saved(transition, name)
+    resource = transition.state.resources[name]
+    transition = _with_state(transition, name, ResourceState.OFFLINE_PENDING, "begin_offline")
     if rules.chooses(AmbiguityID.A3, "overwritten"):
-        return course
+        return transition
     still = replace(
-        course.state.resources[name],
+        transition.state.resources[name],
         dirty=resource.dirty,
         doubtful=resource.doubtful,
         failed=resource.failed,
         severed=resource.severed,
     )
-    return course.to(course.state.with_resource(name, still))
+    return transition.to(transition.state.with_resource(name, still))
 
 
-def _saved(course: Course, name: Folded) -> Course:
+def _saved(transition: Transition, name: Folded) -> Transition:
     """Every checkpoint is saved, but for those whose good copy is kept (A28)."""
-    resource = course.state.resources[name]
+    resource = transition.state.resources[name]
     for checkpoint in in_order(resource):
         if checkpoint.name not in resource.failed:
-            course = stored(course, name, checkpoint, RuleID.KB_SAVE_AT_OFFLINE)
-    return course
+            transition = stored(transition, name, checkpoint, RuleID.KB_SAVE_AT_OFFLINE)
+    return transition
 
 
 def unsaved(rules: Rulebook, state: ClusterState, name: Folded) -> list[Checkpoint]:
@@ -116,16 +118,16 @@ def unsaved(rules: Rulebook, state: ClusterState, name: Folded) -> list[Checkpoi
     ]
 
 
-def save(course: Course, name: Folded, checkpoint: Checkpoint) -> Course:
+def save(transition: Transition, name: Folded, checkpoint: Checkpoint) -> Transition:
     """One checkpoint of a resource that is going offline is saved; if it cannot be, no other try.
 
     CKPT-KB-SAVE-AT-OFFLINE, where later changes may count as well (A3).
     """
-    course = course.to(course.state, move=Move("save", (name, checkpoint.name)))
-    course = stored(course, name, checkpoint, RuleID.KB_SAVE_AT_OFFLINE)
-    resource = course.state.resources[name]
+    transition = transition.to(transition.state, move=Move("save", (name, checkpoint.name)))
+    transition = stored(transition, name, checkpoint, RuleID.KB_SAVE_AT_OFFLINE)
+    resource = transition.state.resources[name]
     saved = replace(resource, saved=resource.saved | {checkpoint.name})
-    return course.to(course.state.with_resource(name, saved))
+    return transition.to(transition.state.with_resource(name, saved))
 
 
 def may_complete_offline(rules: Rulebook, state: ClusterState, name: Folded) -> bool:
@@ -138,34 +140,36 @@ def may_complete_offline(rules: Rulebook, state: ClusterState, name: Folded) -> 
 
 
 @clause(RuleID.OFFLINE_STATES, RuleID.KB_SAVE_AT_OFFLINE)
-def complete_offline(rules: Rulebook, course: Course, name: Folded) -> Course:
+def complete_offline(rules: Rulebook, transition: Transition, name: Folded) -> Transition:
     """The resource DLL's Offline has run; a change on the way counted where A3 says so."""
     if rules.saves_at_offline and rules.chooses(AmbiguityID.A3, "captured"):
-        course = _saved(course, name)
-    course = _with_state(course, name, ResourceState.OFFLINE, "complete_offline")
+        transition = _saved(transition, name)
+    transition = _with_state(transition, name, ResourceState.OFFLINE, "complete_offline")
     if rules.remembers_node:
-        left = replace(course.state.resources[name], left=course.state.owner_of(name))
-        course = course.to(course.state.with_resource(name, left))
-    return course
+        left = replace(transition.state.resources[name], left=transition.state.owner_of(name))
+        transition = transition.to(transition.state.with_resource(name, left))
+    return transition
 
 
 @clause(RuleID.OFFLINE_STATES)
-def terminate(course: Course, name: Folded) -> Course:
+def terminate(transition: Transition, name: Folded) -> Transition:
     """The resource DLL's Terminate has run instead of Offline: nothing more is saved (A2)."""
-    return _with_state(course, name, ResourceState.OFFLINE, "terminate")
+    return _with_state(transition, name, ResourceState.OFFLINE, "terminate")
 
 
 @clause(RuleID.OFFLINE_STATES)
-def fail(course: Course, name: Folded) -> Course:
+def fail(transition: Transition, name: Folded) -> Transition:
     """A running resource fails; nothing is saved, and it counts as offline from now on (A29)."""
-    return _with_state(course, name, ResourceState.FAILED, "fail")
+    return _with_state(transition, name, ResourceState.FAILED, "fail")
 
 
 @clause(RuleID.DELETED_WITH_RESOURCE)
-def delete(rules: Rulebook, course: Course, name: Folded) -> Course:
+def delete(rules: Rulebook, transition: Transition, name: Folded) -> Transition:
     """The resource is deleted, with everything that its deletion deletes."""
     change = Change(Part.COPY, name, RuleID.DELETED_WITH_RESOURCE)
-    return course.to(rules.deletion(course.state, name), change, move=Move("delete", (name,)))
+    return transition.to(
+        rules.deletion(transition.state, name), change, move=Move("delete", (name,))
+    )
 
 
 def can_host(state: ClusterState, group: Folded, node: Folded) -> bool:
@@ -175,26 +179,26 @@ def can_host(state: ClusterState, group: Folded, node: Folded) -> bool:
 
 
 @clause(RuleID.FAILOVER)
-def crash(course: Course, node: Folded) -> Course:
+def crash(transition: Transition, node: Folded) -> Transition:
     """A node stops at once: its resources are offline, nothing was saved, its registry stays."""
-    down = replace(course.state.nodes[node], up=False)
-    state, changes = course.state.with_node(node, down), []
-    for name, resource in course.state.hosted_on(node):
+    down = replace(transition.state.nodes[node], up=False)
+    state, changes = transition.state.with_node(node, down), []
+    for name, resource in transition.state.hosted_on(node):
         if resource.state in RUNNING:
             state = at_rest(state, name, ResourceState.OFFLINE)
             changes.append(Change(Part.STATE, name, RuleID.FAILOVER))
-    return course.to(state, *changes, move=Move("crash", (node,)))
+    return transition.to(state, *changes, move=Move("crash", (node,)))
 
 
-def join(course: Course, node: Folded) -> Course:
+def join(transition: Transition, node: Folded) -> Transition:
     """A node that was down takes part again, with the registry it has.
 
     The first one drops what nobody could drop before: copies of what is no longer listed (A33).
     """
-    state = course.state.with_node(node, replace(course.state.nodes[node], up=True))
-    for name in () if course.state.is_served else state.resources:
+    state = transition.state.with_node(node, replace(transition.state.nodes[node], up=True))
+    for name in () if transition.state.is_served else state.resources:
         state = without_unlisted(state, name)
-    return course.to(state, move=Move("join", (node,)))
+    return transition.to(state, move=Move("join", (node,)))
 
 
 def persist(state: ClusterState, names: Iterable[Folded], *, online: bool) -> ClusterState:
@@ -233,12 +237,14 @@ def in_order(resource: Resource) -> list[Checkpoint]:
     return [resource.checkpoints[name] for name in sorted(resource.checkpoints)]
 
 
-def _with_state(course: Course, name: Folded, state: ResourceState, action: str) -> Course:
+def _with_state(
+    transition: Transition, name: Folded, state: ResourceState, action: str
+) -> Transition:
     """The resource in another state; the move is named after the action."""
     if state in RESTING:
-        changed = at_rest(course.state, name, state)
+        changed = at_rest(transition.state, name, state)
     else:
-        resource = rested(course.state.resources[name], state)
-        changed = course.state.with_resource(name, resource)
+        resource = rested(transition.state.resources[name], state)
+        changed = transition.state.with_resource(name, resource)
     rule = RuleID.ONLINE_STATES if state is ResourceState.ONLINE_PENDING else RuleID.OFFLINE_STATES
-    return course.to(changed, Change(Part.STATE, name, rule), move=Move(action, (name,)))
+    return transition.to(changed, Change(Part.STATE, name, rule), move=Move(action, (name,)))

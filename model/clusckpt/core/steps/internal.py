@@ -6,7 +6,7 @@ A log seldom shows these steps. Where one cannot happen, there is no outcome.
 from collections.abc import Iterator
 
 from clusckpt.core.names import Folded, fold
-from clusckpt.core.rules import Course, Move, Rulebook
+from clusckpt.core.rules import Move, Rulebook, Transition
 from clusckpt.core.rules.capture import followed_copy, stored
 from clusckpt.core.rules.removal import without_copies
 from clusckpt.core.state import (
@@ -59,7 +59,7 @@ def restore_checkpoint(
     if name not in state.resources:
         return _NONE
     return frozenset(
-        outcome(Status.ERROR_SUCCESS, attempted(rules, Course(state), name, checkpoint), rule)
+        outcome(Status.ERROR_SUCCESS, attempted(rules, Transition(state), name, checkpoint), rule)
         for checkpoint in restorable(rules, state, name)
         if rules.names(event.checkpoint, checkpoint)
     )
@@ -70,7 +70,7 @@ def dll_online(rules: Rulebook, state: ClusterState, event: DllOnline) -> frozen
     name = fold(event.resource)
     if name not in state.resources or not may_complete_online(rules, state, name):
         return _NONE
-    return _ran(complete_online(rules, Course(state), name), RuleID.RESTORE_BEFORE_ONLINE)
+    return _ran(complete_online(rules, Transition(state), name), RuleID.RESTORE_BEFORE_ONLINE)
 
 
 def dll_offline(rules: Rulebook, state: ClusterState, event: DllOffline) -> frozenset[Outcome]:
@@ -78,7 +78,7 @@ def dll_offline(rules: Rulebook, state: ClusterState, event: DllOffline) -> froz
     name = fold(event.resource)
     if name not in state.resources or not may_complete_offline(rules, state, name):
         return _NONE
-    return _ran(complete_offline(rules, Course(state), name), RuleID.OFFLINE_STATES)
+    return _ran(complete_offline(rules, Transition(state), name), RuleID.OFFLINE_STATES)
 
 
 def dll_terminate(_: Rulebook, state: ClusterState, event: DllTerminate) -> frozenset[Outcome]:
@@ -87,7 +87,7 @@ def dll_terminate(_: Rulebook, state: ClusterState, event: DllTerminate) -> froz
     resource = state.resources.get(name)
     if resource is None or resource.state is not ResourceState.OFFLINE_PENDING:
         return _NONE
-    return _ran(terminate(Course(state), name), RuleID.OFFLINE_STATES)
+    return _ran(terminate(Transition(state), name), RuleID.OFFLINE_STATES)
 
 
 def capture_checkpoint(
@@ -101,17 +101,17 @@ def capture_checkpoint(
     if name not in state.resources:
         return _NONE
     captures = [
-        (_captured(rules, Course(state), name, entry), RuleID.CAPTURE_ONLINE)
+        (_captured(rules, Transition(state), name, entry), RuleID.CAPTURE_ONLINE)
         for entry in capturable(rules, state, name)
         if rules.names(event.checkpoint, entry)
     ]
     saves = [
-        (save(Course(state), name, entry), RuleID.KB_SAVE_AT_OFFLINE)
+        (save(Transition(state), name, entry), RuleID.KB_SAVE_AT_OFFLINE)
         for entry in unsaved(rules, state, name)
         if rules.names(event.checkpoint, entry)
     ]
     return frozenset(
-        outcome(Status.ERROR_SUCCESS, course, rule) for course, rule in (*captures, *saves)
+        outcome(Status.ERROR_SUCCESS, transition, rule) for transition, rule in (*captures, *saves)
     )
 
 
@@ -147,12 +147,12 @@ def _unlike_their_copies(state: ClusterState, name: Folded) -> frozenset[Checkpo
 def let_delay_pass(
     rules: Rulebook, state: ClusterState, _: CaptureDelayPasses
 ) -> frozenset[Outcome]:
-    """CaptureDelayPasses: what is due has been captured, unless capture is optional (A1)."""
-    course = Course(state)
+    """CaptureDelayPasses: what is dirty has been captured, unless capture is optional (A1)."""
+    transition = Transition(state)
     if not rules.chooses(AmbiguityID.A1, "optional"):
         for name, checkpoint in _due(rules, state):
-            course = _captured(rules, course, name, checkpoint)
-    return _ran(course, RuleID.CAPTURE_ONLINE)
+            transition = _captured(rules, transition, name, checkpoint)
+    return _ran(transition, RuleID.CAPTURE_ONLINE)
 
 
 def drop_copies(_: Rulebook, state: ClusterState, event: DropStoredCopies) -> frozenset[Outcome]:
@@ -160,11 +160,11 @@ def drop_copies(_: Rulebook, state: ClusterState, event: DropStoredCopies) -> fr
     name = fold(event.resource)
     if name in state.resources or not any(key[0] == name for key in state.copies):
         return _NONE
-    return _ran(Course(without_copies(state, name)), RuleID.DELETED_WITH_RESOURCE)
+    return _ran(Transition(without_copies(state, name)), RuleID.DELETED_WITH_RESOURCE)
 
 
-def _ran(course: Course, rule: RuleID) -> frozenset[Outcome]:
-    return frozenset({outcome(Status.ERROR_SUCCESS, course, rule)})
+def _ran(transition: Transition, rule: RuleID) -> frozenset[Outcome]:
+    return frozenset({outcome(Status.ERROR_SUCCESS, transition, rule)})
 
 
 def _watched(rules: Rulebook, resource: Resource) -> bool:
@@ -187,20 +187,22 @@ def _due(rules: Rulebook, state: ClusterState) -> Iterator[tuple[Folded, Checkpo
 
 
 def _counts_as_online(rules: Rulebook, resource: Resource) -> bool:
-    """Whether what is due of a resource must be captured: online, or as good as that (A3, A29)."""
+    """Whether a resource's dirty trees must be captured: online, or as good as that (A3, A29)."""
     if resource.state is ResourceState.FAILED:
         return rules.chooses(AmbiguityID.A29, "like-online")
     online = resource.state is ResourceState.ONLINE
     return online or rules.chooses(AmbiguityID.A3, "captured")
 
 
-def _captured(rules: Rulebook, course: Course, name: Folded, checkpoint: Checkpoint) -> Course:
+def _captured(
+    rules: Rulebook, transition: Transition, name: Folded, checkpoint: Checkpoint
+) -> Transition:
     """One capture; if there is nothing to copy, or nowhere to copy it to, the try is logged."""
-    state, anew = course.state, rules.may_follow_anew
+    state, anew = transition.state, rules.may_follow_anew
     there = followed_copy(state, name, checkpoint, anew=anew) is not None
     if there and state.quorum is Quorum.ONLINE:
-        course = course.to(state, move=Move("capture", (name, checkpoint.name)))
-    return stored(course, name, checkpoint, RuleID.CAPTURE_ONLINE, anew=anew)
+        transition = transition.to(state, move=Move("capture", (name, checkpoint.name)))
+    return stored(transition, name, checkpoint, RuleID.CAPTURE_ONLINE, anew=anew)
 
 
 def internal_events(state: ClusterState, rules: Rulebook) -> Iterator[InternalEvent]:

@@ -1,7 +1,7 @@
 """Requests about one resource: bring it online, take it offline, fail it, create and delete it."""
 
 from clusckpt.core.names import Folded, fold
-from clusckpt.core.rules import Change, Course, Move, Part, Rulebook
+from clusckpt.core.rules import Change, Move, Part, Rulebook, Transition
 from clusckpt.core.rules.clause import clause
 from clusckpt.core.state import ClusterState, Resource
 from clusckpt.core.steps.dependencies import all_offline, all_online, dependents, needed, wanted
@@ -57,7 +57,7 @@ def _brought_online(rules: Rulebook, state: ClusterState, name: Folded) -> froze
     coming = needed(state, name)
     if not all(may_begin_online(state, one) for one in coming):
         return refused(Status.UNSPECIFIED_FAILURE, state, rule)
-    accepted = Course(state)
+    accepted = Transition(state)
     for one in coming:
         accepted = begin_online(accepted, one)
     return frozenset(
@@ -105,7 +105,7 @@ def _taken_offline(rules: Rulebook, state: ClusterState, name: Folded) -> frozen
     going = [*dependents(state, name), name]
     if any(state.resources[one].state is ResourceState.ONLINE_PENDING for one in going):
         return refused(Status.ERROR_INVALID_STATE, state, rule)
-    accepted = Course(state)
+    accepted = Transition(state)
     for one in going:
         if state.resources[one].state is ResourceState.ONLINE:
             accepted = begin_offline(rules, accepted, one)
@@ -126,7 +126,7 @@ def fail_resource(
         return no_answer
     if state.resources[name].state not in RUNNING:
         return refused(Status.UNSPECIFIED_FAILURE, state, rule)
-    return frozenset({outcome(Status.ERROR_SUCCESS, fail(Course(state), name), rule)})
+    return frozenset({outcome(Status.ERROR_SUCCESS, fail(Transition(state), name), rule)})
 
 
 @clause(RuleID.DELETE_STATES)
@@ -143,7 +143,7 @@ def delete_resource(
         return refused(Status.UNSPECIFIED_FAILURE, state, rule)
     if any(name in other.dependencies for other in state.resources.values()):
         return refused(Status.ERROR_DEPENDENT_RESOURCE_EXISTS, state, rule)
-    return frozenset({outcome(Status.ERROR_SUCCESS, delete(rules, Course(state), name), rule)})
+    return frozenset({outcome(Status.ERROR_SUCCESS, delete(rules, Transition(state), name), rule)})
 
 
 def create_resource(
@@ -159,13 +159,13 @@ def create_resource(
     if name in state.resources or not owner.up:
         return refused(Status.UNSPECIFIED_FAILURE, state, rule)
     everywhere = frozenset(state.nodes)
-    course = Course(state).to(
+    transition = Transition(state).to(
         state.with_resource(name, Resource(event.resource, group, everywhere)),
         Change(Part.STATE, name, rule),
         Change(Part.LIST, name, rule),
         move=Move("create", (name,)),
     )
-    return frozenset({outcome(Status.ERROR_SUCCESS, course, rule)})
+    return frozenset({outcome(Status.ERROR_SUCCESS, transition, rule)})
 
 
 def begin_by_service(_: Rulebook, state: ClusterState, event: BringOnline) -> frozenset[Outcome]:
@@ -176,5 +176,5 @@ def begin_by_service(_: Rulebook, state: ClusterState, event: BringOnline) -> fr
     name = fold(event.resource)
     if name not in state.resources or not wanted(state, name):
         return frozenset()
-    course = begin_online(Course(state), name)
-    return frozenset({outcome(Status.ERROR_SUCCESS, course, RuleID.ONLINE_STATES)})
+    transition = begin_online(Transition(state), name)
+    return frozenset({outcome(Status.ERROR_SUCCESS, transition, RuleID.ONLINE_STATES)})

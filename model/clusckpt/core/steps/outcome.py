@@ -4,7 +4,7 @@ from dataclasses import dataclass
 
 from clusckpt.core.buffers import Listing
 from clusckpt.core.names import Folded
-from clusckpt.core.rules import Change, Course, LogEntry, Move
+from clusckpt.core.rules import Change, LogEntry, Move, Transition
 from clusckpt.core.state import ClusterState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.register.record import RuleID
@@ -32,14 +32,14 @@ class Outcome:
 
 def outcome(
     status: Status,
-    course: Course,
+    transition: Transition,
     rule: RuleID,
     output: frozenset[str] | None = None,
     listing: Listing | None = None,
 ) -> Outcome:
-    """The outcome in which an event took this course."""
-    told = course.moves, course.changes, listing, course.logged
-    return Outcome(status, course.state, rule, output, *told)
+    """The outcome of an event that makes this transition."""
+    told = transition.moves, transition.changes, listing, transition.logged
+    return Outcome(status, transition.state, rule, output, *told)
 
 
 def refused(status: Status, state: ClusterState, rule: RuleID) -> frozenset[Outcome]:

@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 from clusckpt.core.names import Folded, fold
-from clusckpt.core.rules import Change, Course, Move, Part, Rulebook
+from clusckpt.core.rules import Change, Move, Part, Rulebook, Transition
 from clusckpt.core.rules.clause import clause
 from clusckpt.core.state import ClusterState, Quorum
 from clusckpt.core.steps.dependencies import all_offline, all_online, in_dependency_order, needed
@@ -54,41 +54,41 @@ def _moved(rules: Rulebook, state: ClusterState, group: Folded, node: Folded) ->
     pending = any(state.resources[name].state in _PENDING for name in members)
     if not can_host(state, group, node) or pending:
         return refused(Status.UNSPECIFIED_FAILURE, state, _RULE)
-    course = _given_away(rules, Course(state), group, node)
+    transition = _given_away(rules, Transition(state), group, node)
     for name in members:
-        if course.state.resources[name].persistent_online:
-            for one in needed(course.state, name):
-                course = begin_online(course, one)
-    ends = all_online(rules, course, members)
+        if transition.state.resources[name].persistent_online:
+            for one in needed(transition.state, name):
+                transition = begin_online(transition, one)
+    ends = all_online(rules, transition, members)
     if rules.of_product:
-        ends |= {course}  # from here on, resources come online in any order
+        ends |= {transition}  # from here on, resources come online in any order
     return frozenset(
-        {outcome(Status.ERROR_IO_PENDING, course, _RULE)}
+        {outcome(Status.ERROR_IO_PENDING, transition, _RULE)}
         | {outcome(Status.ERROR_SUCCESS, end, _RULE) for end in ends}
     )
 
 
-def _given_away(rules: Rulebook, course: Course, group: Folded, node: Folded) -> Course:
+def _given_away(rules: Rulebook, transition: Transition, group: Folded, node: Folded) -> Transition:
     """The group goes offline in the order of its dependencies, and changes hands.
 
     What was saved on the way is delivered before the new owner has the group.
     """
-    before, members = course.state, in_dependency_order(course.state, group)
-    course = all_offline(rules, course, list(reversed(members)))
+    before, members = transition.state, in_dependency_order(transition.state, group)
+    transition = all_offline(rules, transition, list(reversed(members)))
     if rules.has_side_effects:
-        course = delivered(rules, before, course)
-    return transfer(course, group, node)
+        transition = delivered(rules, before, transition)
+    return transfer(transition, group, node)
 
 
 @clause(RuleID.MOVE_GROUP, RuleID.FAILOVER)
-def transfer(course: Course, group: Folded, node: Folded) -> Course:
+def transfer(transition: Transition, group: Folded, node: Folded) -> Transition:
     """The group changes hands: a move if its owner is active, a failover if it is down."""
-    state = course.state
+    state = transition.state
     action = "move" if state.nodes[state.groups[group].owner].up else "failover"
     rule = RuleID.MOVE_GROUP if action == "move" else RuleID.FAILOVER
     groups = state.groups.insert(group, replace(state.groups[group], owner=node))
     change = Change(Part.OWNER, group, rule)
-    return course.to(replace(state, groups=groups), change, move=Move(action, (group, node)))
+    return transition.to(replace(state, groups=groups), change, move=Move(action, (group, node)))
 
 
 def crash_node(_: Rulebook, state: ClusterState, event: NodeCrash) -> frozenset[Outcome]:
@@ -96,17 +96,17 @@ def crash_node(_: Rulebook, state: ClusterState, event: NodeCrash) -> frozenset[
     node = fold(event.node)
     if not state.nodes[node].up:
         return _NONE
-    course = _without_handles(crash(Course(state), node), node)
-    return frozenset({outcome(Status.ERROR_SUCCESS, course, RuleID.FAILOVER)})
+    transition = _without_handles(crash(Transition(state), node), node)
+    return frozenset({outcome(Status.ERROR_SUCCESS, transition, RuleID.FAILOVER)})
 
 
-def _without_handles(course: Course, node: Folded) -> Course:
-    there = course.state.nodes[node]
+def _without_handles(transition: Transition, node: Folded) -> Transition:
+    there = transition.state.nodes[node]
     freed = sorted(there.opened - there.denied)
-    course = course.to(course.state.with_node(node, replace(there, opened=frozenset())))
+    transition = transition.to(transition.state.with_node(node, replace(there, opened=frozenset())))
     for key in freed:
-        course = course.to(course.state, move=Move("unblock", (node, key)))
-    return course
+        transition = transition.to(transition.state, move=Move("unblock", (node, key)))
+    return transition
 
 
 def join_node(_: Rulebook, state: ClusterState, event: NodeJoin) -> frozenset[Outcome]:
@@ -114,7 +114,9 @@ def join_node(_: Rulebook, state: ClusterState, event: NodeJoin) -> frozenset[Ou
     node = fold(event.node)
     if state.nodes[node].up or state.quorum is Quorum.LOST:
         return _NONE
-    return frozenset({outcome(Status.ERROR_SUCCESS, join(Course(state), node), RuleID.FAILOVER)})
+    return frozenset(
+        {outcome(Status.ERROR_SUCCESS, join(Transition(state), node), RuleID.FAILOVER)}
+    )
 
 
 def fail_over_group(
@@ -127,8 +129,8 @@ def fail_over_group(
     group, node = fold(event.group), fold(event.node)
     if node not in failover_targets(state, group):
         return _NONE
-    course = _given_away(rules, Course(state), group, node)
-    return frozenset({outcome(Status.ERROR_SUCCESS, course, RuleID.FAILOVER)})
+    transition = _given_away(rules, Transition(state), group, node)
+    return frozenset({outcome(Status.ERROR_SUCCESS, transition, RuleID.FAILOVER)})
 
 
 def failover_targets(state: ClusterState, group: Folded) -> list[Folded]:
@@ -155,8 +157,8 @@ def fail_back_group(
     node = failback_target(state, group)
     if node is None:
         return _NONE
-    course = _given_away(rules, Course(state), group, node)
-    return frozenset({outcome(Status.ERROR_SUCCESS, course, RuleID.FAILOVER)})
+    transition = _given_away(rules, Transition(state), group, node)
+    return frozenset({outcome(Status.ERROR_SUCCESS, transition, RuleID.FAILOVER)})
 
 
 def failback_target(state: ClusterState, group: Folded) -> Folded | None:

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from clusckpt.core.backups import has_file_name
 from clusckpt.core.names import Folded, fold
-from clusckpt.core.rules import Change, Course, Move, Part, Rulebook
+from clusckpt.core.rules import Change, Move, Part, Rulebook, Transition
 from clusckpt.core.rules.capture import copied, local_copy
 from clusckpt.core.rules.clause import clause
 from clusckpt.core.state import Backup, CheckpointName, ClusterState, Quorum
@@ -38,11 +38,11 @@ def change_quorum(_: Rulebook, state: ClusterState, event: QuorumChange) -> froz
     quorum = Quorum(event.quorum)
     if state.quorum is quorum:
         return _NONE
-    course = Course(replace(state, quorum=quorum))
+    transition = Transition(replace(state, quorum=quorum))
     if quorum is Quorum.LOST:
         for node in sorted(name for name, one in state.nodes.items() if one.up):
-            course = crash(course, node)
-    return frozenset({outcome(Status.ERROR_SUCCESS, course, RuleID.FAILOVER)})
+            transition = crash(transition, node)
+    return frozenset({outcome(Status.ERROR_SUCCESS, transition, RuleID.FAILOVER)})
 
 
 def lose_copy(rules: Rulebook, state: ClusterState, event: LoseStoredCopy) -> frozenset[Outcome]:
@@ -66,8 +66,8 @@ def _without(state: ClusterState, name: Folded, checkpoint: CheckpointName) -> O
     )
     after = after.with_resource(name, changed)
     move = Move("lose_copy", (name, checkpoint))
-    course = Course(state).to(after, Change(Part.COPY, name, rule, checkpoint), move=move)
-    return outcome(Status.ERROR_SUCCESS, course, rule)
+    transition = Transition(state).to(after, Change(Part.COPY, name, rule, checkpoint), move=move)
+    return outcome(Status.ERROR_SUCCESS, transition, rule)
 
 
 def recreate_checkpoints(
@@ -84,12 +84,12 @@ def recreate_checkpoints(
     owner = state.owner_of(name)
     if not state.nodes[owner].up or state.quorum is not Quorum.ONLINE:
         return refused(Status.UNSPECIFIED_FAILURE, state, rule)
-    course = Course(state).to(state, move=Move("recreate", (name,)))
+    transition = Transition(state).to(state, move=Move("recreate", (name,)))
     for checkpoint in in_order(state.resources[name]):
         copy = local_copy(state, owner, checkpoint)
         if copy is not None:
-            course = copied(course, name, checkpoint, copy, rule)
-    return frozenset({outcome(Status.ERROR_SUCCESS, course, rule)})
+            transition = copied(transition, name, checkpoint, copy, rule)
+    return frozenset({outcome(Status.ERROR_SUCCESS, transition, rule)})
 
 
 def back_up(
@@ -104,8 +104,8 @@ def back_up(
     if not state.is_served:
         return refused(Status.UNSPECIFIED_FAILURE, state, rule)
     backups = state.backups.insert(fold(event.path), rules.backup(state))
-    course = Course(state).to(replace(state, backups=backups), move=Move("backup"))
-    return frozenset({outcome(Status.ERROR_SUCCESS, course, rule)})
+    transition = Transition(state).to(replace(state, backups=backups), move=Move("backup"))
+    return frozenset({outcome(Status.ERROR_SUCCESS, transition, rule)})
 
 
 def restore_backup(
@@ -126,18 +126,18 @@ def restore_backup(
         return refused(Status.ERROR_QUORUM_DISK_NOT_FOUND, state, rule)
     if backup is None or not state.nodes[node].up:
         return refused(Status.UNSPECIFIED_FAILURE, state, rule)
-    course = Course(state)
+    transition = Transition(state)
     for other in others:
-        course = crash(course, other)
-    course = course.to(course.state, move=Move("restore_database", (node,)))
-    course = _brought_back(course, backup)
-    return frozenset({outcome(Status.ERROR_SUCCESS, course, rule)})
+        transition = crash(transition, other)
+    transition = transition.to(transition.state, move=Move("restore_database", (node,)))
+    transition = _brought_back(transition, backup)
+    return frozenset({outcome(Status.ERROR_SUCCESS, transition, rule)})
 
 
 @clause(RuleID.RESTORE_DATABASE, RuleID.IN_BACKUP)
-def _brought_back(course: Course, backup: Backup) -> Course:
+def _brought_back(transition: Transition, backup: Backup) -> Transition:
     """The database is the backup's; the service starts anew, so every resource is offline."""
-    state = replace(course.state, resources=backup.resources, copies=backup.copies)
+    state = replace(transition.state, resources=backup.resources, copies=backup.copies)
     for name in backup.resources:
         state = at_rest(state, name, ResourceState.OFFLINE)
     changes = [
@@ -145,7 +145,7 @@ def _brought_back(course: Course, backup: Backup) -> Course:
         for name in backup.resources
         for part in (Part.STATE, Part.LIST, Part.COPY)
     ]
-    return course.to(state, *changes)
+    return transition.to(state, *changes)
 
 
 def _removed(rules: Rulebook) -> bool:

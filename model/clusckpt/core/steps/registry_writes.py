@@ -37,7 +37,7 @@ from clusckpt.core.registry import (
     value_name_fits,
     value_of,
 )
-from clusckpt.core.rules import Change, Course, Move, Part, Rulebook
+from clusckpt.core.rules import Change, Move, Part, Rulebook, Transition
 from clusckpt.core.rules.capture import severed
 from clusckpt.core.state import Checkpoint, CheckpointKind, ClusterState, Container, Node
 from clusckpt.core.steps.outcome import Outcome, outcome, refused
@@ -66,8 +66,8 @@ def create_key(rules: Rulebook, state: ClusterState, event: RegCreateKeyEx) -> f
     missing = missing_levels(state.nodes[node].registry, path)
     if not key_fits(path) or missing > MOST_LEVELS_AT_ONCE:
         return refused(Status.UNSPECIFIED_FAILURE, state, _RULE)
-    course = _created(rules, Course(state), node, path)
-    return frozenset({outcome(Status.ERROR_SUCCESS, course, _RULE)})
+    transition = _created(rules, Transition(state), node, path)
+    return frozenset({outcome(Status.ERROR_SUCCESS, transition, _RULE)})
 
 
 def set_value(rules: Rulebook, state: ClusterState, event: RegSetValueEx) -> frozenset[Outcome]:
@@ -81,10 +81,10 @@ def set_value(rules: Rulebook, state: ClusterState, event: RegSetValueEx) -> fro
     if not key_fits(path) or not value_name_fits(event.name):
         return refusal
     value = value_of(event.name, event.value)
-    course = _created(rules, Course(state), node, path)
-    key = find(course.state.nodes[node].registry, path) or EMPTY_KEY
-    course = _written(rules, course, node, path, key.with_value(value))
-    success = frozenset({outcome(Status.ERROR_SUCCESS, course, _RULE)})
+    transition = _created(rules, Transition(state), node, path)
+    key = find(transition.state.nodes[node].registry, path) or EMPTY_KEY
+    transition = _written(rules, transition, node, path, key.with_value(value))
+    success = frozenset({outcome(Status.ERROR_SUCCESS, transition, _RULE)})
     return success if content_fits_everywhere(value) else success | refusal
 
 
@@ -94,8 +94,8 @@ def delete_value(rules: Rulebook, state: ClusterState, event: RegDeleteValue) ->
     key = find(state.nodes[node].registry, path)
     if key is None or fold(event.name) not in key.values:
         return refused(Status.ERROR_FILE_NOT_FOUND, state, _RULE)
-    course = _written(rules, Course(state), node, path, key.without_value(event.name))
-    return frozenset({outcome(Status.ERROR_SUCCESS, course, _RULE)})
+    transition = _written(rules, Transition(state), node, path, key.without_value(event.name))
+    return frozenset({outcome(Status.ERROR_SUCCESS, transition, _RULE)})
 
 
 def delete_tree(rules: Rulebook, state: ClusterState, event: RegDeleteTree) -> frozenset[Outcome]:
@@ -104,18 +104,18 @@ def delete_tree(rules: Rulebook, state: ClusterState, event: RegDeleteTree) -> f
     registry = state.nodes[node].registry
     if find(registry, path) is None:
         return refused(Status.ERROR_FILE_NOT_FOUND, state, _RULE)
-    gone, course = fold_path(path), Course(state)
+    gone, transition = fold_path(path), Transition(state)
     if rules.severs_deleted_roots:
-        course = severed(course, node, gone)
-    course = course.to(
-        course.state.with_registry(node, delete_key(registry, path)),
+        transition = severed(transition, node, gone)
+    transition = transition.to(
+        transition.state.with_registry(node, delete_key(registry, path)),
         Change(Part.REGISTRY, node, _rule_of_change(state, node, gone), gone),
         move=Move("delete_tree", (node, gone)),
     )
-    freed = without_blocks(course.state.nodes[node], gone)
-    course = course.to(course.state.with_node(node, freed))
-    course = followed(rules, course, node, lambda one: overlap(one.folded_root, gone))
-    return frozenset({outcome(Status.ERROR_SUCCESS, course, _RULE)})
+    freed = without_blocks(transition.state.nodes[node], gone)
+    transition = transition.to(transition.state.with_node(node, freed))
+    transition = followed(rules, transition, node, lambda one: overlap(one.folded_root, gone))
+    return frozenset({outcome(Status.ERROR_SUCCESS, transition, _RULE)})
 
 
 def generate_keys(rules: Rulebook, state: ClusterState, event: CryptGenKey) -> frozenset[Outcome]:
@@ -130,46 +130,48 @@ def generate_keys(rules: Rulebook, state: ClusterState, event: CryptGenKey) -> f
         return refused(Status.ERROR_SUCCESS, state, RuleID.CRYPTO_CONTAINERS)
     changed_node = replace(node, containers=node.containers.insert(container, keys))
     change = Change(Part.CONTAINER, name, RuleID.CRYPTO_CONTAINERS, container)
-    course = Course(state).to(state.with_node(name, changed_node), change)
+    transition = Transition(state).to(state.with_node(name, changed_node), change)
 
     def changed(checkpoint: Checkpoint) -> bool:
         crypto = checkpoint.name.kind is CheckpointKind.CRYPTO
         return crypto and container_id(checkpoint.given) == container
 
-    course = rules.capture(rules.between(course, name, changed), name, changed)
-    return frozenset({outcome(Status.ERROR_SUCCESS, course, RuleID.CRYPTO_CONTAINERS)})
+    transition = rules.capture(rules.between(transition, name, changed), name, changed)
+    return frozenset({outcome(Status.ERROR_SUCCESS, transition, RuleID.CRYPTO_CONTAINERS)})
 
 
 def _path(state: ClusterState, event: RegistryWrite) -> Path:
     return canonical(parse_path(event.key), event.view, platform=state.platform)
 
 
-def _created(rules: Rulebook, course: Course, node: Folded, path: Path) -> Course:
+def _created(rules: Rulebook, transition: Transition, node: Folded, path: Path) -> Transition:
     """The key exists; those above it that were missing were created one by one, from the top."""
     for length in range(1, len(path) + 1):
-        if find(course.state.nodes[node].registry, path[:length]) is None:
-            course = _written(rules, course, node, path[:length], EMPTY_KEY)
-    return course
+        if find(transition.state.nodes[node].registry, path[:length]) is None:
+            transition = _written(rules, transition, node, path[:length], EMPTY_KEY)
+    return transition
 
 
-def _written(rules: Rulebook, course: Course, node: Folded, path: Path, key: RegistryKey) -> Course:
+def _written(
+    rules: Rulebook, transition: Transition, node: Folded, path: Path, key: RegistryKey
+) -> Transition:
     """A key has new values, and what follows from that follows; no change, no consequence."""
     where = fold_path(path)
-    before = course.state.nodes[node].registry
+    before = transition.state.nodes[node].registry
     if find(before, path) == key:
-        return course
+        return transition
     registry = put_key(before, path, key)
-    course = course.to(
-        course.state.with_registry(node, registry),
-        Change(Part.REGISTRY, node, _rule_of_change(course.state, node, where), where),
+    transition = transition.to(
+        transition.state.with_registry(node, registry),
+        Change(Part.REGISTRY, node, _rule_of_change(transition.state, node, where), where),
         move=Move("write", (node, where, EMPTY_KEY.with_values_of(key))),
     )
-    return followed(rules, course, node, lambda one: lies_under(one.folded_root, where))
+    return followed(rules, transition, node, lambda one: lies_under(one.folded_root, where))
 
 
 def followed(
-    rules: Rulebook, course: Course, node: Folded, covers: Callable[[Checkpoint], bool]
-) -> Course:
+    rules: Rulebook, transition: Transition, node: Folded, covers: Callable[[Checkpoint], bool]
+) -> Transition:
     """What follows from a change of the registry: for resources in between, then for online ones.
 
     `covers` says whether the tree of a registry checkpoint changed.
@@ -178,7 +180,7 @@ def followed(
     def changed(checkpoint: Checkpoint) -> bool:
         return bool(checkpoint.root) and covers(checkpoint)
 
-    return rules.capture(rules.between(course, node, changed), node, changed)
+    return rules.capture(rules.between(transition, node, changed), node, changed)
 
 
 def _rule_of_change(state: ClusterState, node: Folded, where: FoldedPath) -> RuleID:
@@ -233,8 +235,8 @@ def set_container_security(
     if container not in node.containers:
         return refused(Status.NTE_BAD_KEYSET, state, RuleID.CRYPTO_CONTAINERS)
     locked = node.locked - {container} if event.writable else node.locked | {container}
-    course = Course(state.with_node(name, replace(node, locked=locked)))
-    return frozenset({outcome(Status.ERROR_SUCCESS, course, RuleID.CRYPTO_CONTAINERS)})
+    transition = Transition(state.with_node(name, replace(node, locked=locked)))
+    return frozenset({outcome(Status.ERROR_SUCCESS, transition, RuleID.CRYPTO_CONTAINERS)})
 
 
 def _where(
@@ -250,5 +252,5 @@ def _succeeded(
     """The node has changed; the move says whether the key is blocked now, or no longer is."""
     was, now = blocked(state.nodes[name], where), blocked(node, where)
     move = Move("block" if now else "unblock", (name, where)) if was is not now else None
-    course = Course(state).to(state.with_node(name, node), move=move)
-    return frozenset({outcome(Status.ERROR_SUCCESS, course, _HINDERED)})
+    transition = Transition(state).to(state.with_node(name, node), move=move)
+    return frozenset({outcome(Status.ERROR_SUCCESS, transition, _HINDERED)})

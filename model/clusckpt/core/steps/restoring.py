@@ -15,7 +15,7 @@ from clusckpt.core.blocking import blocked_keys
 from clusckpt.core.connected import connected
 from clusckpt.core.names import Folded, lies_under
 from clusckpt.core.registry import RegistryKey, find
-from clusckpt.core.rules import Change, Course, LogEntry, Move, Part, Rulebook
+from clusckpt.core.rules import Change, LogEntry, Move, Part, Rulebook, Transition
 from clusckpt.core.rules.clause import MoveArgument, clause
 from clusckpt.core.rules.restore import hindrance, marked
 from clusckpt.core.state import Checkpoint, CheckpointKind, ClusterState
@@ -58,72 +58,76 @@ def restorable(rules: Rulebook, state: ClusterState, name: Folded) -> list[Check
     return unrestored(rules, state, name) + again
 
 
-def attempted(rules: Rulebook, course: Course, name: Folded, checkpoint: Checkpoint) -> Course:
+def attempted(
+    rules: Rulebook, transition: Transition, name: Folded, checkpoint: Checkpoint
+) -> Transition:
     """The cluster service restores a checkpoint, or fails to."""
     group = [checkpoint]
     if rules.chooses(AmbiguityID.A26, "all-or-nothing"):
-        others = unrestored(rules, course.state, name)
+        others = unrestored(rules, transition.state, name)
         group += [other for other in others if other.name != checkpoint.name]
-    missing = [entry.name for entry in group if (name, entry.name) not in course.state.copies]
+    missing = [entry.name for entry in group if (name, entry.name) not in transition.state.copies]
     if missing:
-        return _failed(course, name, Move("miss_copy", (name, missing[0])))
-    node = rules.target(course.state, name)
-    causes = [(entry, obstacle(rules, course.state, name, node, entry)) for entry in group]
+        return _failed(transition, name, Move("miss_copy", (name, missing[0])))
+    node = rules.target(transition.state, name)
+    causes = [(entry, obstacle(rules, transition.state, name, node, entry)) for entry in group]
     blocked = [(entry, cause) for entry, cause in causes if cause is not None]
     if not blocked:
         for entry in group:
-            course = rules.restore(course, name, entry)
-        return _without_failure(course, name, group)
+            transition = rules.restore(transition, name, entry)
+        return _without_failure(transition, name, group)
     for entry, cause in blocked:
         move = Move("fail_restore", (name, entry.name, *(cause or ())))
-        course = _failure(rules, course, name, entry, move)
-    return _given_up(rules, course, name, group)
+        transition = _failure(rules, transition, name, entry, move)
+    return _given_up(rules, transition, name, group)
 
 
 @clause(RuleID.RESTORE_BEFORE_ONLINE)
 def _failure(
-    rules: Rulebook, course: Course, name: Folded, checkpoint: Checkpoint, move: Move
-) -> Course:
+    rules: Rulebook, transition: Transition, name: Folded, checkpoint: Checkpoint, move: Move
+) -> Transition:
     """A restore failed: event 1024 or 1121 is logged, and the online fails or goes on (A25).
 
     Event 1024: "The resource may not function correctly."
     """
-    course = course.log(failure_logged(name, checkpoint))
+    transition = transition.log(failure_logged(name, checkpoint))
     if not rules.survives_failures:
-        return _failed(course, name, move)
-    resource = course.state.resources[name]
+        return _failed(transition, name, move)
+    resource = transition.state.resources[name]
     restored = resource.restored | {checkpoint.name}
     if rules.chooses(AmbiguityID.A28, "good-copy-kept"):
         resource = replace(resource, failed=resource.failed | {checkpoint.name})
-    changed = course.state.with_resource(name, resource)
-    return course.to(marked(changed, name, restored), move=move)
+    changed = transition.state.with_resource(name, resource)
+    return transition.to(marked(changed, name, restored), move=move)
 
 
-def _failed(course: Course, name: Folded, move: Move) -> Course:
+def _failed(transition: Transition, name: Folded, move: Move) -> Transition:
     """The online has failed, unless an earlier failure has ended it already."""
-    resource = course.state.resources[name]
+    resource = transition.state.resources[name]
     if resource.state is ResourceState.FAILED:
-        return course
+        return transition
     change = Change(Part.STATE, name, RuleID.RESTORE_BEFORE_ONLINE)
-    failed = at_rest(course.state, name, ResourceState.FAILED)
-    return course.to(failed, change, move=move)
+    failed = at_rest(transition.state, name, ResourceState.FAILED)
+    return transition.to(failed, change, move=move)
 
 
-def _given_up(rules: Rulebook, course: Course, name: Folded, group: list[Checkpoint]) -> Course:
+def _given_up(
+    rules: Rulebook, transition: Transition, name: Folded, group: list[Checkpoint]
+) -> Transition:
     """Where one failure stops all restores (A26), the others are not tried again."""
-    resource = course.state.resources[name]
+    resource = transition.state.resources[name]
     if not rules.survives_failures or resource.state is ResourceState.FAILED:
-        return course
+        return transition
     restored = resource.restored | {entry.name for entry in group}
-    return course.to(marked(course.state, name, restored))
+    return transition.to(marked(transition.state, name, restored))
 
 
-def _without_failure(course: Course, name: Folded, group: list[Checkpoint]) -> Course:
-    resource = course.state.resources[name]
+def _without_failure(transition: Transition, name: Folded, group: list[Checkpoint]) -> Transition:
+    resource = transition.state.resources[name]
     if not resource.failed:
-        return course
+        return transition
     failed = resource.failed - {entry.name for entry in group}
-    return course.to(course.state.with_resource(name, replace(resource, failed=failed)))
+    return transition.to(transition.state.with_resource(name, replace(resource, failed=failed)))
 
 
 def obstacle(
@@ -156,15 +160,15 @@ class TooManyOrders(Exception):
     """More ways to restore disagreeing copies lead to different ends than are followed."""
 
 
-def completed(rules: Rulebook, course: Course, name: Folded) -> frozenset[Course]:
-    """Every course on which nothing is left to do for a resource that comes online.
+def completed(rules: Rulebook, transition: Transition, name: Folded) -> frozenset[Transition]:
+    """Every transition in which nothing is left to do for a resource that comes online.
 
     At its end the resource is online, or has failed, or waits for what it depends on.
     """
-    waited = rules.waits(course.state, name)
-    before = [one for one in unrestored(rules, course.state, name) if one.name in waited]
-    ends: frozenset[Course] = frozenset()
-    for end in _restored_in_any_order(rules, frozenset({course}), name, before):
+    waited = rules.waits(transition.state, name)
+    before = [one for one in unrestored(rules, transition.state, name) if one.name in waited]
+    ends: frozenset[Transition] = frozenset()
+    for end in _restored_in_any_order(rules, frozenset({transition}), name, before):
         online = end
         if may_complete_online(rules, end.state, name):
             online = complete_online(rules, end, name)
@@ -174,33 +178,33 @@ def completed(rules: Rulebook, course: Course, name: Folded) -> frozenset[Course
 
 
 def _restored_in_any_order(
-    rules: Rulebook, courses: frozenset[Course], name: Folded, missing: Iterable[Checkpoint]
-) -> frozenset[Course]:
-    ends: set[Course] = set()
-    for course in courses:
-        reached = frozenset({course})
-        for entangled in _entangled(course.state, name, missing):
-            for _ in entangled:
-                reached = _one_more(rules, reached, name, entangled)
+    rules: Rulebook, transitions: frozenset[Transition], name: Folded, missing: Iterable[Checkpoint]
+) -> frozenset[Transition]:
+    ends: set[Transition] = set()
+    for transition in transitions:
+        reached = frozenset({transition})
+        for overlapping in _overlapping(transition.state, name, missing):
+            for _ in overlapping:
+                reached = _one_more(rules, reached, name, overlapping)
         ends |= reached
     return frozenset(ends)
 
 
 def _one_more(
-    rules: Rulebook, courses: frozenset[Course], name: Folded, entangled: list[Checkpoint]
-) -> frozenset[Course]:
-    """Every course with one more of the checkpoints restored, one for each resulting state.
+    rules: Rulebook, transitions: frozenset[Transition], name: Folded, overlapping: list[Checkpoint]
+) -> frozenset[Transition]:
+    """Every transition with one more of the checkpoints restored, one for each resulting state.
 
     Where a restore was fatal, or was done together with another, nothing more is done.
     """
-    reached: dict[ClusterState, Course] = {}
-    for course in courses:
-        waiting = {entry.name for entry in unrestored(rules, course.state, name)}
-        left = [entry for entry in entangled if entry.name in waiting]
+    reached: dict[ClusterState, Transition] = {}
+    for transition in transitions:
+        waiting = {entry.name for entry in unrestored(rules, transition.state, name)}
+        left = [entry for entry in overlapping if entry.name in waiting]
         if not left:
-            reached.setdefault(course.state, course)
+            reached.setdefault(transition.state, transition)
         for checkpoint in left:
-            further = attempted(rules, course, name, checkpoint)
+            further = attempted(rules, transition, name, checkpoint)
             reached.setdefault(further.state, further)
     if len(reached) > MOST_ORDERS:
         message = f"more than {MOST_ORDERS} ends are possible when {name} comes online"
@@ -208,7 +212,7 @@ def _one_more(
     return frozenset(reached.values())
 
 
-def _entangled(
+def _overlapping(
     state: ClusterState, name: Folded, checkpoints: Iterable[Checkpoint]
 ) -> list[list[Checkpoint]]:
     """The checkpoints in sets within which copies disagree about a key, in order of name."""

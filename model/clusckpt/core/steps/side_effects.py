@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 
 from clusckpt.core.names import Folded
-from clusckpt.core.rules import Course, Move, Rulebook
+from clusckpt.core.rules import Move, Rulebook, Transition
 from clusckpt.core.rules.restore import put_back
 from clusckpt.core.state import RESTING, CheckpointName, ClusterState
 from clusckpt.core.steps.elementary import RUNNING, in_order
@@ -20,31 +20,31 @@ from clusckpt_spec.register.record import RuleID
 
 def with_side_effects(rules: Rulebook, before: ClusterState, outcome: Outcome) -> Outcome:
     """The outcome with what the reading adds to it."""
-    course = Course(outcome.state, outcome.moves, outcome.changes, outcome.logged)
+    transition = Transition(outcome.state, outcome.moves, outcome.changes, outcome.logged)
     if outcome.rule is not RuleID.RESTORE_DATABASE:
-        course = delivered(rules, before, course)
+        transition = delivered(rules, before, transition)
     if rules.restores_at_move:
         for name in _moved(before, outcome.state):
-            course = _restored_at_move(rules, course, name)
+            transition = _restored_at_move(rules, transition, name)
     if rules.remembers_node:
-        course = course.to(_remembered(before, course.state))
+        transition = transition.to(_remembered(before, transition.state))
     return replace(
         outcome,
-        state=course.state,
-        moves=course.moves,
-        changes=course.changes,
-        logged=course.logged,
+        state=transition.state,
+        moves=transition.moves,
+        changes=transition.changes,
+        logged=transition.logged,
     )
 
 
-def delivered(rules: Rulebook, before: ClusterState, course: Course) -> Course:
+def delivered(rules: Rulebook, before: ClusterState, transition: Transition) -> Transition:
     """Every copy taken since a state has what is replicated, and is where it is replicated to."""
-    for name, checkpoint in _fresh_copies(before, course.state):
+    for name, checkpoint in _fresh_copies(before, transition.state):
         if rules.leaves_keys_out:
-            course = _reduced(rules, course, name, checkpoint)
+            transition = _reduced(rules, transition, name, checkpoint)
         if rules.spreads_copies:
-            course = _spread(rules, course, name, checkpoint)
-    return course
+            transition = _spread(rules, transition, name, checkpoint)
+    return transition
 
 
 def _fresh_copies(
@@ -57,39 +57,45 @@ def _fresh_copies(
             yield key
 
 
-def _reduced(rules: Rulebook, course: Course, name: Folded, checkpoint: CheckpointName) -> Course:
+def _reduced(
+    rules: Rulebook, transition: Transition, name: Folded, checkpoint: CheckpointName
+) -> Transition:
     """The stored copy has only what the product replicates."""
-    state = course.state
+    state = transition.state
     entry = state.resources[name].checkpoints[checkpoint]
     copies = state.copies.insert((name, checkpoint), rules.replicated(state, name, entry))
-    return course.to(replace(state, copies=copies))
+    return transition.to(replace(state, copies=copies))
 
 
-def _spread(rules: Rulebook, course: Course, name: Folded, checkpoint: CheckpointName) -> Course:
+def _spread(
+    rules: Rulebook, transition: Transition, name: Folded, checkpoint: CheckpointName
+) -> Transition:
     """Every other possible owner that takes part gets the tree as soon as it is captured."""
-    resource = course.state.resources[name]
-    owner = course.state.owner_of(name)
+    resource = transition.state.resources[name]
+    owner = transition.state.owner_of(name)
     for node in sorted(resource.possible_owners - {owner}):
-        if course.state.nodes[node].up:
+        if transition.state.nodes[node].up:
             entry = resource.checkpoints[checkpoint]
-            replacement = rules.replacing(course.state, name, entry)
-            course = put_back(course, node, name, entry, replacement)
-            course = course.to(course.state, move=Move("replicate", (name, checkpoint, node)))
-    return course
+            replacement = rules.replacing(transition.state, name, entry)
+            transition = put_back(transition, node, name, entry, replacement)
+            transition = transition.to(
+                transition.state, move=Move("replicate", (name, checkpoint, node))
+            )
+    return transition
 
 
-def _restored_at_move(rules: Rulebook, course: Course, name: Folded) -> Course:
+def _restored_at_move(rules: Rulebook, transition: Transition, name: Folded) -> Transition:
     """The new owner gets every tree; one that cannot be replaced is logged and left (A30)."""
-    node = course.state.owner_of(name)
-    for entry in in_order(course.state.resources[name]):
-        if (name, entry.name) not in course.state.copies:
+    node = transition.state.owner_of(name)
+    for entry in in_order(transition.state.resources[name]):
+        if (name, entry.name) not in transition.state.copies:
             continue
-        if obstacle(rules, course.state, name, node, entry) is not None:
-            course = course.log(failure_logged(name, entry))
+        if obstacle(rules, transition.state, name, node, entry) is not None:
+            transition = transition.log(failure_logged(name, entry))
         else:
-            replacement = rules.replacing(course.state, name, entry)
-            course = put_back(course, node, name, entry, replacement)
-    return course
+            replacement = rules.replacing(transition.state, name, entry)
+            transition = put_back(transition, node, name, entry, replacement)
+    return transition
 
 
 def _moved(before: ClusterState, after: ClusterState) -> list[Folded]:

@@ -10,7 +10,6 @@ from enum import StrEnum
 from typing import Final
 
 from clusckpt.design.explain.causes import SAVED_COPIES, SAYINGS, SPOILT, STARTUP_TYPE
-from clusckpt.design.explain.courses import Cause, Seen
 from clusckpt.design.explain.diagnosis import RARE, causes_of, hinted, possible
 from clusckpt.design.explain.elsewhere import NOTHING_FITS, NOTHING_TOLD, kind_of
 from clusckpt.design.explain.instructions import Instruction
@@ -18,6 +17,7 @@ from clusckpt.design.explain.kinds import Kind
 from clusckpt.design.explain.plans import plan
 from clusckpt.design.explain.questions import next_question
 from clusckpt.design.explain.story import story
+from clusckpt.design.explain.timelines import Cause, Seen
 from clusckpt.design.explain.told import Names, Told
 from clusckpt.design.explain.understood import understood
 from clusckpt.design.explain.worlds import HERE, THERE, Ending

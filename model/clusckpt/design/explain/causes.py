@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from typing import Final
 
-from clusckpt.design.explain.courses import Cause
+from clusckpt.design.explain.timelines import Cause
 from clusckpt_spec.register import RuleID
 
 SAVED_COPIES: Final = (

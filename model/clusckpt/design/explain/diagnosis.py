@@ -3,7 +3,7 @@
 from collections.abc import Iterable
 from typing import Final
 
-from clusckpt.design.explain.courses import Cause
+from clusckpt.design.explain.timelines import Cause
 from clusckpt.design.explain.told import Told
 from clusckpt.design.explain.worlds import Ending, endings
 
@@ -31,7 +31,10 @@ def possible(told: Told) -> list[Ending]:
     """
     causes = (set(Cause) - REMARKABLE) | told.points_to
     every = [
-        one for course in told.courses() for one in endings(course, causes) if _fits(told, one)
+        one
+        for timeline in told.timelines()
+        for one in endings(timeline, causes)
+        if _fits(told, one)
     ]
     if any(one.world.cause is Cause.NOT_YET_THERE for one in every):
         return [one for one in every if one.world.cause is Cause.NOT_YET_THERE]
@@ -57,7 +60,7 @@ def causes_of(found: Iterable[Ending]) -> tuple[Cause, ...]:
 
 
 def _fits(told: Told, ending: Ending) -> bool:
-    """Whether a world has what is told beside the course of events."""
+    """Whether a world has what is told beside the timeline."""
     world = ending.world
     return (
         told.listed in {None, world.listed}

@@ -7,9 +7,9 @@ from collections.abc import Iterable
 from dataclasses import replace
 from typing import Final
 
-from clusckpt.design.explain.courses import Cause
 from clusckpt.design.explain.instructions import Instruction
 from clusckpt.design.explain.kinds import Kind
+from clusckpt.design.explain.timelines import Cause
 from clusckpt.design.explain.told import Then, Told
 
 _SEE_POLICIES: Final = 'gpresult /h "$HOME\\policies-$env:COMPUTERNAME.html"'

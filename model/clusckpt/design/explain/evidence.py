@@ -6,8 +6,8 @@ from typing import Final
 
 from clusckpt.core.names import fold, fold_path, join_path, lies_under, parse_path
 from clusckpt.core.registry import canonical
-from clusckpt.design.explain.courses import Seen
 from clusckpt.design.explain.diagnosis import possible
+from clusckpt.design.explain.timelines import Seen
 from clusckpt.design.explain.told import Names, Then, Told, completed
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.files.errors import UnusableInput

@@ -6,7 +6,6 @@ sentence ("after the failover the old ones are back"), or in one before.
 
 import re
 
-from clusckpt.design.explain.courses import Cause, Seen
 from clusckpt.design.explain.phrases import (
     Mark,
     is_about_service,
@@ -17,6 +16,7 @@ from clusckpt.design.explain.phrases import (
     pointed_to,
     tells_nodes_apart,
 )
+from clusckpt.design.explain.timelines import Cause, Seen
 from clusckpt.design.explain.told import Then, Told
 from clusckpt.design.explain.vocabulary import Sign
 

@@ -5,7 +5,7 @@ from collections.abc import Iterable
 from dataclasses import dataclass
 from typing import Final
 
-from clusckpt.design.explain.courses import Cause
+from clusckpt.design.explain.timelines import Cause
 from clusckpt.design.explain.vocabulary import (
     APART,
     CHANGED_ON,

@@ -8,9 +8,9 @@ after the correction and never before, because what is there is saved when it is
 from collections.abc import Callable, Iterator
 from typing import Final
 
-from clusckpt.design.explain.courses import Cause
 from clusckpt.design.explain.instructions import Commands, Instruction
 from clusckpt.design.explain.places import place_of
+from clusckpt.design.explain.timelines import Cause
 from clusckpt.design.explain.told import Told
 
 

@@ -4,8 +4,8 @@ from collections.abc import Container, Mapping
 from dataclasses import dataclass, replace
 from typing import Any, Final
 
-from clusckpt.design.explain.courses import Cause
 from clusckpt.design.explain.diagnosis import causes_of, possible
+from clusckpt.design.explain.timelines import Cause
 from clusckpt.design.explain.told import Then, Told
 
 
@@ -61,7 +61,7 @@ def next_question(told: Told, asked: Container[Question] = ()) -> Question | Non
 
     Those that were `asked` are not asked again.
 
-    >>> from clusckpt.design.explain.courses import Seen
+    >>> from clusckpt.design.explain.timelines import Seen
     >>> next_question(Told("my setting is gone", lost=Seen.MISSING)).field
     'running'
     """

@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 from enum import StrEnum
 from typing import TypeVar
 
-from clusckpt.design.explain.courses import Cause, Course, Happening, Seen, Step
+from clusckpt.design.explain.timelines import Cause, Happening, Seen, Step, Timeline
 
 
 class Then(StrEnum):
@@ -92,8 +92,8 @@ class Told:
         )
         return self.names.value.lower() == "start" or (self.broken and disabled and service)
 
-    def courses(self) -> Iterator[Course]:
-        """Every course of events that it may have been; none if nothing is told of a loss."""
+    def timelines(self) -> Iterator[Timeline]:
+        """Every timeline that it may have been; none if nothing is told of a loss."""
         if self.lost is None:
             return
         if self.alternates:
@@ -104,12 +104,12 @@ class Told:
             for then in (self.then,) if self.then else (Then.START, Then.FAILOVER):
                 yield self._after(then, self.lost)
 
-    def _alternating(self) -> Course:
+    def _alternating(self) -> Timeline:
         repaired = Step(Happening.CHANGE, Seen.RIGHT)
         moved = Step(Happening.MOVE, Seen.BROKEN)
         return repaired, moved, repaired, moved
 
-    def _after(self, then: Then, lost: Seen) -> Course:
+    def _after(self, then: Then, lost: Seen) -> Timeline:
         right = Seen.RIGHT if self.worked else None
         changed = Step(Happening.CHANGE, right, running=self.running)
         match then:

@@ -21,7 +21,7 @@ from clusckpt.core.registry import canonical, find, observed_matches, value_of
 from clusckpt.core.rules import WINDOWS_OBSERVED_RULES
 from clusckpt.core.state import ClusterState
 from clusckpt.design.explain.answers import Answer, explain
-from clusckpt.design.explain.courses import Cause, Seen
+from clusckpt.design.explain.timelines import Cause, Seen
 from clusckpt.design.explain.told import Names, Then, Told
 from clusckpt.oracle.replay import Follower
 from clusckpt.oracle.search_mode import SearchMode

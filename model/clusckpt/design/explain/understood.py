@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from clusckpt.design.explain.courses import Cause, Seen
+from clusckpt.design.explain.timelines import Cause, Seen
 from clusckpt.design.explain.told import Then, Told
 
 _THEN = {
@@ -46,7 +46,7 @@ def _sentences(told: Told) -> Iterator[str]:
     elif told.apart:
         yield "The nodes show different settings, and the service has not moved since the change."
     else:
-        yield from _course(told)
+        yield from _timeline(told)
     known = {
         "The node failed soon after the change.": told.crashed,
         "Nobody changed anything by hand.": told.by_hand is False,
@@ -59,7 +59,7 @@ def _sentences(told: Told) -> Iterator[str]:
     yield from (sentence for cause, sentence in _CIRCUMSTANCES.items() if cause in told.points_to)
 
 
-def _course(told: Told) -> Iterator[str]:
+def _timeline(told: Told) -> Iterator[str]:
     """What happened, in its order."""
     if told.broken:
         yield "The service does not run with the setting as it is."

@@ -8,7 +8,7 @@ and a word in capitals for those that `WORDS` lists. What one phrase covers is n
 from enum import StrEnum
 from typing import Final
 
-from clusckpt.design.explain.courses import Cause
+from clusckpt.design.explain.timelines import Cause
 
 
 class Sign(StrEnum):
@@ -352,7 +352,7 @@ CIRCUMSTANCES: Final = {
     ),
     Cause.OTHER_VIEW: (r"32[- ]?bit|x86|wow6432node",),
 }
-"""What is told beside the course of events, and points to a cause; the model has the last word."""
+"""What is told beside the timeline, and points to a cause; the model has the last word."""
 
 _NAMED: Final = r"((?:node|server) [a-d1-9]|[a-z][a-z-]*\d+)"
 CHANGED_ON: Final = (

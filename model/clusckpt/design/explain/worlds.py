@@ -1,4 +1,4 @@
-"""What may have been behind a course of events: small clusters, run on the reference model.
+"""What may have been behind a timeline: small clusters, run on the reference model.
 
 A world is a guess at what nobody told: whether the key is on the list of what follows the service,
 whether the service was running when the setting was changed, and so on. The model says what would
@@ -15,7 +15,7 @@ from clusckpt.core.registry import RegistryKey, find
 from clusckpt.core.rules import WINDOWS_OBSERVED_RULES
 from clusckpt.core.start import initial_state
 from clusckpt.core.steps import step
-from clusckpt.design.explain.courses import Cause, Course, Happening, Seen, Step
+from clusckpt.design.explain.timelines import Cause, Happening, Seen, Step, Timeline
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.cluster import (
@@ -123,7 +123,7 @@ class Moment:
 
 @dataclass(frozen=True, slots=True)
 class Ending:
-    """Where the right value is at the end of a course.
+    """Where the right value is at the end of a timeline.
 
     `owner` is the node where the service is; `nodes` have the right value in their registries.
     """
@@ -135,27 +135,27 @@ class Ending:
     moments: tuple[Moment, ...]
 
 
-def endings(course: Course, causes: Container[Cause]) -> Iterator[Ending]:
-    """Run a course in the worlds of some causes, and give the ends where all was as it was told."""
+def endings(timeline: Timeline, causes: Container[Cause]) -> Iterator[Ending]:
+    """Run a timeline in the worlds of some causes, and give the ends where all was as told."""
     for world in (one for one in WORLDS if one.cause in causes):
-        if any(one.happening is Happening.GUEST for one in course) is world.shared:
-            ending = _ending(world, course)
+        if any(one.happening is Happening.GUEST for one in timeline) is world.shared:
+            ending = _ending(world, timeline)
             if ending is not None:
                 yield ending
 
 
-@cache  # each question that might be asked runs the same few courses again
-def _ending(world: World, course: Course) -> Ending | None:
-    return _Run(world, course).ending()
+@cache  # each question that might be asked runs the same few timelines again
+def _ending(world: World, timeline: Timeline) -> Ending | None:
+    return _Run(world, timeline).ending()
 
 
 class _Run:
-    """One course in one world."""
+    """One timeline in one world."""
 
-    def __init__(self, world: World, course: Course) -> None:
-        self.world, self.course = world, course
-        self.missing = any(Seen.MISSING in {one.here, one.there} for one in course)
-        spoilt = any(one.happening is Happening.SPOIL for one in course)
+    def __init__(self, world: World, timeline: Timeline) -> None:
+        self.world, self.timeline = world, timeline
+        self.missing = any(Seen.MISSING in {one.here, one.there} for one in timeline)
+        spoilt = any(one.happening is Happening.SPOIL for one in timeline)
         self.first = RIGHT if spoilt else None if self.missing else WRONG
         self.state = initial_state(self._header())
         self.moments: list[Moment] = []
@@ -171,7 +171,7 @@ class _Run:
 
     def ending(self) -> Ending | None:
         """The end, or None if something else would have been seen on the way."""
-        for one in self.course:
+        for one in self.timeline:
             if not self._take(one):
                 return None
         nodes = frozenset(node for node in (HERE, THERE) if self._value(node) == self._right(node))
@@ -255,7 +255,7 @@ class _Run:
         elif self.world.made_anew:
             self._do(RegDeleteTree(self.owner, _KEY))
         self._write(self._right(self.owner))
-        waits = any(one.happening is Happening.WAIT for one in self.course)
+        waits = any(one.happening is Happening.WAIT for one in self.timeline)
         if not self.world.running and not self.world.outside and not waits:
             self._start()
 

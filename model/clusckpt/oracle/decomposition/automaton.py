@@ -66,14 +66,14 @@ class PartSet:
     """
 
     candidates: tuple[Candidate, ...]
-    after: "dict[object, Transition]" = field(default_factory=dict)
-    apart: "dict[int, Transition]" = field(default_factory=dict)
+    after: "dict[object, Edge]" = field(default_factory=dict)
+    apart: "dict[int, Edge]" = field(default_factory=dict)
     written: dict[Place, tuple[Spot, ...]] = field(default_factory=dict)
     seen: dict[Place, tuple[Spot | None, ...]] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, slots=True)
-class Transition:
+class Edge:
     """A set that follows on another one; for each of its numbers those whose trees it may be.
 
     Trees that are new have numbers after those of the set before.
@@ -189,11 +189,11 @@ class Automaton:
         there = before.set.after.get(key)
         if there is None:
             found = self._learnt(before, held, access, line)
-            if not isinstance(found, Transition):
+            if not isinstance(found, Edge):
                 return found
             there = before.set.after[key] = found
             self.remembered += 1
-        after: Known | None = Known(there.after, self._carried(held, there))
+        after: Known | None = Known(there.after, self._held_after(held, there))
         contents = numbered_line(line).contents
         for look in access.looks:
             after = after and self._after_look(after, look, contents)
@@ -239,10 +239,10 @@ class Automaton:
             left = [one for one, spot in every if fitting[spot]]
             if not left:
                 return None
-            there.after[key] = self._transition(left)
+            there.after[key] = self._edge(left)
             self.remembered += 1
         found = there.after[key]
-        return Known(found.after, self._carried(held, found))
+        return Known(found.after, self._held_after(held, found))
 
     def _after_as_written(self, before: PartSet, stop: Stop, line: TraceLine) -> Known | None:
         """The same for a part without numbers; it gets some again when fewer states remain."""
@@ -257,7 +257,7 @@ class Automaton:
             found = self._followed(before.candidates, own, has_event=stop.has_event)
             if found is None:
                 return None
-            there = before.after[key] = Transition(self.set_of(tuple(found)), ())
+            there = before.after[key] = Edge(self.set_of(tuple(found)), ())
             self.remembered += 1
         if len(there.after.candidates) < len(before.candidates):
             return self.known(there.after.candidates)
@@ -271,14 +271,14 @@ class Automaton:
             numbering = self._numbering
             having = [one for one in there.candidates if at in numbering.numbers_in(one)]
             others = numbering.holding(having, {at: as_tree(len(every))})
-            there.apart[at] = self._transition([*there.candidates, *others], merge=False)
+            there.apart[at] = self._edge([*there.candidates, *others], merge=False)
         own = dict.fromkeys(trees)
         rest = {one: None for one in every[at] if one not in own}
         held = (*every[:at], rest, *every[at + 1 :], own)
         found = there.apart[at]
-        return Known(found.after, self._carried(held, found))
+        return Known(found.after, self._held_after(held, found))
 
-    def _carried(self, held: Sequence[Held], there: Transition) -> tuple[Held, ...]:
+    def _held_after(self, held: Sequence[Held], there: Edge) -> tuple[Held, ...]:
         """What the numbers of a set may be, given what those of the set before it were."""
         return tuple(
             [held[one[0]] if len(one) == 1 else self._together(held, one) for one in there.numbers]
@@ -297,7 +297,7 @@ class Automaton:
 
     def _learnt(
         self, before: Known, held: Sequence[Held], access: Access, line: TraceLine
-    ) -> Transition | Known | None:
+    ) -> Edge | Known | None:
         """Where a line leads, whatever it shows of trees, with the latest tree for each number.
 
         If a tree comes about that is none of these, the answer holds for this line alone.
@@ -311,12 +311,12 @@ class Automaton:
         numbers = {tree: number for number, tree in latest.items()}
         after = self._numbering.numbered(found, numbers)
         if len(numbers) == len(held):
-            return self._transition(after)
+            return self._edge(after)
         whole = self.set_of(tuple(self.candidates(before)))
         anew = self._after_as_written(whole, access.stop, line)
         return None if anew is None else self.known(anew.set.candidates)
 
-    def _transition(self, candidates: Sequence[Candidate], *, merge: bool = True) -> Transition:
+    def _edge(self, candidates: Sequence[Candidate], *, merge: bool = True) -> Edge:
         """The set of some candidates; if asked for, with one number for all that are alike."""
         numbering = self._numbering
         alike = numbering.interchangeable(candidates) if merge else ()
@@ -326,7 +326,7 @@ class Automaton:
         trees: dict[RegistryKey, int] = {}
         after = numbering.numbered(left, trees)
         numbers = (number_in(one) for one in trees)
-        return Transition(
+        return Edge(
             self.set_of(after), tuple(first.get(one, (one,)) for one in numbers if one is not None)
         )
 

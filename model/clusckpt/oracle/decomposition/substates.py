@@ -47,7 +47,7 @@ def without(tree: RegistryKey, roots: Collection[FoldedPath]) -> RegistryKey:
             subkeys = subkeys.discard(first)
         else:
             subkeys = subkeys.insert(first, (entry[0], without(entry[1], below)))
-    return replace(tree, subkeys=subkeys)
+    return RegistryKey(tree.values, subkeys)
 
 
 def united(one: RegistryKey, other: RegistryKey) -> RegistryKey:

@@ -54,7 +54,7 @@ class Execution:
     def violation(self) -> Report | None:
         """The report that says most, if no reading explains the trace."""
         judgement = self.judgement
-        return judgement.telling if judgement.kind is JudgementKind.VIOLATES else None
+        return judgement.deciding_report if judgement.kind is JudgementKind.VIOLATES else None
 
 
 def is_unwritten(state: ClusterState, event: AnyEvent) -> bool:

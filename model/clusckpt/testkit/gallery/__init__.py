@@ -1,4 +1,4 @@
-"""The exhibition: the conformance kit run on implementations with a bug, and on odd ones.
+"""The gallery: the conformance kit run on implementations with a bug, and on odd ones.
 
 Start by reading `exhibit`; `showing` runs the kit on them.
 """

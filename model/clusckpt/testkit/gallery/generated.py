@@ -63,7 +63,7 @@ def _each_value(lossy: Lossy) -> Callable[[RegistryKey], RegistryKey]:
         kept = [(name, lossy(value)) for name, value in key.values.items()]
         values = HashTrieMap({name: value for name, value in kept if value is not None})
         below = {name: (given, made(one)) for name, (given, one) in key.subkeys.items()}
-        return replace(key, values=values, subkeys=HashTrieMap(below))
+        return RegistryKey(values, HashTrieMap(below))
 
     return made
 
@@ -115,7 +115,7 @@ def _without_keys(is_lost: Callable[[str, RegistryKey], bool], key: RegistryKey)
         for name, (given, below) in key.subkeys.items()
         if not is_lost(given, below)
     }
-    return replace(key, subkeys=HashTrieMap(kept))
+    return RegistryKey(key.values, HashTrieMap(kept))
 
 
 def _shapes() -> Iterator[Exhibit]:
@@ -132,11 +132,11 @@ def _shapes() -> Iterator[Exhibit]:
 
 def _cut_below(levels: int, key: RegistryKey) -> RegistryKey:
     if not levels:
-        return replace(key, subkeys=HashTrieMap())
+        return RegistryKey(key.values, HashTrieMap())
     below = {
         name: (given, _cut_below(levels - 1, one)) for name, (given, one) in key.subkeys.items()
     }
-    return replace(key, subkeys=HashTrieMap(below))
+    return RegistryKey(key.values, HashTrieMap(below))
 
 
 def _with_few_values(most: int, key: RegistryKey) -> RegistryKey:
@@ -144,7 +144,7 @@ def _with_few_values(most: int, key: RegistryKey) -> RegistryKey:
     below = {
         name: (given, _with_few_values(most, one)) for name, (given, one) in key.subkeys.items()
     }
-    return replace(key, values=values, subkeys=HashTrieMap(below))
+    return RegistryKey(values, HashTrieMap(below))
 
 
 class _DeafAfter(ModelSystem):

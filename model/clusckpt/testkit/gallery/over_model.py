@@ -90,7 +90,10 @@ ALSO_BROKEN: Final[Mapping[str, Mapping[RuleID, str]]] = MappingProxyType(
         },
     }
 )
-"""By the name of the bug: further rules that a verdict may name, each with the reason."""
+"""By the name of the bug: further rules that a verdict may name, each with the reason.
+
+These are the answers that `oracle/blame.py` is tested against; no verdict is made of them.
+"""
 
 
 OVER_MODEL: Final = "model"

@@ -9,7 +9,7 @@ from rpds import HashTrieMap
 
 from clusckpt.core.names import Folded
 from clusckpt.core.registry import EMPTY_KEY, RegistryKey, find
-from clusckpt.core.rules import MSCS_PAGE_RULES, Course
+from clusckpt.core.rules import MSCS_PAGE_RULES, Transition
 from clusckpt.core.rules.capture import Changed
 from clusckpt.core.rules.removal import backed_up, deleted
 from clusckpt.core.rules.restore import Restoring, marked, restored
@@ -28,52 +28,56 @@ captured = MSCS_PAGE_RULES.capture
 """The clause that the faulty ones start from: the page's own."""
 
 
-def nothing_captured(course: Course, _node: Folded, _changed: Changed) -> Course:
+def nothing_captured(transition: Transition, _node: Folded, _changed: Changed) -> Transition:
     """Changes are not copied."""
-    return course
+    return transition
 
 
-def roots_captured_without_subkeys(course: Course, node: Folded, changed: Changed) -> Course:
+def roots_captured_without_subkeys(
+    transition: Transition, node: Folded, changed: Changed
+) -> Transition:
     """Only the values of the root itself are copied."""
-    after = captured(course, node, changed)
+    after = captured(transition, node, changed)
     copies = after.state.copies
     for key, copy in copies.items():
-        if isinstance(copy, RegistryKey) and copy is not course.state.copies.get(key):
+        if isinstance(copy, RegistryKey) and copy is not transition.state.copies.get(key):
             copies = copies.insert(key, EMPTY_KEY.with_values_of(copy))
     return _with_copies(after, copies)
 
 
-def captured_offline_too(course: Course, node: Folded, changed: Changed) -> Course:
+def captured_offline_too(transition: Transition, node: Folded, changed: Changed) -> Transition:
     """Changed trees are copied whatever the state of the resource."""
-    course = captured(course, node, changed)
-    copies = course.state.copies
-    for name, resource in course.state.hosted_on(node):
+    transition = captured(transition, node, changed)
+    copies = transition.state.copies
+    for name, resource in transition.state.hosted_on(node):
         for entry in resource.checkpoints.values():
-            tree = find(course.state.nodes[node].registry, entry.root)
+            tree = find(transition.state.nodes[node].registry, entry.root)
             if entry.root and changed(entry) and tree is not None:
                 copies = copies.insert((name, entry.name), tree)
-    return _with_copies(course, copies)
+    return _with_copies(transition, copies)
 
 
-def captured_empty_without_root(course: Course, node: Folded, changed: Changed) -> Course:
+def captured_empty_without_root(
+    transition: Transition, node: Folded, changed: Changed
+) -> Transition:
     """When the root of an online resource is gone, an empty tree is copied."""
-    course = captured(course, node, changed)
-    copies = course.state.copies
-    for name, resource in course.state.hosted_on(node):
+    transition = captured(transition, node, changed)
+    copies = transition.state.copies
+    for name, resource in transition.state.hosted_on(node):
         for entry in resource.checkpoints.values():
-            gone = find(course.state.nodes[node].registry, entry.root) is None
+            gone = find(transition.state.nodes[node].registry, entry.root) is None
             if resource.state is ResourceState.ONLINE and entry.root and gone:
                 copies = copies.insert((name, entry.name), EMPTY_KEY)
-    return _with_copies(course, copies)
+    return _with_copies(transition, copies)
 
 
-def captured_by_key_name(course: Course, node: Folded, changed: Changed) -> Course:
+def captured_by_key_name(transition: Transition, node: Folded, changed: Changed) -> Transition:
     """Copies are kept by the name of the key, so resources that share it share the copy."""
-    after = captured(course, node, changed)
+    after = captured(transition, node, changed)
     fresh: dict[CheckpointName, Copy] = {
         name: copy
         for (resource, name), copy in after.state.copies.items()
-        if copy != course.state.copies.get((resource, name))
+        if copy != transition.state.copies.get((resource, name))
     }
     copies = after.state.copies
     for resource, name in copies:
@@ -91,7 +95,7 @@ def merged(there: RegistryKey | None, copy: RegistryKey) -> RegistryKey:
     for folded, (name, key) in copy.subkeys.items():
         known = tree.subkeys.get(folded)
         entry = (name, merged(None if known is None else known[1], key))
-        tree = replace(tree, subkeys=tree.subkeys.insert(folded, entry))
+        tree = RegistryKey(tree.values, tree.subkeys.insert(folded, entry))
     return tree
 
 
@@ -125,29 +129,29 @@ def backed_up_without_copies(state: ClusterState) -> Backup:
 
 
 def restores_no_tree(
-    course: Course, resource: Folded, checkpoint: Checkpoint, by: Restoring
-) -> Course:
+    transition: Transition, resource: Folded, checkpoint: Checkpoint, by: Restoring
+) -> Transition:
     """A root counts as restored, and its tree is left as it was."""
     if checkpoint.name.kind is CheckpointKind.CRYPTO:
-        return restored(course, resource, checkpoint, by)
-    restored_so_far = course.state.resources[resource].restored
-    return course.to(marked(course.state, resource, restored_so_far | {checkpoint.name}))
+        return restored(transition, resource, checkpoint, by)
+    restored_so_far = transition.state.resources[resource].restored
+    return transition.to(marked(transition.state, resource, restored_so_far | {checkpoint.name}))
 
 
 def keeps_containers(
-    course: Course, resource: Folded, checkpoint: Checkpoint, by: Restoring
-) -> Course:
+    transition: Transition, resource: Folded, checkpoint: Checkpoint, by: Restoring
+) -> Transition:
     """A restore leaves a key container alone that is there already."""
-    after = restored(course, resource, checkpoint, by)
-    node = course.state.owner_of(resource)
+    after = restored(transition, resource, checkpoint, by)
+    node = transition.state.owner_of(resource)
     if checkpoint.name.kind is CheckpointKind.REGISTRY:
         return after
     there = after.state.nodes[node]
     containers = there.containers
-    for name, container in course.state.nodes[node].containers.items():
+    for name, container in transition.state.nodes[node].containers.items():
         containers = containers.insert(name, container)
     return after.to(after.state.with_node(node, replace(there, containers=containers)))
 
 
-def _with_copies(course: Course, copies: Copies) -> Course:
-    return course.to(replace(course.state, copies=copies))
+def _with_copies(transition: Transition, copies: Copies) -> Transition:
+    return transition.to(replace(transition.state, copies=copies))

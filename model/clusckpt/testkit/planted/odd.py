@@ -14,8 +14,8 @@ from clusckpt.core.rules import (
     KB174070_RULES,
     MSCS_PAGE_RULES,
     WINDOWS_OBSERVED_RULES,
-    Course,
     Rulebook,
+    Transition,
     rulebook,
 )
 from clusckpt.core.rules.capture import Changed, ignored
@@ -33,27 +33,29 @@ from clusckpt_spec.readings import KB174070, WINDOWS_OBSERVED
 Outcomes = frozenset[Outcome]
 
 
-def every_tree_captured(course: Course, node: Folded, changed: Changed) -> Course:
+def every_tree_captured(transition: Transition, node: Folded, changed: Changed) -> Transition:
     """Any change makes every online resource of the node renew every copy of a tree."""
-    course = captured(course, node, changed)
-    state = course.state
+    transition = captured(transition, node, changed)
+    state = transition.state
     for name, resource in state.hosted_on(node):
         if resource.state is ResourceState.ONLINE:
             state = renewed(state, name, resource.checkpoints)
-    return course.to(state)
+    return transition.to(state)
 
 
-def every_waiting_tree_captured(course: Course, node: Folded, changed: Changed) -> Course:
+def every_waiting_tree_captured(
+    transition: Transition, node: Folded, changed: Changed
+) -> Transition:
     """Any change makes every online resource of the node store all that waits to be captured.
 
     No other tree: one whose restore failed is not to be captured before it changes.
     """
-    course = captured(course, node, changed)
-    state = course.state
+    transition = captured(transition, node, changed)
+    state = transition.state
     for name, resource in state.hosted_on(node):
         if resource.state is ResourceState.ONLINE:
             state = renewed(state, name, resource.dirty | resource.doubtful)
-    return course.to(state)
+    return transition.to(state)
 
 
 def renewed_at_offline(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:

@@ -35,7 +35,7 @@ from clusckpt.testkit.slicing.trials import (
     Progress,
     Spent,
     Trials,
-    is_course,
+    is_lifecycle,
     only,
     parts,
     without,
@@ -113,7 +113,7 @@ def violating_part(line: TraceLine, violation: Violation) -> TraceLine:
 
 def without_contents(line: TraceLine) -> TraceLine:
     """The line with how things went, and without what was stored anywhere."""
-    return only(line, [part for part in parts(line) if is_course(part)])
+    return only(line, [part for part in parts(line) if is_lifecycle(part)])
 
 
 FIRST_LINE = 2
@@ -180,8 +180,8 @@ class _Slicer:
     def __init__(self, trials: Trials, header: Header, lines: Lines) -> None:
         self._trials = trials
         self._without: list[Gist] = []
-        self._with_course = False
-        self._telling = lines[-1]
+        self._with_lifecycle = False
+        self._violating = lines[-1]
         self.header, self.lines = header, lines
 
     def has_finished(self) -> bool:
@@ -190,13 +190,13 @@ class _Slicer:
             before: tuple[Header, Lines] | None = None
             while before != (self.header, self.lines):
                 before = self.header, self.lines
-                self._with_course = False
+                self._with_lifecycle = False
                 self._leave_out_what_is_not_connected()
                 self._look_at_less(
-                    lambda at, part: at < len(self.lines) - 1 and not is_course(part)
+                    lambda at, part: at < len(self.lines) - 1 and not is_lifecycle(part)
                 )
-                self._let_less_happen(lambda seen: bool(seen) and all(map(is_course, seen)))
-                self._with_course = True
+                self._let_less_happen(lambda seen: bool(seen) and all(map(is_lifecycle, seen)))
+                self._with_lifecycle = True
                 self._look_at_less(lambda _at, _part: True)
                 self._let_less_happen(lambda seen: not seen)
                 self._start_simpler()
@@ -232,15 +232,15 @@ class _Slicer:
         def still(kept: Iterable[Part]) -> bool:
             return follower.objection(only(last, [*kept])) == wanted
 
-        course = [part for part in parts(last) if is_course(part)]
-        contents = tuple(part for part in parts(last) if not is_course(part))
-        kept = minimal(contents, lambda fewer: still([*course, *fewer]))
-        self.lines = (*earlier, only(last, [*course, *kept]))
-        needed = minimal(course, lambda fewer: still([*fewer, *kept]))
-        self._telling = only(last, [*needed, *kept])
+        lifecycle = [part for part in parts(last) if is_lifecycle(part)]
+        contents = tuple(part for part in parts(last) if not is_lifecycle(part))
+        kept = minimal(contents, lambda fewer: still([*lifecycle, *fewer]))
+        self.lines = (*earlier, only(last, [*lifecycle, *kept]))
+        needed = minimal(lifecycle, lambda fewer: still([*fewer, *kept]))
+        self._violating = only(last, [*needed, *kept])
 
     def _leave_out_what_is_not_connected(self) -> None:
-        for header, lines in connected(self.header, self.lines, self._telling):
+        for header, lines in connected(self.header, self.lines, self._violating):
             if self._trials.violates_the_same(header, lines):
                 self.header, self.lines = header, lines
                 return
@@ -262,7 +262,7 @@ class _Slicer:
 
         minimal(every, still)
         self._without = self._trials.without_each(
-            self.header, self.lines, with_course=self._with_course
+            self.header, self.lines, with_lifecycle=self._with_lifecycle
         )
 
     def _let_less_happen(self, may_go: Callable[[Sequence[Part]], bool]) -> None:
@@ -309,7 +309,7 @@ class _Slicer:
         """Whether the same violation comes out, and everything that is seen is needed as before."""
         if not self._trials.violates_the_same(header, lines):
             return False
-        found = self._trials.without_each(header, lines, with_course=self._with_course)
+        found = self._trials.without_each(header, lines, with_lifecycle=self._with_lifecycle)
         return found == self._without
 
 

@@ -35,12 +35,12 @@ _LEVELS: Final = {
 }
 """How many names lead to one thing; a key counts as one, with all its values."""
 
-_COURSE: Final = frozenset({"returned", "states", "owners", "groups"})
+_LIFECYCLE: Final = frozenset({"returned", "states", "owners", "groups"})
 
 
-def is_course(part: Part) -> bool:
+def is_lifecycle(part: Part) -> bool:
     """Whether it says how things went (statuses, states, owners), and not what was stored."""
-    return part[0] in _COURSE
+    return part[0] in _LIFECYCLE
 
 
 def parts(line: TraceLine) -> Iterator[Part]:
@@ -191,7 +191,9 @@ class Trials:
         report = follower.report()
         return Outcome(report.kind, report.violation)
 
-    def without_each(self, header: Header, lines: Lines, *, with_course: bool = True) -> list[Gist]:
+    def without_each(
+        self, header: Header, lines: Lines, *, with_lifecycle: bool = True
+    ) -> list[Gist]:
         """What comes of a trace without any one of the things that were seen.
 
         One that is alone is not left out: nothing that is seen contradicts no rule.
@@ -199,7 +201,7 @@ class Trials:
         Args:
             header: the cluster at the start.
             lines: the trace.
-            with_course: whether the statuses, states and owners before the last line are meant too.
+            with_lifecycle: whether statuses, states and owners before the last line are meant too.
 
         Raises:
             Spent: if no more may be tried.
@@ -209,7 +211,7 @@ class Trials:
             (at, part)
             for at, line in enumerate(lines)
             for part in parts(line)
-            if with_course or at == last or not is_course(part)
+            if with_lifecycle or at == last or not is_lifecycle(part)
         ]
         alone = sum(1 for line in lines for _ in parts(line)) == 1
         return [] if alone else [self.outcome(header, without(lines, {one})).gist for one in every]

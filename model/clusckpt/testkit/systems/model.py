@@ -9,15 +9,14 @@ The order of a set or a map depends on how strings are hashed, which differs fro
 
 from collections.abc import Callable, Mapping
 from collections.abc import Set as AbstractSet
-from dataclasses import fields, is_dataclass
 from functools import lru_cache
 from importlib.metadata import version
 from random import Random
-from typing import get_args
+from typing import Any, get_args
 
 from clusckpt.core.buffers import Listing
 from clusckpt.core.names import fold
-from clusckpt.core.registry import RegistryKey
+from clusckpt.core.registry import Value
 from clusckpt.core.rules import LogEntry, Rulebook, rulebook
 from clusckpt.core.start import initial_state
 from clusckpt.core.state import ClusterState
@@ -63,11 +62,10 @@ def canonical_text(value: object) -> str:
     >>> canonical_text(frozenset({"b", "a"}))
     "{'a' 'b'}"
     """
-    if isinstance(value, RegistryKey):
-        return _text_of_key(value)
-    if is_dataclass(value) and not isinstance(value, type):
-        inner = [f"{one.name}={canonical_text(getattr(value, one.name))}" for one in fields(value)]
-        return f"{type(value).__name__}({' '.join(inner)})"
+    if isinstance(value, str | int | Value):
+        return repr(value)
+    if hasattr(value, "__match_args__"):
+        return _text_of_record(value)
     if isinstance(value, Mapping):
         entries = [f"{canonical_text(key)}:{canonical_text(one)}" for key, one in value.items()]
         return "{" + " ".join(sorted(entries)) + "}"
@@ -79,10 +77,10 @@ def canonical_text(value: object) -> str:
 
 
 @lru_cache(maxsize=4096)
-def _text_of_key(key: RegistryKey) -> str:
-    """Most keys are the same in every state that is written out."""
-    values, subkeys = canonical_text(key.values), canonical_text(key.subkeys)
-    return f"RegistryKey(values={values} subkeys={subkeys})"
+def _text_of_record(record: Any) -> str:  # noqa: ANN401 - of any class with fields
+    """Most parts are the same in every state that is written out."""
+    inner = [f"{name}={canonical_text(getattr(record, name))}" for name in record.__match_args__]
+    return f"{type(record).__name__}({' '.join(inner)})"
 
 
 Behaviour = Callable[[ClusterState, AnyEvent, Rulebook], frozenset[Outcome]]

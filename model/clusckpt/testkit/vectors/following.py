@@ -146,7 +146,7 @@ class Follower:
         )
 
     def _is_settled(self, state: int) -> bool:
-        return all(is_capture for is_capture, _ in self._by_itself(state))
+        return all(is_capture for is_capture, _ in self._internal_steps(state))
 
     def _observed(self, state: int, log: Log) -> bytes:
         known = state, log
@@ -169,13 +169,13 @@ class Follower:
                 notes[place] = told = notes.get(place, Notes()) | told
                 if len(notes) > MOST_STATES:
                     raise TooManyStates
-                for _, way in self._by_itself(place[0]):
+                for _, way in self._internal_steps(place[0]):
                     after = way.state, place[1] | way.log
                     waiting[after] = waiting.get(after, Notes()) | told | way.notes
             self._reach[state] = [_Way(*place, told) for place, told in notes.items()]
         return self._reach[state]
 
-    def _by_itself(self, state: int) -> list[tuple[bool, _Way]]:
+    def _internal_steps(self, state: int) -> list[tuple[bool, _Way]]:
         """What the cluster service may do next, and whether it is a capture that waits."""
         if state not in self._moves:
             self._moves[state] = [

@@ -15,7 +15,7 @@ from enum import IntEnum
 
 from clusckpt.core.buffers import Answer, Ranks, answers
 from clusckpt.core.names import Folded, fold
-from clusckpt.core.rules import Course, Rulebook
+from clusckpt.core.rules import Rulebook, Transition
 from clusckpt.core.rules.clause import clause
 from clusckpt.core.state import Checkpoint, CheckpointKind, ClusterState
 from clusckpt.core.steps.codes.call import CodeCall, Handler
@@ -149,7 +149,7 @@ def _outcome(state: ClusterState, call: CodeCall, answer: Answer) -> Outcome:
     listing = answer.listing
     written = listing is not None and listing.is_written
     output = frozenset(listing.strings) if listing is not None and written else None
-    return outcome(answer.status, Course(state), call.code.rule, output, listing)
+    return outcome(answer.status, Transition(state), call.code.rule, output, listing)
 
 
 @clause(RuleID.NOT_PASSED_TO_DLL)

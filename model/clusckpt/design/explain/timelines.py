@@ -1,6 +1,6 @@
-"""What people tell of a setting, as a course: what happened and was seen; and its causes.
+"""What people tell of a setting, as a timeline: what happened and was seen; and its causes.
 
-Two nodes are enough for every course: the one where the service runs, and another.
+Two nodes are enough for every timeline: the one where the service runs, and another.
 """
 
 from dataclasses import dataclass
@@ -50,7 +50,7 @@ class Step:
     running: bool | None = None
 
 
-Course = tuple[Step, ...]
+Timeline = tuple[Step, ...]
 """Steps in the order in which they happened."""
 
 

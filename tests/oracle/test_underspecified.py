@@ -2,8 +2,7 @@
 
 import pytest
 
-from clusckpt.oracle import JudgementKind, judge, with_silences
-from clusckpt.oracle import underspecified as silence
+from clusckpt.oracle import JudgementKind, judge, underspecified, with_open_choices
 from clusckpt.oracle.judgement import WINDOWS_READINGS
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
@@ -34,7 +33,7 @@ IMPOSSIBLE = _trace(
 
 def _judged(trace: Trace) -> JudgementKind:
     judgement = judge(trace.header, trace.lines, WINDOWS_READINGS)
-    return with_silences(judgement, trace.header, trace.lines, WINDOWS_READINGS).kind
+    return with_open_choices(judgement, trace.header, trace.lines, WINDOWS_READINGS).kind
 
 
 def test_a_choice_that_no_reading_makes_is_unspecified() -> None:
@@ -42,7 +41,7 @@ def test_a_choice_that_no_reading_makes_is_unspecified() -> None:
     assert judge(STRIPPED.header, STRIPPED.lines, WINDOWS_READINGS).kind is JudgementKind.VIOLATES
     assert _judged(STRIPPED) is JudgementKind.UNSPECIFIED
 
-    (found,) = silence.silences(STRIPPED.header, STRIPPED.lines, WINDOWS_READINGS).found
+    (found,) = underspecified.open_choices(STRIPPED.header, STRIPPED.lines, WINDOWS_READINGS).found
     assert (found.ambiguity, found.choice) == (AmbiguityID.A7, "stripped")
 
 
@@ -58,10 +57,10 @@ def test_what_a_reading_explains_is_not_asked() -> None:
 
 def test_only_so_much_is_tried(monkeypatch: pytest.MonkeyPatch) -> None:
     """Of a trace that is too long to be replayed for every choice it is said that some are left."""
-    monkeypatch.setattr(silence, "MOST_LINES", 1)
-    found = silence.silences(IMPOSSIBLE.header, IMPOSSIBLE.lines, WINDOWS_READINGS)
+    monkeypatch.setattr(underspecified, "MOST_LINES", 1)
+    found = underspecified.open_choices(IMPOSSIBLE.header, IMPOSSIBLE.lines, WINDOWS_READINGS)
 
-    assert found == silence.OpenChoices((), is_complete=False)
+    assert found == underspecified.OpenChoices((), is_complete=False)
 
 
 def test_a_choice_that_was_not_asked_for_is_not_tried() -> None:
@@ -71,14 +70,14 @@ def test_a_choice_that_was_not_asked_for_is_not_tried() -> None:
 
 
 def _asked(trace: Trace) -> set[AmbiguityID]:
-    return {one.ambiguity for one in silence.next_to(MSCS_PAGE, trace.header, trace.lines)}
+    return {one.ambiguity for one in underspecified.next_to(MSCS_PAGE, trace.header, trace.lines)}
 
 
 def test_what_is_read_last_is_not_explained_by_what_was_not_read(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """A rule that is broken further on than is read is no less broken."""
-    monkeypatch.setattr(silence, "MOST_LINES", 3)
+    monkeypatch.setattr(underspecified, "MOST_LINES", 3)
     before = [TraceLine(at, OnlineClusterResource("A"), 0) for at in range(2, 6)]
     (broken,) = IMPOSSIBLE.lines
 
@@ -89,5 +88,5 @@ def test_what_is_settled_is_not_open() -> None:
     """A choice that somebody has seen made explains nothing if it is made otherwise."""
     lines, settled = STRIPPED.lines, {AmbiguityID.A7}
 
-    assert silence.silences(HEADER, lines, [MSCS_PAGE]).found != ()
-    assert silence.silences(HEADER, lines, [MSCS_PAGE], settled).found == ()
+    assert underspecified.open_choices(HEADER, lines, [MSCS_PAGE]).found != ()
+    assert underspecified.open_choices(HEADER, lines, [MSCS_PAGE], settled).found == ()
