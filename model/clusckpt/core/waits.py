@@ -259,7 +259,7 @@ NO_CYCLE = (
 
 
 def explain_cycle(calls: Iterable[ControlCall]) -> str:
-    r"""Tell which waiters wait for each other, and why; or that nobody does.
+    r"""Tell which parties wait for each other, and why; or that nobody does.
 
     Rule: CKPT-NOT-PASSED-TO-DLL.
 
@@ -268,7 +268,7 @@ def explain_cycle(calls: Iterable[ControlCall]) -> str:
     >>> def told(code):
     ...     print(explain_cycle([ControlCall("SQL", EntryPoint.ONLINE, code, "SQL")]))
     >>> told(OrdinaryCode.GET_PRIVATE_PROPERTIES)  # doctest: +NORMALIZE_WHITESPACE
-    deadlock: 4 waiters wait for each other, for ever:
+    deadlock: 4 parties wait for each other, for ever:
       Online of SQL
         waits for the cluster service, busy with call 1:
         it has issued CLUSCTL_RESOURCE_GET_PRIVATE_PROPERTIES for SQL
@@ -289,7 +289,7 @@ def explain_cycle(calls: Iterable[ControlCall]) -> str:
     cycle = closed_cycle(graph)
     if cycle is None:
         return NO_CYCLE
-    heading = f"deadlock: {len(cycle)} waiters wait for each other, for ever:"
+    heading = f"deadlock: {len(cycle)} parties wait for each other, for ever:"
     waits = (_wait(graph, one, other) for one, other in pairwise([*cycle, cycle[0]]))
     return "\n".join((heading, *waits))
 

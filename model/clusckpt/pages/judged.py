@@ -34,7 +34,7 @@ class Judged:
         judgement: what it comes to.
         reading: the one reading that judged, as the user named it; None if nobody chose one.
         weighed: what it says about open choices, if that was asked for.
-        slice: the lines that explain the first violation of the telling report, if it has one.
+        slice: the lines that explain the first violation of the deciding report, if it has one.
         advice: what was lost as the rules have it, and what to do so that it is not.
         grounds: what the verdict rests on, if the trace conforms and that can be told.
     """
@@ -51,7 +51,7 @@ class Judged:
 
     @property
     def again(self) -> str:
-        """The command that shows the telling report again."""
+        """The command that shows the deciding report again."""
         if self.reading is None and len(self.judgement.deciding) == 1:
             return typed(("clusckpt", "check", self.path))
         reading = self.reading or self.judgement.deciding_report.reading

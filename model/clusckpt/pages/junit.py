@@ -56,17 +56,17 @@ def junit(judged: Sequence[Judged]) -> str:
 def _add(suite: ET.Element, judged: Judged) -> None:
     case = ET.SubElement(suite, "testcase", classname="clusckpt check", name=clean(judged.path))
     judgement = judged.judgement
-    telling = judgement.deciding_report
+    deciding = judgement.deciding_report
     explained = () if judged.slice is None else explaining(judged.slice)
-    lines = (*_violations(judged.path, telling), *explained, f"again: {judged.again}")
+    lines = (*_violations(judged.path, deciding), *explained, f"again: {judged.again}")
     told = clean("\n".join(lines))
     if judgement.kind is JudgementKind.VIOLATES:
-        first = telling.violations[0]
-        message = f"{first.rule} at line {first.line} ({telling.reading}): {first.got}"
+        first = deciding.violations[0]
+        message = f"{first.rule} at line {first.line} ({deciding.reading}): {first.got}"
         failure = ET.SubElement(case, "failure", type=first.rule.value, message=clean(message))
         failure.text = told
     if judgement.kind in OPEN_KINDS:
-        kind, message = judgement.kind.value, telling.decisive or "the documents do not rule it out"
+        kind, message = judgement.kind.value, deciding.decisive or "the documents do not rule it out"
         ET.SubElement(case, "error", type=kind, message=clean(message)).text = told
     rests = (f"{heading}: {told}" for heading, told in resting_on(judged.grounds))
     out = (*_readings(judgement), *rests, *judged.advice)

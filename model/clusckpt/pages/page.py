@@ -64,18 +64,18 @@ def page(subjects: Sequence[Subject]) -> str:
 
 def _filled(number: int, subject: Subject) -> Mapping[str, object]:
     judgement = subject.judged.judgement
-    telling = judgement.deciding_report
+    deciding = judgement.deciding_report
     return {
         "id": f"t{number}",
         "subject": subject.judged,
         "judgement": judgement,
-        "telling": telling,
+        "deciding_report": deciding,
         "is_slice": subject.is_slice,
-        "others": [one for one in _others(judgement, telling) if one.violations],
+        "others": [one for one in _others(judgement, deciding) if one.violations],
         "figure": figure(f"t{number}", subject.diagram),
         "steps": {step.line: step.number for step in subject.diagram.steps},
     }
 
 
-def _others(judgement: Judgement, telling: Report) -> list[Report]:
-    return [one for one in judgement.reports.values() if one is not telling]
+def _others(judgement: Judgement, deciding: Report) -> list[Report]:
+    return [one for one in judgement.reports.values() if one is not deciding]

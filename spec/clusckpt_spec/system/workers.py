@@ -87,10 +87,10 @@ def _pool(jobs: int) -> Iterator[ProcessPoolExecutor]:
         yield pool
     except BaseException:
         # Ctrl-C, a fault, or a reader who wants no more: nobody waits for what is under way.
-        pool.shutdown(wait=False, cancel_futures=True)
         while left := set(multiprocessing.active_children()) - others:
             for worker in left:
                 worker.terminate()
                 worker.join()
         raise
-    pool.shutdown()
+    finally:
+        pool.shutdown()  # its thread must end before Python does, or the two race to close a pipe
