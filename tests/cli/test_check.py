@@ -1,6 +1,7 @@
 """`clusckpt check` without options: one judge, in every format, and what its verdict rests on."""
 
 import json
+import re
 from importlib.resources import files
 from pathlib import Path
 from xml.etree import ElementTree as ET
@@ -11,7 +12,7 @@ from jsonschema import Draft202012Validator
 from typer.testing import CliRunner, Result
 
 from clusckpt.cli.app import app
-from clusckpt.oracle import underspecified
+from clusckpt.oracle import tested, underspecified
 from clusckpt_spec.formats.check import CheckReport
 from tests.test_released import RELEASED, has_all
 
@@ -172,6 +173,40 @@ def test_a_longer_trace_that_tested_nothing_says_so(tmp_path: Path) -> None:
     path = _written(tmp_path, *[WRITE] * 300)
 
     assert "but has tested nothing" in _run(path, "--reading", "mscs-page").stdout
+
+
+@pytest.mark.parametrize(
+    ("last", "told"),
+    [(WRITE, "but has tested nothing"), (ONLINE, "seen to hold   nothing (the first 6 lines)")],
+)
+def test_beyond_the_lines_that_are_gone_through(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, last: dict[str, object], told: str
+) -> None:
+    """A trace is said to have tested nothing only if no later line may have."""
+    monkeypatch.setattr(tested, "MOST_STATES", 5)
+
+    assert told in _run(_written(tmp_path, *[WRITE] * 20, last)).stdout
+
+
+def test_a_long_trace_is_explained_by_the_value_that_was_lost(tmp_path: Path) -> None:
+    """Other values of its key are left out, and other readings are asked about these lines."""
+    others = [WRITE | {"name": f"Other{at % 3}", "value": at} for at in range(600)]
+    values = {"Intent": "created", "Other0": 597, "Other1": 598, "Other2": 599}
+    seen = STALE | {"registry": {"NODE-C": {"SOFTWARE\\Probe": values}}}
+    told = _run(_written(tmp_path, ONLINE, WRITE, *others, MOVE | {"observed": seen})).stdout
+
+    assert re.findall(r"^ +line (\d+): ", told, re.MULTILINE) == ["2", "3", "604"]
+    assert "  ms-cmrp would allow these lines; " in told
+
+
+@pytest.mark.parametrize("options", [(), ("--reading", "windows-observed")])
+def test_a_key_that_a_cmdlet_deleted(tmp_path: Path, options: tuple[str, ...]) -> None:
+    """The warning of a key that is made anew does not depend on what the call is named."""
+    text = (DATA / "07-lab-key-recreated.jsonl").read_text(encoding="utf-8")
+    path = tmp_path / "trace.jsonl"
+    path.write_text(text.replace("RegDeleteTree", "Remove-Item"), encoding="utf-8")
+
+    assert "New-Item -Force deletes a key that is there" in _run(path, *options).stdout
 
 
 def test_a_trace_that_tested_nothing_says_so(tmp_path: Path) -> None:

@@ -6,7 +6,7 @@ import pytest
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_checks import ClusterNames
-from clusckpt.files.trace_file import parse_line
+from clusckpt.files.trace_line import parse_line
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
 from clusckpt_spec.formats.events import (
     AnyEvent,

@@ -2,10 +2,10 @@
 
 import pytest
 
-from clusckpt.files import trace_file as known_lines
+from clusckpt.files import trace_line as known_lines
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_checks import ClusterNames
-from clusckpt.files.trace_file import KnownLines
+from clusckpt.files.trace_line import KnownLines
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group
 
 ONLINE = '{"call": "OnlineClusterResource", "resource": "A"}'
@@ -93,3 +93,13 @@ def test_what_is_wrong_is_found_next_to_what_is_known(text: str) -> None:
 
     with pytest.raises(UnusableInput):
         lines.parsed(text, 3)
+
+
+def test_nor_does_a_line_as_powershell_has_it(monkeypatch: pytest.MonkeyPatch) -> None:
+    """With the name of a cmdlet, and the hive in front of its keys."""
+    lines = _lines()
+    plain = lines.parsed(WRITE, 2)
+    text = WRITE.replace('"S"', r'"HKLM:\\S"').replace("RegSetValueEx", "Set-ItemProperty")
+    monkeypatch.setattr(known_lines, "parse_line", lambda *_: pytest.fail("checked again"))
+
+    assert lines.parsed(text, 2) == plain

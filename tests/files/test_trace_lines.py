@@ -6,7 +6,7 @@ import pytest
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_checks import ClusterNames
-from clusckpt.files.trace_file import CALLS, parse_line, status_number
+from clusckpt.files.trace_line import CALLS, parse_line, status_number
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.cluster import Cluster, Group, Resource
 from clusckpt_spec.formats.events import (

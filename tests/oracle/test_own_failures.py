@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.oracle.own_failures import WithOwnFailures, own_failures
+from clusckpt.oracle.own_failures import WithOwnFailures
 from clusckpt_spec.formats.events import (
     AnyEvent,
     FailClusterResource,
@@ -20,12 +20,14 @@ def test_a_failure_follows(event: AnyEvent) -> None:
     """Each resource that has failed fails after the event; what was seen was seen after that."""
     line = TraceLine(7, event, "ERROR_IO_PENDING", SEEN)
 
-    assert list(WithOwnFailures([line])) == [
+    lines = WithOwnFailures([line])
+
+    assert list(lines) == [
         TraceLine(7, event, "ERROR_IO_PENDING"),
         TraceLine(7, FailClusterResource("A")),
         TraceLine(7, FailClusterResource("C"), observed=SEEN),
     ]
-    assert list(own_failures([line, line])) == [(7, "A"), (7, "C")]
+    assert lines.failures == {"A": 7, "C": 7}
 
 
 @pytest.mark.parametrize(

@@ -33,8 +33,8 @@ from clusckpt.oracle import (
     judge,
     with_open_choices,
 )
-from clusckpt.oracle.evidence import explains, with_choice
-from clusckpt.oracle.own_failures import WithOwnFailures, own_failures
+from clusckpt.oracle.evidence import with_choice
+from clusckpt.oracle.own_failures import WithOwnFailures
 from clusckpt.oracle.tested import Grounds, grounds
 from clusckpt.pages.judged import Judged, Weighed
 from clusckpt.pages.junit import junit
@@ -74,6 +74,8 @@ Traces = Annotated[
 ]
 ALL: Final = "all"
 """What `--reading` takes to let every shipped reading judge."""
+
+EVERY_READING: Final = tuple(READINGS.values())
 
 ChosenReading = Annotated[
     str | None,
@@ -115,12 +117,18 @@ def check(
     by_all = reading == ALL
     chosen = None if by_all or reading is None else chosen_reading(reading)
     named = None if chosen is None else reading
+    # Text speaks of other readings only beside a violation, and each takes as long as the first.
+    is_brief = reading is None and form is CheckFormat.TEXT and not with_evidence
+    readings = (WINDOWS_OBSERVED,) if is_brief else EVERY_READING
     judged, unreadable, replacing = [], [], chosen_stand_ins(stand_ins)
     for path in traces:
         try:
             trace = trace_file(path) if replacing is None else replacing.trace(trace_file(path))
-            found = checked(trace, chosen, named, by_all=by_all, with_evidence=with_evidence)
-            judged.append(with_slice(found, chosen, is_written=slices is not None))
+            found = checked(
+                trace, chosen, named, readings, by_all=by_all, with_evidence=with_evidence
+            )
+            found = with_slice(found, chosen, is_written=slices is not None)
+            judged.append(_with_other_readings(found) if is_brief else found)
         except UnusableInput as reason:
             if replacing is not None:
                 raise
@@ -162,6 +170,7 @@ def checked(
     trace: TraceFile,
     chosen: Reading | None = None,
     reading: str | None = None,
+    readings: Sequence[Reading] = EVERY_READING,
     *,
     by_all: bool = False,
     with_evidence: bool = False,
@@ -172,28 +181,29 @@ def checked(
         trace: the trace.
         chosen: the one reading to judge by; without it what others come to is told as well.
         reading: that reading as the user named it.
+        readings: those that follow the trace, if none was chosen.
         by_all: whether one of the readings about Windows is enough, if none was chosen.
         with_evidence: whether the trace is also asked what it says about open choices.
 
     Raises:
         UnusableInput: if a line of it cannot be read.
     """
-    advice: list[str] = []
+    file, with_failures = trace, WithOwnFailures(trace.lines)
     if chosen is not None:
-        readings: Sequence[Reading] = (chosen,)
+        readings = (chosen,)
         judgement = judge(trace.header, trace.lines, readings, readings)
     else:
-        readings = tuple(READINGS.values())
         deciding = WINDOWS_READINGS if by_all else (WINDOWS_OBSERVED,)
         if not by_all:
-            advice = list(islice(starmap(_own_failure, own_failures(trace.lines)), MOST_FAILURES))
-            trace = replace(trace, lines=WithOwnFailures(trace.lines))
+            trace = replace(trace, lines=with_failures)
         # What was observed is settled, whatever a document leaves open.
         settled = () if by_all else WINDOWS_OBSERVED.reasons
         judgement = judge(trace.header, trace.lines, readings, deciding)
         judgement = with_open_choices(judgement, trace.header, trace.lines, deciding, settled)
     weighed = _weighed(trace, judgement, readings) if with_evidence else None
-    if _loses_a_new_key(trace, judgement):
+    advice = list(islice(starmap(_own_failure, with_failures.failures.items()), MOST_FAILURES))
+    is_explained = WINDOWS_OBSERVED.name in judgement.consistent
+    if is_explained and file.has(RegDeleteTree) and _loses_a_new_key(trace):
         advice.append(MADE_ANEW)
     return Judged(
         trace.path,
@@ -207,11 +217,31 @@ def checked(
     )
 
 
+MOST_LINES_AGAIN: Final = 500
+"""Of a longer trace, only the slice is judged again by other readings."""
+
+
+def _with_other_readings(judged: Judged) -> Judged:
+    """A violation with what the other readings about Windows make of it."""
+    judgement = judged.judgement
+    if judgement.kind is not JudgementKind.VIOLATES:
+        return judged
+    others = [one for one in WINDOWS_READINGS if one.name not in judgement.reports]
+    if judged.slice is None or next(islice(judged.lines, MOST_LINES_AGAIN, None), None) is None:
+        reports = judge(judged.header, judged.lines, others, goes_on=False).reports
+        return replace(
+            judged, judgement=replace(judgement, reports={**reports, **judgement.reports})
+        )
+    allowing = judge(judged.slice.trace.header, judged.slice.trace.lines, others).consistent
+    told = f"{', '.join(allowing)} would allow these lines; Windows was observed to do otherwise"
+    return replace(judged, advice=(told, *judged.advice)) if allowing else judged
+
+
 MOST_FAILURES: Final = 3
 """No more resources are named that have failed."""
 
 
-def _own_failure(line: int, resource: str) -> str:
+def _own_failure(resource: str, line: int) -> str:
     return (
         f"{resource} was seen Failed after line {line}: taken as a failure of its own, which no "
         "checkpoint rule excludes"
@@ -226,14 +256,10 @@ def _grounds(trace: TraceFile, judgement: Judgement, readings: Sequence[Reading]
     return grounds(trace.header, trace.lines, rulebook(by))
 
 
-def _loses_a_new_key(trace: TraceFile, judgement: Judgement) -> bool:
+def _loses_a_new_key(trace: TraceFile) -> bool:
     """Whether Windows explains a trace only because it does not follow a key that is made anew."""
-    if WINDOWS_OBSERVED.name not in judgement.consistent:
-        return False
-    if not trace.has(RegDeleteTree):
-        return False
-    followed = with_choice(WINDOWS_OBSERVED, AmbiguityID.A45, "followed")
-    return not explains(followed, Trace(trace.header, tuple(trace.lines)))
+    followed = [with_choice(WINDOWS_OBSERVED, AmbiguityID.A45, "followed")]
+    return not judge(trace.header, trace.lines, followed, goes_on=False).consistent
 
 
 def _weighed(trace: TraceFile, judgement: Judgement, readings: Sequence[Reading]) -> Weighed:

@@ -85,7 +85,7 @@ def show_verdict(console: Console, judged: Judged) -> None:
     match judgement.kind:
         case JudgementKind.CONFORMS:
             by = f", {deciding.reading}" if len(judgement.deciding) == 1 else ""
-            nothing = judged.grounds is not None and not judged.grounds.rules
+            nothing = judged.grounds is not None and judged.grounds.tested_nothing
             but = ", but has tested nothing" if nothing else ""
             console.print(f"[green]conforms[/green] {name} ({extent}{by}){but}")
         case JudgementKind.ALLOWED_ONLY_UNDER:
@@ -206,7 +206,7 @@ def _trace(judged: Judged) -> dict[str, Any]:
             for one in judgement.open_choices
         ]
         document["readings"] = [_report(report) for report in judgement.reports.values()]
-    if judged.grounds is not None:
+    if judged.grounds is not None and (judged.grounds.rules or judged.grounds.is_whole):
         document["rests_on"] = {
             "rules": list(judged.grounds.rules),
             "not_looked_at": [asdict(one) for one in judged.grounds.unread],

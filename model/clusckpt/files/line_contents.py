@@ -5,21 +5,22 @@ same or not. So numbers can stand for them.
 """
 
 from collections.abc import Callable
-from typing import Final, NamedTuple
+from functools import lru_cache
+from typing import Any, Final
 
 import msgspec
 from msgspec import structs
 
 from clusckpt.core.registry import content_fits_everywhere, value_of
 from clusckpt_spec.formats.events import NodeCrash, RegSetValueEx
-from clusckpt_spec.formats.trace import ObservedTree, TraceLine
+from clusckpt_spec.formats.trace import TraceLine
 from clusckpt_spec.formats.values import RawValue, RegistryType, WrittenValue
 
 Content = tuple[int, bytes]
 """What a registry value holds: the number of its type, and its bytes."""
 
 
-class NumberedLine(NamedTuple):
+class NumberedLine(msgspec.Struct, frozen=True):
     """A line with numbers for contents, from 0, and these contents.
 
     `key` is the same for lines that differ in nothing but their numbers, moments and contents.
@@ -43,23 +44,22 @@ def numbered_line(line: TraceLine) -> NumberedLine:
     if _latest[0][0] is line:
         return _latest[0][1]
     numbers: dict[Content, int] = {}
-    known: dict[WrittenValue, WrittenValue] = {}
 
     def number(written: WrittenValue) -> WrittenValue:
-        found = known.get(written)
-        if found is None:
-            value = value_of("", written)
-            found = written
-            if content_fits_everywhere(value):
-                found = numbers.setdefault((value.type, value.content), len(numbers))
-            known[written] = found
-        return found
+        content = _content(written)
+        return written if content is None else numbers.setdefault(content, len(numbers))
 
     blank = with_contents(line, number)
     key = _encoded((blank.event, blank.returned, blank.observed))
     found = NumberedLine(blank, tuple(numbers), key)
     _latest[0] = line, found
     return found
+
+
+@lru_cache(maxsize=16)  # what is seen has mostly just been written
+def _content(written: WrittenValue) -> Content | None:
+    value = value_of("", written)
+    return (value.type, value.content) if content_fits_everywhere(value) else None
 
 
 def repeated_line(line: TraceLine, numbered: NumberedLine, number: int) -> TraceLine:
@@ -86,20 +86,18 @@ def with_contents(line: TraceLine, change: Callable[[WrittenValue], WrittenValue
     event, seen = line.event, line.observed
     if isinstance(event, RegSetValueEx):
         event = structs.replace(event, value=change(event.value))
-    if seen is not None and (seen.registry or seen.stored):
-        registry = {node: _seen(tree, change) for node, tree in seen.registry.items()}
-        stored = seen.stored and {
-            name: {
-                root: None if tree is None else _seen(tree, change) for root, tree in roots.items()
-            }
-            for name, roots in seen.stored.items()
-        }
-        seen = structs.replace(seen, registry=registry, stored=stored)
+    if seen is not None and seen.registry:
+        seen = structs.replace(seen, registry=_seen(seen.registry, change))
+    if seen is not None and seen.stored:
+        stored = {name: _seen(roots, change) for name, roots in seen.stored.items()}
+        seen = structs.replace(seen, stored=stored)
     return TraceLine(line.number, event, line.returned, seen)
 
 
-def _seen(tree: ObservedTree, change: Callable[[WrittenValue], WrittenValue]) -> ObservedTree:
-    return {
-        key: held and {name: None if one is None else change(one) for name, one in held.items()}
-        for key, held in tree.items()
-    }
+def _seen(held: dict[str, Any], change: Callable[[WrittenValue], WrittenValue]) -> dict[str, Any]:
+    """Trees, keys or values by their names, with every value changed that is there."""
+    found = held.copy()
+    for name, one in held.items():
+        if one is not None:
+            found[name] = _seen(one, change) if isinstance(one, dict) else change(one)
+    return found

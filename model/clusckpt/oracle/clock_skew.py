@@ -38,7 +38,7 @@ def windows(lines: Iterable[TraceLine], skew: float | None) -> Iterator[Window]:
     [[2], [3, 4], [5]]
     """
     if skew is None:
-        yield from ((line,) for line in lines)
+        yield from zip(lines, strict=True)
         return
     window: list[TraceLine] = []
     for line in lines:

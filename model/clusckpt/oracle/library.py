@@ -19,7 +19,8 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.key_checks import KnownNames
 from clusckpt.files.sources import FileLine
 from clusckpt.files.trace_checks import ClusterNames
-from clusckpt.files.trace_file import CALLS, event_of, header_of, line_of
+from clusckpt.files.trace_file import header_of
+from clusckpt.files.trace_line import CALLS, event_of, line_of
 from clusckpt.files.wording import closest, shown
 from clusckpt.oracle.replay import replay as unchecked_replay
 from clusckpt.oracle.search_mode import SearchMode

@@ -22,7 +22,7 @@ from clusckpt.core.registry import (
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import CheckpointKind, CheckpointName, ClusterState, Container
 from clusckpt.core.steps.elementary import rested
-from clusckpt.files.trace_file import status_number
+from clusckpt.files.trace_line import status_number
 from clusckpt.oracle.candidates import Candidate, outcomes
 from clusckpt.oracle.observation import Sight
 from clusckpt.oracle.partial_order import seen_online

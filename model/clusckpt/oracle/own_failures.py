@@ -5,11 +5,11 @@ that is an event, `FailClusterResource`; who writes down what happened has only 
 """
 
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 import msgspec
 
-from clusckpt.files.trace_file import status_number
+from clusckpt.files.trace_line import status_number
 from clusckpt.oracle.blame import COMES_ONLINE
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
@@ -23,10 +23,12 @@ _FAILED = state_label(ResourceState.FAILED)
 class WithOwnFailures:
     """The lines of a trace, in which what was seen to have failed has failed by an event.
 
-    They can be gone through again if `lines` can.
+    They can be gone through again if `lines` can. `failures` has the resources that have failed in
+    the lines gone through, each with the line after which that was first seen.
     """
 
     lines: Iterable[TraceLine]
+    failures: dict[str, int] = field(default_factory=dict)
 
     def __iter__(self) -> Iterator[TraceLine]:
         """Each line; one after which a resource had failed is followed by its failure."""
@@ -35,20 +37,12 @@ class WithOwnFailures:
             if not failed:
                 yield line
                 continue
+            for name in failed:
+                self.failures.setdefault(name, line.number)
             yield msgspec.structs.replace(line, observed=None)
             *others, last = failed
             yield from (_failure(line, name) for name in others)
             yield msgspec.structs.replace(_failure(line, last), observed=line.observed)
-
-
-def own_failures(lines: Iterable[TraceLine]) -> Iterator[tuple[int, str]]:
-    """The line after which a resource was first seen to have failed, and the resource."""
-    told: set[str] = set()
-    for line in lines:
-        for name in _seen_failed(line):
-            if name not in told:
-                told.add(name)
-                yield line.number, name
 
 
 def _seen_failed(line: TraceLine) -> list[str]:

@@ -7,6 +7,7 @@ returned or seen, and what the cluster service wrote and nobody read is named.
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
+from itertools import islice
 from typing import Final
 
 from clusckpt.core.containers import container_id
@@ -118,6 +119,11 @@ class Grounds:
     lines: int
     is_whole: bool = True
 
+    @property
+    def tested_nothing(self) -> bool:
+        """Whether no rule decided anything that was returned or seen, to the last line."""
+        return self.is_whole and not self.rules
+
 
 def grounds(header: Header, lines: Iterable[TraceLine], rules: Rulebook) -> Grounds | None:
     """What a trace shows that conforms, as far as it can be told at little cost.
@@ -130,8 +136,24 @@ def grounds(header: Header, lines: Iterable[TraceLine], rules: Rulebook) -> Grou
     for mode in (SearchMode.LIKELY, SearchMode.FEW):
         found = _grounds(Follower(header, rules, mode=mode), lines, header.skew)
         if found is not None:
-            return found if found.rules or found.is_whole else None
+            return found if found.rules or found.is_whole else _with_the_rest(found, lines)
     return None
+
+
+def _with_the_rest(found: Grounds, lines: Iterable[TraceLine]) -> Grounds:
+    """The first lines have tested nothing; nor has the whole, if no other says what came out."""
+    number = found.lines
+    for line in islice(lines, number, None):
+        if _says_a_status(line) or (line.observed and any(_looked_at(line.observed))):
+            return found
+        number += 1
+    return Grounds((), (), number)
+
+
+def _says_a_status(line: TraceLine) -> bool:
+    """Whether a line says what the cluster service answered; Windows answers the other calls."""
+    of_windows = isinstance(line.event, RegistryWrite | Hindrance | CryptGenKey)
+    return line.returned is not None and not of_windows
 
 
 def _grounds(follower: Follower, lines: Iterable[TraceLine], skew: float | None) -> Grounds | None:
@@ -163,8 +185,7 @@ def _grounds(follower: Follower, lines: Iterable[TraceLine], skew: float | None)
 
 def _decided(candidate: Candidate, line: TraceLine) -> Iterator[RuleID]:
     """The rules that decided what a line returned, and what was seen after it."""
-    of_windows = isinstance(line.event, RegistryWrite | Hindrance | CryptGenKey)
-    if line.returned is not None and candidate.outcome is not None and not of_windows:
+    if _says_a_status(line) and candidate.outcome is not None:
         yield candidate.outcome.rule
     for place in () if line.observed is None else _looked_at(line.observed):
         if _is_decided(candidate, place):

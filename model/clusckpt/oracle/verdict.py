@@ -7,7 +7,7 @@ from typing import Final
 
 from clusckpt.core.names import fold
 from clusckpt.core.rules import Part
-from clusckpt.files.trace_file import status_number
+from clusckpt.files.trace_line import status_number
 from clusckpt.oracle.blame import (
     NO_COPY,
     Mismatch,

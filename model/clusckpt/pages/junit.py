@@ -66,7 +66,10 @@ def _add(suite: ET.Element, judged: Judged) -> None:
         failure = ET.SubElement(case, "failure", type=first.rule.value, message=clean(message))
         failure.text = told
     if judgement.kind in OPEN_KINDS:
-        kind, message = judgement.kind.value, deciding.decisive or "the documents do not rule it out"
+        kind, message = (
+            judgement.kind.value,
+            deciding.decisive or "the documents do not rule it out",
+        )
         ET.SubElement(case, "error", type=kind, message=clean(message)).text = told
     rests = (f"{heading}: {told}" for heading, told in resting_on(judged.grounds))
     out = (*_readings(judgement), *rests, *judged.advice)

@@ -7,7 +7,7 @@ from typing import Any, Final
 import msgspec
 
 from clusckpt.core.registry import described_seen, described_value
-from clusckpt.files.trace_file import status_number
+from clusckpt.files.trace_line import status_number
 from clusckpt.files.wording import escaped
 from clusckpt.importers.logs.findings import KEEP_THE_KEY
 from clusckpt.oracle import WINDOWS_READINGS, Judgement, JudgementKind, Report, Violation
@@ -263,9 +263,9 @@ def resting_on(found: Grounds | None) -> Iterator[tuple[str, str]]:
     """
     if found is None:
         return
-    if found.rules:
-        extent = f" (the first {found.lines} lines)" if not found.is_whole else ""
-        yield "seen to hold", f"{', '.join(found.rules)}{extent}"
+    if not found.tested_nothing:
+        part = "" if found.is_whole else f" (the first {found.lines} lines)"
+        yield "seen to hold", f"{', '.join(found.rules) or 'nothing'}{part}"
     else:
         told = "nothing; no line says what came back or was seen of what the rules decide"
         yield "seen to hold", told

@@ -7,7 +7,8 @@ from contextlib import contextmanager
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.sources import FileLine
 from clusckpt.files.trace_checks import ClusterNames
-from clusckpt.files.trace_file import dump_trace, line_of
+from clusckpt.files.trace_file import dump_trace
+from clusckpt.files.trace_line import line_of
 from clusckpt.oracle import Judgement, JudgementKind, Report
 from clusckpt.oracle.evidence import consistent_readings
 from clusckpt.oracle.library import checked_header, needs_list, rulebook

@@ -5,7 +5,7 @@ from typing import Final, cast
 
 from clusckpt.files.conversion import plain
 from clusckpt.files.sources import Fault, FileLine
-from clusckpt.files.trace_file import CALLS
+from clusckpt.files.trace_line import CALLS
 from clusckpt.files.wording import did_you_mean, listed, quoted, shown
 from clusckpt_spec.formats.events import AnyEvent, Event
 from clusckpt_spec.formats.trace import Moment, Observation

@@ -4,7 +4,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from clusckpt.files.trace_checks import ClusterNames, event_faults, header_faults
-from clusckpt.files.trace_file import CALLS
+from clusckpt.files.trace_line import CALLS
 from clusckpt.testkit.conformance import Program
 from clusckpt.testkit.conformance.catalogue import CATALOGUE
 from clusckpt.testkit.conformance.program import shortened

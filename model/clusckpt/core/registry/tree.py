@@ -35,8 +35,9 @@ class RegistryKey(Struct, frozen=True, cache_hash=True, gc=False):
         """This key with a value set; a value that is there keeps the case of its name."""
         name = fold(value.name)
         known = self.values.get(name)
-        named = value if known is None else Value(known.name, value.type, value.content)
-        return RegistryKey(self.values.insert(name, named), self.subkeys)
+        if known is not None and known.name != value.name:
+            value = Value(known.name, value.type, value.content)
+        return RegistryKey(self.values.insert(name, value), self.subkeys)
 
     def without_value(self, name: str) -> RegistryKey:
         """This key without the value of that name, if it has one."""

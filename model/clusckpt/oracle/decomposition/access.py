@@ -4,8 +4,8 @@ What is left of the line is the same for many lines, whatever values they write,
 same states.
 """
 
-from collections.abc import Container, Iterator, Sequence
-from typing import Final, NamedTuple
+from collections.abc import Container, Iterable, Iterator, Sequence
+from typing import Final
 
 import msgspec
 from msgspec.structs import replace
@@ -33,7 +33,7 @@ from clusckpt_spec.formats.trace import Observation, ObservedKey, ObservedTree
 from clusckpt_spec.formats.values import WrittenValue
 
 
-class Place(NamedTuple):
+class Place(msgspec.Struct, frozen=True, cache_hash=True):
     """A key of a node, or in the stored copy that a resource has of a root."""
 
     owner: Folded
@@ -48,25 +48,34 @@ class Place(NamedTuple):
         return copy if isinstance(copy, RegistryKey) else None
 
 
-class Look(NamedTuple):
+class Look(msgspec.Struct, frozen=True):
     """A place that somebody looked at, and what was there, with numbers for contents."""
 
     place: Place
     seen: tuple[tuple[Folded, int | Content | None], ...] | None
 
-    def shows(self, key: RegistryKey | None, contents: Sequence[Content]) -> bool:
-        """Whether a key is as it was seen, given the contents for the numbers."""
-        if key is None or self.seen is None:
-            return key is None and self.seen is None
-        for name, content in self.seen:
-            value = key.values.get(name)
-            there = None if value is None else (value.type, value.content)
-            if there != (contents[content] if isinstance(content, int) else content):
-                return False
-        return True
+    def fitting(
+        self, trees: Iterable[RegistryKey], depth: int, contents: Sequence[Content]
+    ) -> list[RegistryKey]:
+        """The trees at a depth of the path that are as seen, given the contents for the numbers."""
+        found, rest = [], self.place.path[depth:]
+        for tree in trees:
+            key = find(tree, rest) if rest else tree
+            if key is None or self.seen is None:
+                if key is None and self.seen is None:
+                    found.append(tree)
+                continue
+            for name, content in self.seen:
+                value = key.values.get(name)
+                there = None if value is None else (value.type, value.content)
+                if there != (contents[content] if isinstance(content, int) else content):
+                    break
+            else:
+                found.append(tree)
+        return found
 
 
-class Access(NamedTuple):
+class Access(msgspec.Struct, frozen=True):
     """What a part has to do with a line: the key that may change, the looks, and all the rest.
 
     The tree that changes with the key begins at `depth`, and `shared` keys over it belong to no
@@ -172,7 +181,7 @@ def changed(tree: RegistryKey | None, path: Path, event: AnyEvent) -> RegistryKe
         path: where in the tree the key of the event is.
         event: what happens.
     """
-    there = None if tree is None else find(tree, path)
+    there = find(tree, path) if tree and path else tree
     match event:
         case events.RegSetValueEx():
             key = (there or EMPTY_KEY).with_value(value_of(event.name, event.value))
@@ -184,4 +193,4 @@ def changed(tree: RegistryKey | None, path: Path, event: AnyEvent) -> RegistryKe
             return delete_key(tree, path) if path else None
         case _:
             return tree
-    return put_key(tree or EMPTY_KEY, path, key)
+    return put_key(tree or EMPTY_KEY, path, key) if path else key

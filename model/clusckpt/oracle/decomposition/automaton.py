@@ -11,10 +11,12 @@ Where many trees stand in many states, the same set hardly comes back. There the
 from collections.abc import Collection, Container, Iterable, Iterator, Sequence
 from dataclasses import dataclass, field
 from itertools import islice, product
-from typing import Final, NamedTuple
+from typing import Final
+
+from msgspec import Struct
 
 from clusckpt.core.names import FoldedPath, fold_path
-from clusckpt.core.registry import EMPTY_KEY, RegistryKey, find
+from clusckpt.core.registry import EMPTY_KEY, RegistryKey
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.rules.restore import replaced
 from clusckpt.files.line_contents import Content, as_written, numbered_line, with_contents
@@ -45,7 +47,7 @@ Held = dict[RegistryKey, None]
 """The trees that a number may be, the latest last; no two numbers have one in common."""
 
 
-class Spot(NamedTuple):
+class Spot(Struct, frozen=True, cache_hash=True):
     """Where a path ends in a state: at the number of a tree, or without one, at some depth."""
 
     number: int | None
@@ -62,14 +64,14 @@ class PartSet:
 
     `after` knows a line by all of it that does not depend on trees, and by what it does to them or
     which of them fit it. `apart` has the set in which some trees of a number have another one.
-    `written` and `seen` are the spots of places before an event, and in each of the candidates.
+    `written` and `seen` are the spots of places before an event, and after it.
     """
 
     candidates: tuple[Candidate, ...]
     after: "dict[object, Edge]" = field(default_factory=dict)
     apart: "dict[int, Edge]" = field(default_factory=dict)
     written: dict[Place, tuple[Spot, ...]] = field(default_factory=dict)
-    seen: dict[Place, tuple[Spot | None, ...]] = field(default_factory=dict)
+    seen: dict[Place, tuple[Spot, ...]] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,7 +85,7 @@ class Edge:
     numbers: tuple[tuple[int, ...], ...]
 
 
-class Known(NamedTuple):
+class Known(Struct, frozen=True):
     """What is known of one part: its set, and what each number may be; None without numbers."""
 
     set: PartSet
@@ -175,7 +177,7 @@ class Automaton:
         if before.held is None:
             return self._after_as_written(before.set, access.stop, line)
         held = before.held
-        effects: list[object] = []
+        key: tuple[object, ...] = (access.key,)
         for spot in spots:
             made = _made(held, spot, access, line.event)
             if made is None:
@@ -184,8 +186,7 @@ class Automaton:
             held, at = _with(tree, held)
             if tree is not None and len(held[at]) > 1:
                 return self.after(self._told_apart(before, at, [tree]), access, line)
-            effects += spot, at, missing
-        key = access.key, *effects
+            key += spot, at, missing
         there = before.set.after.get(key)
         if there is None:
             found = self._learnt(before, held, access, line)
@@ -210,33 +211,31 @@ class Automaton:
             return ()
         if place not in before.written:
             every = reached(before.candidates, self._rules, self._mode)
-            spots = {spot: None for one in every if (spot := _spot(one, place))}
+            spots = _spots(every, place)
             if any(spot.depth < access.shared for spot in spots):
                 raise CreatesAbove
-            before.written[place] = tuple(spots)
+            before.written[place] = spots
         return before.written[place]
 
     def _after_look(self, before: Known, look: Look, contents: Sequence[Content]) -> Known | None:
         """The same without the candidates that do not have what was seen at a place."""
         there, held, place = before.set, before.held or (), look.place
         if place not in there.seen:
-            there.seen[place] = tuple(_spot(one, place) for one in there.candidates)
-        fitting: dict[Spot | None, bool] = {None: True}
+            there.seen[place] = _spots(there.candidates, place)
+        unfitting: tuple[Spot, ...] = ()
         for spot in there.seen[place]:
-            if spot is None or spot in fitting:
-                continue
-            trees, rest = _trees(held, spot), place.path[spot.depth :]
-            fit = [one for one in trees if look.shows(find(one, rest), contents)]
-            if spot.number is not None and 0 < len(fit) < len(trees):
+            trees = _trees(held, spot)
+            fit = look.fitting(trees, spot.depth, contents)
+            if not fit:
+                unfitting += (spot,)
+            elif spot.number is not None and len(fit) < len(trees):
                 apart = self._told_apart(before, spot.number, fit)
                 return self._after_look(apart, look, contents)
-            fitting[spot] = bool(fit)
-        if all(fitting.values()):
+        if not unfitting:
             return before
-        key = place, tuple(fitting.values())
+        key = place, unfitting
         if key not in there.after:
-            every = zip(there.candidates, there.seen[place], strict=True)
-            left = [one for one, spot in every if fitting[spot]]
+            left = [one for one in there.candidates if _spot(one, place) not in unfitting]
             if not left:
                 return None
             there.after[key] = self._edge(left)
@@ -363,6 +362,10 @@ def _spot(candidate: Candidate, place: Place) -> Spot | None:
     return Spot(number_in(tree), depth)
 
 
+def _spots(candidates: Iterable[Candidate], place: Place) -> tuple[Spot, ...]:
+    return tuple({spot: None for one in candidates if (spot := _spot(one, place))})
+
+
 def _trees(held: Sequence[Held], spot: Spot) -> Collection[RegistryKey]:
     """What may be at a spot; a key without a number holds nothing."""
     return (EMPTY_KEY,) if spot.number is None else held[spot.number]
@@ -374,9 +377,12 @@ def _made(
     """What an event makes of the tree at a spot, and how many keys; None if that is not certain."""
     if spot.depth < access.depth:
         return access.made(None, event)
-    first, *others = _trees(held, spot)
-    made = access.made(first, event)
-    return None if others and any(access.made(one, event) != made for one in others) else made
+    made: tuple[RegistryKey | None, int] | None = None
+    for tree in _trees(held, spot):
+        other, made = made, access.made(tree, event)
+        if other is not None and other != made:
+            return None
+    return made
 
 
 def _with(tree: RegistryKey | None, held: tuple[Held, ...]) -> tuple[tuple[Held, ...], int]:

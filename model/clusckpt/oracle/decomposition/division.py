@@ -103,9 +103,8 @@ class Division:
         if after is None:
             return self._broken(line, [one.stop.part for one in route], earlier)
         self._followed += 1
-        for there, one in zip(route, after, strict=True):
-            self._parts[there.stop.part] = one
-            self._reached[there.stop.part] = self._followed
+        for part, known in after:
+            self._parts[part], self._reached[part] = known, self._followed
         if self._automaton.is_full:
             self._forget()
         return None, None
@@ -119,14 +118,14 @@ class Division:
         self._routes[told.key] = found
         return found
 
-    def _after(self, route: Iterable[Access], line: TraceLine) -> list[Known] | None:
+    def _after(self, route: Iterable[Access], line: TraceLine) -> list[tuple[int, Known]] | None:
         """What is known of the parts on a route after a line; None if it does not fit one."""
         found = []
         for one in route:
             after = self._automaton.after(self._parts[one.stop.part], one, line)
             if after is None:
                 return None
-            found.append(after)
+            found.append((one.stop.part, after))
         return found
 
     def _broken(

@@ -109,7 +109,8 @@ class PartwiseFollower(Follower):
         self._explained += not self._violations
         if candidates is not None:
             self.candidates, self._division = candidates, None
-        self._divide_again()
+        if candidates is not None or violation is not None:
+            self._divide_again()
 
     def _lose(self, reason: Exception, line: TraceLine) -> None:
         """Where states are no longer few, likely ones are followed from there on."""

@@ -9,7 +9,7 @@ from clusckpt.core.names import fold
 from clusckpt.core.rules import Rulebook
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_checks import ClusterNames, event_faults
-from clusckpt.files.trace_file import parse_line
+from clusckpt.files.trace_line import parse_line
 from clusckpt.testkit.conformance.judged_run import Execution, JudgedRun
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.watching import decisive_parts, wanted

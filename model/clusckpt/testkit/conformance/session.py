@@ -12,7 +12,7 @@ import msgspec
 from clusckpt.core.rules import Rulebook, rulebook
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_checks import ClusterNames, event_faults, header_faults
-from clusckpt.files.trace_file import CALLS
+from clusckpt.files.trace_line import CALLS
 from clusckpt.files.wording import closest, quoted
 from clusckpt.files.writing import make_folder, write_file
 from clusckpt.oracle import Judgement, Report, VerdictKind, for_products, replay

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from clusckpt.core.registry import described_value
-from clusckpt.files.trace_file import status_number
+from clusckpt.files.trace_line import status_number
 from clusckpt.oracle import Violation
 from clusckpt.oracle.verdict import status_name
 from clusckpt.pages.sentences import reasons, told

@@ -12,14 +12,16 @@ that differ in nothing but a value only the last ones are kept at first, and of 
 connected with the violating part of the last line.
 """
 
-from collections import Counter
+from collections import defaultdict, deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from itertools import chain
 from typing import Final
 
 import msgspec
 
+from clusckpt.core.names import fold
 from clusckpt.core.rules import Rulebook
 from clusckpt.oracle import VerdictKind, Violation
 from clusckpt.oracle.decomposition import PartwiseFollower
@@ -41,7 +43,7 @@ from clusckpt.testkit.slicing.trials import (
     without,
 )
 from clusckpt_spec.formats.adapter import ResetParams
-from clusckpt_spec.formats.events import RegSetValueEx
+from clusckpt_spec.formats.events import AnyEvent, RegSetValueEx
 from clusckpt_spec.formats.trace import Header, Trace, TraceLine
 
 SHORT: Final = 50
@@ -51,19 +53,27 @@ MORE: Final = 8
 """Of equal events the last one is kept at first, and so many times as many if that is too few."""
 
 
-def rough_cuts(header: Header, lines: Lines, violation: Violation) -> Iterator[Cut]:
+RECENT: Final = MORE * MORE
+"""The whole trace is held in memory only if so many of each event are needed."""
+
+
+def rough_cuts(header: Header, trace: Iterable[TraceLine], violation: Violation) -> Iterator[Cut]:
     """Parts of a trace that may break the same rule, the shortest first.
 
     Args:
         header: the cluster at the start.
-        lines: the trace; its last line breaks the rule.
-        violation: what that line violates.
+        trace: its lines, which may be gone through twice.
+        violation: the first one of the trace.
     """
+    lines = latest(_up_to(trace, violation.line), RECENT)
     told, most = violating_part(lines[-1], violation), 1
     while len(lines) > SHORT and len(kept := latest(lines, most)) < len(lines):
-        for near, (*earlier, last) in connected(header, kept, told):
-            yield near, (*map(without_contents, earlier), last)
+        for some in (*_of_one_value(kept, told), kept):
+            for near, (*earlier, last) in connected(header, some, told):
+                yield near, (*map(without_contents, earlier), last)
         most *= MORE
+        if most == RECENT:
+            lines = tuple(_up_to(trace, violation.line))
     for near, found in connected(header, lines, told):
         *earlier, last = found
         if len(found) > SHORT:
@@ -71,7 +81,20 @@ def rough_cuts(header: Header, lines: Lines, violation: Violation) -> Iterator[C
         yield near, found
 
 
-def latest(lines: Lines, most: int) -> Lines:
+def _of_one_value(lines: Lines, violating: TraceLine) -> Iterator[Lines]:
+    """The lines without writes of other values, if a single one contradicts the rules."""
+    match list(parts(violating)):
+        case [("registry", _, _, name) | ("stored", _, _, _, name) as part]:
+            *earlier, last = lines
+            kept = (
+                line
+                for line in earlier
+                if not isinstance(line.event, RegSetValueEx) or fold(line.event.name) == fold(name)
+            )
+            yield (*kept, only(last, [part, *filter(is_lifecycle, parts(last))]))
+
+
+def latest(lines: Iterable[TraceLine], most: int) -> Lines:
     """The lines without events that happen so many times later on, with whatever value.
 
     >>> from clusckpt_spec.formats.events import NodeCrash, RegSetValueEx
@@ -81,17 +104,13 @@ def latest(lines: Lines, most: int) -> Lines:
     >>> [line.number for line in latest(lines, 1)]
     [3, 4]
     """
-    counted: Counter[bytes] = Counter()
-    found = []
-    for line in reversed(lines):
+    kept: dict[AnyEvent, deque[tuple[int, TraceLine]]] = defaultdict(lambda: deque(maxlen=most))
+    for at, line in enumerate(lines):
         event = line.event
         if isinstance(event, RegSetValueEx):
             event = msgspec.structs.replace(event, value=0)
-        same = msgspec.msgpack.encode(event)
-        counted[same] += 1
-        if counted[same] <= most:
-            found.append(line)
-    return tuple(reversed(found))
+        kept[event].append((at, line))
+    return tuple(line for _, line in sorted(chain.from_iterable(kept.values())))
 
 
 def violating_part(line: TraceLine, violation: Violation) -> TraceLine:
@@ -147,8 +166,8 @@ def sliced(
         NotViolated: if this is not the first violation of the trace under this reading.
     """
     trials = Trials(rules, violation, most_work, progress)
-    slicer = _Slicer(trials, header, _up_to(lines, violation.line))
-    slicer.cut_roughly()
+    trace = tuple(_up_to(lines, violation.line)) if isinstance(lines, Iterator) else lines
+    slicer = _Slicer(trials, *_cut_roughly(trials, header, trace))
     slicer.narrow()
     is_shortest = slicer.has_finished()
     renumbered = tuple(
@@ -164,12 +183,21 @@ def sliced(
     )
 
 
-def _up_to(lines: Iterable[TraceLine], number: int) -> Lines:
-    found: list[TraceLine] = []
+def _cut_roughly(trials: Trials, header: Header, trace: Iterable[TraceLine]) -> Cut:
+    """The first rough cut that breaks the same rule, or else the trace up to its violation."""
+    trials.last_work = trials.wanted.line
+    with suppress(Spent):
+        for cut in rough_cuts(header, trace, trials.wanted):
+            if trials.violates_the_same(*cut):
+                return cut
+    return header, tuple(_up_to(trace, trials.wanted.line))
+
+
+def _up_to(lines: Iterable[TraceLine], number: int) -> Iterator[TraceLine]:
     for line in lines:
-        found.append(line)
+        yield line
         if line.number == number:
-            return tuple(found)
+            return
     message = f"the trace has no line {number}; slice the trace in which the violation was found"
     raise NotViolated(message)
 
@@ -203,16 +231,6 @@ class _Slicer:
         except Spent:
             return False
         return True
-
-    def cut_roughly(self) -> None:
-        """Take the first rough cut that breaks the same rule."""
-        self._trials.last_work = len(self.lines)
-        cuts = rough_cuts(self.header, self.lines, self._trials.wanted)
-        with suppress(Spent):
-            self.header, self.lines = next(
-                (cut for cut in cuts if self._trials.violates_the_same(*cut)),
-                (self.header, self.lines),
-            )
 
     def narrow(self) -> None:
         """Keep as little as possible of the contents that were seen in the last line."""

@@ -29,11 +29,11 @@ _LEVELS: Final = {
     "groups": 1,
     "checkpoints": 1,
     "backup_files": 1,
-    "registry": 2,
+    "registry": 3,
     "containers": 2,
-    "stored": 3,
+    "stored": 4,
 }
-"""How many names lead to one thing; a key counts as one, with all its values."""
+"""How many names lead to one thing; each value of a key is one."""
 
 _LIFECYCLE: Final = frozenset({"returned", "states", "owners", "groups"})
 
@@ -47,9 +47,9 @@ def parts(line: TraceLine) -> Iterator[Part]:
     """Everything that a line says of what came out.
 
     >>> from clusckpt_spec.formats.events import NodeCrash
-    >>> seen = Observation({"A": "Failed"}, registry={"N2": {"Software": {"v": 1, "w": None}}})
+    >>> seen = Observation({"A": "Failed"}, registry={"N2": {"Software": {"v": 1}}})
     >>> list(parts(TraceLine(2, NodeCrash("N1"), 0, seen)))
-    [('returned',), ('states', 'A'), ('registry', 'N2', 'Software')]
+    [('returned',), ('states', 'A'), ('registry', 'N2', 'Software', 'v')]
     """
     if line.returned is not None:
         yield RETURNED

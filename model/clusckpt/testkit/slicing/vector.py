@@ -7,7 +7,7 @@ import msgspec
 
 from clusckpt.core.registry import value_of
 from clusckpt.core.rules import Rulebook
-from clusckpt.files.trace_file import status_number
+from clusckpt.files.trace_line import status_number
 from clusckpt.pages.sentences import Slice
 from clusckpt.testkit.slicing.trials import RETURNED, parts
 from clusckpt.testkit.vectors.cases import Returned, Told, identified, statuses

@@ -24,7 +24,7 @@ from clusckpt.core.steps import Outcome, internal_events, step
 from clusckpt.core.steps.restoring import TooManyOrders
 from clusckpt.files.sources import Found, spelled
 from clusckpt.files.trace_checks import ClusterNames, event_faults, header_faults
-from clusckpt.files.trace_file import CALLS
+from clusckpt.files.trace_line import CALLS
 from clusckpt.testkit.systems.model_view import StateView, observation_of
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
 from clusckpt_spec.api.control_codes import UnknownControlCode
