@@ -59,6 +59,22 @@ def test_options() -> None:
     )
 
 
+@pytest.mark.parametrize(
+    ("options", "cause"),
+    [
+        ("--online no --then start --now N1=1", "changed while stopped"),
+        ("--online no --then start --now N1=1 --now N2=1", "changed while stopped"),
+        ("--running-on N2 --now N1=2 --now N2=1", "changed elsewhere"),
+        ("--running-on N2 --then failover --now N1=1 --now N2=1", "changed elsewhere"),
+    ],
+)
+def test_nobody_need_say_what_it_should_be(options: str, cause: str) -> None:
+    """A value that every node has is the wrong one, or nobody would ask."""
+    result = ran("--changed-on", "N1", *options.split(), "--format", "json")
+
+    assert json.loads(result.stdout)["causes"] == [cause]
+
+
 def test_a_saved_copy(tmp_path: Path) -> None:
     """A saved copy is held against what the node has, and becomes a file for reg import."""
     written = tmp_path / "saved.reg"

@@ -56,12 +56,14 @@ def told_by_options(
         typer.BadParameter: if something is no value of a node, or no key of the computer.
     """
     told = Told(names=_with_key(names), running=running, then=then, listed=listed)
+    values = dict(map(_value_of_node, now))
     if running_on and names.changed_on and fold(running_on) != fold(names.changed_on):
+        lost = _seen_now(told, values, right).lost if values else Seen.WRONG
         apart = replace(told.names, other=running_on)
         elsewhere = frozenset({Cause.CHANGED_ELSEWHERE})
-        return replace(told, names=apart, lost=Seen.WRONG, points_to=elsewhere)
-    if now:
-        return _seen_now(told, dict(map(_value_of_node, now)), right)
+        return replace(told, names=apart, lost=lost, points_to=elsewhere)
+    if values:
+        return _seen_now(told, values, right)
     return replace(told, lost=Seen.WRONG) if then else told
 
 
@@ -82,10 +84,13 @@ def _value_of_node(written: str) -> tuple[str, str]:
 
 
 def _seen_now(told: Told, now: Mapping[str, str], right: str | None) -> Told:
-    """What follows from the values that nodes have; unless told, the changed one is right."""
+    """What follows from the values that nodes have; unless told, the changed one is right.
+
+    If all have the same, and somebody asks all the same, it is wrong everywhere.
+    """
     first = told.names.changed_on or next(iter(now))
     by_node = {fold(node): value for node, value in now.items()}
-    if right is None:
+    if right is None and len(set(now.values())) > 1:
         right = by_node.get(fold(first), "")
     wrong = [node for node, value in now.items() if value != right]
     if not wrong:

@@ -1,5 +1,13 @@
 # Further calls, by what each comes to. Many showed a kind of wording that was missing.
 changed while stopped:
+- We upgraded the application on both nodes with the role offline. When it came online the version
+  number in the registry went back to the old one.
+- I turned on Force Encryption yesterday. Today the clustered instance is failed on both nodes.
+  Setting ForceEncryption to 0 does not help, it is 1 again after each try.
+- The service pack fails on our cluster with an invalid default data path. I corrected the path
+  in the registry, ran setup again, and the old path is back.
+- We ran the Exchange Performance Optimizer on the cluster. It stopped the services and moved
+  the logs. Afterwards the store looks for them in the old place.
 - The backup client's password on our clustered scheduler keeps getting lost. I set it with the tool,
   bring the service online in the cluster, and it asks for the password again.
 - I ran the vendor's optimizer, which stops the mail services, moves the database paths and starts them
@@ -48,6 +56,12 @@ changed while stopped:
 - 'Somebody set the clustered service to Disabled in services.msc. I can''t get rid of it: Manual turns
   into Disabled as soon as the cluster tries to bring it up.'
 open:
+- We added a third node. SQL Server starts on the two old ones but on the new one it listens on
+  a different port.
+- I set up a generic service in the cluster. It keeps its settings in the registry, and on the
+  second node it starts with defaults.
+- Our deployment script writes the app's registry settings with PowerShell. Since we use it, nothing
+  we change arrives on the other node any more, although the key is in the checkpoint list.
 - After failing over to the second node our application has lost its license key setting. On the first
   node it's all there.
 - The ODBC data source we created exists on only one of the two cluster nodes, so reports fail after every
@@ -98,6 +112,10 @@ not put back:
 - 'The network name resource fails to come online on the new node: it says the crypto checkpoint could
   not be restored, event 1121.'
 not yet there:
+- I changed the audit level on the node that owns SQL Server. The standby still has the old value
+  in its registry. We haven't failed over yet.
+- I added a trace flag on the active node. On the passive node regedit doesn't show it. Is replication
+  broken?
 - I changed the audit level of our clustered database this morning. The passive node still shows the previous
   level in the registry. Is replication broken?
 - Do settings of a clustered instance replicate right away? I raised the number of error logs, but the
@@ -142,6 +160,9 @@ replicas:
 - linked servers do not exist on the other replica
 - New logins don't show up on the readable secondary of our availability group.
 files:
+- SQL won't start on node 2 because the tempdb folder on the local SSD doesn't exist there.
+- Reports that users uploaded yesterday vanished after the failover. When we failed back they
+  were there again.
 - I edited web.config on our IIS cluster, and after failover the site uses the old one.
 - We keep the settings in an ini file in Program Files. After failover the application uses old settings.
 - Files on the D drive of node 1 are not on node 2.
@@ -172,6 +193,7 @@ cluster database:
 - quorum witness setting lost
 - The dependency between disk and network name disappeared.
 other cluster:
+- Our DHCP failover partner does not have the reservations that I made on the first server.
 - Our Kubernetes pods lose their environment settings after every restart.
 - my postgres patroni cluster lost its config after failover
 - docker swarm service lost its configuration after restart
@@ -194,6 +216,10 @@ not a checkpoint:
 - Patching our two-node cluster took all night. Is that normal?
 - The dashboard says one node is paused.
 bound:
+- The app stores an encrypted password in the registry. After each failover we must type it in
+  again, in either direction.
+- The licence is tied to the hardware. I activate it on node A, fail over, and have to activate
+  it on B. Back on A it is invalid again.
 - The encryption key of our clustered reporting service has to be restored on every failover, and then
   the other server has the same problem.
 - Each time the role changes sides I have to re-enter the encrypted connection password; after that the
@@ -205,6 +231,8 @@ bound:
 - The report server asks for its encryption key after each change of hosts. I load the key, it's happy,
   and then the neighbour has lost it.
 shared:
+- We have two SQL instances on the cluster that both use the same Key Vault connector. When one
+  fails over to the other's node, the other loses access to its keys.
 - We have two SQL instances. When the second instance fails over to the node of the first, the first one
   suddenly has the other's encryption provider settings.
 - Instance B was moved onto the node where instance A runs and A's settings got replaced by B's.
@@ -213,6 +241,8 @@ shared:
 - We have two SQL instances on the cluster using Azure Key Vault. When both end up on the same node, one
   of them loses access to its keys.
 not saved yet:
+- We changed a setting and two seconds later the node bluescreened. On the other node the setting
+  has its old value.
 - The admin changed a registry setting and a few seconds later the server lost power. On the other node
   the old value is active.
 - I changed a setting and ten seconds later the node blue-screened. On the other node the setting is the
@@ -234,12 +264,16 @@ started outside:
 - SQL starts fine from the command line after my fix, but through the cluster manager it fails with the
   old path.
 changed elsewhere:
+- My colleague edited the registry on node B while SQL was running on node A. After the failover
+  his edit was gone.
 - I changed the registry value on the passive node, then failed over to it, and my change was gone.
 - After installing a cumulative update on the passive node and failing over, the version number in the
   registry is the old one again.
 - I was logged on to node 2 and changed the timeout in regedit. The role was running on node 1. After
   moving it to node 2 the timeout is the old one.
 resource made anew:
+- We dropped the SQL Server resource by mistake and created it again by hand. Since then settings
+  no longer follow a failover.
 - We deleted the generic service resource and created it again. Since then the settings don't follow to
   the other node.
 - We rebuilt the cluster resource from scratch last month. Now settings no longer follow it to the other
@@ -267,3 +301,16 @@ in memory:
 made anew:
 - The event log is full of event 1080 every few seconds, the cluster could not write a checkpoint file.
   Exchange seems to run fine.
+master key:
+- After failover SQL Server says an error occurred during service master key decryption. On the
+  first node it is fine.
+other meaning:
+- SQL Server checkpoints take very long on our cluster since the failover and the log is growing.
+- I can't delete a checkpoint of a clustered VM, it keeps coming back in Hyper-V.
+windows key:
+- We disabled TLS 1.0 in the registry. After failover the scanner finds it enabled again.
+dynamic port:
+- The SQL Server port changes after each restart. It is a named instance with dynamic ports.
+not listed:
+- Get-ClusterCheckpoint returns nothing for our SQL instance, and the nodes have different startup
+  parameters after each failover.

@@ -21,7 +21,8 @@ OTHER_CLUSTER: Final = Kind(
     words=(
         r"kubernetes|k8s|pods?\b|docker|openshift|linux|ubuntu|red ?hat|pacemaker|corosync|galera|"
         r"patroni|hadoop|elasticsearch|cassandra|mongodb|redis|rabbitmq|"
-        r"(?:vsphere|vmware|esxi?|proxmox|nutanix) (?:ha )?cluster"
+        r"(?:vsphere|vmware|esxi?|proxmox|nutanix) (?:ha )?cluster|nlb\b|"
+        r"dhcp failover (?:partner|relation)"
     ),
     because="only the failover clusters of Windows Server keep such copies of registry keys",
     likely="Another kind of cluster has other rules, which are not known here.",
@@ -35,6 +36,22 @@ NO_CLUSTER: Final = replace(
     OTHER_CLUSTER,
     words=r"no cluster\b(?! \w)|(?:is|are) not (?:clustered|(?:in|part of) a cluster)",
     likely="A policy, a start-up script or the program itself may write the setting.",
+)
+OTHER_MEANING: Final = Kind(
+    words=(
+        r"(?:vm|virtual machine|hyper-v) checkpoint|"
+        r"(?<!registry )checkpoints? (?:of|on|in) [\w ]{0,20}\b(?:vms?|virtual machines?)\b|"
+        r"checkpoints? (?:takes?|(?:is|are) slow|duration|interval)|indirect checkpoint"
+    ),
+    because="Hyper-V and SQL Server use the same word for something else",
+    likely="There it is a snapshot of a virtual machine, or the writing of a database to its disk.",
+    good="Not known here.",
+    now=(
+        Instruction("Use the tools of that product; leave the cluster's checkpoint lists alone."),
+    ),
+    avoid="That depends on the cause.",
+    ask="Is a setting in the registry of a node part of it?",
+    also_in_registry=True,
 )
 MANUAL_START: Final = Kind(
     words=r"automatic\b.{0,100}\bmanual\b",
@@ -141,6 +158,54 @@ SHARE: Final = Kind(
         "later versions keep shares in another way."
     ),
     ask="Which version of Windows is it, and is it about the share or about the files in it?",
+)
+WINDOWS_KEY: Final = Kind(
+    words=r"schannel|cipher|(?:tls|ssl) ?v?[123]\b",
+    because="such keys belong to Windows on each node, and follow no service unless listed",
+    likely="Most likely only one of the nodes was changed.",
+    good="On the node where it was set.",
+    now=(
+        Instruction(
+            "See that the key is not on a list; if it is, ask again with --on-list yes.",
+            ("Get-ClusterCheckpoint | Format-List",),
+        ),
+        Instruction("Set it on every node alike, best by a script or a group policy."),
+    ),
+    avoid="Prepare all nodes alike, and compare them before a planned failover.",
+    ask="Is it still there on the node where it was set?",
+    also_in_registry=True,
+    then=_MOVED,
+)
+DYNAMIC_PORT: Final = Kind(
+    words=r"(?:with|uses?|using) (?:a )?dynamic (?:tcp )?port",
+    because="SQL Server may choose a dynamic port anew at each start",
+    likely="That is so on a single computer too.",
+    good="There is none, until you choose one.",
+    now=(
+        Instruction("Set a fixed port, on the node where the service is running and while it is."),
+    ),
+    avoid="Give clustered instances fixed ports.",
+    ask="Had somebody set a fixed port before, perhaps while the service was stopped?",
+    also_in_registry=True,
+)
+MASTER_KEY: Final = Kind(
+    words=r"service master key",
+    because="the key is in a database, but what protects it belongs to a node and an account",
+    likely="Perhaps the account of the service was changed, or the node is new.",
+    good="On the node where it still works, and in a backup of the key.",
+    now=(
+        Instruction("On the node where it works, save it first: BACKUP SERVICE MASTER KEY."),
+        Instruction(
+            "Compare the account of the service on the nodes, and look for key containers here.",
+            ("Get-ClusterCheckpoint | Format-List",),
+        ),
+        Instruction(
+            "Do not regenerate or restore the key with FORCE: what it protects may be lost."
+        ),
+    ),
+    avoid="Keep a backup of the key, and change the account in SQL Server Configuration Manager.",
+    ask="Was the account changed, and does the System log have an event 1121?",
+    may_be_one=True,
 )
 CERTIFICATE: Final = Kind(
     words=r"certificate|\bcerts?\b|\btls\b|\bssl\b|thumbprint|https",
@@ -298,6 +363,7 @@ FILES: Final = Kind(
     words=(
         r"(?:config\w*|ini|settings|xml|hosts|text|log) files?|\w*\.(?:ini|config|xml|conf|json|"
         r"cfg|ya?ml|txt|properties|dll|exe)\b|ntfs|applicationhost|\biis\b|drive [a-z]\b|"
+        r"(?:folder|directory) on (?:the |a )?local|uploaded|documents|attachments|"
         r"(?:folders?|director(?:y|ies)) (?:is|are|was|were|does) (?:missing|gone|empty|not)|"
         r"(?:(?:my|the|our|some|all) files?|files (?:on|in|are))\b"
         r"(?! (?:server|cluster|share|role))"
@@ -368,7 +434,7 @@ VIRTUAL_MACHINE: Final = replace(
     likely="The cluster may not know of a change that was made with another tool.",
 )
 NOTHING_TOLD: Final = Kind(
-    because="nothing that you tell is about a setting that came back, vanished or differs by node",
+    because="nothing was understood of a setting that came back, vanished or differs by node",
     likely="A service that does not work can have many causes.",
     good="Not known.",
     now=(
@@ -402,11 +468,15 @@ NOTHING_FITS: Final = Kind(
 EVERY_KIND: Final = (
     OTHER_CLUSTER,
     NO_CLUSTER,
+    OTHER_MEANING,
     CLUSTER_SERVICE,
     MANUAL_START,
     _WRITER,
     NAMED_WRITER,
     SHARE,
+    WINDOWS_KEY,
+    DYNAMIC_PORT,
+    MASTER_KEY,
     CERTIFICATE,
     ACCOUNT,
     COORDINATOR,
@@ -432,4 +502,6 @@ def kind_of(told: Told, kinds: Iterable[Kind] = EVERY_KIND) -> Kind | None:
     """
     if told.not_put_back or told.points_to & _OF_COPIES:
         return None
+    if told.listed:
+        kinds = (one for one in kinds if one is not WINDOWS_KEY)
     return next((one for one in kinds if one.explains(told)), None)

@@ -10,7 +10,7 @@ from clusckpt.design.explain.told import Then, Told
 
 _REGISTRY: Final = re.compile(
     r"regist(?:ry|er key)|regedit|\bhklm\b|hkey_local|checkpoint|start-?up param|login mode|"
-    r"authentication mode|accept\w* .{0,20}logins|windows (?:only )?logins"
+    r"\bdsns?\b|authentication mode|accept\w* .{0,20}logins|windows (?:only )?logins"
 )
 """Words of settings that are in the registry of the computer for certain."""
 

@@ -57,11 +57,20 @@ _RETURNS = re.compile(
     r"(?:when|after|on|once|if)\b.{0,20}back|"
     r"(?:gone|missing|vanish|disappear).{0,80}fail\w* ?back.{0,20}(?:is|are) (?:there|back)"
 )
+_LISTED = re.compile(
+    r"\b(?:is|are) (not )?(?:\w+ )?(?:(?:in|on) (?:the|its) "
+    r"(?:checkpoint|(?:registry )?replication) (?:list|tab)|checkpointed)\b(?![^.]*\?)"
+)
+_NO_LIST = re.compile(
+    r"(?:get-clustercheckpoint|checkpoint list) (?:\w+ )?(?:nothing|empty)|has no checkpoint"
+)
 _UNTOUCHED = re.compile(r"(?:nobody|no ?one|nothing)(?: \w+)? (?:touch|chang|edit)\w*")
 _AT_ONCE = re.compile(r"(?:seconds?|moments?|right|immediately|just|shortly) (?:after|later)")
 _CRASH = re.compile(r"crash|blue.?screen|power|died|pulled")
 _GUEST = re.compile(
     r"\b(?:both|two|they)\b[^.]{0,50}\b(?:the same (?:node|server|host)|share a node|together)|"
+    r"\b(?:two|both|several)(?: \w+){0,2} (?:instances|services|roles)\b[^.]{0,50}"
+    r"\b(?:the same|share)\b(?! (?:problem|error|cluster))|"
     r"(?:second|other) one (?:moved in|joined|c[ao]me?s? (?:over|in|to))|"
     r"(?:other|second|another) (?:instance|service|application|role|group)\b.{0,60}"
     r"(?:fail\w* ?-?over|mov\w+|c[ao]me?s?|land\w*|start\w*|same node)|"
@@ -87,7 +96,15 @@ class _Story:
         self.marks = marks_in(self.plain)
         self.signs = {one.sign for one in self.marks}
         self.points_to = pointed_to(self.plain)
-        self.apart = tells_nodes_apart(self.plain) and Cause.CHANGED_ELSEWHERE not in self.points_to
+        self.crashed = self.has(_CRASH) and self.has(_AT_ONCE)
+        if self.listed() and "script" in self.plain.split():
+            self.points_to |= {Cause.MADE_ANEW, Cause.NOT_PUT_BACK, Cause.CHANGED_WHILE_STOPPED}
+        # With these, whoever names the other node does not say that the first one is still right.
+        names_two_nodes = self.crashed or self.points_to & {
+            Cause.CHANGED_ELSEWHERE,
+            Cause.MADE_ANEW,
+        }
+        self.apart = tells_nodes_apart(self.plain) and not names_two_nodes
         self.is_not_carried = bool(self.points_to & _NOT_CARRIED or self.has(_FAILED_RESTORE))
         self.losses = self.of(*_LOST)
 
@@ -125,10 +142,18 @@ class _Story:
             alternates=Sign.ALTERNATES in self.signs or self.breaks_after_repair(),
             not_put_back=self.has(_FAILED_RESTORE),
             by_hand=False if self.has(_UNTOUCHED) else None,
-            crashed=self.has(_CRASH) and self.has(_AT_ONCE),
+            crashed=self.crashed,
+            listed=self.listed(),
             made_anew=None if Cause.RESOURCE_ANEW in self.points_to else self.has(_MADE_ANEW),
             points_to=self.points_to,
         )
+
+    def listed(self) -> bool | None:
+        """Whether the key is said to be on the checkpoint list."""
+        if self.has(_NO_LIST):
+            return False
+        found = _LISTED.search(self.plain)
+        return None if found is None else not found[1]
 
     def lost(self) -> Seen | None:
         """How the setting was found; None if nothing points to a setting.
@@ -160,7 +185,7 @@ class _Story:
         if happened:
             return _HAPPENED[self.begun(happened[-1]).sign]
         tried = any(_STARTED.search(self.plain, one.start, one.end) for one in self.of(Sign.FAILS))
-        return Then.START if tried else None
+        return Then.START if tried or self.running() is False else None
 
     def begun(self, happening: Mark) -> Mark:
         """With what a happening began: a service that went to another node is started there."""
@@ -208,6 +233,8 @@ class _Story:
 
     def breaks_after_repair(self) -> bool:
         """Whether a node was repaired, the service went back, and the first node was broken."""
+        if Cause.BOUND in self.points_to and re.search(r"\bagain\b", self.plain):
+            return True
         signs = iter([one.sign for one in self.marks])
         return all(wanted in signs for wanted in (Sign.CHANGE, Sign.BACK, Sign.FAILS))
 

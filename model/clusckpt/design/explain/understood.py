@@ -18,6 +18,7 @@ _CIRCUMSTANCES = {
     Cause.RESOURCE_ANEW: "The resource was deleted and created again.",
     Cause.OLD_BACKUP: "A backup of the cluster was restored.",
     Cause.COPY_LOST: "Files of the quorum were lost.",
+    Cause.BOUND: "The value is of use on one computer only.",
     Cause.OTHER_VIEW: "It is a 32-bit program.",
 }
 _LOST = {

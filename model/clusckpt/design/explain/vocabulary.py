@@ -105,12 +105,15 @@ PHRASES: Final[tuple[tuple[Sign, tuple[str, ...]], ...]] = (
             r"(?:is|are|says?|shows?|to|as|one|still) (?:en|dis)abled(?! again)",
             r"(?:starts?|comes? (?:up|online)|runs?) (?:anyway|all the same|nevertheless)",
             r"(?:do|should|must|need|can|how) (?:i|we)(?: \w+){0,3}",
+            r"(?<=[.!?] )(?:is|are|could|might|did) [\w ]+(?=\?)",  # a guess, and no fact
+            r"(?:no|not)(?: been)? (?:HAPPEN)\w*(?: \w+)? (?:yet|since|so far)",
         ),
     ),
     (
         Sign.ALTERNATES,
         (
             r"(?:whichever|whatever|no matter which|every) NODE WHO \w+",
+            r"again,? in (?:either|each|both) directions?",
             r"ping-?pong\w*|back and forth|see-?saw\w*|tak\w+ turns|whack-?a-?mole",
             r"(?:then|and|but|,|after that) (?:it is )?(?:the )?OTHER(?: NODE)?(?: \w+)? BREAKS",
             r"REPAIR\w*~ (?:one|either|this|here)\b.{0,40}\bBREAKS\b.{0,20}\bOTHER",
@@ -140,12 +143,12 @@ PHRASES: Final[tuple[tuple[Sign, tuple[str, ...]], ...]] = (
         (
             r"fail(?:s|ed|ing|ure)?[ -]?back",
             (
-                r"(?:MOVED|return|swing|roll|put)\w*~ back (?:to|on|onto|over)?(?: the| our)?"
-                r"(?: \w+)? ?NODE"
+                r"(?:MOVED|return|swing|roll|put)\w*~ back (?!to the OLD one)(?:to|on|onto|over)?"
+                r"(?: the| our)?(?: \w+)? ?NODE"
             ),
             (
-                r"back (?:on|to|onto) (?:the |our )?(?:FIRST|node)(?: NODE)?"
-                r"(?! SETTING| password| port| path)"
+                r"back (?:on|onto|to(?! (?:the |our )?OLD(?! node| server| host))) "
+                r"(?:the |our )?(?:FIRST|node)(?: NODE)?(?! SETTING| password| port| path)"
             ),
             r"back (?:on|to|onto) (?:node |server |host )?[a-z][\w-]*\d",
             r"(?:GO) back,? (?:and )?(?:the )?FIRST NODE",
@@ -232,6 +235,7 @@ PHRASES: Final[tuple[tuple[Sign, tuple[str, ...]], ...]] = (
             r"(?:it|group|role|service|instance) moves?d?",
             r"(?:chang(?:es?|ed|ing)|switch(?:es)?) (?:of )?(?:NODE|sides|owners?)",
             r"(?:ran|runs|started?|came up) there",
+            r"on (?:the |our )?OTHER NODE,? it (?:starts|runs|comes up|listens|uses)",
             r"(?:node|host|machine)~ (?:crash\w*|died|dies|(?:went|goes) down|lost power)",
             r"blue.?screen\w*",
             r"(?:lost|losing) (?:a|one|the) node|rolling (?:update|upgrade|reboot)",
@@ -284,6 +288,7 @@ PHRASES: Final[tuple[tuple[Sign, tuple[str, ...]], ...]] = (
             r"(?:bring|brought|bringing|take|took|taking|GO)~(?: \w+)? on ?line",
             r"back on ?line|online again|bring~ up|comes? up|came up|launch\w*|bounc(?:e|ed|ing)",
             r"(?:try|tried|trying) (?:it )?(?:again|once more)",
+            r"(?:each|every|next) (?:try|attempt)",
             r"power(?:ed|ing)?[ -](?:on|cycl\w+|up|cut|outage|failure)",
             r"(?:once|when|as soon as) \w+ \w+ on",
         ),
@@ -340,7 +345,7 @@ CIRCUMSTANCES: Final = {
     ),
     Cause.RESOURCE_ANEW: (
         rf"{_ANEW}~(?: \w+)? (?:resource|role)s?|(?:resource|role)s?~ {_ANEW}",
-        r"(?:delet|remov)\w*~(?: \w+)? (?:resource|role)s?\b.{0,50}(?:creat|add|made|buil)\w*",
+        r"(?:delet|remov|drop)\w*~(?: \w+)? (?:resource|role)s?\b.{0,50}(?:creat|add|made|buil)\w*",
     ),
     Cause.OLD_BACKUP: (
         rf"restor\w*(?: of)?(?: WHOSE)? {_CLUSTER}|{_CLUSTER} (?:BE restored|restore(?! ?[sd]))",
@@ -350,13 +355,17 @@ CIRCUMSTANCES: Final = {
         rf"(?:{_HARMED}|new)~ quorum (?:disk|drive|lun)|quorum (?:disk|drive|lun)~ {_HARMED}",
         r"(?:checkpoint|cpt) files?~ (?:missing|gone|lost|deleted|not be found|not found)",
     ),
+    Cause.BOUND: (
+        r"(?:tied|bound|locked|specific) to~ (?:hardware|machine|computer|host|node)|dpapi",
+        r"(?:hardware|machine|node|host)[- ](?:bound|locked|specific)",
+    ),
     Cause.OTHER_VIEW: (r"32[- ]?bit|x86|wow6432node",),
 }
 """What is told beside the timeline, and points to a cause; the model has the last word."""
 
 _NAMED: Final = r"((?:node|server) [a-d1-9]|[a-z][a-z-]*\d+)"
 CHANGED_ON: Final = (
-    rf"(?:i|we) (?:MADE|SET)(?: (?!{_ENDS})\w+){{0,7}} on {_NAMED}",
+    rf"(?:WHO) (?:MADE|SET)(?: (?!{_ENDS})\w+){{0,7}} on {_NAMED}",
     rf"on (?:to )?{_NAMED},? (?:and|i|we) (?:MADE|SET)",
 )
 RUNNING_ON: Final = (rf"was (?:running|online|active) on {_NAMED}",)
