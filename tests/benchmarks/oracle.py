@@ -12,6 +12,7 @@ import random
 import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import redirect_stderr, redirect_stdout
+from itertools import product
 from pathlib import Path
 from statistics import median
 from tempfile import TemporaryDirectory
@@ -46,19 +47,17 @@ def main(arguments: Sequence[str] | None = None) -> int:
     """Measure and print; the exit status is 0, whatever the times are."""
     chosen = _parser().parse_args(arguments)
     console = Console(highlight=False, width=None if sys.stdout.isatty() else WIDTH)
-    title = "processor time of `clusckpt check --reading`, with the replay written by hand = 1"
-    table = Table("trace", "reading", "events", "check", "median", "least", "most", title=title)
+    title = "processor time of `clusckpt check`: median (least to most)"
+    ratios = "legal : replay by hand", "last change lost : legal"
+    table = Table("trace", "reading", "events", *ratios, title=title)
+    sizes = chosen.events // 100, chosen.events // 10, chosen.events
     with TemporaryDirectory() as folder:
-        path = Path(folder) / "trace.jsonl"
-        for reading in READINGS:
-            for kind, (contents, values) in KINDS.items():
-                for events in (chosen.events // 100, chosen.events // 10, chosen.events):
-                    for lost in (False, True):
-                        later = is_later(reading)
-                        write_trace(path, events, contents, values, later=later, lost=lost)
-                        told = f"{kind}, last change lost" if lost else kind
-                        measured = compared(path, reading, chosen.rounds, lost=lost)
-                        table.add_row(told, reading.name, f"{events:,}", *measured)
+        legal, lost = Path(folder) / "legal.jsonl", Path(folder) / "lost.jsonl"
+        for reading, kind, events in product(READINGS, KINDS, sizes):
+            for path in (legal, lost):
+                write_trace(path, events, *KINDS[kind], later=is_later(reading), lost=path is lost)
+            measured = compared(legal, lost, reading, chosen.rounds)
+            table.add_row(kind, reading.name, f"{events:,}", *measured)
     console.print(table)
     return 0
 
@@ -68,27 +67,31 @@ def is_later(reading: Reading) -> bool:
     return reading is WINDOWS_OBSERVED
 
 
-def compared(path: Path, reading: Reading, rounds: int, *, lost: bool) -> tuple[str, ...]:
-    """The seconds of the command, and how many times as long as the replay it takes.
+def compared(legal: Path, lost: Path, reading: Reading, rounds: int) -> list[str]:
+    """How many times as long as the replay the command takes, and a violation as a legal trace.
 
     Args:
-        path: the trace.
+        legal: a trace that conforms.
+        lost: one that breaks a rule at its end.
         reading: the reading to judge by.
-        rounds: how often both are measured, after one round that is not.
-        lost: whether the trace breaks a rule, which both must find.
+        rounds: how often all are measured, after one round that is not.
     """
-    ratios, seconds = [], []
+    ratios = []
     for _ in range(rounds + 1):
-        ours, status = timed(lambda: checked(path, reading))
-        peer, conforms = timed(lambda: replayed(path, later=is_later(reading)))
-        if (status == 0, conforms) != (not lost, not lost):
-            message = f"{path}: status {status}, and the replay says {conforms}"
-            raise RuntimeError(message)
-        ratios.append(ours / peer)
-        seconds.append(ours)
-    ratios = ratios[1:]
-    found = (median(ratios), min(ratios), max(ratios))
-    return f"{median(seconds[1:]):.2f} s", *(f"{one:.1f}" for one in found)
+        ours, peer = _seconds(legal, reading, is_legal=True)
+        ratios.append((ours / peer, _seconds(lost, reading, is_legal=False)[0] / ours))
+    columns = zip(*ratios[1:], strict=True)
+    return [f"{median(one):.1f} ({min(one):.1f} to {max(one):.1f})" for one in columns]
+
+
+def _seconds(path: Path, reading: Reading, *, is_legal: bool) -> tuple[float, float]:
+    """The times of the command and of the replay, which must both have the right answer."""
+    ours, status = timed(lambda: checked(path, reading))
+    peer, conforms = timed(lambda: replayed(path, later=is_later(reading)))
+    if (status, conforms) != (0 if is_legal else 1, is_legal):
+        message = f"{path}: status {status}, and the replay says {conforms}"
+        raise RuntimeError(message)
+    return ours, peer
 
 
 def timed(work: Callable[[], int]) -> tuple[float, int]:
@@ -99,9 +102,10 @@ def timed(work: Callable[[], int]) -> tuple[float, int]:
 
 
 def checked(path: Path, reading: Reading) -> int:
-    """The exit status of the command, whose output is not shown."""
+    """The exit status of the command, whose output is not shown; the default needs no option."""
+    options = [] if reading is WINDOWS_OBSERVED else ["--reading", reading.name]
     with redirect_stdout(io.StringIO()), redirect_stderr(io.StringIO()):
-        status: int = app(["check", str(path), "--reading", reading.name], standalone_mode=False)
+        status: int = app(["check", str(path), *options], standalone_mode=False)
     return status
 
 

@@ -77,6 +77,7 @@ def test_another_value_needs_no_other_check(monkeypatch: pytest.MonkeyPatch, val
         WRITE.replace('"v": 1,', '"v": 1, "v": 2,'),
         WRITE.replace('"v": 1,', '"V": 1, "v": 2,'),
         WRITE.replace("1,", "4294967296,"),
+        WRITE.replace("1,", '"\\u0022",').replace('"value": ', '"value": 1, "value": '),
         WRITE.replace("1,", "true,"),
         WRITE.replace("1,", "1.0,"),
         WRITE.replace("1,", '{"type": "REG_BINARY", "hex": "0"},'),

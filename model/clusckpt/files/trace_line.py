@@ -229,9 +229,10 @@ NOT_A_LINE: Final = (AttributeError, KeyError, RecursionError, TypeError, ValueE
 
 
 def read_quickly(text: str, number: int, allowed: Container[bytes]) -> TraceLine | None:
-    """A line that differs from an allowed one in values alone, if it is written as usual.
+    """A line that differs from an allowed one in values alone; None for any other.
 
-    Written as usual is what comes out the same when it is written again: nothing is there twice.
+    The decoder takes the last of two fields with one name. Written again, such a line has fewer
+    quotes, unless others come of escapes.
 
     >>> allowed = {numbered_line(TraceLine(2, CALLS["NodeCrash"]("N1"))).key}
     >>> read_quickly('{"call": "NodeCrash", "node": "N1"}', 3, allowed).event
@@ -240,9 +241,8 @@ def read_quickly(text: str, number: int, allowed: Container[bytes]) -> TraceLine
     True
     """
     try:
-        written = text.encode()
-        fields = _decoded(written)
-        if _encoded(fields) != msgspec.json.format(written, indent=-1):
+        fields = _decoded(text)
+        if _encoded(fields).count(b'"') != text.count('"') or "\\u0022" in text:
             return None
         returned, seen = fields.pop("returned", None), fields.pop("observed", None)
         moment = NO_MOMENT

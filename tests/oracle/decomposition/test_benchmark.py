@@ -38,16 +38,16 @@ def test_only_equal_verdicts_are_measured(tmp_path: Path) -> None:
     oracle.write_trace(path, 20, 2, later=False)
 
     with pytest.raises(RuntimeError, match="status 0, and the replay says True"):
-        oracle.compared(path, MSCS_PAGE, 1, lost=True)
+        oracle.compared(path, path, MSCS_PAGE, 1)
 
 
 def test_the_table_is_printed(
     capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """The command prints each kind of trace with its ratios."""
-    monkeypatch.setattr(oracle, "compared", lambda *_, **__: ("0.50 s", "4.0", "3.5", "4.5"))
+    monkeypatch.setattr(oracle, "compared", lambda *_: ["3.5", "1.5"])
 
     assert oracle.main(["--events", "1000", "--rounds", "1"]) == 0
     told = capsys.readouterr().out
-    for part in ("windows-observed", "every value new, last change lost", "1,000", "3.5"):
+    for part in ("windows-observed", "every value new", "last change lost", "1,000", "3.5"):
         assert part in told

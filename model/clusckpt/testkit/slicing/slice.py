@@ -16,7 +16,7 @@ from collections import defaultdict, deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
-from itertools import chain
+from itertools import chain, groupby
 from typing import Final
 
 import msgspec
@@ -82,16 +82,21 @@ def rough_cuts(header: Header, trace: Iterable[TraceLine], violation: Violation)
 
 
 def _of_one_value(lines: Lines, violating: TraceLine) -> Iterator[Lines]:
-    """The lines without writes of other values, if a single one contradicts the rules."""
+    """If one value contradicts the rules: the lines with its last write, and with all of them."""
     match list(parts(violating)):
         case [("registry", _, _, name) | ("stored", _, _, _, name) as part]:
             *earlier, last = lines
-            kept = (
-                line
-                for line in earlier
-                if not isinstance(line.event, RegSetValueEx) or fold(line.event.name) == fold(name)
-            )
-            yield (*kept, only(last, [part, *filter(is_lifecycle, parts(last))]))
+            last = only(last, [part, *filter(is_lifecycle, parts(last))])
+            writes = {
+                at: one.event
+                for at, one in enumerate(earlier)
+                if isinstance(one.event, RegSetValueEx)
+            }
+            own = [at for at, write in writes.items() if fold(write.name) == fold(name)]
+            last_by_key = {writes[at].key: at for at in own}
+            for kept in (last_by_key.values(), own):
+                left_out = writes.keys() - kept
+                yield (*(one for at, one in enumerate(earlier) if at not in left_out), last)
 
 
 def latest(lines: Iterable[TraceLine], most: int) -> Lines:
@@ -187,7 +192,7 @@ def _cut_roughly(trials: Trials, header: Header, trace: Iterable[TraceLine]) -> 
     """The first rough cut that breaks the same rule, or else the trace up to its violation."""
     trials.last_work = trials.wanted.line
     with suppress(Spent):
-        for cut in rough_cuts(header, trace, trials.wanted):
+        for cut, _ in groupby(rough_cuts(header, trace, trials.wanted)):  # equal ones once
             if trials.violates_the_same(*cut):
                 return cut
     return header, tuple(_up_to(trace, trials.wanted.line))
