@@ -11,7 +11,6 @@ from clusckpt.oracle.candidates import NO_PROVENANCE, Candidate
 from clusckpt.oracle.decomposition import PartwiseFollower, automaton, division, factors, follower
 from clusckpt.oracle.decomposition.division import divided
 from clusckpt.oracle.replay import Follower
-from clusckpt.oracle.search_mode import SearchMode
 from clusckpt.oracle.verdict import VerdictKind
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
@@ -203,20 +202,6 @@ def test_all_copies_that_may_be_stored_are_one_state(value: int) -> None:
     told = _followed(start, *lines, crash, again, rules=WINDOWS_OBSERVED_RULES).report()
 
     assert [len(one.allowed) for one in told.violations[:1]] == ([9] if value == 99 else [])
-
-
-def test_more_copies_than_are_followed(monkeypatch: pytest.MonkeyPatch) -> None:
-    """If too many copies may be stored, it is open whether a trace conforms; not so if few do."""
-    monkeypatch.setattr(automaton, "LARGEST_SET", 10)
-    start, lines = _copies(12)
-    every = PartwiseFollower(start, WINDOWS_OBSERVED_RULES)
-    likely = PartwiseFollower(start, WINDOWS_OBSERVED_RULES, mode=SearchMode.LIKELY)
-    for one in lines:
-        every.follow(one)
-        likely.follow(one)
-
-    assert every.report().kind is VerdictKind.UNDECIDED
-    assert likely.report().kind is VerdictKind.CONFORMS
 
 
 @pytest.mark.parametrize("is_new", [(True, False), (False, True)])

@@ -29,6 +29,7 @@ from clusckpt.oracle.candidates import (
 )
 from clusckpt.oracle.decomposition.access import Access, Look, Place
 from clusckpt.oracle.decomposition.factors import later
+from clusckpt.oracle.decomposition.held import Held, Truncated, complete, united, with_tree
 from clusckpt.oracle.decomposition.layout import Stop
 from clusckpt.oracle.decomposition.numbering import Numbering, as_tree, number_in
 from clusckpt.oracle.line import followed
@@ -42,9 +43,6 @@ MOST_REMEMBERED: Final = 20_000
 
 MOST_NUMBERED: Final = 100
 """In parts with more trees, times states, these have no numbers."""
-
-Held = dict[RegistryKey, None]
-"""The trees that a number may be, the latest last; no two numbers have one in common."""
 
 
 class Spot(Struct, frozen=True, cache_hash=True):
@@ -90,6 +88,19 @@ class Known(Struct, frozen=True):
 
     set: PartSet
     held: tuple[Held, ...] | None
+
+    @property
+    def is_truncated(self) -> bool:
+        """Whether some of the states that are possible are forgotten."""
+        return any(isinstance(trees, Truncated) for trees in self.held or ())
+
+    def sample(self, most: int = LARGEST_SET) -> "Known":
+        """Some of the states: where trees are forgotten, so many of the latest count as all."""
+        held = self.held and tuple(
+            dict.fromkeys(list(trees)[-most:]) if isinstance(trees, Truncated) else trees
+            for trees in self.held
+        )
+        return Known(self.set, held)
 
 
 class Automaton:
@@ -157,7 +168,7 @@ class Automaton:
     def _with_trees(self, known: PartSet, every: Sequence[Held]) -> Iterator[Candidate]:
         for one in known.candidates:
             numbers = sorted(self._numbering.numbers_in(one))
-            for trees in product(*(reversed(every[number]) for number in numbers)):
+            for trees in product(*(reversed(complete(every[number])) for number in numbers)):
                 yield from self._numbering.holding([one], dict(zip(numbers, trees, strict=True)))
 
     def after(self, before: Known, access: Access, line: TraceLine) -> Known | None:
@@ -183,7 +194,7 @@ class Automaton:
             if made is None:
                 return self.after(self.known(self.candidates(before)), access, line)
             tree, missing = made
-            held, at = _with(tree, held)
+            held, at = with_tree(tree, held)
             if tree is not None and len(held[at]) > 1:
                 return self.after(self._told_apart(before, at, [tree]), access, line)
             key += spot, at, missing
@@ -272,7 +283,7 @@ class Automaton:
             others = numbering.holding(having, {at: as_tree(len(every))})
             there.apart[at] = self._edge([*there.candidates, *others], merge=False)
         own = dict.fromkeys(trees)
-        rest = {one: None for one in every[at] if one not in own}
+        rest = {one: None for one in complete(every[at]) if one not in own}
         held = (*every[:at], rest, *every[at + 1 :], own)
         found = there.apart[at]
         return Known(found.after, self._held_after(held, found))
@@ -280,19 +291,11 @@ class Automaton:
     def _held_after(self, held: Sequence[Held], there: Edge) -> tuple[Held, ...]:
         """What the numbers of a set may be, given what those of the set before it were."""
         return tuple(
-            [held[one[0]] if len(one) == 1 else self._together(held, one) for one in there.numbers]
+            [
+                held[one[0]] if len(one) == 1 else united(held, one, self._mode)
+                for one in there.numbers
+            ]
         )
-
-    def _together(self, held: Sequence[Held], numbers: tuple[int, ...]) -> Held:
-        """What a number may be that stands for all of these."""
-        found: Held = {}
-        for number in numbers:
-            found |= held[number]
-        if len(found) <= LARGEST_SET:
-            return found
-        if self._mode is SearchMode.LIKELY:
-            return held[numbers[-1]]
-        raise TooManyCandidates
 
     def _learnt(
         self, before: Known, held: Sequence[Held], access: Access, line: TraceLine
@@ -368,7 +371,7 @@ def _spots(candidates: Iterable[Candidate], place: Place) -> tuple[Spot, ...]:
 
 def _trees(held: Sequence[Held], spot: Spot) -> Collection[RegistryKey]:
     """What may be at a spot; a key without a number holds nothing."""
-    return (EMPTY_KEY,) if spot.number is None else held[spot.number]
+    return (EMPTY_KEY,) if spot.number is None else complete(held[spot.number])
 
 
 def _made(
@@ -383,13 +386,3 @@ def _made(
         if other is not None and other != made:
             return None
     return made
-
-
-def _with(tree: RegistryKey | None, held: tuple[Held, ...]) -> tuple[tuple[Held, ...], int]:
-    """The trees with one more, if it is new, and its number; that of no tree is -1."""
-    if tree is None:
-        return held, -1
-    for at, trees in enumerate(held):
-        if tree in trees:
-            return held, at
-    return (*held, {tree: None}), len(held)

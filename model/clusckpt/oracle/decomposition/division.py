@@ -8,9 +8,11 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import Final
 
+from msgspec import structs
+
 from clusckpt.core.rules import Rulebook
 from clusckpt.files.line_contents import NumberedLine, numbered_line
-from clusckpt.oracle.candidates import Candidate
+from clusckpt.oracle.candidates import Candidate, TooManyCandidates
 from clusckpt.oracle.decomposition.access import Access, access
 from clusckpt.oracle.decomposition.automaton import Automaton, CreatesAbove, Known
 from clusckpt.oracle.decomposition.factors import Factors, factored, multiplied
@@ -35,11 +37,12 @@ class Division:
         rules: Rulebook,
         mode: SearchMode = SearchMode.EVERY,
     ) -> None:
-        """Begin with the states of the parts."""
+        """Begin with the states of the parts; once it is not exact, it can judge no more lines."""
         self._layout, self._rules, self._mode = layout, rules, mode
         self._automaton = Automaton(rules, mode, layout.parents)
         self._routes: dict[bytes, tuple[Access, ...] | None] = {}
         self._followed = 0
+        self.is_exact = True
         self._begin(factors)
 
     def _begin(self, factors: Factors) -> None:
@@ -101,6 +104,7 @@ class Division:
         if after is None and self._mode is SearchMode.LIKELY:
             raise Unlikely
         if after is None:
+            self._sample(route, line)
             return self._broken(line, [one.stop.part for one in route], earlier)
         self._followed += 1
         for part, known in after:
@@ -127,6 +131,21 @@ class Division:
                 return None
             found.append((one.stop.part, after))
         return found
+
+    def _sample(self, route: Sequence[Access], line: TraceLine) -> None:
+        """No forgotten tree was needed to refuse a line, so the latest ones do to say why.
+
+        Later lines can be judged only if the event replaces whichever tree it was.
+        """
+        if not any(self._parts[one.stop.part].is_truncated for one in route):
+            return
+        after = self._after([structs.replace(one, looks=()) for one in route], line)
+        if after is None or any(known.is_truncated for _, known in after):
+            if self._mode is SearchMode.FEW:
+                raise TooManyCandidates
+            self.is_exact = False
+        for one in route:
+            self._parts[one.stop.part] = self._parts[one.stop.part].sample(1)
 
     def _broken(
         self, line: TraceLine, parts: Sequence[int], earlier: Observation | None
@@ -167,6 +186,8 @@ class Division:
     def search(self, mode: SearchMode) -> None:
         """Go on from here with more of the possible states, or with fewer."""
         self._mode, self._automaton = mode, Automaton(self._rules, mode, self._layout.parents)
+        if mode is SearchMode.LIKELY:
+            self._parts = [one.sample() for one in self._parts]
         self._forget()
 
     def again(self, layout: Layout, factors: Factors) -> "Division":

@@ -106,6 +106,8 @@ class PartwiseFollower(Follower):
         self._looked_at = line.observed
         if violation is not None:
             self._violations.append(violation)
+        if not division.is_exact:
+            self._decisive = too_many(line)
         self._explained += not self._violations
         if candidates is not None:
             self.candidates, self._division = candidates, None

@@ -25,6 +25,7 @@ from clusckpt.core.names import fold
 from clusckpt.core.rules import Rulebook
 from clusckpt.oracle import VerdictKind, Violation
 from clusckpt.oracle.decomposition import PartwiseFollower
+from clusckpt.oracle.replay import LOST
 from clusckpt.pages.sentences import Slice, observed
 from clusckpt.testkit.shrinking import minimal, simpler_starts
 from clusckpt.testkit.slicing.connected import Cut, connected
@@ -245,15 +246,18 @@ class _Slicer:
             self._trials.last_work += follower.breadth
             follower.follow(line)
         wanted = self._trials.wanted
-        if follower.has_ended or follower.objection(last) != wanted:
+
+        def still(kept: Iterable[Part]) -> bool:
+            with suppress(*LOST):
+                return follower.objection(only(last, [*kept])) == wanted
+            return False
+
+        if follower.has_ended or not still(parts(last)):
             message = (
                 f"line {wanted.line} is not where the trace first breaks {wanted.rule} under "
                 f"{self._trials.rules.reading.name}; slice a violation that the oracle reports"
             )
             raise NotViolated(message)
-
-        def still(kept: Iterable[Part]) -> bool:
-            return follower.objection(only(last, [*kept])) == wanted
 
         lifecycle = [part for part in parts(last) if is_lifecycle(part)]
         contents = tuple(part for part in parts(last) if not is_lifecycle(part))
