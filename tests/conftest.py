@@ -28,4 +28,4 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 def pytest_collection_finish() -> None:
     """Spare the garbage collector the tests themselves, which stay to the end."""
     gc.freeze()
-    gc.set_threshold(20_000)
+    gc.set_threshold(100_000, 50)

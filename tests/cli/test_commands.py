@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner, Result
 
+from clusckpt.cli import main
 from clusckpt.cli.app import app
 from clusckpt.cli.prove import exit_status
 from clusckpt.cli.rules import UNEXPLAINED
@@ -378,14 +379,20 @@ def test_demo_shows_all_three() -> None:
     ],
 )
 def test_bad_input_is_a_message_and_status_2(
-    arguments: tuple[str | Path, ...], message: str
+    arguments: tuple[str | Path, ...],
+    message: str,
+    monkeypatch: pytest.MonkeyPatch,
+    capsys: pytest.CaptureFixture[str],
 ) -> None:
     """Unusable input or usage has status 2 and a message that helps, and no traceback."""
-    finished = _process(*arguments)
+    monkeypatch.setattr(sys, "argv", ["clusckpt", *map(str, arguments)])
+    with pytest.raises(SystemExit) as ended:
+        main()
+    told = capsys.readouterr().err
 
-    assert finished.returncode == 2
-    assert message in " ".join(finished.stderr.replace("│", " ").split())
-    assert "Traceback" not in finished.stderr
+    assert ended.value.code == 2
+    assert message in " ".join(told.replace("│", " ").split())
+    assert "Traceback" not in told
 
 
 def test_version_is_printed() -> None:

@@ -204,11 +204,18 @@ class ClusterState(Hashed):
 
     def with_node(self, name: Folded, node: Node) -> ClusterState:
         """The state with a node changed."""
-        return replace(self, nodes=self.nodes.insert(name, node))
+        return self._with(self.nodes.insert(name, node), self.resources)
 
     def with_resource(self, name: Folded, resource: Resource) -> ClusterState:
         """The state with a resource changed."""
-        return replace(self, resources=self.resources.insert(name, resource))
+        return self._with(self.nodes, self.resources.insert(name, resource))
+
+    def _with(
+        self, nodes: HashTrieMap[Folded, Node], resources: HashTrieMap[Folded, Resource]
+    ) -> ClusterState:
+        # Nearly every step comes here, and `replace` is much slower.
+        rest = self.copies, self.backups, self.quorum, self.platform
+        return ClusterState(nodes, self.groups, resources, *rest)
 
     def with_registry(self, node: Folded, registry: RegistryKey) -> ClusterState:
         """The state with another registry on a node."""

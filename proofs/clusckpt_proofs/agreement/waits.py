@@ -79,10 +79,12 @@ def reachable(program: Program, start: Concrete) -> "nx.DiGraph[Concrete]":
 def stuck_states(program: Program, steps: "nx.DiGraph[Concrete]") -> Iterator[Concrete]:
     """The states in which some code has been issued that will never be answered."""
     issued = {state: frozenset(_issued(_tables(program, state))) for state in steps}
-    for state in steps:
-        later = nx.descendants(steps, state)
-        if any(all(pair in issued[one] for one in later) for pair in issued[state]):
-            yield state
+    backward = steps.reverse(copy=False)
+    stuck: set[Concrete] = set()
+    for pair in frozenset().union(*issued.values()):
+        answered = [state for state in steps if pair not in issued[state]]
+        stuck |= set(steps).difference(*nx.bfs_layers(backward, answered))
+    return (state for state in steps if state in stuck)
 
 
 def calls_of(program: Program, state: Concrete, cast: Cast) -> Iterator[ControlCall]:

@@ -5,6 +5,7 @@ each is held against what the sound half of the collision theorem says.
 """
 
 from collections.abc import Iterator
+from functools import cache
 from itertools import product
 
 import msgspec
@@ -66,13 +67,16 @@ def events(cluster: Cluster, state: ClusterState, *, thorough: bool) -> Iterator
         yield from internal_events(state, MSCS_PAGE_RULES)
 
 
-def keys(cluster: Cluster, by: Resource) -> Iterator[str]:
+@cache
+def keys(cluster: Cluster, by: Resource) -> list[str]:
     """The deepest roots of any resource that lie under a root of one: where it stores its data."""
     own = [entry.root for entry in roots_of(by)]
     every = {entry.root: entry.text for one in cluster.resources for entry in roots_of(one)}
-    for root, text in every.items():
-        if any(one.covers(root) for one in own) and not any(_above(root, one) for one in every):
-            yield text
+    return [
+        text
+        for root, text in every.items()
+        if any(one.covers(root) for one in own) and not any(_above(root, one) for one in every)
+    ]
 
 
 def _above(root: Root, other: Root) -> bool:

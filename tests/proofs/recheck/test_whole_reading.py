@@ -3,6 +3,7 @@
 Everything is written once. What is planted is planted in a copy, or in the manifest alone.
 """
 
+import os
 import shutil
 from collections.abc import Callable, Iterator
 from hashlib import sha256
@@ -40,8 +41,13 @@ def written(tmp_path_factory: pytest.TempPathFactory) -> Path:
 
 @pytest.fixture
 def copy(written: Path, tmp_path: Path) -> Path:
-    """A copy that a test may spoil."""
-    return Path(shutil.copytree(written, tmp_path / "copy"))
+    """A copy that a test may spoil; its files are hard links, so `_write` changes them."""
+    return Path(shutil.copytree(written, tmp_path / "copy", copy_function=os.link))
+
+
+def _write(path: Path, content: bytes) -> None:
+    path.unlink()
+    path.write_bytes(content)
 
 
 def _first(manifest: Manifest, kind: str) -> Certificate:
@@ -57,7 +63,7 @@ def _asked(directory: Path, manifest: Manifest, path: str, limit: int = PLENTY) 
 def _replaced(directory: Path, path: str, change: Callable[[str], str]) -> Manifest:
     """The manifest after a file was changed, as a careful forger writes it: hash and all."""
     content = change((directory / path).read_text(encoding="ascii")).encode()
-    (directory / path).write_bytes(content)
+    _write(directory / path, content)
     manifest = load(directory)
     files = tuple(
         msgspec.structs.replace(file, sha256=sha256(content).hexdigest())
@@ -114,7 +120,7 @@ def test_a_further_file_is_found(copy: Path) -> None:
 def test_an_altered_file_is_found(copy: Path) -> None:
     """A file that is not the one of the manifest is a disagreement."""
     path = _first(load(copy), "step").files[0]
-    (copy / path).write_bytes((copy / path).read_bytes() + b"\n")
+    _write(copy / path, (copy / path).read_bytes() + b"\n")
 
     assert [str(one) for one in file_faults(copy, load(copy))] == [
         f"{path}: the file is not the one that the manifest lists (SHA-256)"

@@ -4,6 +4,7 @@ import re
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field, replace
 from functools import cache
+from operator import itemgetter
 from typing import Any
 from xml.etree import ElementTree as ET
 
@@ -42,6 +43,7 @@ CHECKPOINT_LANES = (AT_ONCE, LATER)
 LOST = "lost"
 """A checkpoint without its stored copy, which is not drawn."""
 NOT_DRAWN = {"lose_copy", "recreate"}
+DRAWN = itemgetter("status", "checkpoint", "stored", "dirty", "restored", "copy")
 SVG = "{http://www.w3.org/2000/svg}"
 Move = tuple[str, str, str]
 """An action, the state before it, the state after it."""
@@ -69,7 +71,7 @@ def seen(reading: Reading) -> Seen:
     for scope, roots, left_out in SCOPES:
         program = _program(scope, roots, reading)
         for action, actor, before, after in _explored(program, left_out):
-            for resource in range(scope.resource):
+            for resource in range(scope.resource) if DRAWN(before) != DRAWN(after) else ():
                 _note(found, (action, reading, resource, roots), before, after)
             if actor is not None:
                 _note_own(found, action, actor, before, after)
@@ -148,7 +150,7 @@ def _explored(
         **{name: program.uniform(name, first.get(name, False)) for name in names}
     )
     waiting: list[Concrete] = [start]
-    known = {start}
+    known = {start: dict(zip(names, start, strict=True))}
     by_resource = {
         action.name
         for action in CHECKPOINTS.actions
@@ -156,15 +158,16 @@ def _explored(
     }
     while waiting:
         state = waiting.pop()
-        before = dict(zip(names, state, strict=True))
+        before = known[state]
         for (action, arguments), successor in program.steps(state):
             if action in left_out:
                 continue
             actor = arguments[0] if action in by_resource else None
-            yield action, actor, before, dict(zip(names, successor, strict=True))
-            if successor not in known:
-                known.add(successor)
+            after = known.get(successor)
+            if after is None:
+                after = known[successor] = dict(zip(names, successor, strict=True))
                 waiting.append(successor)
+            yield action, actor, before, after
 
 
 def resource_state(tables: Tables, resource: int) -> str:

@@ -150,7 +150,7 @@ def let_delay_pass(
     """CaptureDelayPasses: what is dirty has been captured, unless capture is optional (A1)."""
     transition = Transition(state)
     if not rules.chooses(AmbiguityID.A1, "optional"):
-        for name, checkpoint in _due(rules, state):
+        for name, checkpoint in _dirty(rules, state):
             transition = _captured(rules, transition, name, checkpoint)
     return _ran(transition, RuleID.CAPTURE_ONLINE)
 
@@ -176,7 +176,7 @@ def _watched(rules: Rulebook, resource: Resource) -> bool:
     ) or (failed and resource.state is ResourceState.FAILED)
 
 
-def _due(rules: Rulebook, state: ClusterState) -> Iterator[tuple[Folded, Checkpoint]]:
+def _dirty(rules: Rulebook, state: ClusterState) -> Iterator[tuple[Folded, Checkpoint]]:
     """What has to be captured now; a root that was made anew may wait for ever (A45)."""
     for name, resource in sorted(state.resources.items()):
         if _counts_as_online(rules, resource):
