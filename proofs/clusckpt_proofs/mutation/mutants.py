@@ -104,10 +104,12 @@ def _unframed(system: TransitionSystem, clause: Clause) -> Iterator[Mutant]:
 def _numbered(where: str, clause: Clause, made: Iterator[Made]) -> Iterator[Mutant]:
     """The mutants of one term, without repetitions."""
     original = clause.guard if where == GUARD else clause.by_name[where].body
-    known = {_normal(original)}
+    # z3 orders parts by their numbers in a context, which must not depend on earlier work.
+    context = z3.Context()
+    known = {_normal(original, context)}
     numbers: dict[str, int] = {}
     for change, mutated in made:
-        normal = _normal(change.whole)
+        normal = _normal(change.whole, context)
         if normal in known:
             continue
         known.add(normal)
@@ -115,8 +117,8 @@ def _numbered(where: str, clause: Clause, made: Iterator[Made]) -> Iterator[Muta
         yield Mutant(change.operator, where, number, change.old, change.new, mutated)
 
 
-def _normal(term: Term) -> str:
-    return str(z3.simplify(term).sexpr())
+def _normal(term: Term, context: z3.Context) -> str:
+    return str(z3.simplify(term.translate(context)).sexpr())
 
 
 def _functions(system: TransitionSystem) -> dict[str, Term]:
