@@ -86,3 +86,19 @@ def test_a_question_is_asked_where_causes_remain() -> None:
     assert answer.question == (
         "Was the service running when the setting was changed, and on which node was that?"
     )
+
+
+@pytest.mark.parametrize(
+    ("said", "listed"),
+    [
+        ("The key is on the checkpoint list.", True),
+        ("The key is no longer on the checkpoint list.", False),
+        ("It is never checkpointed.", False),
+        ("I don't know if the key is on the checkpoint list.", None),
+        ("Maybe the checkpoint list is empty.", None),
+        ("Checkpoint list not empty.", None),
+    ],
+)
+def test_a_doubt_about_the_list_is_no_fact(said: str, *, listed: bool | None) -> None:
+    """Only what is stated rules a cause out."""
+    assert told_by(f"After the failover the port is gone. {said}").listed is listed

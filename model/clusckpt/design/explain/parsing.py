@@ -58,12 +58,15 @@ _RETURNS = re.compile(
     r"(?:gone|missing|vanish|disappear).{0,80}fail\w* ?back.{0,20}(?:is|are) (?:there|back)"
 )
 _LISTED = re.compile(
-    r"\b(?:is|are) (not )?(?:\w+ )?(?:(?:in|on) (?:the|its) "
+    r"\b(?:is|are) (?:still )?(not |never |no longer )?(?:still |already )?"
+    r"(?:(?:in|on) (?:the|its) "
     r"(?:checkpoint|(?:registry )?replication) (?:list|tab)|checkpointed)\b(?![^.]*\?)"
 )
 _NO_LIST = re.compile(
-    r"(?:get-clustercheckpoint|checkpoint list) (?:\w+ )?(?:nothing|empty)|has no checkpoint"
+    r"(?:get-clustercheckpoint|checkpoint list) (?!not )(?:\w+ )?(?:nothing|empty)|"
+    r"has no checkpoint"
 )
+_UNSURE = re.compile(r"\b(?:if|whether|maybe|perhaps|think|guess|sure|assume)\b[^.,;!?]*")
 _UNTOUCHED = re.compile(r"(?:nobody|no ?one|nothing)(?: \w+)? (?:touch|chang|edit)\w*")
 _AT_ONCE = re.compile(r"(?:seconds?|moments?|right|immediately|just|shortly) (?:after|later)")
 _CRASH = re.compile(r"crash|blue.?screen|power|died|pulled")
@@ -150,9 +153,10 @@ class _Story:
 
     def listed(self) -> bool | None:
         """Whether the key is said to be on the checkpoint list."""
-        if self.has(_NO_LIST):
+        stated = _UNSURE.sub("", self.plain)
+        if _NO_LIST.search(stated):
             return False
-        found = _LISTED.search(self.plain)
+        found = _LISTED.search(stated)
         return None if found is None else not found[1]
 
     def lost(self) -> Seen | None:
