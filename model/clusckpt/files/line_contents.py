@@ -89,8 +89,7 @@ def with_contents(line: TraceLine, change: Callable[[WrittenValue], WrittenValue
     if seen is not None and seen.registry:
         seen = structs.replace(seen, registry=_seen(seen.registry, change))
     if seen is not None and seen.stored:
-        stored = {name: _seen(roots, change) for name, roots in seen.stored.items()}
-        seen = structs.replace(seen, stored=stored)
+        seen = structs.replace(seen, stored=_seen(seen.stored, change))
     return TraceLine(line.number, event, line.returned, seen)
 
 

@@ -50,3 +50,6 @@ __all__ = [
     "replay",
     "with_open_choices",
 ]
+
+with_silences = with_open_choices
+"""Its name in the first release."""
