@@ -15,6 +15,7 @@ import msgspec
 import z3
 
 from clusckpt.files.writing import write_file
+from clusckpt_proofs import smtlib
 from clusckpt_proofs.batches import Batch
 from clusckpt_proofs.engine import PROVED_READINGS, Done, distributed
 from clusckpt_proofs.obligation import Answer, Obligation, Result, Verdict
@@ -28,7 +29,6 @@ from clusckpt_proofs.recheck.records import (
     Manifest,
     Solver,
 )
-from clusckpt_proofs.smtlib import Writer
 from clusckpt_spec.readings import Reading
 
 _PLACES: dict[Expected, str] = {
@@ -38,9 +38,6 @@ _PLACES: dict[Expected, str] = {
 }
 
 OPTION = "--certificates"
-
-_WRITER = Writer()
-"""What this process has written."""
 
 
 @dataclass(frozen=True)
@@ -141,10 +138,10 @@ def _files(directory: Path, obligation: Obligation, answer: Answer) -> Iterator[
     if obligation.refutation is None and answer.run is None:
         raise NoEvidence(obligation.name)
     if obligation.refutation is not None:
-        refutation = _WRITER.text(obligation.refutation(), "unsat")
+        refutation = smtlib.text(obligation.refutation(), "unsat")
         yield _written(directory, "unsat", refutation.encode())
     if answer.satisfied:
-        yield _written(directory, "sat", _WRITER.text(answer.satisfied, "sat").encode())
+        yield _written(directory, "sat", smtlib.text(answer.satisfied, "sat").encode())
     if answer.run is not None:
         yield _written(directory, "executes", msgspec.json.encode(answer.run) + b"\n")
 

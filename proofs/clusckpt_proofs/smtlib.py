@@ -41,92 +41,79 @@ def text(terms: Sequence[Term], expected: str) -> str:
     (assert (not flag))
     (check-sat)
     """
-    return Writer().text(terms, expected)
-
-
-class Writer:
-    """Writes texts, and each term only once: obligations have most of their terms in common."""
-
-    def __init__(self) -> None:
-        """Begin with nothing written."""
-        self._term = memoized(_written)
-
-    def text(self, terms: Sequence[Term], expected: str) -> str:
-        """The text of some terms, as the function `text` has it."""
-        every = [self._term(term) for term in terms]
-        sorts = {line: None for one in every for line in one.sorts}
-        functions = {line: None for one in every for line in one.functions}
-        head = [f"; clusckpt: the answer is {expected}", "(set-logic ALL)"]
-        asserted = [f"(assert {one.text})" for one in every]
-        return "\n".join([*head, *sorts, *functions, *asserted, "(check-sat)"]) + "\n"
+    every = [_term(term, ()) for term in terms]
+    whole = _with("", every)
+    head = [f"; clusckpt: the answer is {expected}", "(set-logic ALL)"]
+    asserted = [f"(assert {one.text})" for one in every]
+    return "\n".join([*head, *whole.sorts, *whole.functions, *asserted, "(check-sat)"]) + "\n"
 
 
 @dataclass(frozen=True)
 class _Written:
-    """The text of a term, and the declarations of what it mentions."""
+    """A text, and the declarations of what it mentions."""
 
     text: str
-    sorts: tuple[str, ...]
-    functions: tuple[str, ...]
+    sorts: tuple[str, ...] = ()
+    functions: tuple[str, ...] = ()
 
 
-def _written(term: Term) -> _Written:
-    writing = _Writing()
-    written = writing.term(term, ())
-    return _Written(written, tuple(writing.sorts.values()), tuple(writing.functions.values()))
+def _with(written: str, parts: Sequence[_Written]) -> _Written:
+    """A text with the declarations of its parts, each where it is first needed."""
+    sorts = {line: None for one in parts for line in one.sorts}
+    functions = {line: None for one in parts for line in one.functions}
+    return _Written(written, tuple(sorts), tuple(functions))
 
 
-class _Writing:
-    """Text of terms, with the declarations of all that they mention, by name."""
+@memoized
+def _term(term: Term, enclosing: tuple[str, ...]) -> _Written:
+    if z3.is_quantifier(term):
+        return _quantified(term, enclosing)
+    if z3.is_var(term):
+        return _Written(enclosing[-1 - z3.get_var_index(term)])
+    parts = [_head(term.decl()), *(_term(part, enclosing) for part in term.children())]
+    if len(parts) == 1:
+        return parts[0]
+    return _with(f"({' '.join(one.text for one in parts)})", parts)
 
-    def __init__(self) -> None:
-        self.sorts: dict[str, str] = {}
-        self.functions: dict[str, str] = {}
-        self.term = memoized(self._term)
-        self.head = memoized(self._head)
-        self.sort = memoized(self._sort)
 
-    def _term(self, term: Term, enclosing: tuple[str, ...]) -> str:
-        if z3.is_quantifier(term):
-            return self._quantified(term, enclosing)
-        if z3.is_var(term):
-            index: int = z3.get_var_index(term)
-            return enclosing[-1 - index]
-        head = self.head(term.decl())
-        parts = [self.term(part, enclosing) for part in term.children()]
-        return f"({' '.join([head, *parts])})" if parts else head
+@memoized
+def _head(declaration: z3.FuncDeclRef) -> _Written:
+    kind, name = declaration.kind(), str(declaration.name())
+    if kind in _OPERATORS:
+        return _Written(_OPERATORS[kind])
+    if kind not in _NAMED:
+        message = f"the certificates have no operator {name!r}"
+        raise ValueError(message)
+    domain = [_sort(declaration.domain(at)) for at in range(declaration.arity())]
+    target = _sort(declaration.range())
+    head = _with(name, [*domain, target])
+    if kind == z3.Z3_OP_DT_CONSTRUCTOR:
+        return head
+    declared = f"(declare-fun {name} ({' '.join(one.text for one in domain)}) {target.text})"
+    return _Written(name, head.sorts, (declared,))
 
-    def _head(self, declaration: z3.FuncDeclRef) -> str:
-        kind, name = declaration.kind(), str(declaration.name())
-        if kind not in _NAMED and kind not in _OPERATORS:
-            message = f"the certificates have no operator {name!r}"
-            raise ValueError(message)
-        if kind in _OPERATORS:
-            return _OPERATORS[kind]
-        domain = [self.sort(declaration.domain(at)) for at in range(declaration.arity())]
-        target = self.sort(declaration.range())
-        if kind == z3.Z3_OP_UNINTERPRETED:
-            self.functions[name] = f"(declare-fun {name} ({' '.join(domain)}) {target})"
-        return name
 
-    def _quantified(self, term: Term, enclosing: tuple[str, ...]) -> str:
-        names: tuple[str, ...] = ()
-        for at in range(term.num_vars()):
-            names += (_unlike((*enclosing, *names), term.var_name(at)),)
-        sorts = [self.sort(term.var_sort(at)) for at in range(term.num_vars())]
-        bound = " ".join(f"({name} {sort})" for name, sort in zip(names, sorts, strict=True))
-        quantifier = "forall" if term.is_forall() else "exists"
-        return f"({quantifier} ({bound}) {self.term(term.body(), (*enclosing, *names))})"
+def _quantified(term: Term, enclosing: tuple[str, ...]) -> _Written:
+    names: tuple[str, ...] = ()
+    for at in range(term.num_vars()):
+        names += (_unlike((*enclosing, *names), term.var_name(at)),)
+    sorts = [_sort(term.var_sort(at)) for at in range(term.num_vars())]
+    bound = " ".join(f"({name} {sort.text})" for name, sort in zip(names, sorts, strict=True))
+    quantifier = "forall" if term.is_forall() else "exists"
+    body = _term(term.body(), (*enclosing, *names))
+    return _with(f"({quantifier} ({bound}) {body.text})", [*sorts, body])
 
-    def _sort(self, sort: Sort) -> str:
-        name = str(sort.name())
-        if sort.kind() == z3.Z3_DATATYPE_SORT:
-            elements = (sort.constructor(at).name() for at in range(sort.num_constructors()))
-            listed = " ".join(f"({element})" for element in elements)
-            self.sorts[name] = f"(declare-datatypes (({name} 0)) (({listed})))"
-        elif sort.kind() == z3.Z3_UNINTERPRETED_SORT:
-            self.sorts[name] = f"(declare-sort {name} 0)"
-        return name
+
+@memoized
+def _sort(sort: Sort) -> _Written:
+    name = str(sort.name())
+    if sort.kind() == z3.Z3_DATATYPE_SORT:
+        elements = (sort.constructor(at).name() for at in range(sort.num_constructors()))
+        listed = " ".join(f"({element})" for element in elements)
+        return _Written(name, (f"(declare-datatypes (({name} 0)) (({listed})))",))
+    if sort.kind() == z3.Z3_UNINTERPRETED_SORT:
+        return _Written(name, (f"(declare-sort {name} 0)",))
+    return _Written(name)
 
 
 def _unlike(taken: Sequence[str], name: str) -> str:

@@ -5,17 +5,18 @@ explain every line and others do not. What a shipped reading explains with such 
 own others, does not speak against that choice.
 """
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from types import MappingProxyType
 
-from clusckpt.core.rules import rulebook
+from clusckpt.core.rules import Rulebook, rulebook
 from clusckpt.oracle.replay import replay
 from clusckpt.oracle.search_mode import SEARCH_ORDER
 from clusckpt.oracle.verdict import VerdictKind
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import READINGS, Reading
+from clusckpt_spec.readings.record import Answer, noted
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,10 +65,13 @@ def evidence(trace: Trace, reading: Reading) -> Iterator[Evidence]:
     >>> str(found.ambiguity), sorted(found.refuted)
     ('A43', ['since-2008'])
     """
-    if not explains(reading, trace):
+    is_explained, asked = asking(lambda rules: _conforms(trace, rules), reading)
+    if not is_explained:
         return
     explaining = [reading, *consistent_readings(trace)]
     for ambiguity, record in AMBIGUITIES.items():
+        if ambiguity not in asked:
+            continue
         kept = {one[ambiguity] for one in explaining}
         verdicts = {
             choice.name: choice.name in kept
@@ -77,6 +81,15 @@ def evidence(trace: Trace, reading: Reading) -> Iterator[Evidence]:
         refuted = frozenset(name for name, explains in verdicts.items() if not explains)
         if refuted:
             yield Evidence(ambiguity, frozenset(verdicts) - refuted, refuted)
+
+
+def asking(
+    function: Callable[[Rulebook], Answer], reading: Reading
+) -> tuple[Answer, Sequence[AmbiguityID]]:
+    """What a function answers by the rules of a reading, and the ambiguities that came up."""
+    # The rulebook that is cached has asked already.
+    answer, choices = noted(lambda one: function(rulebook.__wrapped__(one)), reading)
+    return answer, tuple(choices)
 
 
 def with_choice(reading: Reading, ambiguity: AmbiguityID, choice: str) -> Reading:
@@ -100,6 +113,9 @@ def explains(reading: Reading, trace: Trace) -> bool:
     >>> explains(MSCS_PAGE, Trace(Header(TRACE_FORMAT, cluster), ()))
     True
     """
-    rules = rulebook(reading)
+    return _conforms(trace, rulebook(reading))
+
+
+def _conforms(trace: Trace, rules: Rulebook) -> bool:
     reports = (replay(trace.header, trace.lines, rules, mode) for mode in SEARCH_ORDER)
     return any(report.kind is VerdictKind.CONFORMS for report in reports)

@@ -4,8 +4,8 @@ Every reading makes one choice wherever the documents differ or are silent. If a
 once a single choice is made otherwise, then it breaks no document: it is unspecified.
 """
 
-from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Container, Iterable, Iterator, Sequence
+from dataclasses import dataclass
 from itertools import islice
 from typing import Final
 
@@ -13,7 +13,7 @@ from clusckpt.core.rules import Rulebook, rulebook
 from clusckpt.oracle.clock_skew import windows
 from clusckpt.oracle.decomposition import follower_for
 from clusckpt.oracle.decomposition.layout import near_the_end
-from clusckpt.oracle.evidence import with_choice
+from clusckpt.oracle.evidence import asking, with_choice
 from clusckpt.oracle.search_mode import SearchMode
 from clusckpt.oracle.verdict import Report
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
@@ -127,22 +127,8 @@ class _Tried:
 
 def next_to(reading: Reading, header: Header, trace: Sequence[TraceLine]) -> Iterator[OpenChoice]:
     """Every other choice that can make a difference, those that were asked for last first."""
-    noted = _Noted(reading.choices)
-    asking = rulebook.__wrapped__(replace(reading, choices=noted))
-    reports_on(header, trace, [asking], SearchMode.LIKELY)
-    for ambiguity in reversed(noted.asked):
+    _, asked = asking(lambda rules: reports_on(header, trace, [rules], SearchMode.LIKELY), reading)
+    for ambiguity in reversed(asked):
         for choice in AMBIGUITIES[ambiguity].choices:
             if choice.name != reading[ambiguity]:
                 yield OpenChoice(reading.name, ambiguity, choice.name)
-
-
-class _Noted(dict[AmbiguityID, str]):
-    """The choices of a reading, and which were asked for: no other can make a difference."""
-
-    def __init__(self, choices: Mapping[AmbiguityID, str]) -> None:
-        super().__init__(choices)
-        self.asked: dict[AmbiguityID, None] = {}
-
-    def __getitem__(self, ambiguity: AmbiguityID) -> str:
-        self.asked.setdefault(ambiguity)
-        return super().__getitem__(ambiguity)

@@ -37,19 +37,18 @@ def obligation_faults(manifest: Manifest) -> Iterator[Finding]:
     for reading in manifest.readings:
         for name in sorted(called_for(reading).keys() - times.keys()):
             yield difference(name, "the specification calls for it, and no certificate shows it")
+    expected = {file.path: file.expected for file in manifest.files}
     for entry in manifest.obligations:
-        yield from _faults(manifest, entry)
+        yield from _faults(manifest, entry, {expected.get(path) for path in entry.files})
 
 
-def _faults(manifest: Manifest, entry: Certificate) -> Iterator[Finding]:
+def _faults(manifest: Manifest, entry: Certificate, shown: set[str | None]) -> Iterator[Finding]:
     reading, specification, kind, *_ = (*entry.name.split("/"), "", "")
     if (reading, specification, kind) != (entry.reading, entry.specification, entry.kind):
         yield disagreement(entry.name, "the name is not that of its reading, system and kind")
     if entry.reading not in manifest.readings or entry.specification not in SPECIFICATIONS:
         yield disagreement(entry.name, "its reading or its system is not one of the manifest's")
         return
-    expected = {file.path: file.expected for file in manifest.files}
-    shown = {expected.get(path) for path in entry.files}
     wanted = called_for(entry.reading).get(entry.name)
     if wanted is not None and tuple(wanted.rules) != entry.rules:
         yield difference(entry.name, "its rules are not those that the specification cites")

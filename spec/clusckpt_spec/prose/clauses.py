@@ -4,14 +4,15 @@ The one subtle fact: a clause is not said to hold under a reading, it is asked. 
 takes a reading's choice shows that choice, and what readings have alike is printed once.
 """
 
-from collections.abc import Callable, Iterator, Mapping
-from dataclasses import dataclass, replace
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
 from functools import cache, partial
-from typing import Final, TypeVar
+from typing import Final
 
 from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.prose.notation import Entry, entries_of, written
 from clusckpt_spec.readings import READINGS, Product, Reading
+from clusckpt_spec.readings.record import noted
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
@@ -23,7 +24,6 @@ from clusckpt_spec.system.system import Specification
 
 Clause = Action | Invariant | ActionTheorem | StepTheorem
 
-Answer = TypeVar("Answer")
 
 SPECIFICATIONS: Final = (CHECKPOINTS, CALLS, LISTS, CONTAINERS)
 """The four specifications that the transition system consists of."""
@@ -104,32 +104,6 @@ def decisive() -> tuple[AmbiguityID, ...]:
         for ambiguity in variant.choices
     }
     return tuple(ambiguity for ambiguity in AmbiguityID if ambiguity in asked)
-
-
-def noted(
-    function: Callable[[Reading], Answer], reading: Reading
-) -> tuple[Answer, Mapping[AmbiguityID, str]]:
-    """What a function answers for a reading, and the choices that the answer depends on.
-
-    >>> from clusckpt_spec.readings import MSCS_PAGE
-    >>> noted(lambda reading: reading[AmbiguityID.A1], MSCS_PAGE)[1]
-    {<AmbiguityID.A1: 'A1'>: 'immediate'}
-    """
-    noting = _Noting(reading.choices)
-    answer = function(replace(reading, choices=noting))
-    return answer, {one: reading[one] for one in AmbiguityID if one in noting.asked}
-
-
-class _Noting(dict[AmbiguityID, str]):
-    """Choices that note which of them were asked for."""
-
-    def __init__(self, choices: Mapping[AmbiguityID, str]) -> None:
-        super().__init__(choices)
-        self.asked: Final[set[AmbiguityID]] = set()
-
-    def __getitem__(self, ambiguity: AmbiguityID) -> str:
-        self.asked.add(ambiguity)
-        return super().__getitem__(ambiguity)
 
 
 @dataclass(frozen=True)

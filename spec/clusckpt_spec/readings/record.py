@@ -9,9 +9,9 @@ list takes effect, and what RestoreLocally is by default. Left out because no sh
 needs it: that PolyServe MxDB puts a node's original keys back after failback.
 """
 
-from collections.abc import Mapping
-from dataclasses import dataclass, fields
-from typing import Literal
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass, fields, replace
+from typing import Literal, TypeVar
 
 from clusckpt_spec.ambiguities.choices import LATER_QUESTIONS
 from clusckpt_spec.ambiguities.record import AmbiguityID
@@ -111,3 +111,30 @@ class Reading:
     def __hash__(self) -> int:
         """Hash by content, since the mappings have no hash of their own."""
         return hash((self.name, tuple(sorted(self.choices.items())), self.product))
+
+
+Answer = TypeVar("Answer")
+
+
+def noted(
+    function: Callable[[Reading], Answer], reading: Reading
+) -> tuple[Answer, Mapping[AmbiguityID, str]]:
+    """What a function answers for a reading, and the choices that it asked for, in that order.
+
+    No other choice can change the answer, unless the function remembers what it once asked.
+
+    >>> from clusckpt_spec.readings import MSCS_PAGE
+    >>> noted(lambda reading: reading[AmbiguityID.A1], MSCS_PAGE)[1]
+    {<AmbiguityID.A1: 'A1'>: 'immediate'}
+    """
+    noting = _Noting({**LATER_QUESTIONS, **reading.choices})
+    return function(replace(reading, choices=noting)), noting.asked
+
+
+class _Noting(dict[AmbiguityID, str]):
+    def __init__(self, choices: Mapping[AmbiguityID, str]) -> None:
+        super().__init__(choices)
+        self.asked: dict[AmbiguityID, str] = {}
+
+    def __getitem__(self, ambiguity: AmbiguityID) -> str:
+        return self.asked.setdefault(ambiguity, super().__getitem__(ambiguity))

@@ -8,12 +8,13 @@ Elements become their numbers, a symbol becomes a table that is indexed, and a q
 `all` or `any` over the numbers of its sort.
 """
 
+import re
 from collections.abc import Callable, Iterator, Mapping
 from dataclasses import dataclass
 from functools import cache, cached_property
 from itertools import product
 from types import CodeType
-from typing import Any
+from typing import Any, Final
 
 import z3
 
@@ -30,7 +31,7 @@ from clusckpt_spec.system.symbols import (
     variables,
 )
 from clusckpt_spec.system.system import Specification
-from clusckpt_spec.system.terms import Term, memoized
+from clusckpt_spec.system.terms import Sort, Term, memoized
 
 _INFIX = {
     z3.Z3_OP_AND: " and ",
@@ -91,11 +92,25 @@ def element_number(term: Term) -> int:
 def _quantified(term: Term, enclosing: tuple[str, ...]) -> str:
     inner = tuple(f"{term.var_name(at)}_{len(enclosing) + at}" for at in range(term.num_vars()))
     body = _source(term.body(), enclosing + inner)
-    loops = " ".join(
-        f"for {name} in range({term.var_sort(at).num_constructors()})"
-        for at, name in enumerate(inner)
-    )
-    return f"{'all' if term.is_forall() else 'any'}({body} {loops})"
+    for at, name in reversed(list(enumerate(inner))):
+        body = _for_each("all" if term.is_forall() else "any", name, term.var_sort(at), body)
+    return body
+
+
+LONGEST_UNROLLED: Final = 1_000
+"""A loop is written out up to so many characters: that runs faster, and compiles slower."""
+
+_UNROLLED = {"all": (" and ", ""), "any": (" or ", ""), "tuple": (", ", ",")}
+
+
+def _for_each(function: str, variable: str, sort: Sort, body: str) -> str:
+    """Source text for `all`, `any` or `tuple` of a body over the elements of a sort."""
+    size = sort.num_constructors()
+    if size > 1 and size * len(body) > LONGEST_UNROLLED:
+        return f"{function}({body} for {variable} in range({size}))"
+    around = re.split(rf"\b{variable}\b", body)
+    between, end = _UNROLLED[function]
+    return f"({between.join(str(element).join(around) for element in range(size))}{end})"
 
 
 Table = Any
@@ -166,15 +181,14 @@ class Program:
     def step(self, concrete: Concrete, instance: Instance) -> Concrete | None:
         """The state after an action, or None where its guard does not hold."""
         name, arguments = instance
-        guard, after = self._function(name)
-        return after(concrete, *arguments) if guard(concrete, *arguments) else None
+        return self._function(name)(concrete, *arguments)
 
     def steps(self, concrete: Concrete) -> Iterator[tuple[Instance, Concrete]]:
         """Every action that may happen, with the state after it."""
-        for instance in self.instances:
-            guard, after = self._function(instance[0])
-            if guard(concrete, *instance[1]):
-                yield instance, after(concrete, *instance[1])
+        for instance, function in self._every_function:
+            after = function(concrete, *instance[1])
+            if after is not None:
+                yield instance, after
 
     def predicate(self, formula: Term, *names: str) -> Callable[..., bool]:
         """Compile a formula about the symbols of `state` and the constants called `names`."""
@@ -191,18 +205,17 @@ class Program:
         return self._evaluated(self.compilation.code(names, source(formula), ("", _NEXT)))
 
     @cached_property
-    def _functions(self) -> dict[str, tuple[Callable[..., bool], Callable[..., Concrete]]]:
-        return {}
+    def _function(self) -> Callable[[str], Callable[..., Concrete | None]]:
+        return cache(lambda name: self._evaluated(self.compilation.action(name)))
 
-    def _function(self, name: str) -> tuple[Callable[..., bool], Callable[..., Concrete]]:
-        if name not in self._functions:
-            guard, after = self.compilation.action(name)
-            self._functions[name] = self._evaluated(guard), self._evaluated(after)
-        return self._functions[name]
+    @cached_property
+    def _every_function(self) -> list[tuple[Instance, Callable[..., Concrete | None]]]:
+        return [(instance, self._function(instance[0])) for instance in self.instances]
 
     def _evaluated(self, code: CodeType) -> Callable[..., Any]:
-        # The code is made from our own clauses, never from anything that was read.
-        function: Callable[..., Any] = eval(code, dict(self.rigid))  # noqa: S307
+        names = dict(self.rigid)
+        exec(code, names)  # noqa: S102 - made from our own clauses, never from what was read
+        function: Callable[..., Any] = names["clause"]
         return function
 
 
@@ -217,27 +230,28 @@ class Compilation:
         self.state = state
         self.sorts = state.sorts
         self._actions = {action.name: action for action in specification.actions}
-        self._compiled: dict[str, tuple[CodeType, CodeType]] = {}
+        self._compiled: dict[str, CodeType] = {}
 
-    def action(self, name: str) -> tuple[CodeType, CodeType]:
-        """The guard of an action, and the state after it."""
+    def action(self, name: str) -> CodeType:
+        """The state after an action, or None where its guard does not hold."""
         if name not in self._compiled:
             self._compiled[name] = self._translated(self._actions[name])
         return self._compiled[name]
 
     def code(self, names: tuple[str, ...], body: str, marks: tuple[str, ...] = ("",)) -> CodeType:
         """A function of concrete states, one for each mark of symbols, and of `names`."""
-        tables = ", ".join(entry.name + mark for mark in marks for entry in self.symbols)
-        states = [f"state{mark}" for mark in marks]
-        given = ", ".join(f"*{state}" for state in states)
-        head = f"lambda {', '.join((*states, *names))}: "
-        return compile(f"{head}(lambda {tables}: {body})({given})", "<clause>", "eval")
+        head = f"def clause({', '.join((*(f'state{mark}' for mark in marks), *names))}):"
+        unpacked = [
+            f"[{', '.join(entry.name + mark for entry in self.symbols)}] = state{mark}"
+            for mark in marks
+        ]
+        return compile("\n  ".join([head, *unpacked, f"return {body}"]), "<clause>", "exec")
 
-    def _translated(self, action: Action) -> tuple[CodeType, CodeType]:
+    def _translated(self, action: Action) -> CodeType:
         step = action.clause(self.state, *action.arguments(self.sorts))
         names = tuple(name for name, _ in action.parameters)
         tables = [self._table(step.after, entry) for entry in self.symbols]
-        return self.code(names, source(step.guard)), self.code(names, f"({', '.join(tables)},)")
+        return self.code(names, f"({', '.join(tables)},) if {source(step.guard)} else None")
 
     def _table(self, after: Symbols, entry: Declaration) -> str:
         """Source text for the table of one symbol in the state after an action."""
@@ -247,7 +261,7 @@ class Compilation:
         bound = variables(self.sorts, entry)
         text = source(symbol(*bound))
         for variable in reversed(bound):
-            text = f"tuple([{text} for {variable} in range({variable.sort().num_constructors()})])"
+            text = _for_each("tuple", variable.decl().name(), variable.sort(), text)
         return text
 
 

@@ -9,7 +9,7 @@ nodes, resources and keys; over enumerated sorts of two or three elements the so
 witnesses and counterexamples, and the clauses can be run.
 """
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import dataclass, field, fields, replace
 from enum import StrEnum
 from functools import cache
@@ -132,18 +132,19 @@ class Symbols:
 StateType = TypeVar("StateType", bound=Symbols)
 
 
-def declarations(state_type: type[Symbols]) -> Iterator[Declaration]:
+@memoized
+def declarations(state_type: type[Symbols]) -> tuple[Declaration, ...]:
     """Every symbol of a kind of state, in order."""
-    for entry in fields(state_type):
-        if entry.metadata:
-            domain, _, target = entry.metadata["signature"].rpartition("->")
-            yield Declaration(
-                name=entry.name,
-                role=entry.metadata["role"],
-                domain=tuple(domain.split()),
-                range=target.strip(),
-                meaning=entry.metadata["meaning"],
-            )
+    return tuple(
+        _declaration(one.name, **one.metadata) for one in fields(state_type) if one.metadata
+    )
+
+
+def _declaration(name: str, role: Role, signature: str, meaning: str) -> Declaration:
+    domain, _, target = signature.rpartition("->")
+    return Declaration(
+        name=name, role=role, domain=tuple(domain.split()), range=target.strip(), meaning=meaning
+    )
 
 
 @memoized

@@ -21,7 +21,6 @@ from clusckpt_spec.prose.clauses import (
     clauses_text,
     decisive,
     entries_by_reading,
-    noted,
     state_type_of,
 )
 from clusckpt_spec.prose.folding import Definition
@@ -57,6 +56,7 @@ from clusckpt_spec.readings import (
     WINDOWS_OBSERVED,
     Reading,
 )
+from clusckpt_spec.readings.record import noted
 from clusckpt_spec.register import RuleID
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action, ActionTheorem, Invariant, Step, StepTheorem, always
