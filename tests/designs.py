@@ -18,29 +18,33 @@ KEYS = (
 VIEWS: tuple[View, ...] = ("native", "32")
 CONTAINERS = (r"1\P\K", r"1\p\k", r"1\\K", rf"1\{DEFAULT_PROVIDERS[1]}\k", r"01\\K")
 
+_groups = st.sampled_from(GROUPS)
+_entries = st.builds(RegistryCheckpoint, st.sampled_from(KEYS), st.sampled_from(VIEWS))
+_keys = st.lists(_entries, max_size=3, unique_by=lambda entry: entry.key.lower())
+_containers = st.lists(st.sampled_from(CONTAINERS), max_size=2, unique_by=str.lower)
+
 
 @st.composite
 def clusters(draw: st.DrawFn, *, known: bool = False) -> Cluster:
     """A cluster of at most three nodes and four resources, with at most three nested keys."""
     nodes = NODES[: draw(st.integers(1, 3))]
     owners = st.lists(st.sampled_from(nodes), min_size=1, unique=True).map(tuple)
-    entries = st.builds(RegistryCheckpoint, st.sampled_from(KEYS), st.sampled_from(VIEWS))
+    possible_owners = owners if known else st.none() | owners
+    owner = st.none() | st.sampled_from(nodes)
     resources: list[Resource] = []
     for name in "ABCD"[: draw(st.integers(1, 4))]:
-        group = draw(st.sampled_from(GROUPS))
-        keys = draw(st.lists(entries, max_size=3, unique_by=lambda entry: entry.key.lower()))
-        containers = draw(st.lists(st.sampled_from(CONTAINERS), max_size=2, unique_by=str.lower))
+        group, keys, containers = draw(_groups), draw(_keys), draw(_containers)
         needed = [one.name for one in resources if one.group == group]
         chosen = st.lists(st.sampled_from(needed), unique=True) if needed else st.just([])
         resources.append(
             Resource(
                 name,
                 group,
-                possible_owners=draw(owners if known else st.none() | owners),
+                possible_owners=draw(possible_owners),
                 dependencies=tuple(draw(chosen)),
                 registry_checkpoints=tuple(keys),
                 crypto_checkpoints=tuple(containers),
             )
         )
-    groups = [Group(name, draw(st.none() | st.sampled_from(nodes))) for name in GROUPS]
+    groups = [Group(name, draw(owner)) for name in GROUPS]
     return Cluster("clusckpt-cluster/1", nodes, tuple(groups), tuple(resources))

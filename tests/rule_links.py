@@ -7,6 +7,7 @@ import ast
 import json
 from collections import defaultdict
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 
 from clusckpt_spec.register import RuleID
@@ -15,6 +16,7 @@ REPOSITORY = Path(__file__).resolve().parent.parent
 COMMITTED = REPOSITORY / "model" / "clusckpt" / "data" / "rule-tests.json"
 
 
+@cache
 def collected() -> dict[str, list[str]]:
     """Every marked test by rule ID, in order."""
     found: defaultdict[str, set[str]] = defaultdict(set)

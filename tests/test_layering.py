@@ -141,12 +141,14 @@ def modules_of(package: str) -> list[Module]:
     return found
 
 
-_parsed = cache(ast.parse)
-
-
-def imports_of(module: Module) -> Iterator[Import]:
+@cache
+def imports_of(module: Module) -> tuple[Import, ...]:
     """Every import that the module's source states, wherever it stands."""
-    pending: list[tuple[ast.AST, bool]] = [(_parsed(module.source), False)]
+    return tuple(_imports(module))
+
+
+def _imports(module: Module) -> Iterator[Import]:
+    pending: list[tuple[ast.AST, bool]] = [(ast.parse(module.source), False)]
     while pending:
         node, in_function = pending.pop()
         for target in _targets(node, module):

@@ -66,11 +66,15 @@ def test_its_tests_notice_a_mistake(replicator: Path) -> None:
 
 def test_its_types_are_checked(replicator: Path) -> None:
     """A type checker knows what the library takes, and what it does not."""
-    good = run("mypy", "--strict", str(replicator), "tests")
-    test = Path("tests", "test_failover.py")
-    source = test.read_text(encoding="utf-8")
-    test.write_text(source.replace('"Port", 2)\n', '"Port", 2.5)\n', 1), encoding="utf-8")
-    bad = run("mypy", "--strict", str(replicator), "tests")
+    source = Path("tests", "test_failover.py").read_text(encoding="utf-8")
+    Path("mistaken.py").write_text(
+        source.replace('"Port", 2)\n', '"Port", 2.5)\n', 1), encoding="utf-8"
+    )
+    ended = run(
+        "mypy", "--strict", f"--cache-dir={os.devnull}", str(replicator), "tests", "mistaken.py"
+    )
+    error, summary = ended.stdout.splitlines()
 
-    assert good.stdout == "Success: no issues found in 4 source files\n"
-    assert 'Argument 4 to "RegSetValueEx" has incompatible type "float"' in bad.stdout
+    assert summary == "Found 1 error in 1 file (checked 5 source files)"
+    assert error.startswith("mistaken.py:")
+    assert 'Argument 4 to "RegSetValueEx" has incompatible type "float"' in error

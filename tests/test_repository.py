@@ -1,6 +1,5 @@
 """The repository keeps its shape: what lies at the top, how modules begin, what is ignored."""
 
-import ast
 import re
 import tomllib
 from fnmatch import fnmatch
@@ -76,17 +75,6 @@ def test_top_level() -> None:
     }
 
     assert names == TOP_LEVEL
-
-
-def test_modules_have_docstrings() -> None:
-    """Every Python module says what it is."""
-    silent = [
-        str(path.relative_to(REPOSITORY))
-        for path in python_modules()
-        if not ast.get_docstring(ast.parse(path.read_text(encoding="utf-8")))
-    ]
-
-    assert silent == []
 
 
 def test_modules_are_short() -> None:

@@ -12,7 +12,6 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner, Result
 
-from clusckpt.cli import main
 from clusckpt.cli.app import app
 from clusckpt.cli.prove import exit_status
 from clusckpt.cli.rules import UNEXPLAINED
@@ -20,6 +19,7 @@ from clusckpt.design.advice import EVERY_ADVICE
 from clusckpt.oracle import candidates
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.register import RULES
+from tests.commands import run
 
 DATA = Path(str(resources.files("clusckpt").joinpath("data")))
 CONFORMING = DATA / "incidents" / "rc03-optimizer-edits-lost.jsonl"
@@ -379,18 +379,13 @@ def test_demo_shows_all_three() -> None:
     ],
 )
 def test_bad_input_is_a_message_and_status_2(
-    arguments: tuple[str | Path, ...],
-    message: str,
-    monkeypatch: pytest.MonkeyPatch,
-    capsys: pytest.CaptureFixture[str],
+    arguments: tuple[str | Path, ...], message: str
 ) -> None:
     """Unusable input or usage has status 2 and a message that helps, and no traceback."""
-    monkeypatch.setattr(sys, "argv", ["clusckpt", *map(str, arguments)])
-    with pytest.raises(SystemExit) as ended:
-        main()
-    told = capsys.readouterr().err
+    ended = run(*arguments)
+    told = ended.stderr
 
-    assert ended.value.code == 2
+    assert ended.returncode == 2
     assert message in " ".join(told.replace("│", " ").split())
     assert "Traceback" not in told
 

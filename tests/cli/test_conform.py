@@ -2,49 +2,22 @@
 
 import json
 import sys
-from collections.abc import Callable
-from dataclasses import dataclass
 from pathlib import Path
 from xml.etree import ElementTree as ET
 
 import pytest
 
-from clusckpt.cli import main
+from tests.commands import run
 
 ADAPTER = (sys.executable, "-m", "clusckpt.testkit.systems")
 
 
-@dataclass(frozen=True)
-class Done:
-    """What a command came to."""
-
-    returncode: int
-    stdout: str
-    stderr: str
-
-
-Run = Callable[..., Done]
-
-
-@pytest.fixture
-def run(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> Run:
-    """Run the command, as `clusckpt` does."""
-
-    def made(*arguments: str | Path) -> Done:
-        monkeypatch.setattr(sys, "argv", ["clusckpt", "conform", *map(str, arguments)])
-        with pytest.raises(SystemExit) as ended:
-            main()
-        return Done(int(ended.value.code or 0), *capsys.readouterr())
-
-    return made
-
-
-def test_an_adapter_that_conforms(
-    run: Run, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_an_adapter_that_conforms(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Status 0, a JSON report, and nothing left in the directory of the user."""
     monkeypatch.chdir(tmp_path)
-    done = run("--reading", "mscs-page", "--budget", "3", "--format", "json", "--", *ADAPTER)
+    done = run(
+        "conform", "--reading", "mscs-page", "--budget", "3", "--format", "json", "--", *ADAPTER
+    )
     document = json.loads(done.stdout)
 
     assert (done.returncode, done.stderr) == (0, "")
@@ -53,10 +26,10 @@ def test_an_adapter_that_conforms(
     assert list(tmp_path.iterdir()) == []
 
 
-def test_a_violation(run: Run, tmp_path: Path) -> None:
+def test_a_violation(tmp_path: Path) -> None:
     """Status 1, the story in JUnit XML, the trace, script and vector where they were asked for."""
     asked = ("--model", "windows-observed", "--reading", "mscs-page", "--format", "junit")
-    done = run(*asked, "--artifacts", tmp_path / "found")
+    done = run("conform", *asked, "--artifacts", tmp_path / "found")
     suite = ET.fromstring(done.stdout)  # noqa: S314 - our own document
 
     assert done.returncode == 1
@@ -69,22 +42,22 @@ def test_a_violation(run: Run, tmp_path: Path) -> None:
     ]
 
 
-def test_a_difference(run: Run, tmp_path: Path) -> None:
+def test_a_difference(tmp_path: Path) -> None:
     """Status 1 if a rule is newly broken, and 0 the other way round."""
     old, new = tmp_path / "old.json", tmp_path / "new.json"
     page = ("--reading", "mscs-page", "--budget", "2", "--format", "json", "--output")
-    run("--model", "mscs-page", *page, old)
-    run("--model", "windows-observed", *page, new)
-    worse, better = run("--diff", old, new), run("--diff", new, old)
+    run("conform", "--model", "mscs-page", *page, old)
+    run("conform", "--model", "windows-observed", *page, new)
+    worse, better = run("conform", "--diff", old, new), run("conform", "--diff", new, old)
 
     assert (worse.returncode, better.returncode) == (1, 0)
     assert "newly broken: CKPT-CAPTURE-ONLINE" in worse.stdout
     assert "mended: CKPT-CAPTURE-ONLINE" in better.stdout
 
 
-def test_an_adapter_that_does_not_start(run: Run) -> None:
+def test_an_adapter_that_does_not_start() -> None:
     """Status 2 and one line: what came, what was allowed, what to do next."""
-    done = run("--", "/nowhere/adapter")
+    done = run("conform", "--", "/nowhere/adapter")
 
     assert done.returncode == 2
     assert done.stdout == ""
@@ -94,7 +67,7 @@ def test_an_adapter_that_does_not_start(run: Run) -> None:
     )
 
 
-def test_an_adapter_that_crashes_in_the_middle(run: Run) -> None:
+def test_an_adapter_that_crashes_in_the_middle() -> None:
     """Status 3: only faults came, and they are told."""
     adapter = (
         "import sys\n"
@@ -102,7 +75,9 @@ def test_an_adapter_that_crashes_in_the_middle(run: Run) -> None:
         '"implementation":{"name":"short"},"calls":["NodeCrash"]}}\', flush=True)\n'
         "sys.stdin.readline(); sys.stdin.readline()\n"
     )
-    done = run("--reading", "mscs-page", "--budget", "2", "--", sys.executable, "-c", adapter)
+    done = run(
+        "conform", "--reading", "mscs-page", "--budget", "2", "--", sys.executable, "-c", adapter
+    )
 
     assert done.returncode == 3
     assert "undecided: short" in done.stdout
@@ -120,9 +95,9 @@ def test_an_adapter_that_crashes_in_the_middle(run: Run) -> None:
         (("--diff", "/nowhere/old.json", "/nowhere/new.json"), "a file that cannot be read"),
     ],
 )
-def test_unusable_options(run: Run, arguments: tuple[str, ...], message: str) -> None:
+def test_unusable_options(arguments: tuple[str, ...], message: str) -> None:
     """Status 2 and a message, never a traceback."""
-    done = run(*arguments)
+    done = run("conform", *arguments)
     told = " ".join(done.stderr.replace("│", " ").split())
 
     assert done.returncode == 2

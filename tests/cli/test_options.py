@@ -1,7 +1,5 @@
 """A reading is chosen by the name of a shipped one or by the path of a file, on every command."""
 
-import subprocess
-import sys
 from importlib import resources
 from pathlib import Path
 
@@ -11,6 +9,7 @@ import typer
 from clusckpt.cli.options import chosen_reading, names_a_file
 from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.readings import READINGS
+from tests.commands import run
 
 DATA = Path(str(resources.files("clusckpt").joinpath("data")))
 EXAMPLE = DATA / "readings" / "example.toml"
@@ -23,14 +22,6 @@ base = "mscs-page"
 choices = {A15 = "order-of-add"}
 reasons = {A15 = "Seen on our cluster."}
 """
-
-
-def run(*arguments: str | Path) -> "subprocess.CompletedProcess[str]":
-    """Run the command as a process, as a user does."""
-    command = [sys.executable, "-c", "from clusckpt.cli import main; main()"]
-    return subprocess.run(  # noqa: S603 - our own command
-        [*command, *map(str, arguments)], capture_output=True, text=True, check=False, timeout=120
-    )
 
 
 @pytest.mark.parametrize("name", READINGS)
@@ -112,11 +103,9 @@ def test_unusable_file_is_a_message(tmp_path: Path, command: tuple[str, ...], ra
 
 
 @pytest.mark.parametrize("form", ["powershell", "markdown"])
-def test_output_under_a_code_page(form: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_output_under_a_code_page(form: str) -> None:
     """What goes into a file or a pipe is UTF-8, whatever the code page of the system lacks."""
-    monkeypatch.setenv("PYTHONIOENCODING", "cp1252")
-    design = resources.files("clusckpt").joinpath("data", "clusters", "sql-key-management.yaml")
-    result = run("review", str(design), "--format", form)
+    result = run("review", CLUSTER, "--format", form)
 
     assert (result.stderr, result.returncode) == ("", 1)
     assert ("\ufeff" if form == "powershell" else "\N{BLACK UP-POINTING TRIANGLE}") in result.stdout

@@ -1,15 +1,14 @@
 """Text from files and arguments stays text, and no terminal obeys it."""
 
 import json
-import sys
 from io import StringIO
 from pathlib import Path
 
 import pytest
 from rich.console import Console
 
-from clusckpt.cli import main
 from clusckpt.cli.answers import write_exactly, write_json
+from tests.commands import run
 
 HOSTILE = '[red]x[/red] \x9b31m\u202e<b>&amp;|`"'
 SHOWN = '[red]x[/red] \\u009b31m\\u202e<b>&amp;|`"'
@@ -73,7 +72,6 @@ def trace() -> str:
 def test_nothing_hides_in_text(
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
-    capsys: pytest.CaptureFixture[str],
     command: list[str],
     status: int,
 ) -> None:
@@ -81,12 +79,10 @@ def test_nothing_hides_in_text(
     monkeypatch.chdir(tmp_path)
     Path("a [red].json").write_text(json.dumps(design()), encoding="utf-8")
     Path("a [red].jsonl").write_text(trace(), encoding="utf-8")
-    monkeypatch.setattr(sys, "argv", ["clusckpt", *command])
-    with pytest.raises(SystemExit) as ended:
-        main()
-    told = "".join(capsys.readouterr())
+    ended = run(*command)
+    told = ended.stdout + ended.stderr
 
-    assert (ended.value.code, told.replace("\n", "").isprintable()) == (status, True)
+    assert (ended.returncode, told.replace("\n", "").isprintable()) == (status, True)
     assert "[red]" in told
 
 

@@ -10,6 +10,8 @@ from pathlib import Path
 
 import pytest
 
+from tests.commands import run, run_into
+
 DATA = Path(str(resources.files("clusckpt").joinpath("data")))
 TRACE = str(DATA / "incidents" / "rc11-login-mode-flips.jsonl")
 CLUSTER = str(DATA / "clusters" / "sql-key-management.yaml")
@@ -32,13 +34,6 @@ COMMANDS = (
     "rules --format json",
     "vectors --list",
 )
-
-
-@contextmanager
-def full_disk() -> Iterator[int]:
-    """A file to which nothing can be written."""
-    with Path("/dev/full").open("wb") as file:
-        yield file.fileno()
 
 
 @contextmanager
@@ -76,8 +71,8 @@ def ended(command: str, stdout: int) -> tuple[int, str]:
 @pytest.mark.parametrize("command", COMMANDS)
 def test_a_full_disk_is_told(command: str) -> None:
     """Every command writes through the one stream that notices."""
-    with full_disk() as stdout:
-        assert ended(command, stdout) == (2, told("No space left on device"))
+    with Path("/dev/full").open("w", encoding="utf-8") as stdout:
+        assert run_into(stdout, *command.split()) == (2, told("No space left on device"))
 
 
 @POSIX
@@ -94,6 +89,7 @@ def test_a_reader_who_has_seen_enough_is_not(command: str) -> None:
     [
         (">&-", 2, told("Bad file descriptor")),
         (">&- 2>&-", 2, ""),
+        (">/dev/full", 2, told("No space left on device")),
         (">/dev/full 2>/dev/full", 2, ""),
         ("--output {} >&- 2>&- <&-", 1, ""),
         ("--output {} >/dev/full", 1, ""),
@@ -119,15 +115,28 @@ CODE_PAGE = {"PYTHONIOENCODING": "cp1252"}
 NO_LANGUAGE = {"LC_ALL": "C", "PYTHONUTF8": "0", "PYTHONCOERCECLOCALE": "0"}
 
 
-@pytest.mark.parametrize("environment", [CODE_PAGE, NO_LANGUAGE])
-@pytest.mark.parametrize("form", ["json", "dot", "text"])
-def test_every_pipe_gets_utf_8(tmp_path: Path, form: str, environment: dict[str, str]) -> None:
-    """Whatever the code page lacks is printed as it is written to a file."""
-    path = tmp_path / "cluster.yaml"
+@pytest.fixture
+def path(tmp_path: Path) -> Path:
+    """A cluster with names that no one code page has."""
     text = Path(CLUSTER).read_text(encoding="utf-8")
-    path.write_text(text.replace("SQL Server", NAMES), encoding="utf-8")
+    (tmp_path / "cluster.yaml").write_text(text.replace("SQL Server", NAMES), encoding="utf-8")
+    return tmp_path / "cluster.yaml"
+
+
+@pytest.mark.parametrize("form", ["json", "dot", "text"])
+def test_every_format_is_utf_8(path: Path, form: str) -> None:
+    """Whatever the code page lacks is printed as it is written to a file."""
+    finished = run("review", path, "--format", form)
+
+    assert (finished.stderr, finished.returncode) == ("", 1)
+    assert NAMES in finished.stdout
+
+
+@pytest.mark.parametrize("environment", [CODE_PAGE, NO_LANGUAGE])
+def test_every_pipe_gets_utf_8(path: Path, environment: dict[str, str]) -> None:
+    """Whichever encoding Python takes from the environment."""
     finished = subprocess.run(  # noqa: S603 - our own
-        [*PROGRAM, "review", path, "--format", form],
+        [*PROGRAM, "review", path],
         capture_output=True,
         check=False,
         env=os.environ | environment,

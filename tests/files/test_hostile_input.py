@@ -74,6 +74,7 @@ PIECES = st.binary(max_size=4) | st.sampled_from(
         b"[" * 40,
     ]
 )
+PIECES_OR_NONE = PIECES | st.none()
 
 
 @st.composite
@@ -83,8 +84,8 @@ def spoilt_files(draw: st.DrawFn) -> bytes:
     for _ in range(draw(st.integers(1, 4))):
         start = draw(st.integers(0, len(raw)))
         end = draw(st.integers(start, min(len(raw), start + 20)))
-        piece = draw(PIECES | st.just(raw[start:end] * 2))
-        raw = raw[:start] + piece + raw[end:]
+        piece = draw(PIECES_OR_NONE)
+        raw = raw[:start] + (raw[start:end] * 2 if piece is None else piece) + raw[end:]
     return raw
 
 

@@ -86,7 +86,13 @@ def evidence(trace: Trace, reading: Reading) -> Iterator[Evidence]:
 def asking(
     function: Callable[[Rulebook], Answer], reading: Reading
 ) -> tuple[Answer, Sequence[AmbiguityID]]:
-    """What a function answers by the rules of a reading, and the ambiguities that came up."""
+    """What a function answers by the rules of a reading, and the ambiguities that came up.
+
+    >>> from clusckpt_spec.readings import MSCS_PAGE
+    >>> answer, asked = asking(lambda rules: rules.restores_at_move, MSCS_PAGE)
+    >>> answer, AmbiguityID.A30 in asked, AmbiguityID.A43 in asked
+    (False, True, False)
+    """
     # The rulebook that is cached has asked already.
     answer, choices = noted(lambda one: function(rulebook.__wrapped__(one)), reading)
     return answer, tuple(choices)

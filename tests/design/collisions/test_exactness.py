@@ -87,16 +87,27 @@ def losses(cluster: Cluster, *, thorough: bool = False) -> tuple[set[Folded], in
     """The resources that can lose data, and how many states were visited."""
     start = initial_state(Header("clusckpt-trace/1", cluster))
     known, waiting, lost = {start}, [start], set[Folded]()
+    # Designs that differ only in where their groups start have most states in common.
+    anywhere = design(cluster.resources, **{group.name: None for group in cluster.groups})
     while waiting:
-        state = waiting.pop()
-        lost |= set(losers(cluster, state))
-        for event in events(cluster, state, thorough=thorough):
-            for outcome in step(state, event):
-                considered = thorough or outcome.status is Status.ERROR_SUCCESS
-                if considered and outcome.state not in known:
-                    known.add(outcome.state)
-                    waiting.append(outcome.state)
+        losing, following = _visited(anywhere, waiting.pop(), thorough=thorough)
+        lost |= losing
+        waiting += following - known
+        known |= following
     return lost, len(known)
+
+
+@cache
+def _visited(
+    cluster: Cluster, state: ClusterState, *, thorough: bool
+) -> tuple[set[Folded], set[ClusterState]]:
+    """Who has lost data in a state, and the states that can follow it."""
+    return set(losers(cluster, state)), {
+        outcome.state
+        for event in events(cluster, state, thorough=thorough)
+        for outcome in step(state, event)
+        if thorough or outcome.status is Status.ERROR_SUCCESS
+    }
 
 
 def losers(cluster: Cluster, state: ClusterState) -> Iterator[Folded]:

@@ -111,6 +111,9 @@ rare_events: st.SearchStrategy[AnyEvent] = st.one_of(
 )
 """What happens seldom, and may concern several parts."""
 
+_events = st.one_of(usual_events, usual_events, rare_events)
+_lies = st.sampled_from([False] * 7 + [True])
+
 
 @st.composite
 def traces(
@@ -120,7 +123,7 @@ def traces(
     header = draw(headers())
     state, lines = initial_state(header), []
     for number in range(2, 2 + draw(st.integers(1, longest))):
-        event = draw(st.one_of(usual_events, usual_events, rare_events))
+        event = draw(_events)
         found = sorted(step(state, event, rules), key=repr)
         returned = None
         if found:
@@ -129,7 +132,7 @@ def traces(
         for _ in range(draw(st.integers(0, 3))):
             state = _by_itself(draw, state, rules)
         told = returned if draw(st.booleans()) and returned is not None and returned >= 0 else None
-        lines.append(TraceLine(number, event, told, draw(_observations(state))))
+        lines.append(TraceLine(number, event, told, _observation(draw, state)))
         if not found and not draw(st.booleans()):
             lines.pop()
     return header, lines
@@ -143,12 +146,11 @@ def _by_itself(draw: st.DrawFn, state: ClusterState, rules: Rulebook) -> Cluster
     return draw(st.sampled_from(found)).state if found else state
 
 
-@st.composite
-def _observations(draw: st.DrawFn, state: ClusterState) -> Observation | None:
+def _observation(draw: st.DrawFn, state: ClusterState) -> Observation | None:
     """Some of the state, true in most cases."""
     if draw(st.booleans()):
         return None
-    lies = draw(st.sampled_from([False] * 7 + [True]))
+    lies = draw(_lies)
     states = {}
     for name in draw(st.sets(_names, max_size=2)):
         entry = state.resources.get(fold(name))
@@ -165,11 +167,10 @@ def _observations(draw: st.DrawFn, state: ClusterState) -> Observation | None:
         registry[node] = {key: {"v": draw(_values)} if lies else _seen(tree, key)}
     stored: dict[str, dict[str, ObservedTree | None]] = {}
     if draw(st.booleans()):
-        stored = draw(_stored(state, lies=lies))
+        stored = _stored(draw, state, lies=lies)
     return Observation(states=states, owners=owners, registry=registry, stored=stored)
 
 
-@st.composite
 def _stored(
     draw: st.DrawFn, state: ClusterState, *, lies: bool
 ) -> dict[str, dict[str, ObservedTree | None]]:

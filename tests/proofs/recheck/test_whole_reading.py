@@ -152,8 +152,8 @@ def test_a_proof_of_something_else_is_found(copy: Path) -> None:
 
 
 def test_a_wrong_expectation_is_found(copy: Path) -> None:
-    """Terms that can hold together are no refutation: both solvers say so."""
-    entry = _first(load(copy), "step")
+    """Terms that can hold together are no refutation."""
+    entry = _first(load(copy), "initial")
     path = entry.files[0]
     manifest = _replaced(
         copy,
@@ -162,10 +162,11 @@ def test_a_wrong_expectation_is_found(copy: Path) -> None:
             line for line in text.splitlines(keepends=True) if not line.startswith("(assert (not ")
         ),
     )
-    found = _asked(copy, manifest, path, 3_000)
+    found = _asked(copy, manifest, path)
 
     assert {one.subject for one in found} <= {path, entry.name}
-    assert overall(found) is not Status.AGREES
+    assert f"{path}: z3 answers sat, and unsat is expected, about {entry.name}" in map(str, found)
+    assert overall(found) is Status.DISAGREES
 
 
 def test_a_wrong_verdict_in_the_manifest_is_found(written: Path) -> None:

@@ -217,9 +217,9 @@ def test_deep_answers_do_no_harm(system: Callable[..., ProcessSystem]) -> None:
 def test_a_log_without_an_answer_is_told_soon(system: Callable[..., ProcessSystem]) -> None:
     """What logs and then says nothing to the first request is no adapter: its text is told soon."""
     began = time.monotonic()
-    fault = fault_of(system("logs and waits"))
+    fault = fault_of(system("logs and waits", 10 * IMPATIENCE_S))
 
-    assert time.monotonic() - began < PATIENCE_S / 2
+    assert time.monotonic() - began < 10 * IMPATIENCE_S
     assert (fault.kind, fault.method) == (FaultKind.GARBAGE, "initialize")
     assert fault.detail == (
         'the line "listening on port 80\\u001b[2J", which is no JSON-RPC, came, and no answer'

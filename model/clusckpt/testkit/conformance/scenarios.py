@@ -6,6 +6,7 @@ A scenario draws its names, so that several of them in one program meet on the s
 from collections.abc import Callable
 from collections.abc import Set as AbstractSet
 from dataclasses import dataclass
+from functools import cache
 from typing import Final, Literal
 
 from hypothesis import strategies as st
@@ -106,6 +107,7 @@ def casts(draw: st.DrawFn, names: Names) -> Cast:
     )
 
 
+@cache  # Hypothesis validates each new strategy, which takes longer than to draw from it
 def _mostly_first(items: tuple[str, ...]) -> st.SearchStrategy[str]:
     return st.sampled_from((*items[:1], *items[:1], *items))
 
