@@ -86,6 +86,6 @@ class Interpretation:
         entry = self.definitions.get(name)
         if entry is None:
             return self.leaf(name, sort, arguments)
-        names = (str(variable) for variable in entry.variables)
+        names = (variable.decl().name() for variable in entry.variables)
         local = dict(zip(names, arguments, strict=True))
         return evaluated(self.reader.read(entry.body), Place(self, local))

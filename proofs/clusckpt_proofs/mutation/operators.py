@@ -103,7 +103,7 @@ def swap_variable(term: Term, context: Context) -> Iterator[Term]:
 
 def swap_owner(term: Term, context: Context) -> Iterator[Term]:
     """A node is taken for the owner of a resource, or an owner for a node."""
-    if str(term.sort()) != "Node":
+    if term.sort().name() != "Node":
         return
     if not any(term.eq(element) for element in context.elements):
         yield from context.alike(term)
@@ -138,7 +138,7 @@ def change_constant(term: Term, context: Context) -> Iterator[Term]:
         yield from (status for status in elements(STATUS) if not status.eq(term))
     elif _is_fact(term) and not z3.is_bool(term) and term.num_args() == 0:
         for constant in context.functions.values():
-            if _signature(constant) == (str(term.sort()),) and not constant().eq(term):
+            if _signature(constant) == (term.sort().name(),) and not constant().eq(term):
                 yield constant()
 
 
@@ -225,5 +225,5 @@ def _base(term: Term) -> str:
 
 def _signature(declared: Term) -> tuple[str, ...]:
     """The sorts of the arguments of a function, and its own."""
-    arguments = (str(declared.domain(at)) for at in range(declared.arity()))
-    return (*arguments, str(declared.range()))
+    arguments = (declared.domain(at).name() for at in range(declared.arity()))
+    return (*arguments, declared.range().name())

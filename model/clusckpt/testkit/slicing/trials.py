@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass
+from hashlib import sha256
 from typing import Any, Final
 
 import msgspec
@@ -150,6 +151,7 @@ class Trials:
         self._left = most_work
         self.last_work = 0
         self._progress = progress
+        self._known: dict[bytes, tuple[Outcome, int]] = {}
 
     def violates_the_same(self, header: Header, lines: Lines) -> bool:
         """Whether the first violation of a trace is the one that is looked for, word for word.
@@ -174,10 +176,23 @@ class Trials:
         self.count += 1
         if self._progress is not None:
             self._progress(self.count, len(lines))
+        # Each round of shortening asks much of what the one before it asked. It counts as work all
+        # the same, so that no slice depends on what is remembered.
+        key = sha256(repr((header, lines)).encode()).digest()
+        work, left = LEAST_WORK + 2 * self.last_work, self._left
+        outcome, used = self._known.get(key, (None, 0))
+        if outcome is not None and used <= min(work, left):
+            self._left -= used
+            return outcome
+        outcome = self._replayed(header, lines, work)
+        if outcome.kind is not VerdictKind.UNDECIDED:
+            self._known[key] = outcome, left - self._left
+        return outcome
+
+    def _replayed(self, header: Header, lines: Lines, work: int) -> Outcome:
         # Parts pay where states multiply, or where lines come again.
         is_small = len(header.cluster.resources) == 1 and len(lines) <= FEW_LINES
         follower = (Follower if is_small else PartwiseFollower)(header, self.rules)
-        work = LEAST_WORK + 2 * self.last_work
         for line in lines:
             used = follower.breadth
             self._left, work = self._left - used, work - used
