@@ -120,7 +120,11 @@ def decode(system: TransitionSystem, action: Action | None, model: z3.ModelRef) 
         message = "only a system over enumerated sorts can be decoded"
         raise ValueError(message)
     tables = _tables(system.before, model)
-    rigid = {entry.name for entry in _symbols(system) if entry.role is Role.RIGID}
+    rigid = {
+        entry.name
+        for entry in declarations(system.specification.state_type)
+        if entry.role is Role.RIGID
+    }
     program = Program(
         system.specification,
         system.reading,
@@ -137,10 +141,6 @@ def decode(system: TransitionSystem, action: Action | None, model: z3.ModelRef) 
         message = f"the solver's step {action.name}{arguments} is not enabled when executed"
         raise ValueError(message)
     return Counterexample(program, before, (action.name, arguments), after)
-
-
-def _symbols(system: TransitionSystem) -> list[Declaration]:
-    return list(declarations(system.specification.state_type))
 
 
 def _tables(state: Symbols, model: z3.ModelRef) -> Mapping[str, Table]:

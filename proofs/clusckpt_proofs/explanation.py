@@ -7,8 +7,6 @@ end says which rule that breaks, or meets.
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-import z3
-
 from clusckpt_proofs.decode import differences as changed
 from clusckpt_proofs.decode import element_name, instance_name
 from clusckpt_proofs.obligation import Obligation, Result
@@ -18,7 +16,7 @@ from clusckpt_spec.register import RULES
 from clusckpt_spec.system.clause import ActionTheorem, StepTheorem
 from clusckpt_spec.system.program import Concrete, Table
 from clusckpt_spec.system.symbols import Declaration, declarations
-from clusckpt_spec.system.terms import Term
+from clusckpt_spec.system.terms import mentioned
 
 
 @dataclass(frozen=True)
@@ -68,7 +66,7 @@ def _start(done: Executed, run: Run) -> Row:
     if not isinstance(run.shows, Breaks):
         return Row("at the start", ("a state in which all that is promised holds",))
     claim = named(run.shows.invariant, done.program.specification.invariants)
-    spoken_of = _mentioned(claim.formula(done.program.state))
+    spoken_of = mentioned(claim.formula(done.program.state))
     return Row("at the start", tuple(_facts(done, done.states[0], spoken_of)))
 
 
@@ -96,15 +94,7 @@ def _told(done: Executed, run: Run) -> tuple[tuple[str, ...], str]:
             return (named(name, specification.actions).purpose,), f"now {name} may not happen"
 
 
-def _mentioned(term: Term) -> set[str]:
-    """The names of all symbols in a term."""
-    if z3.is_quantifier(term):
-        return _mentioned(term.body())
-    own = {str(term.decl().name())} if z3.is_app(term) else set()
-    return own.union(*(_mentioned(part) for part in term.children()))
-
-
-def _facts(done: Executed, state: Concrete, spoken_of: set[str]) -> Iterator[str]:
+def _facts(done: Executed, state: Concrete, spoken_of: frozenset[str]) -> Iterator[str]:
     """What a state says about what is spoken of; what is false or absent is left out."""
     names = [entry.name for entry in done.program.symbols]
     tables = {**done.program.rigid, **dict(zip(names, state, strict=True))}

@@ -33,7 +33,7 @@ def tables(run: Run, specification: Specification) -> tuple[dict[str, Table], di
     Raises:
         NotARun: if a table is missing, unknown, or not of its shape.
     """
-    every = list(declarations(specification.state_type))
+    every = declarations(specification.state_type)
     rigid = [entry for entry in every if entry.role is Role.RIGID]
     others = [entry for entry in every if entry.role is not Role.RIGID]
     return _all_of(run, run.rigid, rigid), _all_of(run, run.state, others)

@@ -82,3 +82,10 @@ def ground(term: Term) -> Term:
 def has_quantifier(term: Term) -> bool:
     """Whether a quantifier stands anywhere in a term."""
     return z3.is_quantifier(term) or any(map(has_quantifier, term.children()))
+
+
+@memoized
+def mentioned(term: Term) -> frozenset[str]:
+    """The names of all symbols and operators in a term."""
+    own = frozenset([term.decl().name()] if z3.is_app(term) else [])
+    return own.union(*map(mentioned, term.children()))

@@ -119,25 +119,25 @@ WRONG = line(
 
 
 @pytest.mark.parametrize("reading", [MSCS_PAGE, WINDOWS_OBSERVED])
-@pytest.mark.parametrize("mode", [SearchMode.EVERY, SearchMode.LIKELY])
-def test_the_verdict_of_the_plain_replay(reading: Reading, mode: SearchMode) -> None:
+def test_the_verdict_of_the_plain_replay(reading: Reading) -> None:
     """Whatever is written, restored and seen, a trace gets the verdict of the plain replay."""
-    rules, kinds = rulebook(reading), set()
+    rules, kinds = rulebook(reading), {SearchMode.EVERY: set(), SearchMode.LIKELY: set()}
     for seed in range(10):
         chance = Random(seed)  # noqa: S311 - the same traces every time
         start = header(chance.choice(CLUSTERS), nodes=chance.choice((NODES, NODES[:1])))
         lines = [*_trace(chance, start, rules, 10), *[WRONG] * (seed % 2)]
         plain = Follower(start, rules)
-        parts = PartwiseFollower(start, rules, mode=mode)
+        parts = {mode: PartwiseFollower(start, rules, mode=mode) for mode in kinds}
         for one in lines:
-            plain.follow(one)
-            parts.follow(one)
-        kinds.add(parts.report().kind)
+            for follower in (plain, *parts.values()):
+                follower.follow(one)
 
-        if mode is SearchMode.EVERY or parts.report().kind is not VerdictKind.UNDECIDED:
-            assert _told(parts.report()) == _told(plain.report())
-    assert VerdictKind.CONFORMS in kinds
-    assert len(kinds) > 1
+        for mode, follower in parts.items():
+            report = follower.report()
+            kinds[mode].add(report.kind)
+            if mode is SearchMode.EVERY or report.kind is not VerdictKind.UNDECIDED:
+                assert _told(report) == _told(plain.report()), mode
+    assert all(found > {VerdictKind.CONFORMS} for found in kinds.values())
 
 
 def _told(report: Report) -> object:

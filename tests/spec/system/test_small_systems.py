@@ -1,9 +1,8 @@
 """The small systems of lists and of key containers: proved, with needed premises."""
 
 import pytest
-import z3
 
-from clusckpt_proofs.batches import discharged
+from clusckpt_proofs.batches import Batch
 from clusckpt_proofs.decode import Counterexample
 from clusckpt_proofs.obligation import Result
 from clusckpt_proofs.premises import FiniteSystem
@@ -16,7 +15,7 @@ from clusckpt_spec.system.containers import CONTAINERS
 from clusckpt_spec.system.lists import LISTS
 from clusckpt_spec.system.symbols import Role, declarations, declare, unbounded, variables
 from clusckpt_spec.system.system import Specification
-from clusckpt_spec.system.terms import Term
+from clusckpt_spec.system.terms import mentioned
 from tests.spec.system.small_variants import VARIANTS, proofs
 
 SMALL = (LISTS, CONTAINERS)
@@ -27,11 +26,17 @@ OTHERS = [one for one in READINGS.values() if one not in (MSCS_PAGE, WINDOWS_OBS
 ACTIONS = [(one, action) for one in SMALL for action in one.actions]
 
 
+@pytest.fixture(scope="module")
+def batch() -> Batch:
+    """Most obligations come to the same terms under every choice, and are proved once."""
+    return Batch()
+
+
 @BY_NAME
-def test_every_obligation_holds(specification: Specification) -> None:
+def test_every_obligation_holds(batch: Batch, specification: Specification) -> None:
     """Under the other readings, too, everything is proved, for any size."""
     wanted = [one for reading in OTHERS for one in proofs(specification, reading)]
-    verdicts = list(discharged(wanted))
+    verdicts = list(map(batch.verdict, wanted))
 
     assert verdicts
     assert [one.name for one in verdicts if one.result is not Result.HOLDS] == []
@@ -39,9 +44,11 @@ def test_every_obligation_holds(specification: Specification) -> None:
 
 @pytest.mark.parametrize("reading", VARIANTS, ids=lambda one: one.name)
 @BY_NAME
-def test_other_choices_are_proved_too(specification: Specification, reading: Reading) -> None:
+def test_other_choices_are_proved_too(
+    batch: Batch, specification: Specification, reading: Reading
+) -> None:
     """What is promised under choices that no shipped reading makes is proved as well."""
-    verdicts = list(discharged(proofs(specification, reading)))
+    verdicts = list(map(batch.verdict, proofs(specification, reading)))
 
     assert [one.name for one in verdicts if one.result is not Result.HOLDS] == []
 
@@ -61,15 +68,6 @@ def test_every_premise_is_needed(specification: Specification, reading: Reading)
     assert not_needed == []
 
 
-def _mentioned(term: Term) -> set[str]:
-    """The names of all symbols in a term."""
-    if z3.is_quantifier(term):
-        return _mentioned(term.body())
-    if z3.is_var(term):
-        return set()
-    return {term.decl().name()}.union(*(_mentioned(part) for part in term.children()))
-
-
 @BY_READING
 @pytest.mark.parametrize(("specification", "action"), ACTIONS, ids=lambda one: one.name)
 def test_history_never_steers(
@@ -78,13 +76,13 @@ def test_history_never_steers(
     """No guard and no part of the state depends on what is only recorded."""
     state = declare(specification.state_type, unbounded(), reading)
     step = action.clause(state, *action.arguments(state.sorts))
-    entries = list(declarations(specification.state_type))
+    entries = declarations(specification.state_type)
     history = {entry.name for entry in entries if entry.role is Role.HISTORY}
-    steering = _mentioned(step.guard) & history
+    steering = mentioned(step.guard) & history
     for entry in entries:
         if entry.name not in history:
             after = getattr(step.after, entry.name)(*variables(state.sorts, entry))
-            steering |= _mentioned(after) & history
+            steering |= mentioned(after) & history
 
     assert steering == set()
 
@@ -98,7 +96,7 @@ def test_history_is_recorded() -> None:
 
     after = getattr(step.after, entry.name)(*variables(state.sorts, entry))
 
-    assert "standing" in _mentioned(after)
+    assert "standing" in mentioned(after)
 
 
 def _clauses(specification: Specification) -> list[Clause]:

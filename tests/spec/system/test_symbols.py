@@ -1,7 +1,6 @@
 """History records and never steers; every clause cites a rule and says what it does."""
 
 import pytest
-import z3
 
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, Reading
 from clusckpt_spec.register import RuleID
@@ -12,7 +11,7 @@ from clusckpt_spec.system.containers import CONTAINERS
 from clusckpt_spec.system.lists import LISTS
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import Role, Symbols, declarations, declare, unbounded, variables
-from clusckpt_spec.system.terms import Term
+from clusckpt_spec.system.terms import Term, mentioned
 
 CLAUSES = (
     *CHECKPOINTS.actions,
@@ -30,15 +29,6 @@ CLAUSES = (
     *CONTAINERS.theorems,
     *CONTAINERS.step_theorems,
 )
-
-
-def _mentioned(term: Term) -> set[str]:
-    """The names of all symbols in a term."""
-    if z3.is_quantifier(term):
-        return _mentioned(term.body())
-    if z3.is_var(term):
-        return set()
-    return {term.decl().name()}.union(*(_mentioned(part) for part in term.children()))
 
 
 def _history() -> set[str]:
@@ -62,7 +52,7 @@ def test_history_never_steers(action: Action, reading: Reading) -> None:
     steered = {
         name
         for name, term in terms.items()
-        if name not in _history() and _mentioned(term) & _history()
+        if name not in _history() and mentioned(term) & _history()
     }
 
     assert steered == set()
@@ -73,7 +63,7 @@ def test_history_is_recorded() -> None:
     write = next(one for one in CHECKPOINTS.actions if one.name == "write")
     terms = _terms_after(write, declare(State, unbounded(), MSCS_PAGE))
 
-    assert "mine" in _mentioned(terms["mine"])
+    assert "mine" in mentioned(terms["mine"])
 
 
 @pytest.mark.parametrize("clause", CLAUSES, ids=lambda one: one.name)
