@@ -3,8 +3,7 @@
 import pytest
 
 from clusckpt.core.rules import MSCS_PAGE_RULES
-from clusckpt.oracle import Report, VerdictKind, replay
-from clusckpt.oracle import clock_skew as windows
+from clusckpt.oracle import Report, VerdictKind, clock_skew, replay
 from clusckpt.oracle.clock_skew import in_every_order
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
@@ -106,4 +105,4 @@ def test_a_line_without_a_moment_stands_where_it_stands() -> None:
         TraceLine(4, MOVE, 0, None, 10.0, "N2"),
     ]
 
-    assert [len(window) for window in windows.windows(lines, 60.0)] == [1, 1, 1]
+    assert [len(window) for window in clock_skew.skew_windows(lines, 60.0)] == [1, 1, 1]

@@ -24,7 +24,7 @@ LONGEST_WINDOW: Final = 12
 Window = tuple[TraceLine, ...]
 
 
-def windows(lines: Iterable[TraceLine], skew: float | None) -> Iterator[Window]:
+def skew_windows(lines: Iterable[TraceLine], skew: float | None) -> Iterator[Window]:
     """The lines in groups: the order of lines of different groups is known.
 
     Args:
@@ -34,7 +34,7 @@ def windows(lines: Iterable[TraceLine], skew: float | None) -> Iterator[Window]:
     >>> from clusckpt_spec.formats.events import NodeCrash
     >>> moments = [(0.0, "N1"), (9.0, "N1"), (10.0, "N2"), (20.0, "N2")]
     >>> lines = [TraceLine(n, NodeCrash("N1"), None, None, *m) for n, m in enumerate(moments, 2)]
-    >>> [[line.number for line in window] for window in windows(lines, 2.0)]
+    >>> [[line.number for line in window] for window in skew_windows(lines, 2.0)]
     [[2], [3, 4], [5]]
     """
     if skew is None:

@@ -18,7 +18,7 @@ from clusckpt.oracle.clock_skew import (
     Window,
     in_every_order,
     in_some_order,
-    windows,
+    skew_windows,
 )
 from clusckpt.oracle.line import followed
 from clusckpt.oracle.partial_order import ONLINE
@@ -172,7 +172,7 @@ def replay(
             conforms is judged.
     """
     follower = Follower(header, rules, mode=mode)
-    for window in windows(lines, header.skew):
+    for window in skew_windows(lines, header.skew):
         follower.follow_window(window)
         if follower.has_ended:
             break

@@ -18,7 +18,7 @@ from clusckpt.core.rules.clause import Where
 from clusckpt.core.state import CheckpointKind, CheckpointName, ClusterState
 from clusckpt.oracle.blame import Mismatch, concerns, rule_of_mismatch
 from clusckpt.oracle.candidates import Candidate
-from clusckpt.oracle.clock_skew import windows
+from clusckpt.oracle.clock_skew import skew_windows
 from clusckpt.oracle.logs_seen import RULES_OF_EVENTS
 from clusckpt.oracle.replay import Follower
 from clusckpt.oracle.search_mode import SearchMode
@@ -162,7 +162,7 @@ def _grounds(follower: Follower, lines: Iterable[TraceLine], skew: float | None)
     decided: set[RuleID] = set()
     unread: dict[tuple[Folded, FoldedPath], Unread] = {}
     before = follower.candidates[0].state
-    for window in windows(lines, skew):
+    for window in skew_windows(lines, skew):
         if states > MOST_STATES or (decided and number >= MOST_LINES):
             # What was not looked at so far may be looked at later.
             return Grounds(tuple(sorted(decided)), (), number, is_whole=False)

@@ -10,7 +10,7 @@ from itertools import islice
 from typing import Final
 
 from clusckpt.core.rules import Rulebook, rulebook
-from clusckpt.oracle.clock_skew import windows
+from clusckpt.oracle.clock_skew import skew_windows
 from clusckpt.oracle.decomposition import follower_for
 from clusckpt.oracle.decomposition.layout import near_the_end
 from clusckpt.oracle.evidence import asking, with_choice
@@ -43,7 +43,7 @@ def reports_on(
         for rules in rulebooks
     }
     if followers:
-        for window in windows(lines, header.skew):
+        for window in skew_windows(lines, header.skew):
             all_ended = True
             for follower in followers.values():
                 follower.follow_window(window)

@@ -95,12 +95,12 @@ class _Worker:
     process: SpawnProcess
     pipe: Connection
     cluster: ClusterFiles
-    due: float = inf
+    deadline: float = inf
     lost: bool = False
 
     def take(self, cluster: ClusterFiles, timeout_s: float) -> None:
         """Give it a cluster. If it has just died, its pipe will say so."""
-        self.cluster, self.due = cluster, monotonic() + timeout_s
+        self.cluster, self.deadline = cluster, monotonic() + timeout_s
         with suppress(OSError):
             self.pipe.send(cluster)
 
@@ -116,7 +116,7 @@ class _Worker:
                 return answer
         except (EOFError, OSError):
             self.process.join(LAST_WORDS_S)
-            if self.due == inf:
+            if self.deadline == inf:
                 raise _not_begun(self.process) from None
             self.lost = True
             why = f"the process that reviewed it ended with status {self.process.exitcode}"
@@ -139,10 +139,10 @@ def _not_begun(process: SpawnProcess) -> UnusableInput:
 
 def _heard(workers: Sequence[_Worker]) -> list[_Worker]:
     """The workers that have something to say, or should have by now; waits for the first."""
-    soonest = min(worker.due for worker in workers)
+    soonest = min(worker.deadline for worker in workers)
     pipes = [worker.pipe for worker in workers]
     ready = wait(pipes, None if soonest == inf else max(0.0, soonest - monotonic()))
-    return [one for one in workers if one.pipe in ready or one.due <= monotonic()]
+    return [one for one in workers if one.pipe in ready or one.deadline <= monotonic()]
 
 
 def _started(cluster: ClusterFiles, task: Task, jobs: int) -> _Worker:

@@ -15,7 +15,7 @@ from clusckpt.core.rules import Rulebook
 from clusckpt.core.start import initial_state
 from clusckpt.oracle.candidates import NO_PROVENANCE, Candidate, TooManyCandidates
 from clusckpt.oracle.clock_skew import Window
-from clusckpt.oracle.decomposition.division import Division, divided
+from clusckpt.oracle.decomposition.decomposition import Decomposition, decomposed
 from clusckpt.oracle.decomposition.factors import multiplied
 from clusckpt.oracle.decomposition.layout import Layout, layout_of, routed
 from clusckpt.oracle.decomposition.substates import substate
@@ -62,33 +62,33 @@ class PartwiseFollower(Follower):
         self._is_divisible = header.skew is None and not header.missing
         if mode is SearchMode.LIKELY and self._is_divisible:
             self._mode = SearchMode.FEW
-        self._earlier: Division | None = None
-        self._division: Division | None = None
-        self._divide()
+        self._earlier: Decomposition | None = None
+        self._decomposition: Decomposition | None = None
+        self._decompose()
 
     @property
-    def is_divided(self) -> bool:
+    def is_decomposed(self) -> bool:
         """Whether parts are followed apart at the moment."""
-        return self._division is not None
+        return self._decomposition is not None
 
     @property
     def breadth(self) -> int:
         """How many states are followed; in parts, of the one that has most."""
-        return super().breadth if self._division is None else self._division.breadth
+        return super().breadth if self._decomposition is None else self._decomposition.breadth
 
     def objection(self, line: TraceLine) -> Violation | None:
         """What a line would violate if it came next; it is not followed."""
-        if self._division is None:
+        if self._decomposition is None:
             return super().objection(line)
-        return self._division.objection(line, self._looked_at)
+        return self._decomposition.objection(line, self._looked_at)
 
     def follow(self, line: TraceLine) -> None:
         """Follow one more line, unless the report is fixed already."""
-        if self._division is None:
+        if self._decomposition is None:
             super().follow(line)
-            self._divide_again()
+            self._decompose_again()
         elif not self.has_ended:
-            self._follow_in_parts(self._division, line)
+            self._follow_in_parts(self._decomposition, line)
 
     def follow_window(self, window: Window) -> None:
         """Follow some more lines whose order is not known, in every order that is possible."""
@@ -97,22 +97,22 @@ class PartwiseFollower(Follower):
         else:
             super().follow_window(window)
 
-    def _follow_in_parts(self, division: Division, line: TraceLine) -> None:
+    def _follow_in_parts(self, decomposition: Decomposition, line: TraceLine) -> None:
         try:
-            candidates, violation = division.follow(line, self._looked_at)
+            candidates, violation = decomposition.follow(line, self._looked_at)
         except LOST as reason:
             self._lose(reason, line)
             return
         self._looked_at = line.observed
         if violation is not None:
             self._violations.append(violation)
-        if not division.is_exact:
+        if not decomposition.is_exact:
             self._decisive = too_many(line)
         self._explained += not self._violations
         if candidates is not None:
-            self.candidates, self._division = candidates, None
+            self.candidates, self._decomposition = candidates, None
         if candidates is not None or violation is not None:
-            self._divide_again()
+            self._decompose_again()
 
     def _lose(self, reason: Exception, line: TraceLine) -> None:
         """Where states are no longer few, likely ones are followed from there on."""
@@ -124,23 +124,25 @@ class PartwiseFollower(Follower):
 
     def _search(self, mode: SearchMode) -> None:
         self._mode, self._earlier = mode, None
-        if self._division is not None:
-            self._division.search(mode)
+        if self._decomposition is not None:
+            self._decomposition.search(mode)
 
-    def _divide_again(self) -> None:
+    def _decompose_again(self) -> None:
         """Follow parts apart if they are not; after a violation, every state is needed."""
         if self._mode is SearchMode.FEW and self.has_violations:
             self._search(SearchMode.EVERY)
-        if self._division is None:
-            self._divide()
+        if self._decomposition is None:
+            self._decompose()
 
-    def _divide(self) -> None:
+    def _decompose(self) -> None:
         """Follow parts apart from now on, if the candidates allow it."""
-        self._division = None
+        self._decomposition = None
         few = len(self.candidates) <= MOST_DIVIDED
         if few and self._is_divisible and not self.has_ended:
-            self._division = divided(self.candidates, self._rules, self._earlier, self._mode)
-            self._earlier = self._division or self._earlier
+            self._decomposition = decomposed(
+                self.candidates, self._rules, self._earlier, self._mode
+            )
+            self._earlier = self._decomposition or self._earlier
 
 
 class SeparateFollower:
@@ -181,9 +183,9 @@ class SeparateFollower:
         """Follow some more lines, whose order may not be known, each in its part."""
         if self.has_ended:
             return
-        divided = None if self._layout is None else self._divided(window, self._layout)
-        if divided is not None:
-            for part, lines in divided.items():
+        decomposed = None if self._layout is None else self._decomposed(window, self._layout)
+        if decomposed is not None:
+            for part, lines in decomposed.items():
                 self._parts[part].follow_window(tuple(lines))
         elif self._layout is not None:
             self._join(window[0], self._layout)
@@ -219,7 +221,7 @@ class SeparateFollower:
     def _first(self, part: int, layout: Layout) -> list[Candidate]:
         return [Candidate(substate(self._state, layout, part), NO_PROVENANCE)]
 
-    def _divided(self, window: Window, layout: Layout) -> dict[int, list[TraceLine]] | None:
+    def _decomposed(self, window: Window, layout: Layout) -> dict[int, list[TraceLine]] | None:
         """The lines by their parts; None if one of them may concern several parts."""
         found: dict[int, list[TraceLine]] = defaultdict(list)
         for line in window:

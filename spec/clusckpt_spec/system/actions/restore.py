@@ -57,7 +57,7 @@ def restore(s: State, resource: Term, root: Term) -> Step:
     )
     after = restored_over(s, changed_between(s, after, node, changed), node, changed)
     free = ForAll([k], Implies(s.under(root, k), Not(s.blocked(node, k))))
-    return Step(guard=And(_due(s, resource, root), free), after=recorded(s, after))
+    return Step(guard=And(_awaits_restore(s, resource, root), free), after=recorded(s, after))
 
 
 def with_copy(s: State, resource: Term, root: Term, node: Term, k: Term) -> Term:
@@ -98,7 +98,7 @@ def fail_restore(s: State, resource: Term, root: Term, key: Term) -> Step:
     if s.reading[AmbiguityID.A25] == "fatal":
         after = with_status(s, resource, FAILED)
     cause = And(s.under(root, key), s.blocked(s.owner(resource), key))
-    return Step(guard=And(_due(s, resource, root), cause), after=recorded(s, after))
+    return Step(guard=And(_awaits_restore(s, resource, root), cause), after=recorded(s, after))
 
 
 def missing_is_fatal(reading: Reading) -> bool:
@@ -169,7 +169,7 @@ def replicate(s: State, resource: Term, root: Term, node: Term) -> Step:
     return Step(guard=guard, after=recorded(s, after))
 
 
-def _due(s: State, resource: Term, root: Term) -> Term:
+def _awaits_restore(s: State, resource: Term, root: Term) -> Term:
     """The copy is still to be restored; where A3 says so, also after a change since it was."""
     waits = Not(s.restored(resource, root))
     if either_way(s.reading):

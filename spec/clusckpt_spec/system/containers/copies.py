@@ -110,7 +110,7 @@ def restore_container(s: ContainerState, resource: Term, container: Term) -> Ste
 
     seen = after.crypto_restored
     return Step(
-        guard=_due(s, resource, container),
+        guard=_awaits_restore(s, resource, container),
         after=after.updated(crypto_restored=lambda r, p: Or(own(r, p), seen(r, p))),
     )
 
@@ -131,7 +131,7 @@ def fail_container_restore(s: ContainerState, resource: Term, container: Term) -
                 s.crypto_restored(r, p), And(r == resource, p == container)
             )
         )
-    return Step(guard=_due(s, resource, container), after=after)
+    return Step(guard=_awaits_restore(s, resource, container), after=after)
 
 
 @action(
@@ -152,7 +152,7 @@ def _answered(s: ContainerState, resource: Term) -> Term:
     return And(s.phase(resource) != DELETED, s.active(s.host(resource)))
 
 
-def _due(s: ContainerState, resource: Term, container: Term) -> Term:
+def _awaits_restore(s: ContainerState, resource: Term, container: Term) -> Term:
     waits = And(s.crypto_stored(resource, container), Not(s.crypto_restored(resource, container)))
     return And(pending(s, resource), waits)
 

@@ -84,8 +84,8 @@ def save_container(s: ContainerState, resource: Term, container: Term) -> Step:
     after = _stored(s, taken).updated(
         crypto_saved=lambda r, p: Or(s.crypto_saved(r, p), taken(r, p))
     )
-    due = And(_there(s, resource, container), Not(s.crypto_saved(resource, container)))
-    return Step(guard=And(stopping(s, resource), due), after=after)
+    unsaved = And(_there(s, resource, container), Not(s.crypto_saved(resource, container)))
+    return Step(guard=And(stopping(s, resource), unsaved), after=after)
 
 
 @action(RuleID.KB_SAVE_AT_OFFLINE, RuleID.OFFLINE_STATES, resource="resource")

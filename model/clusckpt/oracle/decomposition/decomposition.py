@@ -1,4 +1,4 @@
-"""A division: a trace followed in the parts of the cluster, each with its own possible states.
+"""A decomposition: a trace followed in the parts of the cluster, each with its own possible states.
 
 Sets of different parts do not multiply, and a line is followed only in the parts that it concerns.
 Where a line concerns the whole cluster or breaks a rule, parts are put together for it.
@@ -27,7 +27,7 @@ MOST_ROUTES: Final = 20_000
 """The routes of so many different lines are remembered; then all are forgotten."""
 
 
-class Division:
+class Decomposition:
     """The parts of a cluster, with the states of each that remain possible."""
 
     def __init__(
@@ -85,7 +85,7 @@ class Division:
         `earlier` is what was observed right before it.
 
         With it come the candidates of the cluster, if its parts are not known to be apart after
-        the line. The division is then at its end; `divided` may begin another one.
+        the line. The decomposition is then at its end; `decomposed` may begin another one.
 
         Raises:
             TooManyCandidates: if more states remain possible than are followed.
@@ -190,26 +190,26 @@ class Division:
             self._parts = [one.sample() for one in self._parts]
         self._forget()
 
-    def again(self, layout: Layout, factors: Factors) -> "Division":
-        """A division that begins with other states; what was learnt of the same parts is kept."""
+    def again(self, layout: Layout, factors: Factors) -> "Decomposition":
+        """A decomposition of other states; what was learnt of the same parts is kept."""
         if layout != self._layout:
-            return Division(layout, factors, self._rules, self._mode)
+            return Decomposition(layout, factors, self._rules, self._mode)
         self._begin(factors)
         return self
 
 
-def divided(
+def decomposed(
     candidates: Sequence[Candidate],
     rules: Rulebook,
-    earlier: Division | None = None,
+    earlier: Decomposition | None = None,
     mode: SearchMode = SearchMode.EVERY,
-) -> Division | None:
-    """The division that begins with some candidates; None if they cannot be told apart exactly.
+) -> Decomposition | None:
+    """The decomposition of some candidates; None if they cannot be told apart exactly.
 
     Args:
         candidates: the states of the cluster that are possible.
         rules: the rulebook of the reading to judge by.
-        earlier: a division of the same cluster, which this one may learn from.
+        earlier: a decomposition of the same cluster, which this one may learn from.
         mode: how many of the possible states are followed.
     """
     layout = _layout_of(candidates[0])
@@ -220,7 +220,7 @@ def divided(
         return None
     if earlier is not None:
         return earlier.again(layout, factors)
-    return Division(layout, factors, rules, mode)
+    return Decomposition(layout, factors, rules, mode)
 
 
 def _layout_of(candidate: Candidate) -> Layout | None:

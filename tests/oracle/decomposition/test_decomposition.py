@@ -8,8 +8,14 @@ from clusckpt.core.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, Ruleboo
 from clusckpt.core.start import initial_state
 from clusckpt.oracle import candidates
 from clusckpt.oracle.candidates import NO_PROVENANCE, Candidate
-from clusckpt.oracle.decomposition import PartwiseFollower, automaton, division, factors, follower
-from clusckpt.oracle.decomposition.division import divided
+from clusckpt.oracle.decomposition import (
+    PartwiseFollower,
+    automaton,
+    decomposition,
+    factors,
+    follower,
+)
+from clusckpt.oracle.decomposition.decomposition import decomposed
 from clusckpt.oracle.replay import Follower
 from clusckpt.oracle.verdict import VerdictKind
 from clusckpt_spec.formats import events
@@ -50,7 +56,7 @@ def test_apart_again_after_the_whole(event: AnyEvent) -> None:
     seen = {"N1": {"S\\A": {"v": 1}}}
     later = line(events.RegSetValueEx("N1", "S\\A", "v", 1), 0, registry=seen)
 
-    assert _followed(header(), line(event), later, later).is_divided
+    assert _followed(header(), line(event), later, later).is_decomposed
 
 
 def test_together_once_a_root_reaches_into_another_part() -> None:
@@ -81,7 +87,7 @@ def test_violations_of_both_kinds_of_parts() -> None:
     parts = _followed(header(), *lines)
 
     assert [one.line for one in parts.report().violations] == [2, 3, 4, 5]
-    assert parts.is_divided
+    assert parts.is_decomposed
 
 
 def test_blame_of_a_change_above_the_roots() -> None:
@@ -123,14 +129,14 @@ def test_sets_of_parts_do_not_multiply(monkeypatch: pytest.MonkeyPatch) -> None:
 def test_what_is_remembered_is_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
     """Whatever the length of a trace, only so many sets and routes are known at a time."""
     monkeypatch.setattr(automaton, "MOST_REMEMBERED", 20)
-    monkeypatch.setattr(division, "MOST_ROUTES", 10)
+    monkeypatch.setattr(decomposition, "MOST_ROUTES", 10)
     keys = [f"S\\A\\{number}" for number in (*range(40), *range(40))]
     lines = [line(events.RegSetValueEx("N1", key, "v", 1), 0) for key in keys]
     wrong = line(events.RegSetValueEx("N1", "S\\A", "v", 1), 0, registry={"N1": {"S\\A": None}})
 
     _followed(header(), *lines, wrong)
     start = Candidate(initial_state(header()), NO_PROVENANCE)
-    parts = divided([start], MSCS_PAGE_RULES)
+    parts = decomposed([start], MSCS_PAGE_RULES)
     assert parts is not None
     sizes = []
     for one in lines:
@@ -166,18 +172,18 @@ def test_traces_with_gaps_are_followed_as_a_whole() -> None:
     gaps = Header(start.format, start.cluster, registry=start.registry, missing=("registry",))
     clocks = Header(start.format, start.cluster, registry=start.registry, skew=1.0)
 
-    assert not PartwiseFollower(gaps, MSCS_PAGE_RULES).is_divided
-    assert not PartwiseFollower(clocks, MSCS_PAGE_RULES).is_divided
-    assert PartwiseFollower(start, MSCS_PAGE_RULES).is_divided
+    assert not PartwiseFollower(gaps, MSCS_PAGE_RULES).is_decomposed
+    assert not PartwiseFollower(clocks, MSCS_PAGE_RULES).is_decomposed
+    assert PartwiseFollower(start, MSCS_PAGE_RULES).is_decomposed
 
 
 def test_many_states_of_the_whole_are_not_told_apart(monkeypatch: pytest.MonkeyPatch) -> None:
     """Where more states remain than are worth the try, the whole cluster is followed on."""
     lines = [line(events.OnlineClusterResource("A"), 0), line(events.BackupClusterDatabase("p"), 0)]
 
-    assert _followed(header(), *lines).is_divided
+    assert _followed(header(), *lines).is_decomposed
     monkeypatch.setattr(follower, "MOST_DIVIDED", 0)
-    assert not _followed(header(), *lines).is_divided
+    assert not _followed(header(), *lines).is_decomposed
 
 
 def _copies(writes: int) -> tuple[Header, list[TraceLine]]:
