@@ -39,6 +39,9 @@ HANDLES = frozenset({"RegOpenKeyEx", "RegCloseKey"})
 COPIES = frozenset({"LoseStoredCopy", "RecreateCheckpoints"})
 CREATION = frozenset({"CreateClusterResource"})
 ENDS = frozenset({"FailClusterResource", "DllTerminate"})
+ONLINE = frozenset({"OnlineClusterResource"})
+WRITES = frozenset({"RegCreateKeyEx"})
+"""All that makes a key where keys hold no values."""
 
 _ACTIONS = {
     "BackupClusterDatabase": "backup",
@@ -53,6 +56,8 @@ _ACTIONS = {
     "LoseStoredCopy": "lose_copy",
     "RecreateCheckpoints": "recreate",
     "CreateClusterResource": "create",
+    "OnlineClusterResource": "begin_online",
+    "RegCreateKeyEx": "write",
 }
 """The action of the system that each event does, if nothing else does it."""
 
@@ -236,6 +241,9 @@ _SMALL = HANDLES | COPIES | CREATION
 
 _LIFE = DATABASE | NODES | _SMALL
 
+_AT_REST = _LIFE | ONLINE | ENDS
+"""What a carrier does without whose resources stay offline."""
+
 CARRIERS: tuple[Carrier, ...] = (
     Carrier("one node, backup", 1, 1, ("A",), 2, left_out=_SMALL),
     Carrier("two nodes, one key", 2, 1, ("A",), 2, left_out=DATABASE | _SMALL),
@@ -256,6 +264,17 @@ CARRIERS: tuple[Carrier, ...] = (
     Carrier("nested roots of two resources", 1, 2, ("A", "A\\B"), 1, left_out=_LIFE | ENDS),
     Carrier("open handles", 1, 1, ("A", "A\\B"), 1, left_out=_LIFE - HANDLES),
     Carrier("lost copies", 2, 1, ("A",), 2, left_out=_LIFE - COPIES - CREATION),
+    Carrier("open handles on two nodes", 2, 1, ("A",), 2, left_out=_AT_REST - HANDLES),
+    Carrier(
+        "lost copies of nested roots",
+        1,
+        1,
+        ("A", "A\\B"),
+        1,
+        left_out=_AT_REST - COPIES - CREATION - NODES,
+    ),
+    Carrier("lost copies of two resources", 1, 2, ("A",), 1, left_out=_AT_REST - COPIES),
+    Carrier("failover of two resources", 2, 2, ("A",), 1, left_out=(_AT_REST | WRITES) - NODES),
     Carrier("one group", 2, 2, ("A",), 1, left_out=_LIFE, one_group=True),
     Carrier("ms-cmrp, one key", 2, 1, ("A",), 2, MS_CMRP, left_out=DATABASE | _SMALL),
     Carrier("ms-cmrp, hindrances", 1, 1, ("A",), 2, MS_CMRP, left_out=DATABASE | NODES),
