@@ -1,7 +1,7 @@
 """Of a crowd few pairs are judged, and still every resource is told as it is."""
 
 import pytest
-from hypothesis import given
+from hypothesis import example, given
 
 from clusckpt.design.collisions import Analysis, find_conflicts
 from clusckpt.design.collisions import meetings as crowds
@@ -29,7 +29,17 @@ def test_nobody_is_missed(cluster: Cluster) -> None:
     assert few.free == every.free
 
 
+def bound_to_n2(*owners: str | None) -> Cluster:
+    """Instances with one key that only N2 can host, whose groups are on these nodes."""
+    root = (RegistryCheckpoint(r"Software\X"),)
+    groups = tuple(Group(f"G{place}", owner) for place, owner in enumerate(owners))
+    crowd = tuple(Resource(f"R{one.name}", one.name, "", "", ("N2",), (), root) for one in groups)
+    return Cluster("clusckpt-cluster/1", ("N1", "N2", "N3"), groups, crowd)
+
+
 @given(clusters(known=True))
+@example(bound_to_n2("N1", None, None))
+@example(bound_to_n2("N1", "N3", "N3"))
 def test_nearest_conflict_is_found(cluster: Cluster) -> None:
     """No conflict of the crowd is nearer to being live than the nearest one that is judged."""
     owners = owners_of_groups(cluster)

@@ -153,7 +153,7 @@ def _overlaps(cluster: Cluster, judge: Judge) -> Iterator[Overlap]:
     """The pairs of overlapping roots that suffice to judge every resource."""
     nodes = [fold(node) for node in cluster.nodes]
     for meeting in meetings(cluster):
-        yield from pairs_to_judge(meeting, nodes, judge.rank)
+        yield from pairs_to_judge(meeting, nodes, judge.rank, judge.owner)
 
 
 def _bounded(pairs: Iterator[Overlap]) -> Iterator[Overlap]:

@@ -108,14 +108,19 @@ class Judge:
     def rank(self, entry: CheckpointedRoot, node: Folded) -> int | None:
         """How far a resource is from being online on a node; None if it never can be.
 
-        0: its group is there; 1: it can come there; 2: perhaps, if its possible owners allow it.
+        0: its group is there; 1: it may be, since the design does not say where it is; 2: it can
+        come there; 3: perhaps, if its possible owners allow it.
         """
         hosts = self._hosts[entry.resource]
         if not hosts.may_include(node):
             return None
         if node not in hosts.at_least:
-            return 2
-        return int(self._owned.get(self._group[entry.resource]) != node)
+            return 3
+        return {node: 0, None: 1}.get(self.owner(entry), 2)
+
+    def owner(self, entry: CheckpointedRoot) -> Folded | None:
+        """The node that owns the group of a resource now, if the design says so."""
+        return self._owned.get(self._group[entry.resource])
 
     def overlapping(self, overlap: Overlap) -> Pair:
         """Judge two roots of which one lies under the other."""

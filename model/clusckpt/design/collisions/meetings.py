@@ -10,7 +10,7 @@ with one other: a resource that is in any conflict is then in a conflict that is
 
 from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import dataclass
-from itertools import combinations, product
+from itertools import chain, combinations, islice, product
 
 from clusckpt.core.containers import container_id
 from clusckpt.core.names import SEPARATOR, Folded, fold, fold_path, join_path, parse_path
@@ -130,19 +130,37 @@ SOMEWHERE_ELSE = Folded("")
 Rank = Callable[[CheckpointedRoot, Folded], int | None]
 """How far a resource is from being online on a node; None if it never can be."""
 
+Owner = Callable[[CheckpointedRoot], Folded | None]
+"""The node on which a resource is now, if that is known."""
 
-def pairs_to_judge(meeting: Meeting, nodes: Iterable[Folded], rank: Rank) -> Iterator[Overlap]:
+
+def pairs_to_judge(
+    meeting: Meeting, nodes: Iterable[Folded], rank: Rank, owner: Owner
+) -> Iterator[Overlap]:
     """All pairs of a meeting; of a crowd, for each node those that suffice."""
     if meeting.size <= MOST_PAIRS:
         yield from meeting.overlaps()
         return
     given: set[tuple[str, str]] = set()
+    by_owner = list(_by_owner(meeting, owner))
     for node in (*nodes, SOMEWHERE_ELSE):
-        for upper, lower in _each_with_one(meeting, node, rank):
+        # One failure brings two that have the same owner, where others need two failures.
+        together = (islice(_each_with_one(part, node, rank), 1) for part in by_owner)
+        for upper, lower in chain(_each_with_one(meeting, node, rank), *together):
             pair = upper.resource, lower.resource
             if pair not in given and not (meeting.one_root and pair[::-1] in given):
                 given.add(pair)
                 yield upper, lower
+
+
+def _by_owner(meeting: Meeting, owner: Owner) -> Iterator[Meeting]:
+    """For each node, the part of a meeting that is known to be there now."""
+    for node in dict.fromkeys(filter(None, map(owner, meeting.lowers))):
+        uppers, lowers = (
+            tuple(one for one in side if owner(one) == node)
+            for side in (meeting.uppers, meeting.lowers)
+        )
+        yield Meeting(lowers if meeting.one_root else uppers, lowers)
 
 
 def _each_with_one(meeting: Meeting, node: Folded, rank: Rank) -> Iterator[Overlap]:
