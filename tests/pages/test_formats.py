@@ -1,32 +1,19 @@
 """`clusckpt check --format html` and `--format junit`: what is written, and the exit status."""
 
-import sys
-from collections.abc import Callable
 from pathlib import Path
 from xml.etree import ElementTree as ET
 
-import pytest
-
-from clusckpt.cli import main
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.pages.drawing import MOST_STEPS
 from clusckpt_spec.formats.trace import Trace
+from tests.commands import run
 from tests.pages.traces import MOVE, ONLINE, holding, trace, unrestored, write
 
-Check = Callable[..., tuple[int, str]]
 
-
-@pytest.fixture
-def check(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> Check:
+def check(*arguments: str | Path) -> tuple[int, str]:
     """Run `clusckpt check`; its status and what it writes."""
-
-    def run(*arguments: str | Path) -> tuple[int, str]:
-        monkeypatch.setattr(sys, "argv", ["clusckpt", "check", *map(str, arguments)])
-        with pytest.raises(SystemExit) as ended:
-            main()
-        return int(ended.value.code or 0), capsys.readouterr().out
-
-    return run
+    done = run("check", *arguments)
+    return done.returncode, done.stdout
 
 
 def written(folder: Path, name: str, told: Trace) -> Path:
@@ -36,7 +23,7 @@ def written(folder: Path, name: str, told: Trace) -> Path:
     return path
 
 
-def test_html_goes_to_the_file(check: Check, tmp_path: Path) -> None:
+def test_html_goes_to_the_file(tmp_path: Path) -> None:
     """The page is in the file that was named, standard output is empty, the status is 1."""
     path, page = written(tmp_path, "bad.jsonl", unrestored()), tmp_path / "report.html"
     status = check(path, "--format", "html", "--output", page)
@@ -46,9 +33,7 @@ def test_html_goes_to_the_file(check: Check, tmp_path: Path) -> None:
     assert page.read_text(encoding="utf-8").endswith("</html>\n")
 
 
-def test_html_of_a_long_trace_draws_what_explains_the_violation(
-    check: Check, tmp_path: Path
-) -> None:
+def test_html_of_a_long_trace_draws_what_explains_the_violation(tmp_path: Path) -> None:
     """Of hundreds of lines only those are drawn that contradict the rule, with their numbers."""
     many = [write(str(at)) for at in range(MOST_STEPS)]
     long = trace(ONLINE, *many, (MOVE, holding("N2", "new")))
@@ -59,7 +44,7 @@ def test_html_of_a_long_trace_draws_what_explains_the_violation(
     assert f"Step 3, line {MOST_STEPS + 3}: Group G is moved to N2" in page
 
 
-def test_html_says_how_much_of_a_long_trace_is_not_drawn(check: Check, tmp_path: Path) -> None:
+def test_html_says_how_much_of_a_long_trace_is_not_drawn(tmp_path: Path) -> None:
     """Of a trace that conforms the first lines are drawn, and all others are counted."""
     long = trace(*(write(str(at)) for at in range(MOST_STEPS + 300)))
 
@@ -69,7 +54,7 @@ def test_html_says_how_much_of_a_long_trace_is_not_drawn(check: Check, tmp_path:
     )
 
 
-def test_html_by_one_reading(check: Check, tmp_path: Path) -> None:
+def test_html_by_one_reading(tmp_path: Path) -> None:
     """With a reading the page has its verdict alone, and the command names it."""
     status, page = check(
         written(tmp_path, "good.jsonl", trace(ONLINE, MOVE)),
@@ -81,7 +66,7 @@ def test_html_by_one_reading(check: Check, tmp_path: Path) -> None:
     assert "mscs-page" not in page
 
 
-def test_html_with_evidence(check: Check, tmp_path: Path) -> None:
+def test_html_with_evidence(tmp_path: Path) -> None:
     """With --evidence the page says what the trace says about open choices."""
     path = written(tmp_path, "good.jsonl", trace(ONLINE, MOVE))
 
@@ -89,7 +74,7 @@ def test_html_with_evidence(check: Check, tmp_path: Path) -> None:
     assert "Evidence for open choices" not in check(path, "--format", "html")[1]
 
 
-def test_junit_has_a_case_for_each_trace(check: Check, tmp_path: Path) -> None:
+def test_junit_has_a_case_for_each_trace(tmp_path: Path) -> None:
     """Two traces are two cases in one suite, and one that violates makes the status 1."""
     good = written(tmp_path, "good.jsonl", trace(ONLINE, MOVE))
     bad = written(tmp_path, "bad.jsonl", unrestored())

@@ -182,7 +182,7 @@ def test_many_states_of_the_whole_are_not_told_apart(monkeypatch: pytest.MonkeyP
     lines = [line(events.OnlineClusterResource("A"), 0), line(events.BackupClusterDatabase("p"), 0)]
 
     assert _followed(header(), *lines).is_decomposed
-    monkeypatch.setattr(follower, "MOST_DIVIDED", 0)
+    monkeypatch.setattr(follower, "MOST_DECOMPOSED", 0)
     assert not _followed(header(), *lines).is_decomposed
 
 

@@ -219,7 +219,7 @@ def test_a_log_without_an_answer_is_told_soon(system: Callable[..., ProcessSyste
     began = time.monotonic()
     fault = fault_of(system("logs and waits", 10 * IMPATIENCE_S))
 
-    assert time.monotonic() - began < 10 * IMPATIENCE_S
+    assert time.monotonic() - began < 5 * IMPATIENCE_S
     assert (fault.kind, fault.method) == (FaultKind.GARBAGE, "initialize")
     assert fault.detail == (
         'the line "listening on port 80\\u001b[2J", which is no JSON-RPC, came, and no answer'

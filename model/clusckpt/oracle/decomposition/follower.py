@@ -25,7 +25,7 @@ from clusckpt.oracle.verdict import Report, VerdictKind, Violation
 from clusckpt_spec.formats.cluster import Platform
 from clusckpt_spec.formats.trace import Header, TraceLine
 
-MOST_DIVIDED: Final = 256
+MOST_DECOMPOSED: Final = 256
 """Of more candidates of the whole cluster it is not asked whether they can be told apart."""
 
 
@@ -59,8 +59,8 @@ class PartwiseFollower(Follower):
     ) -> None:
         """Begin with the cluster of the header."""
         super().__init__(header, rules, goes_on=goes_on, mode=mode)
-        self._is_divisible = header.skew is None and not header.missing
-        if mode is SearchMode.LIKELY and self._is_divisible:
+        self._is_decomposable = header.skew is None and not header.missing
+        if mode is SearchMode.LIKELY and self._is_decomposable:
             self._mode = SearchMode.FEW
         self._earlier: Decomposition | None = None
         self._decomposition: Decomposition | None = None
@@ -137,8 +137,8 @@ class PartwiseFollower(Follower):
     def _decompose(self) -> None:
         """Follow parts apart from now on, if the candidates allow it."""
         self._decomposition = None
-        few = len(self.candidates) <= MOST_DIVIDED
-        if few and self._is_divisible and not self.has_ended:
+        few = len(self.candidates) <= MOST_DECOMPOSED
+        if few and self._is_decomposable and not self.has_ended:
             self._decomposition = decomposed(
                 self.candidates, self._rules, self._earlier, self._mode
             )

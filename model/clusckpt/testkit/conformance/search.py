@@ -4,7 +4,6 @@ import re
 from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import dataclass
-from functools import cache
 from random import Random
 from typing import Final
 
@@ -67,7 +66,6 @@ def search(aim: Aim, broken: Broken) -> None:
         )
 
 
-@cache
 def simplest(aim: Aim) -> Program:
     """The simplest program that plays the scenario in focus, on registries that hold little."""
     program: Program = find(
