@@ -86,7 +86,7 @@ DATA = sorted(
 ROOT = "Software\\Acme"
 
 
-def takes(function: Any, arguments: str) -> bool:  # noqa: ANN401 - any callable
+def takes(function: Any, arguments: str) -> bool:
     """Whether a function takes every call that it took: by place, by name, with the least."""
     by_place, _, by_name = arguments.partition("*, ")
     places, names = ([one for one in part.split(", ") if one] for part in (by_place, by_name))

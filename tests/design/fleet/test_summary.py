@@ -71,7 +71,7 @@ def fleet(folder: Path) -> FleetSummary:
     )
 
 
-def row(place: str, **counts: Any) -> ClusterRow:  # noqa: ANN401 - as the fields of a row
+def row(place: str, **counts: Any) -> ClusterRow:
     """A cluster with so many findings."""
     return ClusterRow(FLEET_FORMAT, place, **counts)
 

@@ -84,7 +84,7 @@ class Session:
         line = {"jsonrpc": "2.0", "method": parameters.pop("call"), "params": parameters}
         self._process.stdin.write(json.dumps(line).encode() + b"\n")
 
-    def ask(self, method: str, parameters: object = None) -> Any:  # noqa: ANN401 - each has its own
+    def ask(self, method: str, parameters: object = None) -> Any:
         """The result of a method.
 
         Raises:

@@ -28,7 +28,7 @@ def party_of(reading: str, bug: str) -> ModelSystem:
     return ModelSystem(planted.rulebook, behaviour=planted.behaviour)
 
 
-def answered(system: ModelSystem, method: str, given: Any) -> str:  # noqa: ANN401 - any JSON
+def answered(system: ModelSystem, method: str, given: Any) -> str:
     """The answer to one function call."""
     if method == "reset":
         given.pop("watch")

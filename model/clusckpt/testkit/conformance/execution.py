@@ -12,6 +12,7 @@ from clusckpt.files.trace_checks import ClusterNames, event_faults
 from clusckpt.files.trace_line import parse_line
 from clusckpt.testkit.conformance.judged_run import Execution, JudgedRun
 from clusckpt.testkit.conformance.program import Program
+from clusckpt.testkit.conformance.sandbox import require_test_keys
 from clusckpt.testkit.conformance.watching import decisive_parts, wanted
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault, SystemUnderTest
 from clusckpt_spec.api.control_codes import control_code
@@ -37,7 +38,11 @@ def execute(
         program: the cluster to set up, and the calls to make.
         rulebooks: those of the readings to judge by.
         sparing: look only at what the oracle cannot know without it.
+
+    Raises:
+        UnusableInput: if the program names a key that is not a test key; nothing is sent.
     """
+    require_test_keys(program)
     fault = None
     run = JudgedRun(program, rulebooks)
     try:

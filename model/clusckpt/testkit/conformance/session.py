@@ -20,6 +20,7 @@ from clusckpt.oracle.evidence import with_choice
 from clusckpt.testkit.conformance.execution import execute
 from clusckpt.testkit.conformance.judged_run import Execution, is_undecided
 from clusckpt.testkit.conformance.program import Program
+from clusckpt.testkit.conformance.sandbox import require_test_keys
 from clusckpt.testkit.conformance.tried import Kind, kinds_tried
 from clusckpt.testkit.conformance.watching import wanted
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault, SystemUnderTest
@@ -293,6 +294,7 @@ def _program(path: Path) -> Program:
         names.learn(event)
     if found:
         raise _unusable(path, found[0].came)
+    require_test_keys(program, str(path))
     return program
 
 

@@ -34,7 +34,7 @@ def validator() -> jsonschema.Draft4Validator:
     return jsonschema.Draft4Validator(json.loads(SCHEMA.read_text(encoding="utf-8")))
 
 
-def run(of: Reviewed) -> Any:  # noqa: ANN401 - JSON
+def run(of: Reviewed) -> Any:
     """The only run of a valid log."""
     log = json.loads(sarif(of.document, {}))
     validator().validate(log)

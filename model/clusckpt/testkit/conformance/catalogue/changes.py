@@ -128,11 +128,13 @@ def _root_made_anew(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({OnlineClusterResource, RegDeleteTree}, {RuleID.ROOT_DELETED, *CAPTURE_RULES})
-def _all_software_deleted(cast: Cast) -> list[AnyEvent]:
-    """The root is gone with what is above it, for each resource that has it."""
+def _parent_deleted(cast: Cast) -> list[AnyEvent]:
+    """A root is deleted together with its parent, which is a test key too."""
+    parent, nested, *_ = cast.roots
     return [
+        control(cast, "ADD_REGISTRY_CHECKPOINT", nested),
         OnlineClusterResource(cast.resource),
-        RegDeleteTree(cast.node, "Software"),
+        RegDeleteTree(cast.node, parent),
         OnlineClusterResource(cast.other),
         CaptureDelayPasses(),
     ]
@@ -162,7 +164,7 @@ CHANGES: Final[tuple[Scenario, ...]] = (
     _less_than_before,
     _key_made_anew,
     _root_made_anew,
-    _all_software_deleted,
+    _parent_deleted,
     _no_copy_at_first,
 )
 
