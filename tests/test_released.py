@@ -1,4 +1,4 @@
-"""What the documents of the first release offer still works, through the public surface alone.
+"""What the documents of each release offer still works, through the public surface alone.
 
 `tests/data/released/README.md` says where the names, the command lines and the files come from.
 New names, options and fields may come; what stands there stays.
@@ -13,6 +13,7 @@ import shutil
 import sys
 import tomllib
 from ast import literal_eval
+from dataclasses import replace
 from importlib.metadata import entry_points, metadata
 from importlib.resources import files
 from importlib.util import find_spec
@@ -29,6 +30,7 @@ from jsonschema import Draft202012Validator
 from clusckpt import MSCS_PAGE_RULES, initial_state, replay, rulebook, step
 from clusckpt.examples import two_nodes
 from clusckpt.files.errors import UnusableInput
+from clusckpt.oracle import Judgement, Silence
 from clusckpt.pytest_plugin.clusters import SmallCluster
 from clusckpt.pytest_plugin.oracle import CheckpointOracle, RuleBroken
 from clusckpt_spec.formats.events import OnlineClusterResource, RegSetValueEx
@@ -36,9 +38,18 @@ from clusckpt_spec.formats.trace import Observation, TraceLine
 from clusckpt_spec.readings import Product, UnknownReading, departures, reading
 
 RELEASED = Path(__file__).parent / "data" / "released"
-NAMES = (RELEASED / "interface.txt").read_text(encoding="utf-8").splitlines()
+RELEASES = (RELEASED, RELEASED / "0.2.0")
+NAMES = [
+    line
+    for release in RELEASES
+    for line in (release / "interface.txt").read_text("utf-8").splitlines()
+]
 NAME = re.compile(r"(?P<path>[\w.:]+)(?:\((?P<arguments>.*)\))?(?: = (?P<value>.*))?")
-COMMANDS = (RELEASED / "commands.txt").read_text(encoding="utf-8").splitlines()
+COMMANDS = [
+    line
+    for release in RELEASES
+    for line in (release / "commands.txt").read_text("utf-8").splitlines()
+]
 MODULES = (
     "clusckpt.parties",
     "clusckpt.predictions",
@@ -62,6 +73,14 @@ MODULES = (
 """What `python -m` runs; many write files, or take long."""
 
 DOCUMENTS = {
+    "0.2.0/check.json": "clusckpt_spec.formats.check:CheckReport",
+    "0.2.0/cluster.json": "clusckpt_spec.formats.cluster:Cluster",
+    "0.2.0/conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
+    "0.2.0/fleet.json": "clusckpt_spec.formats.fleet:FleetSummary",
+    "0.2.0/gallery.json": "clusckpt_spec.formats.gallery:GalleryReport",
+    "0.2.0/review.json": "clusckpt_spec.formats.review:ReviewDocument",
+    "0.2.0/stand-ins.json": "clusckpt_spec.formats.stand_ins:StandInFile",
+    "0.2.0/vectors.json": "clusckpt_spec.formats.vectors:VectorFile",
     "baseline.yaml": "clusckpt_spec.formats.baseline:Baseline",
     "cluster.json": "clusckpt_spec.formats.cluster:Cluster",
     "conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
@@ -78,8 +97,8 @@ DOCUMENTS = {
 
 DATA = sorted(
     path.relative_to(RELEASED).as_posix()
-    for path in (*RELEASED.glob("*"), *RELEASED.glob("fleet/*"))
-    if path.suffix in {".json", ".jsonl", ".toml", ".yaml"}
+    for path in (*RELEASED.glob("*"), *RELEASED.glob("fleet/*"), *RELEASED.glob("0.2.0/*"))
+    if path.suffix in {".json", ".jsonl", ".toml", ".yaml"} and path.stem != "explain"
 )
 """Every file of the release that a schema describes; its name begins with that of the schema."""
 
@@ -229,7 +248,7 @@ def test_documents_are_read_whole(name: str, kind: str) -> None:
 @pytest.mark.parametrize("name", DATA)
 def test_schemas_allow_what_was_written(name: str) -> None:
     """The schema of each format stands where it stood, and allows the released files."""
-    kind = re.split("[-./]", name)[0]
+    kind = re.search("stand-ins|[a-z]+", name)[0]
     schema = files("clusckpt_spec").joinpath("schemas", f"{kind}-1.schema.json")
     validator = Draft202012Validator(json.loads(schema.read_text(encoding="utf-8")))
     found = documents(RELEASED / name)
@@ -357,3 +376,32 @@ def test_what_is_installed_beside_the_code() -> None:
     assert runners.joinpath("runner.c").is_file()
     assert runners.joinpath("runner.mjs").is_file()
     assert {"fleet", "proofs", "pytest"} <= set(metadata("clusckpt").get_all("Provides-Extra", []))
+
+
+def test_judgement_accepts_both_keywords():
+    """0.1.0 called the open choices `silences`."""
+    choices = (Silence("mscs-page", "A1", "eventual"),)
+    expected = Judgement({}, (), open_choices=choices)
+
+    assert Judgement({}, (), silences=choices) == expected
+    assert replace(Judgement({}, ()), silences=choices) == expected
+    assert expected.silences == choices
+
+
+def test_explain_keeps_its_json_fields(folder):
+    """Every field keeps its type, and those that scripts match keep their values."""
+    run("clusckpt explain --setting Port --online no --then start --format json --output now.json")
+    (now,), (then,) = documents(folder / "now.json"), documents(folder / "0.2.0" / "explain.json")
+
+    assert [name for name in then if type(now.get(name)) is not type(then[name])] == []
+    assert has_all(now, {name: then[name] for name in ("verdict", "rule", "causes")})
+    assert now["now"][0].keys() >= then["now"][0].keys()
+
+
+def test_stored_pseudonyms_are_reused(folder):
+    """A stored `--stand-ins` file gives every name the pseudonym that it had."""
+    run(
+        "clusckpt export cluster.yaml --to cluster --stand-ins 0.2.0/stand-ins.json --output n.json"
+    )
+
+    assert has_all(documents(folder / "n.json"), documents(folder / "0.2.0" / "cluster.json"))

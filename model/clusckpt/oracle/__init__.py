@@ -53,3 +53,6 @@ __all__ = [
 
 with_silences = with_open_choices
 """Its name in the first release."""
+
+Silence = OpenChoice
+"""Its name in the first release."""

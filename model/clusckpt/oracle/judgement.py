@@ -50,7 +50,7 @@ class JudgementKind(StrEnum):
     """None of them is known to explain it, and for some it could not be decided."""
 
 
-@dataclass(frozen=True, slots=True)
+@dataclass(frozen=True, slots=True, init=False)
 class Judgement:
     """The reports on one trace by reading; `deciding` are the readings that make the verdict.
 
@@ -62,6 +62,21 @@ class Judgement:
     deciding: tuple[str, ...]
     open_choices: tuple[OpenChoice, ...] = ()
     all_tried: bool = True
+
+    def __init__(
+        self,
+        reports: Mapping[str, Report],
+        deciding: tuple[str, ...],
+        open_choices: tuple[OpenChoice, ...] = (),
+        all_tried: bool = True,  # noqa: FBT001, FBT002 - released as a positional argument
+        *,
+        silences: tuple[OpenChoice, ...] | None = None,
+    ) -> None:
+        """Set the fields. `silences` is the name that 0.1.0 used for `open_choices`."""
+        object.__setattr__(self, "reports", reports)
+        object.__setattr__(self, "deciding", deciding)
+        object.__setattr__(self, "open_choices", open_choices if silences is None else silences)
+        object.__setattr__(self, "all_tried", all_tried)
 
     @property
     def consistent(self) -> tuple[str, ...]:
