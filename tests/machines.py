@@ -90,6 +90,8 @@ EVENTS_OF: dict[str, tuple[type[AnyEvent], ...]] = {
     "complete_offline": (events.DllOffline,),
     "terminate": (events.DllTerminate,),
     "capture": (events.CaptureCheckpoint,),
+    "take_snapshot": (events.TakeSnapshot,),
+    "store_snapshot": (events.StoreSnapshot,),
     "block": (events.RegOpenKeyEx,),
     "unblock": (events.RegCloseKey,),
     "fail_restore": (events.RestoreCheckpoint,),
@@ -210,6 +212,17 @@ class ModelMachine(RuleBasedStateMachine):
             possible = list(internal_events(self.run.state, self.run.rules))
             if possible:
                 self._happens(_pick(possible, choice))
+
+    @rule(root=picks)
+    def store_late(self, root: int) -> None:
+        """A tree changes again between the two halves of its capture."""
+        if roots := list(self._roots()):
+            name, entry = _pick(roots, root)
+            for value, half in enumerate((events.TakeSnapshot, events.StoreSnapshot), 1):
+                self._happens(
+                    events.RegSetValueEx(self._owner(name), join_path(entry.root), "v", value)
+                )
+                self._happens(half(name, entry.given))
 
     @rule(group=picks, node=st.none() | picks, choice=choices)
     def move(self, group: int, node: int | None, choice: int) -> None:

@@ -57,7 +57,8 @@ class _Promise:
         return [*self.system.axioms.values(), self.system.invariant, waiting]
 
     def _helpful(self) -> Step:
-        return self.progress.helpful.clause(self.system.before, *self.elements)
+        helpful = self.progress.helpful
+        return helpful.clause(self.system.before, *self.elements[: len(helpful.parameters)])
 
     def _enabled(self) -> list[Term]:
         return [*self._given(), Not(self._helpful().guard)]

@@ -47,6 +47,7 @@ _ONLINE: Schedule = (
 )
 _OFFLINE: Schedule = (
     ("write", (N1, TREE, NEW)),
+    ("take_snapshot", (R1, TREE)),
     ("capture", (R1, TREE)),
     ("backup", ()),
     ("replicate", (R1, TREE, N2)),
@@ -60,7 +61,8 @@ _TO_THE_OTHER_NODE: Schedule = (
     ("move", (R1, N2)),
     *_ONLINE,
     ("write", (N2, TREE, OLD)),
-    ("capture", (R1, TREE)),
+    ("take_snapshot", (R1, TREE)),
+    ("store_snapshot", (R1, TREE)),
     ("crash", (N2,)),
     ("failover", (R1, N1)),
 )

@@ -7,7 +7,7 @@ from typer.testing import CliRunner, Result
 
 from clusckpt.cli import vectors as command
 from clusckpt.cli.app import app
-from clusckpt.testkit.vectors.committed import MANIFEST_NAME, committed, folder, shipped
+from clusckpt.testkit.vectors.committed import MANIFEST_NAME, committed, folder, ledger, shipped
 
 
 def run(*arguments: str) -> Result:
@@ -124,3 +124,13 @@ def test_a_folder_that_cannot_be_written_is_refused(tmp_path: Path) -> None:
     refused = run("--output", str(there))
 
     assert "a folder that cannot be written" in str(refused.exception)
+
+
+def test_a_withdrawn_id_gives_the_reason():
+    """A project that stored an old ID learns why it is gone and what replaces it."""
+    old, reason = min(ledger().withdrawn.items())
+    result = run("--explain", old)
+
+    assert result.exit_code == 0
+    assert " ".join(result.stdout.split()) == f"{old} is withdrawn. {reason}"
+    assert run("--explain", reason[-13:-1]).exit_code == 0

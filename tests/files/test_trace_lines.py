@@ -29,7 +29,7 @@ ALL_CALLS = (
     "DeleteClusterResource, MoveClusterGroup, BackupClusterDatabase, RestoreClusterDatabase, "
     "NodeCrash, NodeJoin, QuorumChange, LoseStoredCopy, RecreateCheckpoints, CaptureDelayPasses, "
     "FailoverClusterGroup, FailbackClusterGroup, BringOnline, RestoreCheckpoint, DllOnline, "
-    "DllOffline, DllTerminate, CaptureCheckpoint, DropStoredCopies"
+    "DllOffline, DllTerminate, CaptureCheckpoint, DropStoredCopies, TakeSnapshot, StoreSnapshot"
 )
 
 

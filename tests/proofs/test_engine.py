@@ -17,12 +17,12 @@ from clusckpt_spec.system.terms import Term
 from tests.undecided import undecided
 
 COUNTS = {
-    "mscs-page": (56, 1155, 206, 0, 60, 0, 143, 109),
-    "kb174070": (56, 1155, 207, 0, 60, 0, 144, 109),
-    "ms-cmrp": (49, 1049, 221, 28, 60, 6, 138, 84),
-    "windows-observed": (50, 1083, 289, 28, 60, 6, 145, 92),
-    "vcs-regrep": (47, 1005, 267, 28, 60, 6, 141, 89),
-    "live-pair": (46, 953, 230, 27, 52, 5, 134, 82),
+    "mscs-page": (57, 1179, 206, 0, 60, 0, 144, 109),
+    "kb174070": (57, 1179, 207, 0, 60, 0, 145, 109),
+    "ms-cmrp": (52, 1189, 264, 90, 60, 6, 144, 89),
+    "windows-observed": (53, 1225, 336, 90, 60, 6, 151, 97),
+    "vcs-regrep": (50, 1141, 312, 90, 60, 6, 147, 94),
+    "live-pair": (49, 1086, 272, 87, 52, 5, 140, 87),
 }
 """How many obligations each reading has of each kind, in the order of `Kind`."""
 

@@ -45,7 +45,7 @@ def test_every_premise_of_the_fairness_rule_holds() -> None:
     verdicts = [one.verdict() for one in progress_obligations(CHECKPOINTS, WINDOWS_OBSERVED)]
 
     assert {one.kind for one in verdicts} == {Kind.PROGRESS}
-    assert len(verdicts) == 2 + len(CHECKPOINTS.actions_under(WINDOWS_OBSERVED))
+    assert len(verdicts) == 3 * (2 + len(CHECKPOINTS.actions_under(WINDOWS_OBSERVED)))
     assert [one.name for one in verdicts if one.result is not Result.HOLDS] == []
 
 

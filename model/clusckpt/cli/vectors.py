@@ -93,6 +93,9 @@ def _list(console: Console, of_rule: str | None) -> None:
 
 
 def _explain(console: Console, identity: str) -> None:
+    if reason := ledger().withdrawn.get(identity):
+        console.print(escape(f"{identity} is withdrawn. {reason}"))
+        return
     try:
         file, case = found(identity)
     except UnknownCase as unknown:

@@ -134,7 +134,8 @@ class Resource(Hashed):
     those that are still to be captured, and `doubtful` those that may or may not be. `uncaptured`
     names those that an add put on the list and nothing has captured so far (A4, A5), and `severed`
     those whose root was deleted while the resource was online (A45). `left` is the node on which
-    it was last offline, for products that treat that node differently.
+    it was last offline, for products that treat that node differently. `snapshots` has the trees
+    that a capture has read and not yet stored; their checkpoints stay dirty or doubtful (A1).
     """
 
     name: str
@@ -153,6 +154,7 @@ class Resource(Hashed):
     severed: frozenset[CheckpointName] = frozenset()
     id: str = ""
     left: Folded | None = None
+    snapshots: HashTrieMap[CheckpointName, Copy] = field(default_factory=HashTrieMap)
 
     __hash__ = Hashed.__hash__
 

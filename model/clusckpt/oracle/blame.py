@@ -51,6 +51,8 @@ _IMPOSSIBLE: dict[type[events.Event], RuleID] = {
     events.DllOffline: RuleID.OFFLINE_STATES,
     events.DllTerminate: RuleID.OFFLINE_STATES,
     events.CaptureCheckpoint: RuleID.CAPTURE_ONLINE,
+    events.TakeSnapshot: RuleID.CAPTURE_ONLINE,
+    events.StoreSnapshot: RuleID.CAPTURE_ONLINE,
     events.FailbackClusterGroup: RuleID.FAILOVER,
     events.QuorumChange: RuleID.FAILOVER,
     events.LoseStoredCopy: RuleID.RESTORE_BEFORE_ONLINE,

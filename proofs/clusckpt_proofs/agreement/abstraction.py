@@ -57,6 +57,11 @@ class Abstraction:
     def _tables(self, state: ClusterState) -> Concrete:
         backup = state.backups.get(fold(BACKUP_PATH))
         backup = backup or Backup(HashTrieMap(), HashTrieMap())
+        snapshots = {
+            (name, root): tree
+            for name, resource in state.resources.items()
+            for root, tree in resource.snapshots.items()
+        }
         return self.carrier.program.concrete(
             up=tuple(state.nodes[node].up for node in self.carrier.folded_nodes),
             registry=tuple(
@@ -74,6 +79,7 @@ class Abstraction:
             restored=self._named(state, lambda resource: resource.restored),
             saved=self._named(state, lambda resource: resource.saved),
             dirty=self._named(state, lambda resource: resource.dirty | resource.doubtful),
+            snapshot=self._copies(HashTrieMap(snapshots)),
             severed=self._named(state, lambda resource: resource.severed),
             backed_up=fold(BACKUP_PATH) in state.backups,
             backup_exists=tuple(name in backup.resources for name in self._resources),

@@ -231,6 +231,9 @@ class Carrier:
             for key in self.keys:
                 yield events.RestoreCheckpoint(resource, key)
                 yield events.CaptureCheckpoint(resource, key)
+                if self.rules.delays_captures:
+                    yield events.TakeSnapshot(resource, key)
+                    yield events.StoreSnapshot(resource, key)
             for node in self.node_names:
                 yield events.FailoverClusterGroup(group, node)
         yield events.CaptureDelayPasses()

@@ -68,7 +68,8 @@ def _waiting(system: TransitionSystem, progress: Progress) -> list[Term]:
 
 
 def _helpful(system: TransitionSystem, progress: Progress) -> Step:
-    return progress.helpful.clause(system.before, *progress.elements(system.before))
+    arguments = progress.elements(system.before)[: len(progress.helpful.parameters)]
+    return progress.helpful.clause(system.before, *arguments)
 
 
 def _disabled(system: TransitionSystem, progress: Progress) -> list[Term]:

@@ -24,7 +24,11 @@ CAPTURE_AMBIGUITIES: tuple[Ambiguity, ...] = (
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice("immediate", "The capture is part of the change: no event comes in between."),
-            Choice("eventual", "A timer captures later, and one capture may serve many changes."),
+            Choice(
+                "eventual",
+                "A timer captures later, and one capture may serve many changes. It may read the "
+                "tree first and store that snapshot later, with one snapshot in flight per root.",
+            ),
             Choice("optional", "After the first stored copy, no further capture has to come."),
         ),
         stance=(

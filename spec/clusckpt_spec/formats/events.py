@@ -259,6 +259,20 @@ class CaptureCheckpoint(Event, frozen=True):
     checkpoint: str
 
 
+class TakeSnapshot(Event, frozen=True):
+    """The cluster service reads a changed checkpoint, to store it later."""
+
+    resource: str
+    checkpoint: str
+
+
+class StoreSnapshot(Event, frozen=True):
+    """The cluster service stores the snapshot that it read earlier, or tries to."""
+
+    resource: str
+    checkpoint: str
+
+
 class FailbackClusterGroup(Event, frozen=True):
     """The cluster service moves a group back to its most preferred active owner."""
 
@@ -284,6 +298,8 @@ InternalEvent = (
     | DllTerminate
     | CaptureCheckpoint
     | DropStoredCopies
+    | TakeSnapshot
+    | StoreSnapshot
 )
 AnyEvent = (
     RegistryWrite

@@ -230,9 +230,17 @@ LATER: Final = Lane(
         Arrow("survive", ("fail_restore",), (STORED,), RESTORED, "the tree stays", only=_OBSERVED),
         Arrow("change-pending", _CHANGES, (RESTORED,), CHANGED, "for another resource"),
         Arrow("again", ("restore",), (CHANGED,), RESTORED, effect=Effect.RESTORED),
-        Arrow("capture-pending", ("capture",), (CHANGED,), RESTORED, effect=Effect.CAPTURED),
+        Arrow(
+            "capture-pending",
+            ("capture", "store_snapshot"),
+            (CHANGED,),
+            RESTORED,
+            effect=Effect.CAPTURED,
+        ),
         Arrow("change", _CHANGES, (FOLLOWED,), CHANGED, "for another resource"),
-        Arrow("capture", ("capture",), (CHANGED,), FOLLOWED, effect=Effect.CAPTURED),
+        Arrow(
+            "capture", ("capture", "store_snapshot"), (CHANGED,), FOLLOWED, effect=Effect.CAPTURED
+        ),
         Arrow("save", ("save",), (CHANGED,), FOLLOWED, "", Effect.CAPTURED, _OBSERVED),
         Arrow("stop", ("complete_offline", "terminate"), (FOLLOWED, CHANGED), STORED),
         Arrow("fail", ("fail", "crash"), _ACTIVE, STORED, "what waited is lost"),

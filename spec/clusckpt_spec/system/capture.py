@@ -24,6 +24,18 @@ def immediate(reading: Reading) -> bool:
     return reading[AmbiguityID.A1] == "immediate"
 
 
+def delayed(reading: Reading) -> bool:
+    """Whether a capture is separate from the change, and may read first and store later (A1)."""
+    return not immediate(reading)
+
+
+def without_snapshots(s: State, discarded: Changed) -> State:
+    """The state `s` without the snapshots of the `discarded` roots."""
+    if immediate(s.reading):
+        return s
+    return s.updated(snapshot=lambda r, p, k: If(discarded(r, p), s.absent(), s.snapshot(r, p, k)))
+
+
 def either_way(reading: Reading) -> bool:
     """Whether a change between online and offline may be captured or not (A3)."""
     return reading[AmbiguityID.A3] == "either"
@@ -104,9 +116,10 @@ def followed(s: State, r: Term, p: Term) -> tuple[Term, ...]:
 def copied(s: State, taken: Changed) -> State:
     """The state `s`, except that every copy `taken` is the tree as its owner has it.
 
-    Nothing of it waits any more; online, the node has what is stored.
+    Nothing of it waits any more; online, the node has what is stored. An older snapshot is
+    discarded, so it cannot overwrite this copy later.
     """
-    return s.updated(
+    return without_snapshots(s, taken).updated(
         copy=lambda r, p, k: If(
             And(taken(r, p), s.under(p, k)), s.registry(s.owner(r), k), s.copy(r, p, k)
         ),

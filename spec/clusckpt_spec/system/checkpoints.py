@@ -78,13 +78,16 @@ def initial(s: State) -> Mapping[str, Term]:
         "no backup": And(Not(s.backed_up()), ForAll([r], Not(s.backup_exists(r)))),
         "no checkpoint in the backup": ForAll([r, p], none_in_backup),
         "no copy": ForAll([r, p, k], And(no_copy, Not(s.unchanged(r, p, k)))),
+        "no snapshot": ForAll([r, p, k], s.snapshot(r, p, k) == s.absent()),
         "consistent": ForAll([r], Not(Or(s.inconsistent(r), s.backup_inconsistent(r)))),
         "nothing was restored": ForAll([n, p, k, r, x], Not(_restored_before(s, n, p, k, r, x))),
     }
 
 
 def _restored_before(s: State, n: Term, p: Term, k: Term, r: Term, x: Term) -> Term:
-    carried = Or(s.copy_origin(r, p, k, x), s.backup_copy_origin(r, p, k, x))
+    carried = Or(
+        s.copy_origin(r, p, k, x), s.snapshot_origin(r, p, k, x), s.backup_copy_origin(r, p, k, x)
+    )
     return Or(s.origin(n, k, x), carried, s.diverged(r, p))
 
 

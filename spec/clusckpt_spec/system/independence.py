@@ -50,6 +50,7 @@ def independent(s: State, other: State, action: Action) -> Term:
     n = s.owner(r)
     compared = {
         "copy": (r, p, k),
+        "snapshot": (r, p, k),
         "registry": (n, k),
         "blocked": (n, k),
         **dict.fromkeys(("checkpoint", "stored", "restored", "saved", "dirty"), (r, p)),

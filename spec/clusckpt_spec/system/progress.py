@@ -9,7 +9,7 @@ there are.
 """
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from inspect import cleandoc
 
 from z3 import And, ForAll, Implies, Not, Or
@@ -17,10 +17,15 @@ from z3 import And, ForAll, Implies, Not, Or
 from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
-from clusckpt_spec.system.actions.checkpoints import capture
+from clusckpt_spec.system.actions.checkpoints import (
+    capture,
+    snapshot_is_current,
+    store_snapshot,
+    take_snapshot,
+)
 from clusckpt_spec.system.capture import followed, may_wait
 from clusckpt_spec.system.clause import Action
-from clusckpt_spec.system.state import State, exists, online
+from clusckpt_spec.system.state import State, exists, in_flight, online
 from clusckpt_spec.system.symbols import Symbols, bound
 from clusckpt_spec.system.terms import Term
 
@@ -36,7 +41,7 @@ class Progress:
     waiting: Callable[..., Term]
     goal: Callable[..., Term]
     helpful: Action
-    """Its parameters are the variables, in order."""
+    """Its parameters are the first variables, in order."""
     when: Callable[[Reading], bool]
 
     def elements(self, s: Symbols) -> tuple[Term, ...]:
@@ -66,7 +71,8 @@ captured_in_the_end = Progress(
     purpose=cleandoc(
         """A change while online is captured in the end: at some time the copy is the tree.
 
-        Unless the resource stops, or the checkpoint or its root is gone, before that.
+        Unless the resource stops, or the checkpoint or its root is gone, before that. This is for a
+        capture in one step; `read_in_the_end` and `stored_in_the_end` are for one in two steps.
         """
     ),
     rules=(RuleID.CAPTURE_ONLINE, RuleID.KB_CAPTURE_ONLINE),
@@ -77,5 +83,49 @@ captured_in_the_end = Progress(
     when=comes,
 )
 
-PROGRESS = (captured_in_the_end,)
+
+def _awaits_read(s: State, r: Term, p: Term) -> Term:
+    return And(_waits(s, r, p), Not(in_flight(s, r, p)))
+
+
+def _read(s: State, r: Term, p: Term) -> Term:
+    return Or(And(in_flight(s, r, p), snapshot_is_current(s, r, p)), _captured(s, r, p))
+
+
+read_in_the_end = replace(
+    captured_in_the_end,
+    name="read_in_the_end",
+    purpose="A changed tree with no snapshot in flight is eventually read, or captured.",
+    waiting=_awaits_read,
+    goal=_read,
+    helpful=take_snapshot,
+)
+
+
+def _awaits_store(s: State, r: Term, p: Term, j: Term, d: Term) -> Term:
+    return And(online(s, r), in_flight(s, r, p), s.snapshot(r, p, j) == d)
+
+
+def _stored(s: State, r: Term, p: Term, j: Term, d: Term) -> Term:
+    arrived = Or(And(s.stored(r, p), s.copy(r, p, j) == d), _captured(s, r, p))
+    return Or(And(Not(in_flight(s, r, p)), arrived), Not(online(s, r)))
+
+
+stored_in_the_end = replace(
+    captured_in_the_end,
+    name="stored_in_the_end",
+    purpose=cleandoc(
+        """A snapshot is eventually stored, or replaced by a newer copy, and frees its root.
+
+        With `read_in_the_end`, a change reaches the quorum after at most three fair steps: the
+        store of an older snapshot, a read, and its store.
+        """
+    ),
+    variables=(("r", "resource"), ("p", "key"), ("j", "key"), ("d", "data")),
+    waiting=_awaits_store,
+    goal=_stored,
+    helpful=store_snapshot,
+)
+
+PROGRESS = (captured_in_the_end, read_in_the_end, stored_in_the_end)
 """All of them."""

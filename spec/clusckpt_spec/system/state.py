@@ -83,6 +83,11 @@ class State(Symbols):
         "resource key -> bool",
         "dirty(r, p): the tree under root p changed and may still be captured, later",
     )
+    snapshot: Symbol = symbol(
+        Role.PROPER,
+        "resource key key -> data",
+        "snapshot(r, p, k): key k as a capture of root p has read it, until that is stored",
+    )
     severed: Symbol = symbol(
         Role.PROPER,
         "resource key -> bool",
@@ -132,6 +137,11 @@ class State(Symbols):
         Role.HISTORY,
         "resource key key resource -> bool",
         "copy_origin(r, p, k, x): copy(r, p, k) was taken of what a restore for x had put there",
+    )
+    snapshot_origin: Symbol = symbol(
+        Role.HISTORY,
+        "resource key key resource -> bool",
+        "snapshot_origin(r, p, k, x): snapshot(r, p, k) was read from what a restore for x wrote",
     )
     unchanged: Symbol = symbol(
         Role.HISTORY,
@@ -186,6 +196,11 @@ def resting(s: State, r: Term) -> Term:
 def exists(s: State, n: Term, k: Term) -> Term:
     """Key `k` exists on node `n`."""
     return s.registry(n, k) != s.absent()
+
+
+def in_flight(s: State, r: Term, p: Term) -> Term:
+    """A snapshot of root `p` of `r` has been read and is not yet stored."""
+    return s.snapshot(r, p, p) != s.absent()
 
 
 def above(s: State, j: Term, k: Term) -> Term:

@@ -4,7 +4,7 @@ An action says in its clause what it does. These say it from the other side: wha
 for a copy, a tree, a status or a backup to have changed at all.
 """
 
-from z3 import And, Exists, ForAll, Implies, Not, Or
+from z3 import And, Exists, ForAll, If, Implies, Not, Or
 
 from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.readings import Reading
@@ -15,16 +15,19 @@ from clusckpt_spec.system.actions.checkpoints import (
     lose_copy,
     recreate,
     remove_checkpoint,
+    store_snapshot,
 )
 from clusckpt_spec.system.actions.database import backup, restore_database
 from clusckpt_spec.system.actions.lifecycle import begin_offline, delete, save, saves_in_between
 from clusckpt_spec.system.actions.registry import delete_tree, write
 from clusckpt_spec.system.actions.restore import fail_restore, restore, restores
+from clusckpt_spec.system.capture import delayed
 from clusckpt_spec.system.clause import Claim, step_theorem
 from clusckpt_spec.system.state import (
     State,
     above,
     exists,
+    in_flight,
     online,
     pending,
     resting,
@@ -45,7 +48,7 @@ from clusckpt_spec.system.terms import Term
 
 @step_theorem(RuleID.CAPTURE_ONLINE, RuleID.KB_CAPTURE_ONLINE, r="resource", p="key")
 def copy_is_some_past_tree(s: State, t: State, r: Term, p: Term) -> Claim:
-    """A copy changes as a whole: it becomes the tree as its owner has it, or what was backed up.
+    """A copy changes as a whole: it becomes its owner's tree, its snapshot, or its backup.
 
     So every copy is the tree at one past moment, and never a mixture of several.
     """
@@ -60,7 +63,23 @@ def copy_is_some_past_tree(s: State, t: State, r: Term, p: Term) -> Claim:
             throughout(t.copy(r, p, k) == s.copy(r, p, k)),
             throughout(t.copy(r, p, k) == t.registry(s.owner(r), k)),
             throughout(t.copy(r, p, k) == s.backup_copy(r, p, k)),
+            And(in_flight(s, r, p), throughout(t.copy(r, p, k) == s.snapshot(r, p, k))),
         ),
+    )
+
+
+@step_theorem(RuleID.CAPTURE_ONLINE, when=delayed, r="resource", p="key")
+def snapshot_is_newer_than_the_copy(s: State, t: State, r: Term, p: Term) -> Claim:
+    """A snapshot is the owner's tree at one moment, and no copy is stored while it is in flight.
+
+    So a late store never overwrites a newer copy.
+    """
+    (k,) = bound(s, "key", "k")
+    source = If(in_flight(s, r, p), s.snapshot(r, p, k), s.registry(s.owner(r), k))
+    same_copy = Implies(t.stored(r, p), t.copy(r, p, k) == s.copy(r, p, k))
+    return Claim(
+        {"in flight": in_flight(t, r, p)},
+        ForAll([k], Implies(s.under(p, k), And(t.snapshot(r, p, k) == source, same_copy))),
     )
 
 
@@ -94,9 +113,14 @@ def good_copy_outlives_its_root(s: State, t: State, r: Term, p: Term, k: Term) -
     """Once the root of an online resource was deleted, nothing that is written there is copied.
 
     Neither by a later capture nor by an orderly offline: the next online restores what was
-    captured last (A45).
+    captured last (A45). Only a snapshot from before the deletion can still be stored.
     """
-    return Claim({"severed": s.severed(r, p)}, t.copy(r, p, k) == s.copy(r, p, k))
+    stored_late = And(in_flight(s, r, p), t.copy(r, p, k) == s.snapshot(r, p, k))
+    nothing_read = Implies(in_flight(t, r, p), in_flight(s, r, p))
+    return Claim(
+        {"severed": s.severed(r, p)},
+        And(nothing_read, Or(t.copy(r, p, k) == s.copy(r, p, k), stored_late)),
+    )
 
 
 @step_theorem(RuleID.TREE_REPLACED, except_for=(write, delete_tree), n="node", k="key")
@@ -132,6 +156,7 @@ def comes_online_restored(s: State, t: State, r: Term, p: Term) -> Claim:
         fail_restore,
         begin_offline,
         capture,
+        store_snapshot,
         save,
         recreate,
     ),
@@ -193,6 +218,7 @@ def backup_stays_as_made(s: State, t: State, r: Term, p: Term, k: Term) -> Claim
 
 STEP_THEOREMS = (
     copy_is_some_past_tree,
+    snapshot_is_newer_than_the_copy,
     copies_rest_with_their_resource,
     good_copy_outlives_its_root,
     registry_changes_under_roots_only,

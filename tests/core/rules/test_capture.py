@@ -23,6 +23,7 @@ from clusckpt_spec.formats.events import (
     QuorumChange,
     RegDeleteTree,
     RegOpenKeyEx,
+    TakeSnapshot,
 )
 from tests.drive import ADD, ADD_CRYPTO, Driver, rules_with
 
@@ -60,7 +61,7 @@ def test_eventual_capture_comes_later() -> None:
     cluster.write("N1", KEY, "third")
 
     assert cluster.copied("A", KEY) == "first"
-    assert cluster.by_itself() == [CAPTURE]
+    assert cluster.by_itself() == [CAPTURE, TakeSnapshot("A", KEY)]
     cluster.do(CAPTURE)
     assert cluster.copied("A", KEY) == "third"
     assert cluster.by_itself() == []

@@ -21,6 +21,7 @@ from clusckpt_spec.formats.events import (
     QuorumChange,
     RegDeleteTree,
     RestoreCheckpoint,
+    TakeSnapshot,
 )
 from tests.drive import ADD, Driver, rules_with
 
@@ -92,7 +93,7 @@ def test_only_what_changed_is_captured() -> None:
     assert not cluster.can(CaptureCheckpoint("A", KEY))
     cluster.write("N1", KEY, "second")
 
-    assert cluster.by_itself() == [CaptureCheckpoint("A", KEY)]
+    assert cluster.by_itself() == [CaptureCheckpoint("A", KEY), TakeSnapshot("A", KEY)]
     outcome = cluster.do(CaptureCheckpoint("a", KEY.upper()))
     assert [move.action for move in outcome.moves] == ["capture"]
     assert not cluster.can(CaptureCheckpoint("A", KEY))

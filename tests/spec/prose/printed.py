@@ -68,6 +68,9 @@ then  status′(r) =
       restored′(r, p) ↔ restored(r, p) ∧ r ≠ resource
       saved′(r, p) ↔ saved(r, p) ∧ r ≠ resource
       dirty′(r, p) ↔ dirty(r, p) ∧ r ≠ resource
+      snapshot′(r, p, k) =
+          absent             if r = resource
+          snapshot(r, p, k)  otherwise
       severed′(r, p) ↔ severed(r, p) ∧ r ≠ resource"""
 
 CAPTURE = """\
@@ -87,6 +90,9 @@ then  stored′(r, p) ↔ stored(r, p) ∨ (r = resource ∧ p = root)
           copy(r, p, k)          otherwise
       restored′(r, p) ↔ restored(r, p) ∨ (r = resource ∧ p = root ∧ online(r))
       dirty′(r, p) ↔ dirty(r, p) ∧ ¬(r = resource ∧ p = root)
+      snapshot′(r, p, k) =
+          absent             if r = resource ∧ p = root
+          snapshot(r, p, k)  otherwise
 
 history
       diverged′(r, p) ↔ diverged(r, p) ∧ ¬(r = resource ∧ p = root) ∧ running(r)

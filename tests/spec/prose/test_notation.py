@@ -382,6 +382,8 @@ def test_unusual_history_is_printed() -> None:
         "delete_tree",
         "add_checkpoint",
         "capture",
+        "take_snapshot",
+        "store_snapshot",
         "save",
         "restore",
         "replicate",

@@ -11,7 +11,7 @@ from dataclasses import replace
 from clusckpt.core.containers import container_id
 from clusckpt.core.names import Folded, FoldedPath, lies_under
 from clusckpt.core.registry import find
-from clusckpt.core.rules.clause import Change, LogEntry, Part, Transition, clause
+from clusckpt.core.rules.clause import Change, LogEntry, Move, Part, Transition, clause
 from clusckpt.core.state import (
     Checkpoint,
     CheckpointKind,
@@ -153,7 +153,7 @@ def stored(
     """
     state = transition.state
     copy = followed_copy(state, resource, checkpoint, anew=anew)
-    if copy is None or state.quorum is not Quorum.ONLINE or not _exportable(copy):
+    if copy is None or state.quorum is not Quorum.ONLINE or not is_exportable(copy):
         return transition.log(LogEntry(SAVE_FAILED, resource, checkpoint.given))
     return copied(transition, resource, checkpoint, copy, rule)
 
@@ -171,6 +171,7 @@ def copied(
         resource,
         dirty=resource.dirty - {checkpoint.name},
         doubtful=resource.doubtful - {checkpoint.name},
+        snapshots=resource.snapshots.discard(checkpoint.name),
         uncaptured=resource.uncaptured - {checkpoint.name},
         restored=resource.restored | ({checkpoint.name} if online else frozenset()),
     )
@@ -178,6 +179,22 @@ def copied(
     copies = state.copies.insert((name, checkpoint.name), copy)
     change = Change(Part.COPY, name, rule, checkpoint.name)
     return transition.to(replace(state, copies=copies), change)
+
+
+@clause(RuleID.CAPTURE_ONLINE)
+def snapshot_stored(transition: Transition, name: Folded, checkpoint: Checkpoint) -> Transition:
+    """Store the snapshot in flight. A tree that has changed since needs another capture (A1)."""
+    state = transition.state
+    before = state.resources[name]
+    snapshot = before.snapshots[checkpoint.name]
+    if state.quorum is not Quorum.ONLINE:
+        return transition.log(LogEntry(SAVE_FAILED, name, checkpoint.given))
+    transition = transition.to(state, move=Move("store_snapshot", (name, checkpoint.name)))
+    transition = copied(transition, name, checkpoint, snapshot, RuleID.CAPTURE_ONLINE)
+    if snapshot == local_copy(state, state.owner_of(name), checkpoint):
+        return transition
+    after = replace(transition.state.resources[name], dirty=before.dirty, doubtful=before.doubtful)
+    return transition.to(transition.state.with_resource(name, after))
 
 
 def followed_copy(
@@ -199,7 +216,8 @@ def local_copy(state: ClusterState, node: Folded, checkpoint: Checkpoint) -> Cop
     return find(state.nodes[node].registry, checkpoint.root)
 
 
-def _exportable(copy: Copy) -> bool:
+def is_exportable(copy: Copy) -> bool:
+    """Whether the cluster service can read it; some keys never leave their container."""
     return not isinstance(copy, Container) or copy.exportable
 
 

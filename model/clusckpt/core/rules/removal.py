@@ -96,6 +96,7 @@ def forgotten(
     kept = replace(
         entry,
         checkpoints=entry.checkpoints.discard(name),
+        snapshots=entry.snapshots.discard(name),
         **{kind: getattr(entry, kind) - {name} for kind in UNDER_WAY},
     )
     copies = state.copies

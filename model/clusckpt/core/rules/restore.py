@@ -93,7 +93,12 @@ def restored(
     """
     node = by.target(transition.state, resource)
     entry = transition.state.resources[resource]
-    others = replace(entry, restored=frozenset(), doubtful=entry.doubtful - {checkpoint.name})
+    others = replace(
+        entry,
+        restored=frozenset(),
+        doubtful=entry.doubtful - {checkpoint.name},
+        snapshots=entry.snapshots.discard(checkpoint.name),
+    )
     transition = transition.to(
         transition.state.with_resource(resource, others),
         move=Move("restore", (resource, checkpoint.name)),

@@ -72,6 +72,11 @@ class Rulebook:
         return self.comparison(text) == self.comparison(checkpoint.given)
 
     @property
+    def delays_captures(self) -> bool:
+        """Whether a capture is separate from the change that causes it (A1)."""
+        return not self.chooses(AmbiguityID.A1, "immediate")
+
+    @property
     def saves_at_offline(self) -> bool:
         """Whether an orderly offline saves every checkpoint (A2)."""
         return self.chooses(AmbiguityID.A2, "saved")

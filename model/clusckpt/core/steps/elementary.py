@@ -7,6 +7,8 @@ asked first, by the function of the same subject that starts with `may_`.
 from collections.abc import Iterable
 from dataclasses import replace
 
+from rpds import HashTrieMap
+
 from clusckpt.core.names import Folded
 from clusckpt.core.rules import Change, Move, Part, Rulebook, Transition
 from clusckpt.core.rules.capture import followed_copy, stored
@@ -89,6 +91,7 @@ def begin_offline(rules: Rulebook, transition: Transition, name: Folded) -> Tran
         doubtful=resource.doubtful,
         failed=resource.failed,
         severed=resource.severed,
+        snapshots=resource.snapshots,
     )
     return transition.to(transition.state.with_resource(name, still))
 
@@ -220,6 +223,7 @@ def rested(resource: Resource, state: ResourceState) -> Resource:
         dirty=_NOTHING,
         doubtful=_NOTHING,
         severed=_NOTHING,
+        snapshots=HashTrieMap(),
     )
 
 

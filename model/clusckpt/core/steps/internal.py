@@ -4,16 +4,18 @@ A log seldom shows these steps. Where one cannot happen, there is no outcome.
 """
 
 from collections.abc import Iterator
+from dataclasses import replace
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.rules import Move, Rulebook, Transition
-from clusckpt.core.rules.capture import followed_copy, stored
+from clusckpt.core.rules.capture import followed_copy, is_exportable, snapshot_stored, stored
 from clusckpt.core.rules.removal import without_copies
 from clusckpt.core.state import (
     RESTING,
     Checkpoint,
     CheckpointName,
     ClusterState,
+    Copy,
     Quorum,
     Resource,
 )
@@ -47,6 +49,9 @@ from clusckpt_spec.formats.events import (
     RestoreCheckpoint,
 )
 from clusckpt_spec.register.record import RuleID
+
+CaptureStep = CaptureCheckpoint | events.TakeSnapshot | events.StoreSnapshot
+"""A delayed capture, or one of its two halves."""
 
 _NONE: frozenset[Outcome] = frozenset()
 
@@ -144,13 +149,70 @@ def _unlike_their_copies(state: ClusterState, name: Folded) -> frozenset[Checkpo
     )
 
 
+def take_snapshot(
+    rules: Rulebook, state: ClusterState, event: events.TakeSnapshot
+) -> frozenset[Outcome]:
+    """TakeSnapshot: the service reads a changed checkpoint, to store it later (A1)."""
+    name, outcomes = fold(event.resource), _NONE
+    if name not in state.resources:
+        return _NONE
+    resource = state.resources[name]
+    for entry, tree in _possible_snapshots(rules, state, name):
+        if rules.names(event.checkpoint, entry):
+            after = replace(resource, snapshots=resource.snapshots.insert(entry.name, tree))
+            move = Move("take_snapshot", (name, entry.name))
+            outcomes |= _ran(
+                Transition(state.with_resource(name, after), (move,)), RuleID.CAPTURE_ONLINE
+            )
+    return outcomes
+
+
+def _possible_snapshots(
+    rules: Rulebook, state: ClusterState, name: Folded
+) -> Iterator[tuple[Checkpoint, Copy]]:
+    """Yield each changed checkpoint that has no snapshot in flight, with its current contents."""
+    resource = state.resources[name]
+    changed = (resource.dirty | resource.doubtful).difference(resource.snapshots)
+    for entry in capturable(rules, state, name) if changed and rules.delays_captures else ():
+        tree = followed_copy(state, name, entry, anew=rules.may_follow_anew)
+        if entry.name in changed and tree is not None and is_exportable(tree):
+            yield entry, tree
+
+
+def store_snapshot(
+    rules: Rulebook, state: ClusterState, event: events.StoreSnapshot
+) -> frozenset[Outcome]:
+    """StoreSnapshot: the snapshot in flight becomes the stored copy, if the quorum has room."""
+    name, rule = fold(event.resource), RuleID.CAPTURE_ONLINE
+    if name not in state.resources:
+        return _NONE
+    return frozenset(
+        outcome(Status.ERROR_SUCCESS, snapshot_stored(Transition(state), name, entry), rule)
+        for entry in _in_flight(state.resources[name])
+        if rules.names(event.checkpoint, entry)
+    )
+
+
+def _in_flight(resource: Resource) -> list[Checkpoint]:
+    """The checkpoints whose snapshot can be stored now; never before the restore."""
+    starting = resource.state is ResourceState.ONLINE_PENDING
+    return [
+        resource.checkpoints[name]
+        for name in sorted(resource.snapshots)
+        if not starting or name in resource.restored
+    ]
+
+
 def let_delay_pass(
     rules: Rulebook, state: ClusterState, _: CaptureDelayPasses
 ) -> frozenset[Outcome]:
-    """CaptureDelayPasses: what is dirty has been captured, unless capture is optional (A1)."""
+    """CaptureDelayPasses: store every snapshot, then capture what is dirty unless optional (A1)."""
     transition = Transition(state)
+    for name, resource in sorted(state.resources.items()):
+        for checkpoint in _in_flight(resource):
+            transition = snapshot_stored(transition, name, checkpoint)
     if not rules.chooses(AmbiguityID.A1, "optional"):
-        for name, checkpoint in _dirty(rules, state):
+        for name, checkpoint in _dirty(rules, transition.state):
             transition = _captured(rules, transition, name, checkpoint)
     return _ran(transition, RuleID.CAPTURE_ONLINE)
 
@@ -253,6 +315,10 @@ def _of_checkpoints(
     to_store |= {entry.name: entry for entry in unsaved(rules, state, name)}
     for _, checkpoint in sorted(to_store.items()):
         yield events.CaptureCheckpoint(resource.name, checkpoint.given)
+    for checkpoint in _in_flight(resource):
+        yield events.StoreSnapshot(resource.name, checkpoint.given)
+    for checkpoint, _ in _possible_snapshots(rules, state, name):
+        yield events.TakeSnapshot(resource.name, checkpoint.given)
 
 
 def _of_group(state: ClusterState, group: Folded) -> Iterator[InternalEvent]:

@@ -47,6 +47,8 @@ _HANDLERS: dict[type[events.Event], Handler] = {
     events.DllOffline: internal.dll_offline,
     events.DllTerminate: internal.dll_terminate,
     events.CaptureCheckpoint: internal.capture_checkpoint,
+    events.TakeSnapshot: internal.take_snapshot,
+    events.StoreSnapshot: internal.store_snapshot,
     events.DropStoredCopies: internal.drop_copies,
 }
 

@@ -18,11 +18,12 @@ from clusckpt_spec.formats.events import (
     CaptureDelayPasses,
     DllTerminate,
     RegistryWrite,
+    StoreSnapshot,
 )
 
 Outcomes = frozenset[Outcome]
 
-_CAPTURES = (CaptureCheckpoint, CaptureDelayPasses)
+_CAPTURES = (CaptureCheckpoint, StoreSnapshot, CaptureDelayPasses)
 
 
 def kept_what_was_deleted(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:

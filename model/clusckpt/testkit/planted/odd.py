@@ -27,7 +27,12 @@ from clusckpt.testkit.planted.delays import without
 from clusckpt.testkit.planted.planted import LegalButOdd
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
-from clusckpt_spec.formats.events import AnyEvent, CaptureCheckpoint, OfflineClusterResource
+from clusckpt_spec.formats.events import (
+    AnyEvent,
+    CaptureCheckpoint,
+    OfflineClusterResource,
+    TakeSnapshot,
+)
 from clusckpt_spec.readings import KB174070, WINDOWS_OBSERVED
 
 Outcomes = frozenset[Outcome]
@@ -167,7 +172,7 @@ LEGAL_BUT_ODD: tuple[LegalButOdd, ...] = (
         "Nothing is captured before the delay has passed, and then one copy has all changes.",
         WINDOWS_OBSERVED_RULES,
         WINDOWS_OBSERVED,
-        without(CaptureCheckpoint),
+        without(CaptureCheckpoint, TakeSnapshot),
     ),
     LegalButOdd(
         "follows a root that was made anew",

@@ -21,6 +21,7 @@ from clusckpt.core.rules import LogEntry, Rulebook, rulebook
 from clusckpt.core.start import initial_state
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import Outcome, internal_events, step
+from clusckpt.core.steps.internal import CaptureStep
 from clusckpt.core.steps.restoring import TooManyOrders
 from clusckpt.files.sources import Found, spelled
 from clusckpt.files.trace_checks import ClusterNames, event_faults, header_faults
@@ -41,7 +42,6 @@ from clusckpt_spec.formats.adapter import (
 from clusckpt_spec.formats.events import (
     AnyEvent,
     BringOnline,
-    CaptureCheckpoint,
     DllTerminate,
     FailbackClusterGroup,
     FailClusterResource,
@@ -151,7 +151,7 @@ def _rank(event: InternalEvent) -> int:
 
 def _waits(state: ClusterState, event: InternalEvent) -> bool:
     """Whether an event is a capture by a timer; one on the way to offline is not."""
-    if not isinstance(event, CaptureCheckpoint):
+    if not isinstance(event, CaptureStep):
         return False
     return state.resources[fold(event.resource)].state is not ResourceState.OFFLINE_PENDING
 

@@ -76,8 +76,8 @@ def committed() -> dict[str, VectorFile]:
 def ledger() -> Ledger:
     """The committed ledger.
 
-    >>> ledger().withdrawn
-    {}
+    >>> ledger().withdrawn.keys() <= set(ledger().ids)
+    True
     """
     return msgspec.json.decode(folder().joinpath(LEDGER_NAME).read_bytes(), type=Ledger)
 

@@ -16,10 +16,11 @@ from clusckpt.core.rules import LogEntry, Rulebook
 from clusckpt.core.start import initial_state
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import Outcome, internal_events, step
+from clusckpt.core.steps.internal import CaptureStep
 from clusckpt.testkit.systems.model import Behaviour
 from clusckpt.testkit.systems.model_view import StateView, observation_of
 from clusckpt_spec.api.status import Status
-from clusckpt_spec.formats.events import AnyEvent, CaptureCheckpoint, RegistryWrite
+from clusckpt_spec.formats.events import AnyEvent, RegistryWrite
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
 from clusckpt_spec.formats.vectors import Start
 from clusckpt_spec.register import RuleID
@@ -179,7 +180,7 @@ class Follower:
         """What the cluster service may do next, and whether it is a capture that waits."""
         if state not in self._moves:
             self._moves[state] = [
-                (isinstance(event, CaptureCheckpoint), way)
+                (isinstance(event, CaptureStep), way)
                 for event in internal_events(self._states[state], self._model.rules)
                 for way in self._after(state, event)
             ]

@@ -9,6 +9,8 @@ from clusckpt_spec.system.actions.checkpoints import (
     lose_copy,
     recreate,
     remove_checkpoint,
+    store_snapshot,
+    take_snapshot,
 )
 from clusckpt_spec.system.actions.database import backup, restore_database
 from clusckpt_spec.system.actions.lifecycle import (
@@ -36,6 +38,8 @@ ACTIONS: tuple[Action, ...] = (
     write,
     delete_tree,
     capture,
+    take_snapshot,
+    store_snapshot,
     block,
     unblock,
     add_checkpoint,

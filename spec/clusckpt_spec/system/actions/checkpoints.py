@@ -1,14 +1,21 @@
 """The checkpoints of a resource: added, removed, captured, lost, and made anew by a tool."""
 
-from z3 import And, If, Not, Or
+from z3 import And, ForAll, If, Implies, Not, Or
 
 from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.register.record import RuleID
-from clusckpt_spec.system.capture import capturable, copied, may_wait
+from clusckpt_spec.system.capture import (
+    capturable,
+    copied,
+    delayed,
+    followed,
+    may_wait,
+    without_snapshots,
+)
 from clusckpt_spec.system.clause import Step, action
 from clusckpt_spec.system.history import recorded
-from clusckpt_spec.system.state import State, exists, online
-from clusckpt_spec.system.symbols import DELETED
+from clusckpt_spec.system.state import State, exists, in_flight, online, pending
+from clusckpt_spec.system.symbols import DELETED, bound
 from clusckpt_spec.system.terms import Term
 
 
@@ -55,7 +62,7 @@ def remove_checkpoint(s: State, resource: Term, root: Term) -> Step:
     def kept(r: Term, p: Term) -> Term:
         return Not(And(r == resource, p == root))
 
-    after = s.updated(
+    after = without_snapshots(s, lambda r, p: And(r == resource, p == root)).updated(
         checkpoint=lambda r, p: And(s.checkpoint(r, p), kept(r, p)),
         stored=lambda r, p: And(s.stored(r, p), kept(r, p)),
         copy=lambda r, p, k: If(kept(r, p), s.copy(r, p, k), s.absent()),
@@ -91,6 +98,64 @@ def capture(s: State, resource: Term, root: Term) -> Step:
     after = copied(s, lambda r, p: And(r == resource, p == root))
     guard = And(capturable(s, resource, root), exists(s, node, root))
     return Step(guard=guard, after=recorded(s, after))
+
+
+@action(RuleID.CAPTURE_ONLINE, when=delayed, resource="resource", root="key")
+def take_snapshot(s: State, resource: Term, root: Term) -> Step:
+    """A capture reads a changed tree, to store it later. A root has one snapshot at most (A1)."""
+    node = s.owner(resource)
+
+    def read(r: Term, p: Term, k: Term) -> Term:
+        return And(r == resource, p == root, s.under(p, k))
+
+    after = s.updated(
+        snapshot=lambda r, p, k: If(read(r, p, k), s.registry(node, k), s.snapshot(r, p, k)),
+        snapshot_origin=lambda r, p, k, x: If(
+            read(r, p, k), s.origin(node, k, x), s.snapshot_origin(r, p, k, x)
+        ),
+    )
+    guard = And(
+        s.dirty(resource, root),
+        *(() if s.reading[AmbiguityID.A45] == "either" else followed(s, resource, root)),
+        exists(s, node, root),
+        _past_restore(s, resource, root),
+        Not(in_flight(s, resource, root)),
+    )
+    return Step(guard=guard, after=recorded(s, after))
+
+
+@action(RuleID.CAPTURE_ONLINE, when=delayed, resource="resource", root="key")
+def store_snapshot(s: State, resource: Term, root: Term) -> Step:
+    """The snapshot becomes the stored copy. The root stays dirty if its tree differs by now."""
+    current = snapshot_is_current(s, resource, root)
+
+    def own(r: Term, p: Term) -> Term:
+        return And(r == resource, p == root)
+
+    after = without_snapshots(s, own).updated(
+        copy=lambda r, p, k: If(own(r, p), s.snapshot(r, p, k), s.copy(r, p, k)),
+        stored=lambda r, p: Or(s.stored(r, p), own(r, p)),
+        restored=lambda r, p: Or(s.restored(r, p), And(own(r, p), online(s, r))),
+        dirty=lambda r, p: And(s.dirty(r, p), Not(And(own(r, p), current))),
+        diverged=lambda r, p: And(s.diverged(r, p), Not(own(r, p))),
+        copy_origin=lambda r, p, k, x: If(
+            own(r, p), s.snapshot_origin(r, p, k, x), s.copy_origin(r, p, k, x)
+        ),
+    )
+    return Step(
+        guard=And(in_flight(s, resource, root), _past_restore(s, resource, root)),
+        after=recorded(s, after),
+    )
+
+
+def _past_restore(s: State, r: Term, p: Term) -> Term:
+    return Or(Not(pending(s, r)), s.restored(r, p))
+
+
+def snapshot_is_current(s: State, r: Term, p: Term) -> Term:
+    """The snapshot of root `p` of `r` equals the tree on the owner."""
+    (j,) = bound(s, "key", "j")
+    return ForAll([j], Implies(s.under(p, j), s.snapshot(r, p, j) == s.registry(s.owner(r), j)))
 
 
 @action(RuleID.RESTORE_BEFORE_ONLINE, resource="resource", root="key")

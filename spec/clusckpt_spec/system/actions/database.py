@@ -3,6 +3,7 @@
 from z3 import And, BoolVal, Exists, ForAll, If, Implies
 
 from clusckpt_spec.register.record import RuleID
+from clusckpt_spec.system.capture import without_snapshots
 from clusckpt_spec.system.clause import Step, action
 from clusckpt_spec.system.history import recorded
 from clusckpt_spec.system.state import State
@@ -43,7 +44,7 @@ def restore_database(s: State, node: Term) -> Step:
 
     restored = recorded(
         s,
-        s.updated(
+        without_snapshots(s, s.dirty).updated(
             status=lambda r: If(s.backup_exists(r), OFFLINE, DELETED),
             checkpoint=s.backup_checkpoint,
             stored=s.backup_stored,

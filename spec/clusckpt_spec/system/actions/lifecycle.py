@@ -8,7 +8,7 @@ from z3 import And, Exists, ForAll, If, Implies, Not, Or
 from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
-from clusckpt_spec.system.capture import copied, either_way, followed
+from clusckpt_spec.system.capture import copied, either_way, followed, without_snapshots
 from clusckpt_spec.system.clause import Step, action
 from clusckpt_spec.system.history import recorded
 from clusckpt_spec.system.state import State, exists, online, resting, running, stopping
@@ -52,7 +52,7 @@ def begin_offline(s: State, resource: Term) -> Step:
     before = copied(s, saved) if saves_at_once(s.reading) else s
     after = with_status(before, resource, OFFLINE_PENDING)
     if either_way(s.reading):
-        after = after.updated(dirty=s.dirty, severed=s.severed)
+        after = after.updated(dirty=s.dirty, severed=s.severed, snapshot=s.snapshot)
     return Step(guard=online(s, resource), after=recorded(s, after))
 
 
@@ -132,7 +132,7 @@ def create(s: State, resource: Term) -> Step:
 
 def with_status(s: State, resource: Term, status: Term) -> State:
     """The state in which a resource has a new status, and nothing is under way for it."""
-    return s.updated(
+    return without_snapshots(s, lambda r, _: r == resource).updated(
         status=lambda r: If(r == resource, status, s.status(r)),
         restored=lambda r, p: And(s.restored(r, p), r != resource),
         saved=lambda r, p: And(s.saved(r, p), r != resource),

@@ -3,6 +3,7 @@
 from z3 import And, If, Not, Or
 
 from clusckpt_spec.register.record import RuleID
+from clusckpt_spec.system.capture import without_snapshots
 from clusckpt_spec.system.clause import Step, action
 from clusckpt_spec.system.history import recorded
 from clusckpt_spec.system.state import State, resting, running
@@ -39,7 +40,7 @@ def crash(s: State, node: Term) -> Step:
     def stopped(r: Term) -> Term:
         return And(s.owner(r) == node, running(s, r))
 
-    after = s.updated(
+    after = without_snapshots(s, lambda r, _: stopped(r)).updated(
         up=lambda n: And(s.up(n), n != node),
         status=lambda r: If(stopped(r), OFFLINE, s.status(r)),
         restored=lambda r, p: And(s.restored(r, p), Not(stopped(r))),

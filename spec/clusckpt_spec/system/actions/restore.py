@@ -6,7 +6,13 @@ from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.actions.lifecycle import with_status
-from clusckpt_spec.system.capture import changed_between, diverging, either_way, restored_over
+from clusckpt_spec.system.capture import (
+    changed_between,
+    diverging,
+    either_way,
+    restored_over,
+    without_snapshots,
+)
 from clusckpt_spec.system.clause import Step, action
 from clusckpt_spec.system.history import recorded
 from clusckpt_spec.system.state import State, above, exists, overlap, pending
@@ -48,7 +54,7 @@ def restore(s: State, resource: Term, root: Term) -> Step:
     def own(r: Term, p: Term) -> Term:
         return And(r == resource, p == root)
 
-    after = s.updated(
+    after = without_snapshots(s, own).updated(
         registry=tree,
         restored=lambda r, p: Or(own(r, p), s.restored(r, p)),
         dirty=lambda r, p: And(s.dirty(r, p), Not(own(r, p))),

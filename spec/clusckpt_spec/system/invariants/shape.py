@@ -6,7 +6,7 @@ from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.actions.lifecycle import saves_in_between
-from clusckpt_spec.system.capture import faithful, may_wait, severs
+from clusckpt_spec.system.capture import delayed, faithful, immediate, may_wait, severs
 from clusckpt_spec.system.clause import Claim, invariant
 from clusckpt_spec.system.state import State, exists, online, pending, running, stopping
 from clusckpt_spec.system.terms import Term
@@ -95,6 +95,27 @@ def dirty_only_while_running(s: State, r: Term, p: Term) -> Claim:
     return Claim({"dirty": s.dirty(r, p)}, And(s.checkpoint(r, p), running(s, r)))
 
 
+@invariant(RuleID.CAPTURE_ONLINE, when=delayed, r="resource", p="key", k="key")
+def snapshot_only_while_dirty(s: State, r: Term, p: Term, k: Term) -> Claim:
+    """Only a dirty root has a snapshot, so none outlives a newer copy, a stop or a removal."""
+    return Claim({"held": s.snapshot(r, p, k) != s.absent()}, And(s.dirty(r, p), s.under(p, k)))
+
+
+@invariant(RuleID.CAPTURE_ONLINE, when=delayed, r="resource", p="key", j="key", k="key")
+def snapshot_is_a_tree(s: State, r: Term, p: Term, j: Term, k: Term) -> Claim:
+    """A snapshot is a tree."""
+    return Claim(
+        {"between": And(s.under(p, j), s.under(j, k)), "held": s.snapshot(r, p, k) != s.absent()},
+        s.snapshot(r, p, j) != s.absent(),
+    )
+
+
+@invariant(RuleID.CAPTURE_ONLINE, when=immediate, r="resource", p="key", k="key")
+def nothing_is_in_flight(s: State, r: Term, p: Term, k: Term) -> Claim:
+    """With immediate capture there are no snapshots."""
+    return Claim({}, s.snapshot(r, p, k) == s.absent())
+
+
 @invariant(RuleID.ROOT_DELETED, when=severs, r="resource", p="key")
 def severed_only_while_running(s: State, r: Term, p: Term) -> Claim:
     """Only a resource that is online, or goes offline, has roots that were deleted meanwhile."""
@@ -168,6 +189,9 @@ SHAPE = (
     listed_means_claimed,
     restored_only_while_running,
     dirty_only_while_running,
+    snapshot_only_while_dirty,
+    snapshot_is_a_tree,
+    nothing_is_in_flight,
     severed_only_while_running,
     saved_only_while_stopping,
     nothing_waits_to_be_captured,

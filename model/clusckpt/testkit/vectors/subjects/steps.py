@@ -33,10 +33,13 @@ from clusckpt_spec.formats.events import (
     RegDeleteTree,
     RegOpenKeyEx,
     RestoreCheckpoint,
+    StoreSnapshot,
+    TakeSnapshot,
 )
 from clusckpt_spec.register import RuleID
 
 CAPTURE, RESTORED = CaptureCheckpoint("A", ROOT), RestoreCheckpoint("A", ROOT)
+READ, STORE = TakeSnapshot("A", ROOT), StoreSnapshot("A", ROOT)
 
 BEFORE: dict[str, Part] = {
     "coming online": (ARRIVING,),
@@ -66,6 +69,10 @@ STEPS: dict[str, Part] = {
     "offline": (DllOffline("A"),),
     "captured": (CAPTURE,),
     "captured and offline": (CAPTURE, DllOffline("A")),
+    "read and stored": (READ, STORE),
+    "changed, read, stored": (write(4), READ, STORE),
+    "changed, read, changed, stored": (write(4), READ, write(5), STORE),
+    "read, changed, the delay passes": (READ, write(5), CaptureDelayPasses()),
     "its container captured": (CaptureCheckpoint("A", BOX),),
     "terminated": (DllTerminate("A"),),
     "captured and terminated": (CAPTURE, DllTerminate("A")),
