@@ -240,15 +240,27 @@ class ModelMachine(RuleBasedStateMachine):
             if owner == name:
                 key = join_path(entry.root)
                 self._happens(events.RegSetValueEx(self._owner(name), key, "v", "last"))
+        if events.DllOffline in how:
+            self._happens(events.OnlineClusterResource(name))
         # What follows an offline has to find it pending; left to chance, it hardly ever does.
         first, *then = (request(name) for request in how)
         fitting = [
             at
             for at, outcome in enumerate(self.run.outcomes(first))
-            if all(step(outcome.state, event, self.run.rules) for event in then)
+            if all(
+                step(
+                    outcome.state,
+                    events.DllTerminate(name) if isinstance(event, events.DllOffline) else event,
+                    self.run.rules,
+                )
+                for event in then
+            )
         ]
         self._happens(first, _pick(fitting, choice) if fitting else choice)
         for event in then:
+            for owner, entry in self._roots() if isinstance(event, events.DllOffline) else ():
+                if owner == name:
+                    self._happens(events.CaptureCheckpoint(name, entry.given))
             self._happens(event, choice)
 
     @rule(request=requests, resource=picks, choice=choices)

@@ -12,6 +12,7 @@ import random
 import sys
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import redirect_stderr, redirect_stdout
+from functools import partial
 from itertools import product
 from pathlib import Path
 from statistics import median
@@ -22,9 +23,11 @@ from rich.console import Console
 from rich.table import Table
 
 from clusckpt.cli.app import app
+from clusckpt.oracle.factored.transitions import transitions_for
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED, Reading
+from tests.benchmarks.width import width_table
 
-WIDTH = 110
+WIDTH = 150
 """How wide tables are where there is no terminal to ask."""
 
 NODES = ("N1", "N2")
@@ -52,6 +55,10 @@ def main(arguments: Sequence[str] | None = None) -> int:
     table = Table("trace", "reading", "events", *ratios, title=title)
     sizes = chosen.events // 100, chosen.events // 10, chosen.events
     with TemporaryDirectory() as folder:
+        if chosen.width:
+            check = partial(checked, reading=WINDOWS_OBSERVED)
+            console.print(width_table(Path(folder), check, chosen.rounds))
+            return 0
         legal, lost = Path(folder) / "legal.jsonl", Path(folder) / "lost.jsonl"
         for reading, kind, events in product(READINGS, KINDS, sizes):
             for path in (legal, lost):
@@ -96,6 +103,7 @@ def _seconds(path: Path, reading: Reading, *, is_legal: bool) -> tuple[float, fl
 
 def timed(work: Callable[[], int]) -> tuple[float, int]:
     """The processor time of some work, and what it answers."""
+    transitions_for.cache_clear()
     began = process_time()
     answer = work()
     return process_time() - began, answer
@@ -260,6 +268,7 @@ def _parser() -> argparse.ArgumentParser:
     parser.add_argument(
         "--rounds", type=int, default=5, help="how often all is measured; default: %(default)s"
     )
+    parser.add_argument("--width", action="store_true", help="measure wide traces, not long ones")
     return parser
 
 

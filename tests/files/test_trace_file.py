@@ -8,7 +8,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.trace_file import dump_trace, load_trace, open_trace
+from clusckpt.files.trace_file import dump_trace, load_trace, open_trace, parse_trace
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
 from clusckpt_spec.formats.events import (
     ClusterResourceControl,
@@ -150,8 +150,7 @@ def test_endless_trace_takes_no_memory(tmp_path: Path) -> None:
     ("raw", "message"),
     [
         (b"", "FILE: got an empty file; "),
-        (b"\n", "FILE:1: got a blank line, on the first line, which is no header; "),
-        (TEXT.encode() + b"\n", "FILE:6: got a blank line; "),
+        (b"\n", "FILE: got an empty file; "),
         (b"MZ\x90\x00\x03", "FILE:1: got bytes that are not text in the encoding of the file; "),
         (b"\x7fELF\x00", "FILE:1: got a NUL character "),
         (HEADER[:-1].encode(), "FILE:1: got text that ends inside a JSON value "),
@@ -226,3 +225,15 @@ def test_bad_header(tmp_path: Path, changes: dict[str, object], message: str) ->
     header = json.dumps(json.loads(HEADER) | changes)
 
     assert message_of(tmp_path, header.encode()) == f"FILE:1: got {message}"
+
+
+def test_blank_lines_are_skipped(tmp_path):
+    """Events keep the line numbers that an editor shows."""
+    text = "\n" + TEXT.replace("\n", "\n \t\r\n")
+    path = tmp_path / "blank.jsonl"
+    path.write_bytes(text.encode())
+    trace = load_trace(path)
+
+    assert trace == parse_trace(text, "blank.jsonl")
+    assert [line.number for line in trace.lines] == [4, 6, 8, 10]
+    assert dump_trace(trace) == dump_trace(parse_trace(TEXT, "clean.jsonl"))

@@ -117,13 +117,6 @@ def test_status_number() -> None:
     ("text", "message"),
     [
         (
-            "",
-            (
-                "a blank line; allowed: one JSON object on each line; "
-                "the last line may end with a line break; next: remove the line"
-            ),
-        ),
-        (
             "[]",
             f"a list of 0; allowed: one JSON object on each line; next: {SEE}",
         ),

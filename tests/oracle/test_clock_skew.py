@@ -5,6 +5,7 @@ import pytest
 from clusckpt.core.rules import MSCS_PAGE_RULES
 from clusckpt.oracle import Report, VerdictKind, clock_skew, replay
 from clusckpt.oracle.clock_skew import in_every_order
+from clusckpt.oracle.replay import Follower
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,
@@ -81,7 +82,7 @@ def test_what_fits_in_no_order_is_a_violation() -> None:
 
 def test_too_many_orders_are_undecided(monkeypatch: pytest.MonkeyPatch) -> None:
     """More lines in no known order than are tried leave it open, and the report says so."""
-    monkeypatch.setitem(replay.__globals__, "LONGEST_WINDOW", 1)
+    monkeypatch.setitem(Follower.follow.__globals__, "LONGEST_WINDOW", 1)
     report = _replayed(2.0, (MOVE, 10.0, "N2"), (WRITE, 11.0, "N1"))
 
     assert report.kind is VerdictKind.UNDECIDED
@@ -94,7 +95,7 @@ def test_too_many_states_between_orders_are_undecided(monkeypatch: pytest.Monkey
     report = _replayed(2.0, (MOVE, 10.0, "N2"), (WRITE, 11.0, "N1"))
 
     assert report.kind is VerdictKind.UNDECIDED
-    assert report.decisive.startswith("more than ")
+    assert report.decisive.startswith("too many states ")
 
 
 def test_a_line_without_a_moment_stands_where_it_stands() -> None:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.oracle import JudgementKind, Report, VerdictKind, candidates, judge
+from clusckpt.oracle import JudgementKind, Report, VerdictKind, judge
 from clusckpt.oracle.judgement import WINDOWS_READINGS, Judgement
 from clusckpt.testkit.predictions import bundled_trace
 from clusckpt_spec.readings import LIVE_PAIR, MS_CMRP, MSCS_PAGE, READINGS, WINDOWS_OBSERVED
@@ -34,7 +34,7 @@ def test_lines_are_read_once_and_no_further_than_needed() -> None:
 
 def test_undecided_is_no_violation(monkeypatch: pytest.MonkeyPatch) -> None:
     """Where no reading explains a trace and for some it is open, the judgement is open."""
-    monkeypatch.setattr(candidates, "LARGEST_SET", 0)
+    monkeypatch.setattr("clusckpt.oracle.factored.component.MAX_PRODUCTS", 0)
     trace = bundled_trace("rc01-service-root-key")
     judgement = judge(trace.header, trace.lines, [LIVE_PAIR], [LIVE_PAIR])
 

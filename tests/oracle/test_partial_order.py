@@ -11,7 +11,7 @@ from clusckpt.core.names import fold
 from clusckpt.core.rules import MSCS_PAGE_RULES, rulebook
 from clusckpt.core.start import initial_state
 from clusckpt.core.state import ClusterState
-from clusckpt.oracle import Report, VerdictKind, candidates, replay
+from clusckpt.oracle import Report, VerdictKind, replay
 from clusckpt.oracle.candidates import NO_PROVENANCE, Candidate, closed, identity, outcomes
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.cluster import (
@@ -66,11 +66,11 @@ def _moved(states: dict[str, str]) -> Report:
 
 def test_what_is_said_to_decide_does(monkeypatch: pytest.MonkeyPatch) -> None:
     """A trace that leaves too many states possible is judged once the states were seen as well."""
-    monkeypatch.setattr(candidates, "LARGEST_SET", 30)
+    monkeypatch.setattr("clusckpt.oracle.factored.component.MAX_PRODUCTS", 12)
     blind = _moved({})
 
     assert blind.kind is VerdictKind.UNDECIDED
-    assert blind.decisive.endswith("the states of A, B, C, D, seen right after it, would decide")
+    assert blind.decisive.endswith("observe the states and owners of A, B, C, D more often")
     assert _moved(dict.fromkeys(NAMES, "Online")).kind is VerdictKind.VIOLATES
 
 

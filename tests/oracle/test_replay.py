@@ -6,6 +6,7 @@ from clusckpt.core.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, Ruleboo
 from clusckpt.core.start import initial_state
 from clusckpt.oracle import Report, VerdictKind, candidates, replay
 from clusckpt.oracle.candidates import NO_PROVENANCE, Candidate, closed
+from clusckpt.oracle.replay import Follower
 from clusckpt.oracle.verdict import status_name
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
@@ -217,7 +218,9 @@ def test_allowed_values_are_listed_by_number_and_not_all() -> None:
 def test_too_many_states_are_undecided(monkeypatch: pytest.MonkeyPatch) -> None:
     """Where too much is possible even so, shorter steps or fewer resources are asked for."""
     monkeypatch.setattr(candidates, "LARGEST_SET", 2)
-    report = _checked(_header(KEY, "Software\\Other"), (OnlineClusterResource("A"), None, None))
+    report = Follower(_header(KEY, "Software\\Other"), MSCS_PAGE_RULES).follow_all(
+        [TraceLine(2, OnlineClusterResource("A"))]
+    )
 
     assert report.kind is VerdictKind.UNDECIDED
     assert report.decisive.endswith(

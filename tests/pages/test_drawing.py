@@ -157,14 +157,14 @@ def test_where_too_many_states_remain_likely_ones_are_drawn(
 
 
 def test_what_cannot_be_drawn_says_why(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Where no likely run fits, a line after which too many states remain is blank, with why."""
-    monkeypatch.setattr(drawing, "MOST_STATES", 2)
+    """A violation after which too many states remain is blank, with why."""
+    monkeypatch.setattr(drawing, "MOST_STATES", 1)
     wrong = (WRITE_BACK, Observation(states={"R": "Failed"}))
-    first, crashed, _ = diagram(trace(ONLINE, CRASH, wrong)).steps
+    first, _, crashed = diagram(trace(ONLINE, CRASH, wrong)).steps
 
     assert first.why_blank == ""
     assert crashed.cells is None
-    assert crashed.why_blank == "more than 2 states remain possible here"
+    assert crashed.why_blank == "more than 1 states remain possible here"
 
 
 def test_every_bundled_trace_is_drawn() -> None:

@@ -238,18 +238,18 @@ def test_what_cannot_be_judged_is_a_warning(
     pytester: pytest.Pytester, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """A trace with too many possible states passes with a warning that says what would decide."""
-    monkeypatch.setattr("clusckpt.oracle.candidates.LARGEST_SET", 0)
+    monkeypatch.setattr("clusckpt.oracle.factored.component.MAX_PRODUCTS", 0)
     pytester.makepyfile(
         """
         def test_much(checkpoint_cluster, checkpoint_oracle):
             checkpoint_oracle.begin(checkpoint_cluster)
-            checkpoint_oracle.saw("OnlineClusterResource", resource="SQL")
+            checkpoint_oracle.saw("OnlineClusterResource", resource="SQL", owners={"G": "N2"})
         """
     )
     result = pytester.runpytest_inprocess("-W", "default")
 
     result.assert_outcomes(passed=1, warnings=1)
-    result.stdout.fnmatch_lines(["*UndecidedWarning: checkpoint_oracle: undecided: more than *"])
+    result.stdout.fnmatch_lines(["*UndecidedWarning: checkpoint_oracle: undecided: too many *"])
 
 
 @pytest.mark.parametrize(

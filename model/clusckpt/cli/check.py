@@ -36,6 +36,7 @@ from clusckpt.oracle import (
 from clusckpt.oracle.evidence import with_choice
 from clusckpt.oracle.own_failures import WithOwnFailures
 from clusckpt.oracle.tested import Grounds, grounds
+from clusckpt.oracle.underspecified import width
 from clusckpt.pages.judged import Judged, Weighed
 from clusckpt.pages.junit import junit
 from clusckpt.pages.sentences import MADE_ANEW
@@ -125,9 +126,14 @@ def check(
         try:
             trace = trace_file(path) if replacing is None else replacing.trace(trace_file(path))
             found = checked(
-                trace, chosen, named, readings, by_all=by_all, with_evidence=with_evidence
+                trace,
+                chosen,
+                named,
+                readings,
+                by_all=by_all,
+                with_evidence=with_evidence,
+                writes_slice=slices is not None,
             )
-            found = with_slice(found, chosen, is_written=slices is not None)
             judged.append(_with_other_readings(found) if is_brief else found)
         except UnusableInput as reason:
             if replacing is not None:
@@ -174,6 +180,7 @@ def checked(
     *,
     by_all: bool = False,
     with_evidence: bool = False,
+    writes_slice: bool = False,
 ) -> Judged:
     """The judgement on one trace.
 
@@ -184,6 +191,7 @@ def checked(
         readings: those that follow the trace, if none was chosen.
         by_all: whether one of the readings about Windows is enough, if none was chosen.
         with_evidence: whether the trace is also asked what it says about open choices.
+        writes_slice: whether the minimized trace will be written, which gives it a larger budget.
 
     Raises:
         UnusableInput: if a line of it cannot be read.
@@ -196,16 +204,13 @@ def checked(
         deciding = WINDOWS_READINGS if by_all else (WINDOWS_OBSERVED,)
         if not by_all:
             trace = replace(trace, lines=with_failures)
-        # What was observed is settled, whatever a document leaves open.
-        settled = () if by_all else WINDOWS_OBSERVED.reasons
         judgement = judge(trace.header, trace.lines, readings, deciding)
-        judgement = with_open_choices(judgement, trace.header, trace.lines, deciding, settled)
     weighed = _weighed(trace, judgement, readings) if with_evidence else None
     advice = list(islice(starmap(_own_failure, with_failures.failures.items()), MOST_FAILURES))
     is_explained = WINDOWS_OBSERVED.name in judgement.consistent
     if is_explained and file.has(RegDeleteTree) and _loses_a_new_key(trace):
         advice.append(MADE_ANEW)
-    return Judged(
+    judged = Judged(
         trace.path,
         trace.header,
         trace.lines,
@@ -215,10 +220,20 @@ def checked(
         advice=tuple(advice),
         grounds=_grounds(trace, judgement, readings),
     )
+    judged = with_slice(judged, chosen, is_written=writes_slice)
+    if chosen is not None:
+        return judged
+    # What was observed is settled, whatever a document leaves open.
+    settled = () if by_all else WINDOWS_OBSERVED.reasons
+    minimized = judged.slice.trace if judged.slice else None
+    judgement = with_open_choices(
+        judgement, trace.header, trace.lines, deciding, settled, minimized
+    )
+    return replace(judged, judgement=judgement)
 
 
-MOST_LINES_AGAIN: Final = 500
-"""Of a longer trace, only the slice is judged again by other readings."""
+SMALL_TRACE: Final = 20
+"""With more lines or checkpoints, other readings judge only the minimized trace."""
 
 
 def _with_other_readings(judged: Judged) -> Judged:
@@ -227,14 +242,17 @@ def _with_other_readings(judged: Judged) -> Judged:
     if judgement.kind is not JudgementKind.VIOLATES:
         return judged
     others = [one for one in WINDOWS_READINGS if one.name not in judgement.reports]
-    if judged.slice is None or next(islice(judged.lines, MOST_LINES_AGAIN, None), None) is None:
-        reports = judge(judged.header, judged.lines, others, goes_on=False).reports
-        return replace(
-            judged, judgement=replace(judgement, reports={**reports, **judgement.reports})
-        )
-    allowing = judge(judged.slice.trace.header, judged.slice.trace.lines, others).consistent
-    told = f"{', '.join(allowing)} would allow these lines; Windows was observed to do otherwise"
-    return replace(judged, advice=(told, *judged.advice)) if allowing else judged
+    if judged.slice is not None:
+        short = judged.slice.trace
+        allowing = judge(short.header, short.lines, others, goes_on=False).consistent
+        others = [reading for reading in others if reading.name in allowing]
+        is_long = next(islice(judged.lines, SMALL_TRACE, None), None) is not None
+        if allowing and (is_long or width(judged.header) > SMALL_TRACE):
+            names = ", ".join(allowing)
+            note = f"{names} would allow these lines; Windows was observed to do otherwise"
+            return replace(judged, advice=(note, *judged.advice))
+    reports = judge(judged.header, judged.lines, others, goes_on=False).reports
+    return replace(judged, judgement=replace(judgement, reports={**reports, **judgement.reports}))
 
 
 MOST_FAILURES: Final = 3

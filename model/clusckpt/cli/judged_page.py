@@ -7,7 +7,8 @@ from itertools import islice
 import msgspec
 
 from clusckpt.core.rules import rulebook
-from clusckpt.pages.drawing import MOST_STEPS, drawn
+from clusckpt.oracle.underspecified import width
+from clusckpt.pages.drawing import MOST_ROOTS, MOST_STEPS, drawn
 from clusckpt.pages.judged import Judged
 from clusckpt.pages.page import Subject, page
 from clusckpt.pages.sentences import Slice
@@ -29,7 +30,7 @@ def judged_page(judged: Sequence[Judged], chosen: Reading | None) -> str:
 def _drawn(judged: Judged, by: Reading) -> Subject:
     """A trace as it stands on the page: what explains its violation, if all is too much to draw."""
     first = tuple(islice(judged.lines, MOST_STEPS + 1))
-    if judged.slice is not None and len(first) > MOST_STEPS:
+    if judged.slice is not None and (len(first) > MOST_STEPS or width(judged.header) > MOST_ROOTS):
         return _slice_drawn(judged, judged.slice, by)
     diagram = drawn(judged.header, first[:MOST_STEPS], rulebook(by))
     if judged.slice is not None and any(step.cells is None for step in diagram.steps):

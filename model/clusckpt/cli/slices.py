@@ -30,7 +30,7 @@ SliceFolder = Annotated[
 ]
 
 
-QUICK: Final = 20_000
+QUICK: Final = 3_000
 """So much is tried, in lines times states, if the slice is not to be written."""
 
 

@@ -45,6 +45,7 @@ def _folded(name: str) -> str:
     return "".join(upper if len(upper := one.upper()) == 1 else one for one in name)
 
 
+@lru_cache(maxsize=4096)
 def fold_path(path: Path) -> FoldedPath:
     """The form in which a path is compared.
 

@@ -53,7 +53,8 @@ def open_trace(path: str | Path) -> Iterator[OpenTrace]:
     Raises:
         UnusableInput: The file is not a trace; for a line, as soon as the line is asked for.
     """
-    with text_lines(path) as numbered:
+    with text_lines(path) as every:
+        numbered = ((at, line) for at, line in every if line.strip())
         first = next(numbered, None)
         if first is None:
             raise empty(path)
@@ -122,10 +123,13 @@ def parse_trace(text: str, path: str) -> Trace:
     Raises:
         UnusableInput: The text is not a trace, or something in it is not allowed.
     """
-    first, *rest = text.removesuffix("\n").split("\n")
-    header = _parse_header(first, path, 1)
+    numbered = [(at, line) for at, line in enumerate(text.split("\n"), 1) if line.strip()]
+    if not numbered:
+        raise empty(path)
+    (number, first), *rest = numbered
+    header = _parse_header(first, path, number)
     known = KnownLines(path, ClusterNames.of(header.cluster))
-    return Trace(header, tuple(known.parsed(line, at) for at, line in enumerate(rest, 2)))
+    return Trace(header, tuple(known.parsed(line, at) for at, line in rest))
 
 
 def dump_trace(trace: Trace) -> str:

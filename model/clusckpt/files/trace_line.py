@@ -12,7 +12,6 @@ import msgspec
 
 from clusckpt.files.call_names import event_of_cmdlet, written_instead
 from clusckpt.files.conversion import DESCRIPTION, converted
-from clusckpt.files.errors import UnusableInput
 from clusckpt.files.hive_names import (
     event_without_hive,
     observation_without_hives,
@@ -94,16 +93,8 @@ def parse_object(text: str, path: str, number: int) -> dict[str, object]:
     """Read one line that holds one JSON object.
 
     Raises:
-        UnusableInput: The line is blank, is not JSON, or is not an object.
+        UnusableInput: The line is not JSON, or is not an object.
     """
-    if not text.strip():
-        raise UnusableInput(
-            path,
-            number,
-            "a blank line",
-            "one JSON object on each line; the last line may end with a line break",
-            "remove the line",
-        )
     content = parse_json(text, path, number)
     if not isinstance(content, dict):
         fault = Fault(shown(content), "one JSON object on each line", DESCRIPTION)

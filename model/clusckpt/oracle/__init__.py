@@ -20,6 +20,7 @@ the functions that `clusckpt` offers to programs, which check what they are give
 """
 
 from clusckpt.oracle.evidence import Evidence, evidence
+from clusckpt.oracle.factored import replay
 from clusckpt.oracle.judgement import (
     PRODUCT_READINGS,
     WINDOWS_READINGS,
@@ -29,7 +30,6 @@ from clusckpt.oracle.judgement import (
     judge,
     with_open_choices,
 )
-from clusckpt.oracle.replay import replay
 from clusckpt.oracle.underspecified import OpenChoice
 from clusckpt.oracle.verdict import Assumption, Report, VerdictKind, Violation
 

@@ -82,7 +82,7 @@ def outcomes(candidates: Iterable[Candidate], event: AnyEvent, rules: Rulebook) 
             candidate.began,
         )
         for candidate in candidates
-        for outcome in _stepped(candidate.state, event, rules)
+        for outcome in sorted_outcomes(candidate.state, event, rules)
     ]
 
 
@@ -152,13 +152,13 @@ def identity(candidate: Candidate, *, with_log: bool = False) -> object:
 
 def unasked(candidate: Candidate, event: InternalEvent, rules: Rulebook) -> Iterator[Candidate]:
     """The candidate after a step that the cluster service takes by itself."""
-    for outcome in _stepped(candidate.state, event, rules):
+    for outcome in sorted_outcomes(candidate.state, event, rules):
         provenance = candidate.provenance.after(outcome.changes)
         logged = candidate.logged | outcome.logged
         yield Candidate(outcome.state, provenance, candidate.outcome, logged, candidate.began)
 
 
-def _stepped(state: ClusterState, event: AnyEvent, rules: Rulebook) -> list[Outcome]:
+def sorted_outcomes(state: ClusterState, event: AnyEvent, rules: Rulebook) -> list[Outcome]:
     """The outcomes of a step, in an order that is the same in every run.
 
     The order decides which of several ways to the same state a report tells.

@@ -9,13 +9,11 @@ so the sets of lines that may be done are followed, not the orders.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
-from contextlib import suppress
 from typing import Final
 
-from clusckpt.core.rules import Rulebook
-from clusckpt.oracle.candidates import LARGEST_SET, Candidate, TooManyCandidates
-from clusckpt.oracle.line import followed
-from clusckpt.oracle.search_mode import SearchMode, Unlikely
+from clusckpt.oracle.candidates import LARGEST_SET, TooManyCandidates
+from clusckpt.oracle.search_mode import Unlikely
+from clusckpt.oracle.state_set import States
 from clusckpt_spec.formats.trace import TraceLine
 
 LONGEST_WINDOW: Final = 12
@@ -79,41 +77,30 @@ def in_some_order(window: Window, skew: float | None) -> Sequence[TraceLine]:
     return found
 
 
-Layer = dict[frozenset[int], list[Candidate]]
-"""For each set of lines that may be done, by place: the states that remain possible."""
-
-
-def in_every_order(
-    candidates: list[Candidate],
-    window: Window,
-    rules: Rulebook,
-    skew: float | None,
-    mode: SearchMode = SearchMode.EVERY,
-) -> list[Candidate] | None:
-    """The candidates after all lines of a window, in any order that fits; None if none does.
+def in_every_order(states: States, window: Window, skew: float | None) -> States | None:
+    """The states after all lines of a window, in any order that fits; None if none does.
 
     Raises:
         TooManyCandidates: if more states remain possible than are followed.
         TooManyOrders: if more ends of an online are possible than are followed.
+        Unlikely: if no order fits, but some were tried on a sample of the states only.
     """
-    layer: Layer = {frozenset(): candidates}
+    layer = {frozenset[int](): states}
+    doubt = None
     for _ in window:
-        layer = _one_more(layer, window, (rules, mode), skew)
-        if sum(map(len, layer.values())) > LARGEST_SET:
-            raise TooManyCandidates
-    return layer.get(frozenset(range(len(window))))
-
-
-def _one_more(
-    layer: Layer, window: Window, by: tuple[Rulebook, SearchMode], skew: float | None
-) -> Layer:
-    found: dict[frozenset[int], dict[object, Candidate]] = {}
-    for done, candidates in layer.items():
-        for at in may_come_next(window, done, skew):
-            with suppress(Unlikely):
-                after, violation = followed(candidates, window[at], *by)
+        earlier, layer = layer, {}
+        for done, before in earlier.items():
+            for at in may_come_next(window, done, skew):
+                try:
+                    after, violation = before.after(window[at])
+                except Unlikely as reason:
+                    doubt = reason
+                    continue
                 if violation is None:
-                    known = found.setdefault(done | {at}, {})
-                    for one in after:
-                        known.setdefault(one.state, one)
-    return {done: list(known.values()) for done, known in found.items()}
+                    known = layer.get(done | {at})
+                    layer[done | {at}] = after if known is None else known.union(after)
+        if sum(found.breadth for found in layer.values()) > LARGEST_SET:
+            raise TooManyCandidates
+    if doubt is not None and not layer:
+        raise doubt
+    return layer.get(frozenset(range(len(window))))

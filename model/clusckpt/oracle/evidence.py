@@ -10,8 +10,7 @@ from dataclasses import dataclass, replace
 from types import MappingProxyType
 
 from clusckpt.core.rules import Rulebook, rulebook
-from clusckpt.oracle.replay import replay
-from clusckpt.oracle.search_mode import SEARCH_ORDER
+from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.verdict import VerdictKind
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.trace import Trace
@@ -123,5 +122,6 @@ def explains(reading: Reading, trace: Trace) -> bool:
 
 
 def _conforms(trace: Trace, rules: Rulebook) -> bool:
-    reports = (replay(trace.header, trace.lines, rules, mode) for mode in SEARCH_ORDER)
-    return any(report.kind is VerdictKind.CONFORMS for report in reports)
+    return (
+        FactoredFollower(trace.header, rules).follow_all(trace.lines).kind is VerdictKind.CONFORMS
+    )

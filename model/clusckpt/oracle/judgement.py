@@ -1,17 +1,15 @@
 """A judgement: what a trace comes to under several readings, in one pass over its lines."""
 
-from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from enum import StrEnum
-from itertools import tee
 from typing import Final
 
 from clusckpt.core.rules import rulebook
-from clusckpt.oracle.search_mode import SearchMode
 from clusckpt.oracle.underspecified import OpenChoice, open_choices, reports_on
 from clusckpt.oracle.verdict import Report, VerdictKind
 from clusckpt_spec.ambiguities import AmbiguityID
-from clusckpt_spec.formats.trace import Header, TraceLine
+from clusckpt_spec.formats.trace import Header, Trace, TraceLine
 from clusckpt_spec.readings import KB174070, MS_CMRP, MSCS_PAGE, WINDOWS_OBSERVED, Reading
 
 WINDOWS_READINGS: Final = (MSCS_PAGE, KB174070, MS_CMRP, WINDOWS_OBSERVED)
@@ -128,22 +126,14 @@ def judge(
 ) -> Judgement:
     """Follow a trace under several readings at once.
 
-    First every state is followed while they are few, and then a few likely ones, because one run is
-    enough to explain a trace. Only for the readings under which that leaves it open, every possible
-    state is.
-
     Args:
         header: the cluster at the start.
-        lines: the events with what was returned and observed; they may be gone through twice, so
-            those of an iterator are kept.
+        lines: the events with what was returned and observed; each is read once.
         readings: those to judge by.
         deciding: those of them that make the verdict.
         goes_on: whether a trace is followed on after its first violation.
     """
-    once, again = tee(lines) if isinstance(lines, Iterator) else (lines, lines)
-    reports = reports_on(header, once, map(rulebook, readings), SearchMode.LIKELY, goes_on=goes_on)
-    left = [rulebook(one) for one in readings if reports[one.name].kind is VerdictKind.UNDECIDED]
-    reports |= reports_on(header, again, left, SearchMode.EVERY, goes_on=goes_on)
+    reports = reports_on(header, lines, map(rulebook, readings), goes_on=goes_on)
     return Judgement(reports, tuple(one.name for one in deciding if one.name in reports))
 
 
@@ -153,6 +143,7 @@ def with_open_choices(
     lines: Iterable[TraceLine],
     readings: Sequence[Reading],
     settled: Container[str] = (),
+    minimized: Trace | None = None,
 ) -> Judgement:
     """The judgement, unspecified if the trace violates and a single other choice explains it.
 
@@ -162,10 +153,11 @@ def with_open_choices(
         lines: the trace once more.
         readings: the deciding ones; the choices are tried next to that which explains most first.
         settled: ambiguities that are not open, because somebody has seen what is so.
+        minimized: a short trace with the same violation, on which each choice is tried first.
     """
     if judgement.kind is not JudgementKind.VIOLATES:
         return judgement
     explained = {name: report.explained for name, report in judgement.reports.items()}
     likeliest = sorted(readings, key=lambda one: -explained.get(one.name, 0))
-    found = open_choices(header, lines, likeliest, settled)
+    found = open_choices(header, lines, likeliest, settled, minimized)
     return replace(judgement, open_choices=found.found, all_tried=found.is_complete)

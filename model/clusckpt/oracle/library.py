@@ -22,7 +22,7 @@ from clusckpt.files.trace_checks import ClusterNames
 from clusckpt.files.trace_file import header_of
 from clusckpt.files.trace_line import CALLS, event_of, line_of
 from clusckpt.files.wording import closest, shown
-from clusckpt.oracle.replay import replay as unchecked_replay
+from clusckpt.oracle.factored import replay as unchecked_replay
 from clusckpt.oracle.search_mode import SearchMode
 from clusckpt.oracle.verdict import Report
 from clusckpt_spec.formats.events import AnyEvent

@@ -185,13 +185,13 @@ def followed(
     if not every:
         return repaired(happened(before, line.event), line.observed), impossible(line)
     if not returned:
-        near = before if _failed(line) else every
+        near = before if has_failed(line) else every
         return repaired(near, line.observed), wrong_status(every, line)
     near = nearest(possible, wrong)
     return repaired(near, line.observed), wrong_observation(before, possible, wrong, line, earlier)
 
 
-def _failed(line: TraceLine) -> bool:
+def has_failed(line: TraceLine) -> bool:
     """Whether a call came back with a failure, so that nothing should have changed."""
     succeeded = (Status.ERROR_SUCCESS, Status.ERROR_IO_PENDING)
     return line.returned is not None and status_number(line.returned) not in succeeded

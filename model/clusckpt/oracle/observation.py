@@ -126,7 +126,7 @@ class Sight:
         for node, tree in seen.registry.items():
             registry = candidate.state.nodes[fold(node)].registry
             yield from self._once(registry, node, "", partial(_unlike_keys, registry, node, tree))
-        yield from _containers(candidate.state, seen)
+        yield from container_mismatches(candidate.state, seen)
         for resource, roots in seen.stored.items():
             for root, written in roots.items():
                 copy = copy_of(candidate.state, fold(resource), root)
@@ -181,7 +181,8 @@ def _unlike_keys(registry: RegistryKey, node: str, seen: ObservedTree) -> Iterat
             yield _tree_mismatch(Part.REGISTRY, node, fold_path(path), text, key, there)
 
 
-def _containers(state: ClusterState, seen: Observation) -> Iterator[Mismatch]:
+def container_mismatches(state: ClusterState, seen: Observation) -> Iterator[Mismatch]:
+    """Yield each observed key container that differs from a state's."""
     for node, containers in seen.containers.items():
         for text, keys in containers.items():
             name = container_id(text)

@@ -4,8 +4,11 @@ The cluster service may take steps that a log does not show (restore a checkpoin
 online, fail a group over), so before and after every event all of them are considered.
 """
 
-from collections.abc import Iterable, Sequence
-from typing import Final
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Iterable, Sequence
+from functools import partial
+from operator import attrgetter
+from typing import Final, Generic, TypeVar
 
 from msgspec.structs import replace
 
@@ -20,9 +23,9 @@ from clusckpt.oracle.clock_skew import (
     in_some_order,
     skew_windows,
 )
-from clusckpt.oracle.line import followed
 from clusckpt.oracle.partial_order import ONLINE
 from clusckpt.oracle.search_mode import SearchMode, Unlikely
+from clusckpt.oracle.state_set import ExplicitStates, States
 from clusckpt.oracle.unlogged_events import bridged
 from clusckpt.oracle.verdict import Assumption, Report, VerdictKind, Violation
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
@@ -34,30 +37,25 @@ MOST_VIOLATIONS: Final = 100
 """After so many violations a trace is not followed any further."""
 
 
-class Follower:
+_T = TypeVar("_T")
+
+
+class BaseFollower(ABC, Generic[States]):
     """A trace followed line by line under one reading, with the states that remain possible.
 
     With `goes_on`, what breaks a rule is taken as it is, and the next lines are judged from there;
     without, the first violation ends it.
     """
 
-    def __init__(
-        self,
-        header: Header,
-        rules: Rulebook,
-        *,
-        goes_on: bool = False,
-        mode: SearchMode = SearchMode.EVERY,
-    ) -> None:
+    def __init__(self, header: Header, rules: Rulebook, states: States, *, goes_on: bool) -> None:
         """Begin with the cluster of the header."""
-        self._header, self._rules, self._mode = header, rules, mode
+        self._header, self._rules, self._states = header, rules, states
         self._most = MOST_VIOLATIONS if goes_on else 1
         self._explained = 0
         self._violations: list[Violation] = []
         self._assumed: list[Assumption] = []
         self._decisive = ""
         self._looked_at: Observation | None = None
-        self.candidates = [Candidate(initial_state(header), NO_PROVENANCE)]
 
     @property
     def has_ended(self) -> bool:
@@ -72,7 +70,7 @@ class Follower:
     @property
     def breadth(self) -> int:
         """How many states are followed."""
-        return len(self.candidates)
+        return self._states.breadth
 
     def objection(self, line: TraceLine) -> Violation | None:
         """What a line would violate if it came next; it is not followed.
@@ -81,28 +79,41 @@ class Follower:
             TooManyCandidates: if more states remain possible than are followed.
             TooManyOrders: if more ends of an online are possible than are followed.
         """
-        return followed(self.candidates, line, self._rules, self._mode, self._looked_at)[1]
+        return self._attempt(lambda states: states.after(line, self._looked_at), [line])[1]
 
     def follow(self, line: TraceLine) -> None:
         """Follow one more line, unless the report is fixed already."""
         if self.has_ended:
             return
         try:
-            found, violation = followed(
-                self.candidates, line, self._rules, self._mode, self._looked_at
-            )
-            if violation is not None and self._header.missing:
-                bridge = bridged(self.candidates, line, self._rules, self._header.missing)
-                if bridge is not None:
-                    found, violation = bridge.candidates, None
-                    self._assumed.append(bridge.assumed)
+            found, violation = self._attempt(partial(self._after, line), [line])
         except LOST as reason:
-            self._lose(reason, line)
+            self._decisive = self._would_decide(reason, line)
             return
-        self.candidates, self._looked_at = found, line.observed
+        self._states, self._looked_at = found, line.observed
         if violation is not None:
             self._violations.append(violation)
         self._explained += not self._violations
+
+    def _after(self, line: TraceLine, states: States) -> tuple[States, Violation | None]:
+        """Apply a line. In an incomplete log, try the events that may be missing."""
+        found, violation = states.after(line, self._looked_at)
+        if (
+            violation
+            and self._header.missing
+            and (bridge := bridged(states, line, self._header.missing))
+        ):
+            self._assumed.append(bridge[1])
+            return bridge[0], None
+        return found, violation
+
+    def follow_all(self, lines: Iterable[TraceLine]) -> Report:
+        """Follow a trace until its report is final, and return the report."""
+        for window in skew_windows(lines, self._header.skew):
+            self.follow_window(window)
+            if self.has_ended:
+                break
+        return self.report()
 
     def follow_window(self, window: Window) -> None:
         """Follow some more lines whose order is not known, in every order that is possible."""
@@ -115,20 +126,57 @@ class Follower:
         found = None
         if len(window) > 1:
             try:
-                found = in_every_order(self.candidates, window, self._rules, skew, self._mode)
+                found = self._attempt(lambda states: in_every_order(states, window, skew), window)
             except LOST as reason:
                 self._decisive = self._would_decide(reason, window[-1])
                 return
         if found is not None:
-            self.candidates = found
+            self._states = found
             self._explained += 0 if self._violations else len(window)
             return
         for line in in_some_order(window, skew):
             self.follow(line)
 
-    def _lose(self, reason: Exception, line: TraceLine) -> None:
-        """The states are lost at a line: it stays open whether the trace conforms."""
-        self._decisive = self._would_decide(reason, line)
+    def _attempt(self, operation: Callable[[States], _T], _lines: Sequence[TraceLine], /) -> _T:
+        """Run an operation that applies some lines to the current states."""
+        return operation(self._states)
+
+    @abstractmethod
+    def _would_decide(self, reason: Exception, line: TraceLine) -> str:
+        """Say what would decide a trace that cannot be followed beyond a line."""
+
+    def report(self) -> Report:
+        """The verdict on the lines so far."""
+        kind = VerdictKind.UNDECIDED if self._decisive else VerdictKind.CONFORMS
+        return Report(
+            self._rules.reading.name,
+            VerdictKind.VIOLATES if self._violations else kind,
+            self._explained,
+            tuple(self._violations),
+            "" if self._violations else self._decisive,
+            tuple(sorted(self._assumed, key=attrgetter("line"))),
+        )
+
+
+class Follower(BaseFollower[ExplicitStates]):
+    """The reference follower. It lists every state, so its cost is exponential in the roots."""
+
+    def __init__(
+        self,
+        header: Header,
+        rules: Rulebook,
+        *,
+        goes_on: bool = False,
+        mode: SearchMode = SearchMode.EVERY,
+    ) -> None:
+        """Begin with the cluster of the header."""
+        states = ExplicitStates([Candidate(initial_state(header), NO_PROVENANCE)], rules, mode)
+        super().__init__(header, rules, states, goes_on=goes_on)
+
+    @property
+    def candidates(self) -> list[Candidate]:
+        """The states that remain possible."""
+        return self._states.candidates
 
     def _would_decide(self, reason: Exception, line: TraceLine) -> str:
         """What would decide whether a trace conforms that cannot be followed beyond a line."""
@@ -142,41 +190,6 @@ class Follower:
         except LOST:
             return too_many(line)
         return too_many(line, unseen)
-
-    def report(self) -> Report:
-        """The verdict on the lines so far."""
-        kind = VerdictKind.UNDECIDED if self._decisive else VerdictKind.CONFORMS
-        return Report(
-            self._rules.reading.name,
-            VerdictKind.VIOLATES if self._violations else kind,
-            self._explained,
-            tuple(self._violations),
-            "" if self._violations else self._decisive,
-            tuple(self._assumed),
-        )
-
-
-def replay(
-    header: Header,
-    lines: Iterable[TraceLine],
-    rules: Rulebook,
-    mode: SearchMode = SearchMode.EVERY,
-) -> Report:
-    """Follow a trace to its end, to its first violation, or until it cannot be followed.
-
-    Args:
-        header: the cluster at the start.
-        lines: the events with what was returned and observed; read one at a time.
-        rules: the rulebook of the reading to judge by.
-        mode: how many of the possible states are followed; if few are, only a trace that
-            conforms is judged.
-    """
-    follower = Follower(header, rules, mode=mode)
-    for window in skew_windows(lines, header.skew):
-        follower.follow_window(window)
-        if follower.has_ended:
-            break
-    return follower.report()
 
 
 LOST: Final = (TooManyCandidates, TooManyOrders, Unlikely)

@@ -20,9 +20,6 @@ from clusckpt_spec.formats.events import FailoverClusterGroup, InternalEvent
 MOST_LIKELY: Final = 8
 """So many likely states are followed."""
 
-MOST_FEW: Final = 32
-"""So many states are few."""
-
 MOST_PASSED: Final = 1_000
 """So many states are passed on the ways to where the cluster service rests."""
 
@@ -32,18 +29,12 @@ class SearchMode(Enum):
 
     EVERY = auto()
     """Every one: what fits none of them breaks a rule."""
-    FEW = auto()
-    """Every one, as long as they are few: then this takes no longer than a few likely ones."""
     LIKELY = auto()
     """A few: a trace that fits one of them to its end conforms, and nothing is known of others."""
 
 
 class Unlikely(Exception):
     """No likely state fits a line; nothing is known of the others."""
-
-
-SEARCH_ORDER: Final = (SearchMode.LIKELY, SearchMode.EVERY)
-"""What is tried first, and what only if that does not explain a trace."""
 
 
 def reached(
@@ -67,8 +58,7 @@ def reached(
         TooManyCandidates: if every state is wanted, and there are more than are followed.
     """
     if mode is not SearchMode.LIKELY:
-        most = MOST_FEW if mode is SearchMode.FEW else None
-        return closed(candidates, rules, with_log=with_log, online=online, most=most)
+        return closed(candidates, rules, with_log=with_log, online=online)
     known: dict[object, Candidate] = {}
     passed: set[ClusterState] = set()
     for candidate in candidates:

@@ -11,7 +11,7 @@ from itertools import islice
 from typing import Final
 
 from clusckpt.core.containers import container_id
-from clusckpt.core.names import Folded, FoldedPath, fold, fold_path, overlap, parse_path
+from clusckpt.core.names import Folded, FoldedPath, fold, fold_path, parse_path
 from clusckpt.core.registry import canonical, find
 from clusckpt.core.rules import Part, Rulebook
 from clusckpt.core.rules.clause import Where
@@ -19,9 +19,9 @@ from clusckpt.core.state import CheckpointKind, CheckpointName, ClusterState
 from clusckpt.oracle.blame import Mismatch, concerns, rule_of_mismatch
 from clusckpt.oracle.candidates import Candidate
 from clusckpt.oracle.clock_skew import skew_windows
+from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.oracle.factored.cell import key_path
 from clusckpt.oracle.logs_seen import RULES_OF_EVENTS
-from clusckpt.oracle.replay import Follower
-from clusckpt.oracle.search_mode import SearchMode
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.events import CryptGenKey, Hindrance, RegistryWrite
 from clusckpt_spec.formats.trace import Header, Observation, Trace, TraceLine
@@ -30,15 +30,21 @@ from clusckpt_spec.register import RuleID
 
 def rules_tested(trace: Trace, rules: Rulebook) -> frozenset[RuleID]:
     """The rules that determined what a trace returned and observed, up to its first violation."""
-    follower = Follower(trace.header, rules)
+    follower = FactoredFollower(trace.header, rules)
     tested: set[RuleID] = set()
     for line in trace.lines:
         follower.follow(line)
         if follower.has_ended:
             break
-        tested.update(at_stake(follower.candidates, line))
+        tested.update(rules_of_line(follower, line))
     violation = follower.report().violation
     return frozenset(tested if violation is None else tested | {violation.rule})
+
+
+def rules_of_line(follower: FactoredFollower, line: TraceLine) -> Iterator[RuleID]:
+    """Yield the rules at stake in the line that a follower has just accepted."""
+    for candidates, part in follower.witnesses(line):
+        yield from at_stake(candidates, part)
 
 
 def at_stake(candidates: Iterable[Candidate], line: TraceLine) -> Iterator[RuleID]:
@@ -133,11 +139,10 @@ def grounds(header: Header, lines: Iterable[TraceLine], rules: Rulebook) -> Grou
         lines: the events with what was returned and observed.
         rules: the rulebook of a reading that explains them.
     """
-    for mode in (SearchMode.LIKELY, SearchMode.FEW):
-        found = _grounds(Follower(header, rules, mode=mode), lines, header.skew)
-        if found is not None:
-            return found if found.rules or found.is_whole else _with_the_rest(found, lines)
-    return None
+    found = _grounds(FactoredFollower(header, rules), lines, header.skew)
+    if found is None or found.rules or found.is_whole:
+        return found
+    return _with_the_rest(found, lines)
 
 
 def _with_the_rest(found: Grounds, lines: Iterable[TraceLine]) -> Grounds:
@@ -156,30 +161,33 @@ def _says_a_status(line: TraceLine) -> bool:
     return line.returned is not None and not of_windows
 
 
-def _grounds(follower: Follower, lines: Iterable[TraceLine], skew: float | None) -> Grounds | None:
-    """The same, as far as one way to follow the trace leads."""
+def _grounds(
+    follower: FactoredFollower, lines: Iterable[TraceLine], skew: float | None
+) -> Grounds | None:
+    """Collect the grounds from the first lines; None if the follower does not accept them."""
     states = number = 0
     decided: set[RuleID] = set()
     unread: dict[tuple[Folded, FoldedPath], Unread] = {}
-    before = follower.candidates[0].state
     for window in skew_windows(lines, skew):
         if states > MOST_STATES or (decided and number >= MOST_LINES):
             # What was not looked at so far may be looked at later.
             return Grounds(tuple(sorted(decided)), (), number, is_whole=False)
+        before = [
+            None if isinstance(line.event, RegistryWrite) else follower.sample(line)
+            for line in window
+        ]
         follower.follow_window(window)
         if follower.has_ended:
             return None
         states += follower.breadth
         number += len(window)
-        reached = max(follower.candidates, key=lambda one: one.provenance.clock)
-        for line in window:
-            if not isinstance(line.event, RegistryWrite):
-                unread |= _rewritten(before, reached.state, line.number)
+        for line, state in zip(window, before, strict=True):
+            if state is not None:
+                unread |= _rewritten(state, follower.sample(line), line.number)
             if line.observed is not None:
-                read = set(_read(line.observed))
-                unread = {at: one for at, one in unread.items() if not _was_read(at, read)}
-            decided.update(_decided(reached, line))
-        before = reached.state
+                unread = _still_unread(unread, line.observed)
+            for candidates, part in follower.witnesses(line):
+                decided.update(_decided(candidates[-1], part))
     return Grounds(tuple(sorted(decided)), tuple(unread.values()), number)
 
 
@@ -224,11 +232,15 @@ def _rewritten(
                 yield (node, checkpoint.folded_root), told
 
 
-def _read(seen: Observation) -> Iterator[tuple[Folded, FoldedPath]]:
-    for node, tree in seen.registry.items():
-        for key in tree:
-            yield fold(node), fold_path(canonical(parse_path(key)))
-
-
-def _was_read(at: tuple[Folded, FoldedPath], read: set[tuple[Folded, FoldedPath]]) -> bool:
-    return any(node == at[0] and overlap(key, at[1]) for node, key in read)
+def _still_unread(
+    unread: dict[tuple[Folded, FoldedPath], Unread], seen: Observation
+) -> dict[tuple[Folded, FoldedPath], Unread]:
+    """Drop the trees that overlap an observed key."""
+    read = {(fold(node), key_path(key)) for node, tree in seen.registry.items() for key in tree}
+    above = {(node, path[:length]) for node, path in read for length in range(len(path) + 1)}
+    return {
+        (node, root): tree
+        for (node, root), tree in unread.items()
+        if (node, root) not in above
+        if not any((node, root[:length]) in read for length in range(len(root)))
+    }

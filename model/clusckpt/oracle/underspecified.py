@@ -11,13 +11,12 @@ from typing import Final
 
 from clusckpt.core.rules import Rulebook, rulebook
 from clusckpt.oracle.clock_skew import skew_windows
-from clusckpt.oracle.decomposition import follower_for
-from clusckpt.oracle.decomposition.layout import near_the_end
 from clusckpt.oracle.evidence import asking, with_choice
-from clusckpt.oracle.search_mode import SearchMode
-from clusckpt.oracle.verdict import Report
+from clusckpt.oracle.factored import FactoredFollower, replay
+from clusckpt.oracle.verdict import Report, VerdictKind
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
-from clusckpt_spec.formats.trace import Header, TraceLine
+from clusckpt_spec.formats.events import ClusterResourceControl
+from clusckpt_spec.formats.trace import Header, Trace, TraceLine
 from clusckpt_spec.readings import Reading
 
 
@@ -25,7 +24,6 @@ def reports_on(
     header: Header,
     lines: Iterable[TraceLine],
     rulebooks: Iterable[Rulebook],
-    mode: SearchMode = SearchMode.EVERY,
     *,
     goes_on: bool = False,
 ) -> dict[str, Report]:
@@ -35,13 +33,13 @@ def reports_on(
         header: the cluster at the start.
         lines: the events with what was returned and observed; read no further than needed.
         rulebooks: those of the readings to judge by.
-        mode: how many of the possible states are followed.
         goes_on: whether a trace is followed on after its first violation.
     """
     followers = {
-        rules.reading.name: follower_for(header, rules, goes_on=goes_on, mode=mode)
-        for rules in rulebooks
+        rules.reading.name: FactoredFollower(header, rules, goes_on=goes_on) for rules in rulebooks
     }
+    if len(followers) == 1:
+        return {name: follower.follow_all(lines) for name, follower in followers.items()}
     if followers:
         for window in skew_windows(lines, header.skew):
             all_ended = True
@@ -55,6 +53,23 @@ def reports_on(
 
 MOST_LINES: Final = 2_000
 """So many lines are followed in all; each choice takes those up to where it breaks a rule."""
+
+
+LINES_PER_ROOT: Final = 4
+"""The cost of a checkpoint in a trial, in lines."""
+
+
+def width(header: Header, lines: Iterable[TraceLine] = ()) -> int:
+    """Count the checkpoints at the start of a trace, and those that its control codes name."""
+    named = {
+        (line.event.resource, line.event.input)
+        for line in lines
+        if isinstance(line.event, ClusterResourceControl)
+    }
+    return len(named) + sum(
+        len(resource.registry_checkpoints) + len(resource.crypto_checkpoints)
+        for resource in header.cluster.resources
+    )
 
 
 @dataclass(frozen=True, slots=True)
@@ -79,6 +94,7 @@ def open_choices(
     lines: Iterable[TraceLine],
     readings: Sequence[Reading],
     settled: Container[str] = (),
+    minimized: Trace | None = None,
 ) -> OpenChoices:
     """The single choices that would explain a trace, next to the first reading that has any.
 
@@ -87,47 +103,35 @@ def open_choices(
         lines: the trace, which none of the readings explains.
         readings: those of which one choice at a time is changed, the likeliest first.
         settled: ambiguities of which no other choice is tried.
+        minimized: a short trace with the same violation, on which each choice is tried first.
     """
-    tried = _Tried(header)
-    trace = tuple(islice(lines, MOST_LINES))
+    trace = Trace(header, tuple(islice(lines, MOST_LINES)))
+    short, work, is_complete = minimized or trace, 0, True
     for reading in readings:
-        explained = tried.explained(reading, trace)
-        if explained == len(trace):
-            # The rule is broken further on: every choice would seem to explain what was read.
-            return OpenChoices(is_complete=False)
-        near = near_the_end(header, trace[: explained + 1])
         found: list[OpenChoice] = []
-        for open_choice in next_to(reading, header, near):
+        for open_choice in next_to(reading, short.header, short.lines):
             if open_choice.ambiguity in settled:
                 continue
             other = with_choice(reading, open_choice.ambiguity, open_choice.choice)
-            if all(tried.explained(other, part) == len(part) for part in (near, trace)):
-                found.append(open_choice)
-            if tried.lines >= MOST_LINES:
+            for tried in (short, trace) if minimized else (trace,):
+                report = replay(tried.header, tried.lines, rulebook(other))
+                work += report.explained + 1 + width(tried.header, tried.lines) * LINES_PER_ROOT
+                is_complete &= report.kind is not VerdictKind.UNDECIDED
+                if report.kind is not VerdictKind.CONFORMS:
+                    break
+            else:
+                if len(trace.lines) < MOST_LINES:
+                    found.append(open_choice)
+            if work >= MOST_LINES:
                 return OpenChoices(tuple(found), is_complete=False)
         if found:
             return OpenChoices(tuple(found))
-    return OpenChoices()
-
-
-class _Tried:
-    """Trials of readings, with the number of lines that they took."""
-
-    def __init__(self, header: Header) -> None:
-        self._header = header
-        self.lines = 0
-
-    def explained(self, reading: Reading, trace: Sequence[TraceLine]) -> int:
-        """How many lines a likely run explains."""
-        reports = reports_on(self._header, trace, [rulebook(reading)], SearchMode.LIKELY)
-        explained = reports[reading.name].explained
-        self.lines += explained + 1
-        return explained
+    return OpenChoices(is_complete=is_complete)
 
 
 def next_to(reading: Reading, header: Header, trace: Sequence[TraceLine]) -> Iterator[OpenChoice]:
     """Every other choice that can make a difference, those that were asked for last first."""
-    _, asked = asking(lambda rules: reports_on(header, trace, [rules], SearchMode.LIKELY), reading)
+    _, asked = asking(lambda rules: reports_on(header, trace, [rules]), reading)
     for ambiguity in reversed(asked):
         for choice in AMBIGUITIES[ambiguity].choices:
             if choice.name != reading[ambiguity]:

@@ -10,7 +10,6 @@ needs no cause.
 """
 
 from collections.abc import Callable, Iterator, Sequence
-from dataclasses import dataclass
 from typing import Final
 
 from msgspec.structs import replace
@@ -19,12 +18,11 @@ from clusckpt.core.blocking import blocked_keys
 from clusckpt.core.containers import container_id
 from clusckpt.core.names import Folded, fold, parse_path
 from clusckpt.core.registry import RegistryKey, canonical, find, observed_matches
-from clusckpt.core.rules import Rulebook
 from clusckpt.core.rules.capture import SAVE_FAILED
 from clusckpt.core.state import Checkpoint, ClusterState
 from clusckpt.core.steps.restoring import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
 from clusckpt.oracle.candidates import Candidate
-from clusckpt.oracle.line import followed
+from clusckpt.oracle.state_set import States
 from clusckpt.oracle.verdict import Assumption
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.formats import events
@@ -111,47 +109,32 @@ _TO_STATE: dict[str, Callable[[str], AnyEvent]] = {
 """The request that leads to a state, by its label."""
 
 
-@dataclass(frozen=True, slots=True)
-class Bridge:
-    """The candidates after a line, given what is assumed to have happened unlogged."""
-
-    candidates: list[Candidate]
-    assumed: Assumption
-
-
 _MOST_TRIED = 3
 """So many of the nearest states are asked what may have happened."""
 
 
 def bridged(
-    candidates: list[Candidate], line: TraceLine, rules: Rulebook, kinds: Sequence[Missing]
-) -> Bridge | None:
+    states: States, line: TraceLine, kinds: Sequence[Missing]
+) -> tuple[States, Assumption] | None:
     """The first assumption under which a line fits that does not fit as it is; None if none does.
 
     Args:
-        candidates: the states that are possible before the line.
+        states: those that are possible before the line.
         line: the line.
-        rules: the rulebook of the reading to judge by.
         kinds: the kinds of events that the log lacks.
     """
     blind = replace(line, observed=None)
-    after, violation = followed(candidates, blind, rules)
-    for assumed in assumptions(after[:_MOST_TRIED], line, kinds):
+    after, violation = states.after(blind)
+    for assumed in assumptions(after.samples(line)[:_MOST_TRIED], line, kinds):
         if violation is not None and not assumed.before:
             continue
-        found = _under(assumed, candidates, after, line, rules)
+        found = _under(assumed, states, after, line)
         if found is not None:
-            return Bridge(found, assumed)
+            return found, assumed
     return None
 
 
-def _under(
-    assumed: Assumption,
-    before: list[Candidate],
-    after: list[Candidate],
-    line: TraceLine,
-    rules: Rulebook,
-) -> list[Candidate] | None:
+def _under(assumed: Assumption, before: States, after: States, line: TraceLine) -> States | None:
     """The candidates after a line under an assumption; None if the line does not fit then."""
     steps = [TraceLine(line.number, event) for event in assumed.events]
     if assumed.before:
@@ -160,7 +143,7 @@ def _under(
         steps[-1] = replace(steps[-1], observed=line.observed)
     found = before if assumed.before else after
     for step in steps:
-        found, violation = followed(found, step, rules)
+        found, violation = found.after(step)
         if violation is not None:
             return None
     return found

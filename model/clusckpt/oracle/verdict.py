@@ -1,6 +1,7 @@
 """Verdicts on a trace, and what is told of a line that no state explains."""
 
 import re
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 from enum import StrEnum
 from typing import Final
@@ -120,7 +121,7 @@ def _status_text(status: Status) -> str:
 
 
 def wrong_observation(
-    before: list[Candidate],
+    before: Iterable[Candidate],
     possible: list[Candidate],
     wrong: list[list[Mismatch]],
     line: TraceLine,
@@ -131,10 +132,19 @@ def wrong_observation(
     A candidate in the observed states comes closer than one with the observed contents. `earlier`
     is what was observed before the line, and `before` what was possible then.
     """
-    at = min(range(len(possible)), key=lambda at: (_distance(wrong[at]), _place(wrong[at][0])))
+
+    def rank(at: int) -> tuple[object, ...]:
+        first = wrong[at][0]
+        # If a registry changed, a run in which the restore happened is the better match.
+        is_untouched = first.part is Part.REGISTRY and not possible[at].touches(
+            first.part, first.subject
+        )
+        return distance(wrong[at]), is_untouched, _place(first)
+
+    at = min(range(len(possible)), key=rank)
     mismatch = _cause(wrong[at], line)
-    closest = _distance(wrong[at])[0]
-    near = [found for found in wrong if _distance(found)[0] == closest]
+    closest = distance(wrong[at])[0]
+    near = [found for found in wrong if distance(found)[0] == closest]
     allowed = {one.allowed for found in near for one in found if one.what == mismatch.what}
     values = sorted(allowed, key=_by_number)
     shown = [f"{mismatch.what}: {text}" for text in values[:MOST_ALLOWED]]
@@ -185,8 +195,8 @@ _ADDS_A_VIEW: Final = (RuleID.ADD_REGISTRY_32BIT, RuleID.ADD_REGISTRY_64BIT)
 
 def nearest(possible: list[Candidate], wrong: list[list[Mismatch]]) -> list[Candidate]:
     """The candidates that come closest to what was observed, the same in every run."""
-    least = min(map(_distance, wrong))
-    near = [(_place(found[0]), at) for at, found in enumerate(wrong) if _distance(found) == least]
+    least = min(map(distance, wrong))
+    near = [(_place(found[0]), at) for at, found in enumerate(wrong) if distance(found) == least]
     return [possible[at] for _, at in sorted(near)]
 
 
@@ -209,6 +219,6 @@ def _by_number(text: str) -> list[tuple[int, str]]:
     return keys
 
 
-def _distance(wrong: list[Mismatch]) -> tuple[int, int]:
+def distance(wrong: list[Mismatch]) -> tuple[int, int]:
     """How far a candidate is from what was observed: by states and owners, then by all."""
     return sum(one.part in (Part.STATE, Part.OWNER) for one in wrong), len(wrong)

@@ -1,8 +1,8 @@
 """Drawing: from a trace, gone through once more, to its space-time diagram."""
 
 from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
-from itertools import takewhile
 from typing import Final
 
 from clusckpt.core.names import Folded
@@ -12,10 +12,9 @@ from clusckpt.core.state import ClusterState
 from clusckpt.core.steps.restoring import TooManyOrders
 from clusckpt.oracle import Violation
 from clusckpt.oracle.candidates import Candidate, TooManyCandidates, closed, outcomes
+from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.line import returns
 from clusckpt.oracle.observation import mismatches
-from clusckpt.oracle.replay import Follower
-from clusckpt.oracle.search_mode import SearchMode
 from clusckpt.pages.diagram import Diagram, DrawnMove, Step, moves, standing
 from clusckpt.pages.pictures import (
     MOST_STATES,
@@ -32,6 +31,7 @@ from clusckpt.pages.pictures import (
     scope_of,
 )
 from clusckpt.pages.sentences import answer, observed, shortened, told
+from clusckpt_spec.formats.events import CaptureDelayPasses
 from clusckpt_spec.formats.trace import Header, TraceLine
 
 
@@ -41,7 +41,7 @@ class FollowedLine:
 
     `possible` is what the oracle goes on from. At a `violation` that is what was seen, and
     `allowed` is what the rules allow instead, as close to that as they do. A line that
-    `is_followed` is not has neither.
+    `is_followed` is not has neither. `is_sample` means that more states are possible than listed.
     """
 
     line: TraceLine
@@ -49,13 +49,13 @@ class FollowedLine:
     possible: Sequence[Candidate] = ()
     violation: Violation | None = None
     is_followed: bool = True
+    is_sample: bool = False
 
 
 def followed(
     header: Header,
     lines: Iterable[TraceLine],
     rules: Rulebook,
-    mode: SearchMode = SearchMode.EVERY,
 ) -> Iterator[FollowedLine]:
     """Every line of a trace, followed under one reading as far as the oracle follows it.
 
@@ -65,34 +65,46 @@ def followed(
     >>> [one.violation is None for one in followed(trace.header, trace.lines, MSCS_PAGE_RULES)]
     [True, False]
     """
-    follower = Follower(header, rules, goes_on=True, mode=mode)
+    follower = FactoredFollower(header, rules, goes_on=True)
+    possible, is_sample = _possible(follower)
     for line in lines:
         if _has_ended(follower):
             yield FollowedLine(line, is_followed=False)
             continue
-        before, known = follower.candidates, len(follower.report().violations)
+        before, known = () if is_sample else possible, len(follower.report().violations)
         follower.follow(line)
         found = follower.report().violations[known:]
+        possible, is_sample = _possible(follower)
         if found:
-            allowed = _allowed(before, line, rules)
-            yield FollowedLine(line, allowed, follower.candidates, found[0])
+            allowed = () if is_sample else _allowed(before, line, rules)
+            yield FollowedLine(line, allowed, possible, found[0], is_sample=is_sample)
         elif _has_ended(follower):
             yield FollowedLine(line, is_followed=False)
         else:
-            yield FollowedLine(line, follower.candidates, follower.candidates)
+            yield FollowedLine(line, possible, possible, is_sample=is_sample)
 
 
-def _has_ended(follower: Follower) -> bool:
+def _possible(follower: FactoredFollower) -> tuple[list[Candidate], bool]:
+    """Return the possible states, or two of them if there are too many, and which it is."""
+    with suppress(TooManyCandidates):
+        if len(every := follower.candidates(MOST_STATES)) <= MOST_STATES:
+            return every, False
+    everywhere = TraceLine(0, CaptureDelayPasses())
+    return follower.inspect(lambda states: states.samples(everywhere), everywhere), True
+
+
+def _has_ended(follower: FactoredFollower) -> bool:
     return follower.has_ended
 
 
 def _allowed(before: Sequence[Candidate], line: TraceLine, rules: Rulebook) -> Sequence[Candidate]:
     """What the rules allow after a line: with the status that it returned, if any has it."""
+    limit = 4 * MOST_STATES
     unlogged = [replace(one, logged=frozenset()) for one in before]
     try:
-        every = outcomes(closed(unlogged, rules), line.event, rules)
+        every = outcomes(closed(unlogged, rules, most=limit), line.event, rules)
         returned = [one for one in every if returns(one, line)]
-        possible = closed(returned or every, rules)
+        possible = closed(returned or every, rules, most=limit)
     except (TooManyCandidates, TooManyOrders):
         return ()
     distances = [_distance(one, line, rules) for one in possible]
@@ -136,7 +148,7 @@ def drawn(header: Header, lines: Sequence[TraceLine], rules: Rulebook) -> Diagra
     """
     drawing = Drawing(header, scope_of(header, lines))
     start = drawing.cells(drawing.before)
-    found, is_likely = _followed(header, lines, rules)
+    found = list(followed(header, lines, rules))
     steps = [drawing.step(at, one) for at, one in enumerate(found, 1)]
     first, last = _window(steps)
     return Diagram(
@@ -149,32 +161,15 @@ def drawn(header: Header, lines: Sequence[TraceLine], rules: Rulebook) -> Diagra
         tuple(steps[first:last]),
         len(steps) - (last - first),
         drawing.roots_left_out,
-        is_likely,
+        any(line.is_sample for line in found),
     )
-
-
-def _followed(
-    header: Header, lines: Sequence[TraceLine], rules: Rulebook
-) -> tuple[Sequence[FollowedLine], bool]:
-    """The lines as they were followed, and whether that was with likely states only.
-
-    So it is where more states remain possible than can be drawn, if a likely run explains all.
-    """
-    every = followed(header, lines, rules)
-    found = list(takewhile(lambda one: not _why_blank(one), every))
-    if len(found) == len(lines):
-        return found, False
-    likely = list(followed(header, lines, rules, SearchMode.LIKELY))
-    if not any(map(_why_blank, likely)):
-        return likely, True
-    return list(followed(header, lines, rules)), False
 
 
 def _why_blank(one: FollowedLine) -> str:
     """Why nothing can be drawn after a line; empty if something can."""
     if not one.is_followed:
         return "not judged: the oracle stopped before"
-    if len(one.possible) > MOST_STATES:
+    if one.is_sample and one.violation:
         return f"more than {MOST_STATES} states remain possible here"
     return ""
 

@@ -11,9 +11,9 @@ from clusckpt.files.trace_file import dump_trace
 from clusckpt.files.trace_line import line_of
 from clusckpt.oracle import Judgement, JudgementKind, Report
 from clusckpt.oracle.evidence import consistent_readings
+from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.library import checked_header, needs_list, rulebook
-from clusckpt.oracle.replay import Follower
-from clusckpt.oracle.tested import rules_tested
+from clusckpt.oracle.tested import rules_of_line
 from clusckpt.pytest_plugin.clusters import SmallCluster
 from clusckpt.pytest_plugin.words import fields_told
 from clusckpt.testkit.conformance.story import story
@@ -68,13 +68,14 @@ class CheckpointOracle:
         """Take the readings; there is no cluster before `begin`."""
         needs_list(_PLACE, readings or None, "a list of readings", "write [WINDOWS_OBSERVED]")
         self._rulebooks = [rulebook(one) for one in readings]
-        self._followers: dict[str, Follower] = {}
+        self._followers: dict[str, FactoredFollower] = {}
         self._header: Header | None = None
         self._names: ClusterNames | None = None
         self._lines: list[TraceLine] = []
         self._expected: RuleID | None = None
         self._earlier: list[Verdict] = []
         self._has_results = False
+        self._tested: set[RuleID] = set()
 
     def begin(self, cluster: SmallCluster | Header) -> None:
         """Begin a trace: every node is up, every resource offline. The trace before has ended.
@@ -90,8 +91,10 @@ class CheckpointOracle:
             cluster.header if isinstance(cluster, SmallCluster) else checked_header(_PLACE, cluster)
         )
         self._header, self._names, self._lines = header, ClusterNames.of(header.cluster), []
-        self._expected = None
-        self._followers = {rules.reading.name: Follower(header, rules) for rules in self._rulebooks}
+        self._expected, self._tested = None, set()
+        self._followers = {
+            rules.reading.name: FactoredFollower(header, rules) for rules in self._rulebooks
+        }
 
     def saw(
         self,
@@ -123,6 +126,11 @@ class CheckpointOracle:
         self._has_results |= line.returned is not None or line.observed is not None
         for follower in self._followers.values():
             follower.follow(line)
+        first = next(iter(self._followers.values()))
+        if not first.has_ended:
+            self._tested.update(rules_of_line(first, line))
+        elif violation := first.report().violation:
+            self._tested.add(violation.rule)
         self.check()
 
     def check(self) -> None:
@@ -171,7 +179,9 @@ class CheckpointOracle:
     @property
     def is_broken(self) -> bool:
         """Whether no reading explains what was told."""
-        return bool(self._lines) and self.judgement.kind is JudgementKind.VIOLATES
+        return bool(self._lines) and all(
+            follower.has_violations for follower in self._followers.values()
+        )
 
     def warn(self) -> None:
         """Warn if what was told cannot be judged, or tests nothing, with what would decide."""
@@ -198,7 +208,7 @@ class CheckpointOracle:
         """What became of each trace, and the rules that determined it, the first reading says."""
         if self.trace is None:
             return []
-        tested = tuple(sorted(rules_tested(self.trace, self._rulebooks[0])))
+        tested = tuple(sorted(self._tested))
         return [*self._earlier, (self.judgement.kind, tested)]
 
     def text(self) -> str:

@@ -216,6 +216,10 @@ _DECIDED_BY_OBSERVATION: Decisions = {
         "at-add",
         "sqldbadiaries.com (2010): removing and adding a checkpoint again forces a fresh copy.",
     ),
+    AmbiguityID.A5: (
+        "local-tree-captured",
+        "It follows from A4: KB174070 makes no exception for an offline resource.",
+    ),
     AmbiguityID.A9: (
         "case-insensitive",
         "Microsoft's cleanup script for VMM compares checkpoint names without case.",

@@ -206,9 +206,9 @@ def _one_more(
         for checkpoint in left:
             further = attempted(rules, transition, name, checkpoint)
             reached.setdefault(further.state, further)
-    if len(reached) > MOST_ORDERS:
-        message = f"more than {MOST_ORDERS} ends are possible when {name} comes online"
-        raise TooManyOrders(message)
+        if len(reached) > MOST_ORDERS:
+            message = f"more than {MOST_ORDERS} ends are possible when {name} comes online"
+            raise TooManyOrders(message)
     return frozenset(reached.values())
 
 

@@ -47,6 +47,7 @@ class Told:
     """What somebody told, as far as it bears on the cause.
 
     `running`: the service was running when the setting was changed.
+    `pending`: it was starting or stopping then.
     `then`: what happened after that, before the setting was wrong.
     `lost`: how the setting was found.
     `worked`: it was right for a time in between.
@@ -82,6 +83,7 @@ class Told:
     crashed: bool | None = None
     against_rules: bool = False
     points_to: frozenset[Cause] = frozenset()
+    pending: bool = False
 
     @property
     def is_startup_type(self) -> bool:

@@ -4,9 +4,13 @@
 the setting, and what to do, also where every line conforms: by the rules, an offline edit is lost.
 """
 
+from collections import defaultdict
 from collections.abc import Container, Iterable, Iterator, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, replace
-from itertools import islice
+from itertools import islice, takewhile
+
+from msgspec import structs
 
 from clusckpt.core.names import (
     Folded,
@@ -15,35 +19,35 @@ from clusckpt.core.names import (
     fold_path,
     join_path,
     lies_under,
+    overlap,
     parse_path,
 )
 from clusckpt.core.registry import canonical, find, observed_matches, value_of
 from clusckpt.core.rules import WINDOWS_OBSERVED_RULES
-from clusckpt.core.state import ClusterState
+from clusckpt.core.state import RESTING, ClusterState
 from clusckpt.design.explain.answers import Answer, explain
 from clusckpt.design.explain.timelines import Cause, Seen
 from clusckpt.design.explain.told import Names, Then, Told
-from clusckpt.oracle.replay import Follower
-from clusckpt.oracle.search_mode import SearchMode
-from clusckpt_spec.api.states import ResourceState
+from clusckpt.oracle import VerdictKind, replay
+from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.oracle.replay import LOST
+from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.formats.events import (
     AnyEvent,
     CaptureDelayPasses,
     MoveClusterGroup,
     NodeCrash,
     OnlineClusterResource,
+    RegCloseKey,
     RegDeleteTree,
     RegistryWrite,
     RegSetValueEx,
 )
-from clusckpt_spec.formats.trace import Header, TraceLine
+from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 from clusckpt_spec.register import RuleID
 
 MOST_LINES = 10_000
 """A trace is followed so far; help is for people, and what they write is shorter."""
-
-MOST_LINES_IN_EVERY_WAY = 50
-"""A longer trace is followed by likely states only: nobody waits minutes for help."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -56,6 +60,8 @@ class _Write:
     running: bool | None
     anew: bool
     before: ClusterState
+    line: TraceLine | None = None
+    """Set if the resource could have been in several states at the write."""
 
     @property
     def is_elsewhere(self) -> bool:
@@ -81,51 +87,116 @@ def explain_trace(header: Header, lines: Iterable[TraceLine]) -> Answer | None:
 def told_by_trace(header: Header, lines: Iterable[TraceLine]) -> Told | None:
     """What somebody would tell who wrote a setting in a trace and found it changed later.
 
-    A few likely states suffice for most traces; only if they do not, every state is followed.
+    The facts come from a run that the oracle accepts, in view of the later lines too.
     """
     first = list(islice(lines, MOST_LINES))
-    likely = Follower(header, WINDOWS_OBSERVED_RULES, goes_on=True, mode=SearchMode.LIKELY)
-    told = _followed(likely, header, first)
-    if not likely.has_ended and not likely.has_violations:
-        return told
-    if len(first) > MOST_LINES_IN_EVERY_WAY:
-        return told
-    return _followed(Follower(header, WINDOWS_OBSERVED_RULES, goes_on=True), header, first)
+    follower = FactoredFollower(header, WINDOWS_OBSERVED_RULES, goes_on=True)
+    losses = _Losses(follower, header)
+    with suppress(*LOST):
+        for line in takewhile(lambda _: not follower.has_ended, first):
+            losses.follow(line)
+    if losses.last is None:
+        return None
+    told, write = losses.last
+    if write.line is not None:
+        state = _state_at_write(header, first[: follower.report().explained], write)
+        running = None if state is None else state is ResourceState.ONLINE
+        told = replace(told, running=running, pending=state in _PENDING)
+    return replace(told, broken=write.resource in losses.failed)
 
 
-def _followed(follower: Follower, header: Header, lines: Iterable[TraceLine]) -> Told | None:
-    before = follower.candidates[0].state
-    written = dict(_at_the_start(header, before))
-    told, crashed = None, False
-    deleted, failed = set[Folded](), set[Folded]()
-    for line in lines:
-        follower.follow(line)
-        if follower.has_ended:
-            break
-        possible = _settled([one.state for one in follower.candidates])
-        resources = possible[0].resources.items()
-        failed |= {name for name, one in resources if one.state is ResourceState.FAILED}
-        lost = []
-        if isinstance(line.event, RegSetValueEx):
-            changed = _path(before, line.event), fold(line.event.name)
-            new = dict(_writes(before, line.event, deleted))
-            if not new or not all(one.is_elsewhere for one in new.values()):
-                written = {place: one for place, one in written.items() if place[2:] != changed}
-                new = {place: one for place, one in new.items() if not one.is_elsewhere}
-            written |= new
-        elif not isinstance(line.event, CaptureDelayPasses):
-            lost = [place for place, one in written.items() if not _is_kept(possible, one)]
-        crashed = isinstance(line.event, NodeCrash) or (crashed and _goes_on(line.event))
-        for place in lost:
-            one = written.pop(place)
-            if not isinstance(line.event, RegistryWrite):
-                told = replace(_lost(one, before, _likeliest(possible, one)), crashed=crashed)
-                if violations := follower.report().violations:
-                    told = _against(violations[-1].rule, told, one, line)
-        if isinstance(line.event, RegDeleteTree):
-            deleted.add(fold(line.event.key))
-        before = possible[0]
-    return told and replace(told, broken=fold(told.names.resource) in failed)
+_PENDING = (ResourceState.ONLINE_PENDING, ResourceState.OFFLINE_PENDING)
+
+
+def _state_at_write(
+    header: Header, lines: Sequence[TraceLine], write: _Write
+) -> ResourceState | None:
+    """Return a state that the resource had at a write in some run that explains all the lines."""
+    for state in (ResourceState.ONLINE, *RESTING, *_PENDING):
+        pinned: list[TraceLine] = []
+        for line in lines:
+            if line is write.line:
+                # Closing a key that nobody opened changes nothing, and carries the observation.
+                seen = Observation(states={write.resource: state_label(state)})
+                probe = structs.replace(
+                    line, event=RegCloseKey(write.event.node, "?"), returned=None, observed=seen
+                )
+                pinned += (
+                    probe,
+                    structs.replace(line, observed=seen),
+                    structs.replace(probe, observed=line.observed),
+                )
+            else:
+                pinned.append(line)
+        if replay(header, pinned, WINDOWS_OBSERVED_RULES).kind is VerdictKind.CONFORMS:
+            return state
+    return None
+
+
+class _Losses:
+    """Tracks each written value, and records the last one that no possible state still has."""
+
+    def __init__(self, follower: FactoredFollower, header: Header) -> None:
+        self._follower = follower
+        self._written: dict[tuple[FoldedPath, Folded], dict[_Place, _Write]] = defaultdict(dict)
+        self._deleted: set[Folded] = set()
+        self._crashed = False
+        self.failed: set[Folded] = set()
+        self.last: tuple[Told, _Write] | None = None
+        for place, write in _at_the_start(header, follower):
+            self._written[place[2:]][place] = write
+
+    def follow(self, line: TraceLine) -> None:
+        event = line.event
+        self._crashed = isinstance(event, NodeCrash) or (self._crashed and _goes_on(event))
+        if isinstance(event, RegSetValueEx):
+            self._record(event, line)
+        if isinstance(event, RegSetValueEx | CaptureDelayPasses):
+            self._follower.follow(line)
+            return
+        before = self._follower.sample(line)
+        self._follower.follow(line)
+        if not self._follower.has_ended:
+            self._find_losses(before, line)
+        if isinstance(event, RegDeleteTree):
+            self._deleted.add(fold(event.key))
+
+    def _record(self, event: RegSetValueEx, line: TraceLine) -> None:
+        possible = self._follower.outlines(event)
+        before = _settled(possible)[0]
+        new = dict(_writes(before, event, self._deleted))
+        written = self._written[_path(before, event), fold(event.name)]
+        if not new or not all(write.is_elsewhere for write in new.values()):
+            written.clear()
+            new = {place: write for place, write in new.items() if not write.is_elsewhere}
+        for place, write in new.items():
+            written[place] = replace(write, line=line) if len(possible) > 1 else write
+
+    def _find_losses(self, before: ClusterState, line: TraceLine) -> None:
+        for writes in self._written.values():
+            for place, write in list(writes.items()):
+                if write.resource not in before.resources:
+                    continue
+                possible = _settled(self._follower.states_for(write.event))
+                resources = [state.resources.get(write.resource) for state in possible]
+                if all(found and found.state is ResourceState.FAILED for found in resources):
+                    self.failed.add(write.resource)
+                if not _is_kept(possible, write):
+                    del writes[place]
+                    if not isinstance(line.event, RegistryWrite):
+                        self._report(write, before, _likeliest(possible, write), line)
+
+    def _report(
+        self, write: _Write, before: ClusterState, after: ClusterState, line: TraceLine
+    ) -> None:
+        facts = replace(_lost(write, before, after), crashed=self._crashed)
+        if violations := self._follower.report().violations:
+            told = _against(violations[-1].rule, facts, write, line)
+        else:
+            # In a run of the model, only an open or protected key makes a restore fail.
+            owner = after.nodes[after.owner_of(write.resource)]
+            told = facts if owner.opened or owner.denied else replace(facts, not_put_back=False)
+        self.last = None if told is None else (told, write)
 
 
 def _against(rule: RuleID, told: Told, one: _Write, line: TraceLine) -> Told | None:
@@ -141,14 +212,16 @@ def _against(rule: RuleID, told: Told, one: _Write, line: TraceLine) -> Told | N
         for node, tree in seen.items()
         if fold(node) != fold(one.event.node)
         for key, values in tree.items()
+        if overlap(fold_path(canonical(parse_path(key))), fold_path(parse_path(one.root)))
     )
     return told if has_its_own else None
 
 
-def _at_the_start(header: Header, state: ClusterState) -> Iterator[tuple[_Place, _Write]]:
+def _at_the_start(header: Header, follower: FactoredFollower) -> Iterator[tuple[_Place, _Write]]:
     """What the owner of each resource has from before: nobody says when it was written."""
     for node, tree in header.registry.items():
         for key, values in tree.items():
+            state = follower.outlines(RegSetValueEx(node, key, "", 0))[0]
             for name, value in values.items():
                 for place, one in _writes(state, RegSetValueEx(node, key, name, value), ()):
                     if not one.is_elsewhere:

@@ -66,6 +66,8 @@ def _timeline(told: Told) -> Iterator[str]:
         yield "The service does not run with the setting as it is."
     if told.running is not None:
         state = "running" if told.running else "stopped"
+        if told.pending:
+            state = "still starting or stopping, when a change can be lost as if it were stopped"
         done = "corrected" if told.broken else "changed"
         yield f"The setting was {done} while the service was {state}."
     if told.worked:

@@ -2,6 +2,7 @@
 
 from collections import Counter
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field
 
 from clusckpt.core.names import fold
@@ -9,9 +10,11 @@ from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import step
 from clusckpt.core.steps.elementary import RUNNING
+from clusckpt.files.trace_line import status_number
 from clusckpt.oracle import Judgement, JudgementKind, Report, VerdictKind
-from clusckpt.oracle.replay import Follower
-from clusckpt.oracle.tested import at_stake
+from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.oracle.replay import LOST
+from clusckpt.oracle.tested import rules_of_line
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.systems.system import Fault
 from clusckpt_spec.formats import events
@@ -96,7 +99,7 @@ class JudgedRun:
         self.program = program
         self.rulebooks = {rules.reading.name: rules for rules in rulebooks}
         self.followers = {
-            name: Follower(program.header, rules) for name, rules in self.rulebooks.items()
+            name: FactoredFollower(program.header, rules) for name, rules in self.rulebooks.items()
         }
         self.lines: list[TraceLine] = []
         self.actions: set[str] = set()
@@ -114,11 +117,13 @@ class JudgedRun:
 
         A happening has to be possible there, and no document may be silent on what comes of it.
         """
+        if isinstance(event, events.RegistryWrite):
+            return True
         possible = (
-            (candidate.state, self.rulebooks[name])
+            (state, self.rulebooks[name])
             for name, follower in self.followers.items()
             if not follower.has_ended
-            for candidate in follower.candidates
+            for state in follower.states_for(event)
         )
         return all(
             not is_unwritten(state, event)
@@ -129,16 +134,23 @@ class JudgedRun:
     def follow(self, line: TraceLine) -> None:
         """Judge one more line."""
         self.lines.append(line)
-        for follower in self.followers.values():
-            follower.follow(line)
+        for name, follower in self.followers.items():
             if not follower.has_ended:
-                self.actions.update(
-                    move.action
-                    for candidate in follower.candidates
-                    if candidate.outcome is not None
-                    for move in candidate.outcome.moves
-                )
+                self._note_actions(follower, self.rulebooks[name], line)
+            follower.follow(line)
         self._note_tested(line)
+
+    def _note_actions(self, follower: FactoredFollower, rules: Rulebook, line: TraceLine) -> None:
+        """Record the actions that explain a call's status in one of the possible states."""
+        if isinstance(line.event, events.RegSetValueEx):
+            self.actions.add("write")
+            return
+        with suppress(*LOST):
+            for outcome in step(follower.sample(line), line.event, rules):
+                if line.returned is None or outcome.status.satisfied_by(
+                    status_number(line.returned)
+                ):
+                    self.actions.update(move.action for move in outcome.moves)
 
     def _note_tested(self, line: TraceLine) -> None:
         """Note which rules a line puts to the test; later readings are not asked about that."""
@@ -147,7 +159,7 @@ class JudgedRun:
         if report.violation is not None:
             self.tested.add(report.violation.rule)
         elif not first.has_ended:
-            self.tested.update(at_stake(first.candidates, line))
+            self.tested.update(rules_of_line(first, line))
 
     def execution(self, fault: Fault | None) -> Execution:
         """What it came to."""

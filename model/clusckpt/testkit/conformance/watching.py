@@ -215,8 +215,9 @@ def _possible(run: JudgedRun, line: TraceLine) -> Iterator[tuple[ClusterState, R
         if follower.has_ended:
             continue
         rules = run.rulebooks[name]
-        after, _ = followed(follower.candidates, line, rules)
-        for candidate in after if written else (*follower.candidates, *after):
+        before = follower.candidates()
+        after, _ = followed(before, line, rules)
+        for candidate in after if written else (*before, *after):
             yield candidate.state, rules.reading
 
 

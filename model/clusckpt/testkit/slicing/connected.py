@@ -98,7 +98,7 @@ def ties(cluster: Cluster, together: Iterable[frozenset[Place]]) -> Iterator[tup
     """
     found = [tie for one in cluster.resources for tie in _of_resource(one, cluster.platform)]
     for places in together:
-        first, *others = sorted(places)
+        first, *others = sorted(places, reverse=True)  # the resource first, if there is one
         found += [(first, other) for other in (first, *others)]
     yield from found
     yield from _nested({name for tie in found for word, name in tie if word == "key"})
@@ -182,9 +182,15 @@ def _cut(header: Header, lines: Lines, near: frozenset[Place]) -> Cut:
     kept = [
         only(line, [part for part in parts(line) if _is_near(part, line, cluster, near)])
         for line in lines
-        if not (places := places_of(line.event, cluster.platform)) or places & near
+        if line is lines[-1] or _concerns(places_of(line.event, cluster.platform), near)
     ]
     return _smaller(header, near), tuple(kept)
+
+
+def _concerns(places: frozenset[Place], near: frozenset[Place]) -> bool:
+    """Whether to keep an event. One about a single checkpoint goes with that checkpoint's key."""
+    data = {place for place in places if place[0] in {"key", "container"}}
+    return not places or not near.isdisjoint(data or places)
 
 
 def _is_near(part: Part, line: TraceLine, cluster: Cluster, near: Collection[Place]) -> bool:

@@ -16,16 +16,17 @@ from collections import defaultdict, deque
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
-from itertools import chain, groupby
+from itertools import chain, groupby, islice
 from typing import Final
 
 import msgspec
 
 from clusckpt.core.names import fold
 from clusckpt.core.rules import Rulebook
-from clusckpt.oracle import VerdictKind, Violation
-from clusckpt.oracle.decomposition import PartwiseFollower
+from clusckpt.oracle import VerdictKind, Violation, replay
+from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.replay import LOST
+from clusckpt.oracle.underspecified import width
 from clusckpt.pages.sentences import Slice, observed
 from clusckpt.testkit.shrinking import minimal, simpler_starts
 from clusckpt.testkit.slicing.connected import Cut, connected
@@ -39,6 +40,7 @@ from clusckpt.testkit.slicing.trials import (
     Spent,
     Trials,
     is_lifecycle,
+    is_usable,
     only,
     parts,
     without,
@@ -49,6 +51,12 @@ from clusckpt_spec.formats.trace import Header, Trace, TraceLine
 
 SHORT: Final = 50
 """Of so few lines none is left out before every single one is tried."""
+
+NARROW: Final = 4
+"""With more checkpoints than this, the unrelated ones are dropped first."""
+
+SET_UP: Final = 1_000
+"""Checkpoints that a trace adds are counted in this many of its first lines."""
 
 MORE: Final = 8
 """Of equal events the last one is kept at first, and so many times as many if that is too few."""
@@ -132,7 +140,9 @@ def violating_part(line: TraceLine, violation: Violation) -> TraceLine:
     """
     if violation.got.startswith("returned "):
         return only(line, [RETURNED])
-    alone = (only(line, [part]) for part in parts(line) if part != RETURNED)
+    # Only a part whose names all appear in the message can be the one; a line may have thousands.
+    named = (part for part in parts(line) if all(name in violation.got for name in part[1:3]))
+    alone = (only(line, [part]) for part in named if part != RETURNED)
     return next((one for one in alone if observed(one) == (violation.got,)), line)
 
 
@@ -191,7 +201,14 @@ def sliced(
 
 def _cut_roughly(trials: Trials, header: Header, trace: Iterable[TraceLine]) -> Cut:
     """The first rough cut that breaks the same rule, or else the trace up to its violation."""
-    trials.last_work = trials.wanted.line
+    wanted = trials.wanted
+    trials.last_work = wanted.line
+    if width(header, islice(_up_to(trace, wanted.line), SET_UP)) > NARROW:
+        # Dropping the other roots makes every later trial cheap, so it is not part of the budget.
+        lines = tuple(_up_to(trace, wanted.line))
+        for near, fewer in islice(connected(header, lines, violating_part(lines[-1], wanted)), 1):
+            if is_usable(near, fewer) and replay(near, fewer, trials.rules).violation == wanted:
+                header, trace = near, fewer
     with suppress(Spent):
         for cut, _ in groupby(rough_cuts(header, trace, trials.wanted)):  # equal ones once
             if trials.violates_the_same(*cut):
@@ -241,7 +258,7 @@ class _Slicer:
     def narrow(self) -> None:
         """Keep as little as possible of the contents that were seen in the last line."""
         *earlier, last = self.lines
-        follower = PartwiseFollower(self.header, self._trials.rules)
+        follower = FactoredFollower(self.header, self._trials.rules)
         for line in earlier:
             self._trials.last_work += follower.breadth
             follower.follow(line)

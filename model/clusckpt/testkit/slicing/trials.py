@@ -15,8 +15,9 @@ from clusckpt.files.trace_checks import (
     observation_faults,
 )
 from clusckpt.oracle import VerdictKind, Violation
-from clusckpt.oracle.decomposition import PartwiseFollower
-from clusckpt.oracle.replay import Follower
+from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.oracle.underspecified import width
+from clusckpt_spec.formats.events import RegistryWrite
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 
 Part = tuple[str, ...]
@@ -67,7 +68,7 @@ def only(line: TraceLine, kept: Collection[Part]) -> TraceLine:
     {'B': 'Online'}
     """
     seen: dict[str, Any] = {}
-    fields = _fields(line)
+    fields, kept = _fields(line), set(kept)
     for part in parts(line):
         if part in kept and part != RETURNED:
             _put(seen, part, fields)
@@ -98,10 +99,9 @@ def _put(seen: dict[str, Any], part: Part, held: Any) -> None:  # noqa: ANN401 -
 MOST_WORK: Final = 200_000
 """So much is tried before the best slice so far is taken: lines, times the states followed."""
 
-LEAST_WORK: Final = 500
+LEAST_WORK: Final = 100
 """So much every trial may take; beyond that, twice what the last success took."""
 
-FEW_LINES: Final = 10
 
 Lines = tuple[TraceLine, ...]
 Progress = Callable[[int, int], None]
@@ -190,11 +190,10 @@ class Trials:
         return outcome
 
     def _replayed(self, header: Header, lines: Lines, work: int) -> Outcome:
-        # Parts pay where states multiply, or where lines come again.
-        is_small = len(header.cluster.resources) == 1 and len(lines) <= FEW_LINES
-        follower = (Follower if is_small else PartwiseFollower)(header, self.rules)
+        roots = width(header, lines)
+        follower = FactoredFollower(header, self.rules)
         for line in lines:
-            used = follower.breadth
+            used = follower.breadth + (0 if isinstance(line.event, RegistryWrite) else roots)
             self._left, work = self._left - used, work - used
             if self._left < 0:
                 raise Spent

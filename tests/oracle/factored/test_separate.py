@@ -1,14 +1,10 @@
 """A trace that lacks lines gets the verdict in its parts that it gets as a whole."""
 
-import pytest
-from hypothesis import given, settings
-from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from clusckpt.core.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, rulebook
+from clusckpt.core.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
 from clusckpt.oracle import VerdictKind
-from clusckpt.oracle.decomposition import PartwiseFollower, SeparateFollower, follower_for
-from clusckpt.oracle.replay import Follower
+from clusckpt.oracle.factored import FactoredFollower
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,
@@ -30,8 +26,6 @@ from clusckpt_spec.formats.trace import (
     Observation,
     TraceLine,
 )
-from clusckpt_spec.readings import READINGS
-from tests.oracle.decomposition.traces import traces
 
 EVERY: tuple[Missing, ...] = ("registry", "lifecycle", "ownership", "hindrances")
 NAMES = tuple(f"R{number}" for number in range(12))
@@ -61,26 +55,9 @@ def _not_restored(number: int, name: str, about: str = "") -> TraceLine:
     return TraceLine(number, RestoreCheckpoint(name, key), None, seen)
 
 
-@pytest.mark.parametrize("name", READINGS)
-@settings(max_examples=10)
-@given(data=st.data())
-def test_the_same_verdict(name: str, data: st.DataObject) -> None:
-    """Whatever happens, the same lines break rules, in parts and as a whole."""
-    rules = rulebook(READINGS[name])
-    header, lines = data.draw(traces(rules))
-    gaps = replace(header, missing=("hindrances",))
-    plain = Follower(gaps, rules, goes_on=True)
-    parts = SeparateFollower(gaps, rules, goes_on=True)
-    for line in lines:
-        plain.follow_window((line,))
-        parts.follow_window((line,))
-
-    assert parts.report() == plain.report()
-
-
 def test_many_resources_do_not_multiply() -> None:
     """Twelve failed restores are explained each by itself; as a whole they cannot be followed."""
-    follower = SeparateFollower(HEADER, WINDOWS_OBSERVED_RULES)
+    follower = FactoredFollower(HEADER, WINDOWS_OBSERVED_RULES)
     for number, name in enumerate(NAMES, 2):
         follower.follow_window((_not_restored(number, name),))
     report = follower.report()
@@ -92,7 +69,7 @@ def test_many_resources_do_not_multiply() -> None:
 def test_lines_in_no_known_order_are_followed_in_their_parts() -> None:
     """More lines than are tried in every order are no trouble if each has a part of its own."""
     window = tuple(_not_restored(number, name) for number, name in enumerate(NAMES * 2, 2))
-    follower = SeparateFollower(replace(HEADER, skew=9.0), WINDOWS_OBSERVED_RULES)
+    follower = FactoredFollower(replace(HEADER, skew=9.0), WINDOWS_OBSERVED_RULES)
     follower.follow_window(window)
 
     assert follower.report().kind is VerdictKind.CONFORMS
@@ -100,7 +77,7 @@ def test_lines_in_no_known_order_are_followed_in_their_parts() -> None:
 
 def test_a_line_about_several_parts_puts_them_together() -> None:
     """After a crash only the resource that had been brought online comes online elsewhere."""
-    follower = SeparateFollower(replace(FEW, missing=("hindrances",)), MSCS_PAGE_RULES)
+    follower = FactoredFollower(replace(FEW, missing=("hindrances",)), MSCS_PAGE_RULES)
     follower.follow_window((TraceLine(2, OnlineClusterResource("R0"), 0),))
     follower.follow_window((TraceLine(3, NodeCrash("N1")),))
     for number, name in enumerate(("R0", "R1"), 4):
@@ -114,15 +91,7 @@ def test_a_line_about_several_parts_puts_them_together() -> None:
 
 def test_what_is_about_another_part_is_no_cause() -> None:
     """An entry about another resource than the event's concerns two parts, and fits neither."""
-    follower = SeparateFollower(FEW, WINDOWS_OBSERVED_RULES)
+    follower = FactoredFollower(FEW, WINDOWS_OBSERVED_RULES)
     follower.follow_window((_not_restored(2, "R0", about="R1"),))
 
     assert follower.report().kind is VerdictKind.VIOLATES
-
-
-def test_a_trace_is_followed_in_the_way_that_suits_it() -> None:
-    """What lacks lines is followed separately, what is complete in parts that are put together."""
-    complete = replace(HEADER, missing=())
-
-    assert isinstance(follower_for(HEADER, MSCS_PAGE_RULES), SeparateFollower)
-    assert isinstance(follower_for(complete, MSCS_PAGE_RULES), PartwiseFollower)

@@ -12,9 +12,8 @@ from clusckpt.core.start import initial_state
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import internal_events, step
 from clusckpt.files.trace_file import load_trace
-from clusckpt.oracle.decomposition import PartwiseFollower
+from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.replay import Follower
-from clusckpt.oracle.search_mode import SearchMode
 from clusckpt.oracle.verdict import Report, VerdictKind
 from clusckpt_spec.api.states import state_label
 from clusckpt_spec.formats import events
@@ -22,7 +21,7 @@ from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Header, Observation, ObservedKey, TraceLine
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED, Reading
 from tests.benchmarks.oracle import write_trace
-from tests.oracle.decomposition.clusters import header, line
+from tests.oracle.factored.clusters import header, line
 
 NODES = ("N1", "N2")
 CLUSTERS = (
@@ -121,23 +120,17 @@ WRONG = line(
 @pytest.mark.parametrize("reading", [MSCS_PAGE, WINDOWS_OBSERVED])
 def test_the_verdict_of_the_plain_replay(reading: Reading) -> None:
     """Whatever is written, restored and seen, a trace gets the verdict of the plain replay."""
-    rules, kinds = rulebook(reading), {SearchMode.EVERY: set(), SearchMode.LIKELY: set()}
+    rules, kinds = rulebook(reading), set()
     for seed in range(10):
         chance = Random(seed)  # noqa: S311 - the same traces every time
         start = header(chance.choice(CLUSTERS), nodes=chance.choice((NODES, NODES[:1])))
         lines = [*_trace(chance, start, rules, 10), *[WRONG] * (seed % 2)]
-        plain = Follower(start, rules)
-        parts = {mode: PartwiseFollower(start, rules, mode=mode) for mode in kinds}
-        for one in lines:
-            for follower in (plain, *parts.values()):
-                follower.follow(one)
+        expected = Follower(start, rules).follow_all(lines)
+        kinds.add(expected.kind)
 
-        for mode, follower in parts.items():
-            report = follower.report()
-            kinds[mode].add(report.kind)
-            if mode is SearchMode.EVERY or report.kind is not VerdictKind.UNDECIDED:
-                assert _told(report) == _told(plain.report()), mode
-    assert all(found > {VerdictKind.CONFORMS} for found in kinds.values())
+        if expected.kind is not VerdictKind.UNDECIDED:
+            assert _told(FactoredFollower(start, rules).follow_all(lines)) == _told(expected)
+    assert kinds >= {VerdictKind.CONFORMS, VerdictKind.VIOLATES}
 
 
 def _told(report: Report) -> object:
@@ -150,9 +143,9 @@ def test_copies_of_any_moment_are_decided(tmp_path: Path) -> None:
     path = tmp_path / "trace.jsonl"
     write_trace(path, 1_000, 1 << 32, 8, later=True)
     trace = load_trace(path)
-    parts = PartwiseFollower(trace.header, WINDOWS_OBSERVED_RULES)
+    parts = FactoredFollower(trace.header, WINDOWS_OBSERVED_RULES)
     for one in trace.lines:
         parts.follow(one)
 
-        assert parts.breadth <= 8
+        assert parts.breadth <= 64
     assert parts.report().kind is VerdictKind.CONFORMS

@@ -1,0 +1,372 @@
+"""The possible states of one component, as a union of products.
+
+A cell takes restores and captures on its own. A step of the control state is taken by all affected
+cells together, and is possible only if each of them has a state that allows it.
+"""
+
+import dataclasses
+from collections import defaultdict, deque
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from functools import cache, reduce
+from itertools import islice, takewhile
+from typing import Final
+
+from msgspec import Struct
+from msgspec.structs import replace
+
+from clusckpt.core.names import Folded, fold
+from clusckpt.core.rules import Rulebook
+from clusckpt.core.state import ClusterState
+from clusckpt.core.steps import Outcome
+from clusckpt.core.steps.internal import CaptureStep
+from clusckpt.oracle.candidates import Candidate, TooManyCandidates, identity
+from clusckpt.oracle.factored.cell import CellStates, KeyEvent, both_ends
+from clusckpt.oracle.factored.layout import Cell
+from clusckpt.oracle.factored.projection import join
+from clusckpt.oracle.factored.transitions import Context, Precision, Transitions
+from clusckpt_spec.api.states import ResourceState
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.events import AnyEvent, InternalEvent
+
+MAX_PRODUCTS: Final = 4096
+MAX_PRODUCTS_PER_CONTROL: Final = 128
+"""Products with the same control state are compared pairwise, so fewer of them are kept."""
+
+SAMPLE_PRODUCTS: Final = 8
+_SMALL_CONTROL: Final = 16
+
+ClusterEvent = (
+    events.NodeCrash
+    | events.NodeJoin
+    | events.CaptureDelayPasses
+    | events.QuorumChange
+    | events.BackupClusterDatabase
+    | events.RestoreClusterDatabase
+)
+"""Events that happen in every component."""
+
+
+class Product(Struct, frozen=True):
+    """A control state with any combination of the cells' states.
+
+    `stale` lists the cells whose internal steps have not been explored since they changed.
+    """
+
+    control: Candidate
+    cells: dict[Cell, CellStates]
+    stale: tuple[Cell, ...] = ()
+
+    def updated(self, cells: dict[Cell, CellStates], control: Candidate | None = None) -> "Product":
+        """Return the product with other states for some cells."""
+        return Product(control or self.control, self.cells | cells, (*self.stale, *cells))
+
+    def covers(self, other: "Product") -> bool:
+        """Whether each cell's states include those of another product."""
+        mine = self.cells
+        return all(
+            mine[cell] is states or mine[cell].covers(states)
+            for cell, states in other.cells.items()
+        )
+
+
+class Component(Struct, frozen=True):
+    """A union of products. Methods raise `TooManyCandidates` when a limit is exceeded."""
+
+    products: Sequence[Product]
+    model: Transitions
+    precision: Precision = Precision.EXACT
+
+    def with_products(self, products: list[Product]) -> "Component":
+        """Return other states of the same component."""
+        if self.precision is Precision.SAMPLED:
+            products = both_ends(products, SAMPLE_PRODUCTS)
+        elif len(products) > MAX_PRODUCTS:
+            raise TooManyCandidates
+        return Component(products, self.model, self.precision)
+
+    def context(self, product: Product, cell: Cell) -> Context:
+        """Return the control state that a cell of a product runs in."""
+        return self.model.context(product.control.state, cell.resources)
+
+    @property
+    def is_idle(self) -> bool:
+        """Whether the control state is known, and changes only on request."""
+        return len(self.products) == 1 and not self.model.control_events(
+            self.products[0].control.state
+        )
+
+    def begin_line(self) -> "Component":
+        """Forget the outcome and the log entries of the previous line."""
+        products = []
+        for product in self.products:
+            state, provenance = product.control.state, product.control.provenance
+            products.append(
+                replace(product, control=Candidate(state, provenance, began=provenance.clock))
+            )
+        return replace(self, products=products)
+
+    def closed(
+        self, online: frozenset[Folded] = frozenset(), *, with_log: bool = False
+    ) -> "Component":
+        """Add every state that the cluster service can reach by itself.
+
+        Args:
+            online: resources that were seen online; states in which they are not may be left out.
+            with_log: whether states that differ only in their log entries are kept apart.
+        """
+        if self.is_idle:
+            return replace(self, products=[self._close_cells(self.products[0])])
+        known: dict[object, list[Product]] = defaultdict(list)
+        waiting, count = deque(self.products), 0
+        while waiting:
+            product = self._close_cells(waiting.popleft())
+            similar = known[identity(product.control, with_log=with_log)]
+            if not _insert(similar, product):
+                continue
+            successors = list(self._successors(product, online))
+            # Steps of a large control state are slow, so fewer of them are explored.
+            resources = product.control.state.resources.values()
+            size = sum(1 + len(resource.checkpoints) for resource in resources)
+            count += 1 + len(successors) * size // _SMALL_CONTROL
+            count += sum(
+                states.weight for cell, states in product.cells.items() if len(cell.resources) > 1
+            )
+            if self.precision is Precision.SAMPLED:
+                if len(known) > MAX_PRODUCTS or len(similar) > MAX_PRODUCTS_PER_CONTROL:
+                    break
+            elif count > MAX_PRODUCTS or len(similar) > MAX_PRODUCTS_PER_CONTROL:
+                raise TooManyCandidates
+            waiting += successors
+        return self.with_products([product for similar in known.values() for product in similar])
+
+    def _close_cells(self, product: Product) -> Product:
+        if not product.stale:
+            return product
+        closed = {
+            cell: product.cells[cell].closed(self.context(product, cell)) for cell in product.stale
+        }
+        return Product(product.control, product.cells | closed)
+
+    def _successors(self, product: Product, online: frozenset[Folded]) -> Iterator[Product]:
+        state = product.control.state
+        possible = self.model.control_events(state)
+        for event in _ample(product, possible, online, self.model.rules) or possible:
+            if self.precision and isinstance(event, events.TakeSnapshot):
+                continue
+            moved = False
+            for outcome in self.model.control_outcomes(state, event):
+                if after := self._synchronized(product, event, outcome, product.control.outcome):
+                    moved |= outcome.state != state
+                    yield after
+            is_choice = isinstance(event, events.FailoverClusterGroup)
+            if (
+                moved
+                and self.precision is Precision.SAMPLED
+                and not (is_choice and len(state.groups) == 1)
+            ):
+                return
+
+    def step(
+        self, event: AnyEvent, status: int | None, lists: ClusterState | None = None
+    ) -> "Component":
+        """Apply an event to the control state, and keep the outcomes that return `status`.
+
+        `lists` has the checkpoint lists of the cells, for a control code that reads them.
+        """
+        products = []
+        for product in self.products:
+            state = product.control.state
+            for outcome in self.model.control_outcomes(
+                join(state, lists) if lists else state, event
+            ):
+                if status is None or outcome.status.satisfied_by(status):
+                    own = dataclasses.replace(outcome, state=state) if lists else outcome
+                    if after := self._synchronized(product, event, own, own):
+                        products.append(after)
+        return self.with_products(products)
+
+    def _synchronized(
+        self, product: Product, event: AnyEvent, outcome: Outcome, reported: Outcome | None
+    ) -> Product | None:
+        """Let the cells follow one outcome of the control state; None if one of them cannot."""
+        before, changed = product.control, {}
+        # These are triggered by any member of the group, so the cell has to see all members.
+        sees_all = (
+            isinstance(event, events.FailoverClusterGroup | events.FailbackClusterGroup)
+            and before.state.nodes[before.state.groups[fold(event.group)].owner].up
+        )
+        for cell in _affected(product, event, outcome):
+            states = product.cells[cell]
+            context = self.model.context(before.state, None if sees_all else cell.resources)
+            target = self.model.control(outcome.state, context.resources)
+            groups = [
+                after
+                for label, after in states.step(context, event).items()
+                if label.control is target and label.status is outcome.status
+            ]
+            if not groups:
+                return None
+            changed[cell] = reduce(_union, groups)
+        provenance = before.provenance.after(outcome.changes)
+        return product.updated(
+            changed,
+            Candidate(
+                outcome.state, provenance, reported, before.logged | outcome.logged, before.began
+            ),
+        )
+
+    def step_cell(self, cell: Cell, event: AnyEvent, status: int | None) -> "Component":
+        """Apply an event to one cell, and keep the outcomes that return `status`."""
+        if self.products and cell not in self.products[0].cells:
+            return self.step(event, status)
+        products = []
+        for product in self.products:
+            before = product.control
+            for label, states in (
+                product.cells[cell].step(self.context(product, cell), event).items()
+            ):
+                if status is None or label.status.satisfied_by(status):
+                    outcome = Outcome(label.status, before.state, label.rule)
+                    provenance = before.provenance.after(label.list_changes)
+                    control = Candidate(
+                        before.state, provenance, outcome, before.logged, before.began
+                    )
+                    products.append(product.updated({cell: states}, control))
+        return self.with_products(products)
+
+    def step_cells(self, cells: Iterable[Cell], event: AnyEvent) -> "Component":
+        """Apply an event to the uncoupled ones of some cells, whatever it returns there."""
+        products = []
+        for product in self.products:
+            changed = {
+                cell: reduce(
+                    _union, product.cells[cell].step(self.context(product, cell), event).values()
+                )
+                for cell in cells
+                if cell in product.cells
+            }
+            products.append(product.updated(changed))
+        return self.with_products(products)
+
+    def covers(self, other: "Component") -> bool:
+        """Whether every product of another component is covered by one of this component."""
+        return all(
+            any(
+                mine.control.state == product.control.state and mine.covers(product)
+                for mine in self.products
+            )
+            for product in other.products
+        )
+
+    def map_cells(self, change: Callable[[CellStates], CellStates]) -> "Component":
+        """Apply a function to the states of every cell."""
+        once = cache(change)
+        return self.with_products(
+            [
+                product.updated({cell: once(states) for cell, states in product.cells.items()})
+                for product in self.products
+            ]
+        )
+
+    def with_precision(self, precision: Precision) -> "Component":
+        """Drop the states that a lower precision does not keep."""
+
+        def reduced(states: CellStates) -> CellStates:
+            rows = {
+                row: history
+                for row, history in states.rows.items()
+                if not _has_snapshots(row[0].state)
+            }
+            return CellStates({}, self.model, precision).with_rows(rows or states.rows)
+
+        if precision is self.precision:
+            return self
+        products = [
+            product for product in self.products if not _has_snapshots(product.control.state)
+        ]
+        return Component(products or self.products, self.model, precision).map_cells(reduced)
+
+
+def _has_snapshots(state: ClusterState) -> bool:
+    return any(resource.snapshots for resource in state.resources.values())
+
+
+def _union(first: CellStates, second: CellStates) -> CellStates:
+    return first.with_rows(first.rows | second.rows | first.rows)
+
+
+def _insert(products: list[Product], new: Product) -> bool:
+    """Add a product to those with the same control state; return whether it adds any state."""
+    if any(old.covers(new) for old in products):
+        return False
+    products[:] = [old for old in products if not new.covers(old)]
+    for index, old in enumerate(products):
+        differing = (
+            cell
+            for cell, states in new.cells.items()
+            if states is not old.cells[cell] and states.rows.keys() != old.cells[cell].rows.keys()
+        )
+        cell, *others = islice(differing, 2)
+        if not others:
+            products[index] = Product(
+                old.control, old.cells | {cell: _union(old.cells[cell], new.cells[cell])}
+            )
+            return True
+    products.append(new)
+    return True
+
+
+_NO_EFFECT_ON_CELLS = (
+    KeyEvent
+    | CaptureStep
+    | events.ClusterResourceControl
+    | events.LoseStoredCopy
+    | events.CreateClusterResource
+)
+
+
+def _affected(product: Product, event: AnyEvent, outcome: Outcome) -> list[Cell]:
+    if isinstance(event, _NO_EFFECT_ON_CELLS):
+        return []
+    named = {move.arguments[0] for move in outcome.moves if move.arguments}
+    if isinstance(event, ClusterEvent):
+        return list(product.cells)
+    if named and hasattr(event, "group"):
+        named = set(outcome.state.members(fold(event.group)))
+    return [cell for cell in product.cells if not named.isdisjoint(cell.resources)]
+
+
+def _ample(
+    product: Product, possible: Sequence[InternalEvent], online: frozenset[Folded], rules: Rulebook
+) -> list[InternalEvent]:
+    """Partial-order reduction: return a step that must happen and commutes with all others.
+
+    A resource that was seen online has to start. If nothing can fail or fail back, then its
+    group can fail over and it can begin before other resources do anything. If it shares no cell,
+    it can finish first too.
+    """
+    state = product.control.state
+    if not online or len(possible) == 1:
+        return []
+    if any(
+        resource.checkpoints or resource.state is ResourceState.FAILED
+        for resource in state.resources.values()
+    ):
+        return []
+    shared = {name for cell in product.cells if len(cell.resources) > 1 for name in cell.resources}
+    for event in possible:
+        if isinstance(event, events.BringOnline | events.DllOnline):
+            name = fold(event.resource)
+            commutes = name not in shared or isinstance(event, events.BringOnline)
+            if name in online and commutes and not _may_fail_back(state, name):
+                return [event]
+    failovers = [event for event in possible if isinstance(event, events.FailoverClusterGroup)]
+    for failover in () if rules.has_side_effects else failovers:
+        if not online.isdisjoint(state.members(fold(failover.group))):
+            return [event for event in failovers if event.group == failover.group]
+    return []
+
+
+def _may_fail_back(state: ClusterState, resource: Folded) -> bool:
+    group = state.groups[state.resources[resource].group]
+    return any(state.nodes[node].up for node in takewhile(group.owner.__ne__, group.preferred))

@@ -1,0 +1,254 @@
+"""Split a state into its control state and the data of its cells, and join them again."""
+
+from collections.abc import Callable, Collection, Iterable
+from dataclasses import replace
+from functools import reduce
+from typing import Any, Final, TypeAlias, TypeVar
+
+from rpds import HashTrieMap
+
+from clusckpt.core.blocking import without_blocks
+from clusckpt.core.names import Folded, FoldedPath, fold, lies_under
+from clusckpt.core.registry import EMPTY_KEY, RegistryKey, delete_key
+from clusckpt.core.state import (
+    UNDER_WAY,
+    Backup,
+    CheckpointName,
+    ClusterState,
+    Copy,
+    Node,
+    NoTree,
+    Resource,
+)
+from clusckpt.core.steps.elementary import rested
+from clusckpt.oracle.factored.layout import UNCOVERED, Cell, checkpoint_id
+
+Resources: TypeAlias = "HashTrieMap[Folded, Resource]"
+
+_EMPTY: Final["HashTrieMap[Any, Any]"] = HashTrieMap()
+_NO_GROUP: Final = fold("")
+
+
+def control_state(state: ClusterState, names: Iterable[Folded]) -> ClusterState:
+    """Return the state with only the named resources and their groups, and without any data."""
+
+    def control(resources: Resources) -> Resources:
+        return HashTrieMap({name: _bare(resources[name]) for name in names if name in resources})
+
+    nodes = {
+        name: Node(node.name, node.up, EMPTY_KEY, _EMPTY) for name, node in state.nodes.items()
+    }
+    backups = {path: Backup(control(old.resources), _EMPTY) for path, old in state.backups.items()}
+    current = control(state.resources)
+    versions = (current, *(backup.resources for backup in backups.values()))
+    groups = {
+        member.group: state.groups[member.group]
+        for version in versions
+        for member in version.values()
+    }
+    return ClusterState(
+        HashTrieMap(nodes),
+        HashTrieMap(groups),
+        current,
+        _EMPTY,
+        HashTrieMap(backups),
+        state.quorum,
+        state.platform,
+    )
+
+
+def _bare(resource: Resource) -> Resource:
+    return Resource(
+        resource.name,
+        resource.group,
+        resource.possible_owners,
+        resource.dependencies,
+        resource.state,
+        resource.persistent_online,
+        id=resource.id,
+        left=resource.left,
+    )
+
+
+def cell_data(state: ClusterState, cell: Cell) -> ClusterState:
+    """Return a cell's data, without control state. `UNCOVERED` takes all keys of the state.
+
+    The data includes the empty keys above the cell's roots. Such a key exists if any cell has it.
+    """
+    nodes = {name: _node_data(node, cell) for name, node in state.nodes.items()}
+    current = _database(state, cell)
+    backups = {path: _database(backup, cell) for path, backup in state.backups.items()}
+    return ClusterState(
+        HashTrieMap(nodes), _EMPTY, current.resources, current.copies, HashTrieMap(backups)
+    )
+
+
+def _node_data(node: Node, cell: Cell) -> Node:
+    if cell == UNCOVERED:
+        return replace(node, up=True)
+    containers = {
+        name: node.containers[name] for name in cell.containers if name in node.containers
+    }
+    return Node(
+        node.name,
+        up=True,
+        registry=_subtrees(node.registry, cell.roots),
+        containers=HashTrieMap(containers),
+        opened=_covered(node.opened, cell),
+        denied=_covered(node.denied, cell),
+        locked=node.locked and node.locked & cell.containers,
+    )
+
+
+def _covered(keys: frozenset[FoldedPath], cell: Cell) -> frozenset[FoldedPath]:
+    return keys and frozenset(
+        key for key in keys if any(lies_under(root, key) for root in cell.roots)
+    )
+
+
+def _subtrees(tree: RegistryKey, roots: Collection[FoldedPath]) -> RegistryKey:
+    if () in roots:
+        return tree
+    kept = _EMPTY
+    for first in {root[0] for root in roots}:
+        if entry := tree.subkeys.get(first):
+            below = [root[1:] for root in roots if root[0] == first]
+            kept = kept.insert(first, (entry[0], _subtrees(entry[1], below)))
+    return RegistryKey(_EMPTY, kept)
+
+
+def _database(source: ClusterState | Backup, cell: Cell) -> Backup:
+    def owns(resource: Folded, name: CheckpointName) -> bool:
+        return checkpoint_id(resource, name.folded) in cell.checkpoints
+
+    resources = {}
+    for name, resource in source.resources.items():
+        if names := [entry for entry in resource.checkpoints if owns(name, entry)]:
+            data = resource_data(resource, names)
+            # Restoring a backup discards whatever was in progress.
+            resources[name] = rested(data, data.state) if isinstance(source, Backup) else data
+    copies = {key: copy for key, copy in source.copies.items() if owns(*key)}
+    return Backup(HashTrieMap(resources), HashTrieMap(copies))
+
+
+def resource_data(resource: Resource, names: Collection[CheckpointName]) -> Resource:
+    """Return what a resource records about some of its checkpoints."""
+    flags = {
+        flag: members.intersection(names)
+        for flag in UNDER_WAY
+        if (members := getattr(resource, flag))
+    }
+    snapshots = {name: tree for name, tree in resource.snapshots.items() if name in names}
+    return Resource(
+        resource.name,
+        _NO_GROUP,
+        frozenset(),
+        checkpoints=HashTrieMap({name: resource.checkpoints[name] for name in names}),
+        id=resource.id,
+        snapshots=HashTrieMap(snapshots),
+        **flags,
+    )
+
+
+def without_cell(state: ClusterState, cell: Cell) -> ClusterState:
+    """Return the state without the keys and containers of a cell."""
+    for name, node in state.nodes.items():
+        rest = reduce(without_blocks, cell.roots, node)
+        rest = replace(
+            rest,
+            registry=reduce(delete_key, cell.roots, node.registry),
+            containers=reduce(HashTrieMap.discard, cell.containers, node.containers),
+            locked=node.locked - cell.containers,
+        )
+        state = state.with_node(name, rest)
+    return state
+
+
+def join(state: ClusterState, data: ClusterState) -> ClusterState:
+    """Add another part's data to a state. Where both have control state, the first one wins."""
+    return ClusterState(
+        _merged(state.nodes, data.nodes, _join_nodes),
+        state.groups.update(data.groups),
+        _merged(state.resources, data.resources, _join_resources),
+        state.copies.update(data.copies),
+        _merged(state.backups, data.backups, _join_backups),
+        state.quorum,
+        state.platform,
+    )
+
+
+_K = TypeVar("_K")
+_V = TypeVar("_V")
+
+
+def _merged(
+    first: "HashTrieMap[_K, _V]", second: "HashTrieMap[_K, _V]", both: Callable[[_V, _V], _V]
+) -> "HashTrieMap[_K, _V]":
+    if not first:
+        return second
+    for key, value in second.items():
+        known = first.get(key)
+        first = first.insert(key, value if known is None else both(known, value))
+    return first
+
+
+def _join_nodes(node: Node, data: Node) -> Node:
+    return Node(
+        node.name,
+        node.up,
+        _join_trees(node.registry, data.registry),
+        node.containers.update(data.containers),
+        node.opened | data.opened,
+        node.denied | data.denied,
+        node.locked | data.locked,
+    )
+
+
+def _join_trees(first: RegistryKey, second: RegistryKey) -> RegistryKey:
+    subkeys = _merged(first.subkeys, second.subkeys, lambda a, b: (a[0], _join_trees(a[1], b[1])))
+    return RegistryKey(first.values or second.values, subkeys)
+
+
+def _join_resources(resource: Resource, data: Resource) -> Resource:
+    flags = {
+        flag: getattr(resource, flag) | members
+        for flag in UNDER_WAY
+        if (members := getattr(data, flag))
+    }
+    return replace(
+        resource,
+        checkpoints=resource.checkpoints.update(data.checkpoints),
+        snapshots=resource.snapshots.update(data.snapshots),
+        **flags,
+    )
+
+
+def _join_backups(backup: Backup, data: Backup) -> Backup:
+    resources = _merged(backup.resources, data.resources, _join_resources)
+    return Backup(resources, backup.copies.update(data.copies))
+
+
+def checkpoint_lists(state: ClusterState) -> ClusterState:
+    """Return only the checkpoint lists of a state."""
+    return ClusterState(_EMPTY, _EMPTY, _lists(state.resources))
+
+
+def backup_contents(state: ClusterState) -> ClusterState:
+    """Return only what determines the file names in each backup."""
+    backups = {}
+    for path, backup in state.backups.items():
+        copies: dict[Any, Copy] = {
+            key: copy if isinstance(copy, NoTree) else EMPTY_KEY
+            for key, copy in backup.copies.items()
+        }
+        backups[path] = Backup(_lists(backup.resources), HashTrieMap(copies))
+    return ClusterState(_EMPTY, _EMPTY, _EMPTY, backups=HashTrieMap(backups))
+
+
+def _lists(resources: Resources) -> Resources:
+    return HashTrieMap(
+        {
+            name: replace(resource_data(resource, ()), checkpoints=resource.checkpoints)
+            for name, resource in resources.items()
+        }
+    )

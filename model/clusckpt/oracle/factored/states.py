@@ -1,0 +1,466 @@
+"""The possible states of a whole cluster, and the effect of one line on them."""
+
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping
+from dataclasses import dataclass, replace
+from functools import partial, reduce
+from itertools import chain, islice
+from typing import Final
+
+from msgspec import structs
+from rpds import HashTrieMap
+
+from clusckpt.core.names import fold, join_path
+from clusckpt.core.registry import EMPTY_KEY, find, put_key
+from clusckpt.core.state import ClusterState
+from clusckpt.core.steps.internal import CaptureStep
+from clusckpt.files.trace_line import status_number
+from clusckpt.oracle.candidates import Candidate, TooManyCandidates
+from clusckpt.oracle.factored.cell import CellStates, observed_keys, place_of
+from clusckpt.oracle.factored.component import Component, Product
+from clusckpt.oracle.factored.diagnosis import Diagnosis, with_control
+from clusckpt.oracle.factored.history import LINE_START, NO_HISTORY
+from clusckpt.oracle.factored.layout import UNCOVERED, Cell, Layout, LayoutTooFine
+from clusckpt.oracle.factored.projection import backup_contents, checkpoint_lists, join
+from clusckpt.oracle.factored.regrouping import merged, with_data
+from clusckpt.oracle.factored.routing import Checks, Route, Router
+from clusckpt.oracle.factored.shapes import Place
+from clusckpt.oracle.factored.transitions import Precision
+from clusckpt.oracle.line import happened, has_failed
+from clusckpt.oracle.observation import Sight
+from clusckpt.oracle.partial_order import seen_online
+from clusckpt.oracle.search_mode import Unlikely
+from clusckpt.oracle.verdict import Violation, impossible, wrong_status
+from clusckpt_spec.api.control_codes import control_code
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.events import AnyEvent
+from clusckpt_spec.formats.trace import Observation, TraceLine
+
+
+@dataclass
+class Overflow(TooManyCandidates):
+    """Some components have too many states for their precision."""
+
+    components: Collection[int]
+
+
+@dataclass
+class Inexact(Unlikely):
+    """No remaining state of a component explains a line, but some states were dropped."""
+
+    component: int
+
+
+@dataclass(slots=True)
+class FactoredStates:
+    """The product of all components.
+
+    `repairs` says whether anybody continues from the nearest states after a violation.
+    `needs_snapshots` is set once a line depends on the moment at which a copy was stored.
+    """
+
+    components: dict[int, Component]
+    layout: Layout
+    router: Router
+    repairs: bool
+    needs_snapshots: bool = False
+
+    def with_components(self, changed: Mapping[int, Component]) -> "FactoredStates":
+        """Return a copy with some components replaced."""
+        return FactoredStates(
+            {**self.components, **changed},
+            self.layout,
+            self.router,
+            self.repairs,
+            self.needs_snapshots,
+        )
+
+    def route(self, line: TraceLine) -> Route:
+        """Return where a line applies."""
+        return self.router.route(line, self.components)
+
+    def mapped(
+        self, numbers: Iterable[int], change: Callable[[Component], Component]
+    ) -> "FactoredStates":
+        """Apply a function to some components, and name the one that overflows."""
+        changed = {}
+        for number in numbers:
+            try:
+                changed[number] = change(self.components[number])
+            except TooManyCandidates:
+                raise Overflow([number]) from None
+        return self.with_components(changed)
+
+    @property
+    def breadth(self) -> int:
+        """The size of the largest component: over its products, the rows of the largest cell."""
+        return max(
+            sum(
+                max((len(states.rows) for states in product.cells.values()), default=1)
+                for product in component.products
+            )
+            for component in self.components.values()
+        )
+
+    def after(
+        self, line: TraceLine, earlier: Observation | None = None
+    ) -> tuple["FactoredStates", Violation | None]:
+        """Return the states after a line; if there are none, the nearest ones and the violation."""
+        route = self.route(line)
+        step = _Step(self, line, route)
+        if (states := step.accepted()) is not None:
+            return states, None
+        # Blame has to tell this line's changes from older ones, so run it again with a marker.
+        marked = self.mapped(
+            route.components, lambda component: component.map_cells(partial(_marked, step.suspects))
+        )
+        return _Step(marked, line, route).rejected(earlier)
+
+    def union(self, other: "FactoredStates") -> "FactoredStates":
+        """Return the states that are in either set."""
+        changed = [
+            number
+            for number, mine in self.components.items()
+            if mine is not other.components[number]
+        ]
+        first, second = (states.mapped(changed, Component.closed) for states in (self, other))
+        extra = [
+            number
+            for number in changed
+            if not first.components[number].covers(second.components[number])
+        ]
+        missing = [
+            number
+            for number in changed
+            if not second.components[number].covers(first.components[number])
+        ]
+        if not extra or not missing:
+            return second if extra else first
+        if len({*extra, *missing}) > 1:
+            raise LayoutTooFine({*extra, *missing})
+        more = second.components[extra[0]].products
+        return first.mapped(extra, lambda mine: mine.with_products([*mine.products, *more]))
+
+    def cell_states(
+        self, number: int, cell: Cell | None, rows: int | None = None
+    ) -> list[ClusterState]:
+        """Return each control state of a component with each state of one cell.
+
+        A symbolic tree is represented by its latest version. `rows` limits the states of the cell.
+        """
+        found: list[ClusterState] = []
+        for product in self.components[number].products:
+            control = product.control.state
+            if cell and cell in product.cells:
+                states = product.cells[cell]
+                states = states.with_rows(dict(islice(states.rows.items(), rows)))
+                found += [join(control, data) for data, _ in states.states(1)]
+            else:
+                found.append(control)
+        return found
+
+    def samples(self, line: TraceLine) -> list[Candidate]:
+        """Return two possible states of the components that a line involves."""
+        return [self.sample(self.route(line).components, end) for end in (0, -1)]
+
+    def sample(self, numbers: Iterable[int], end: int = -1) -> Candidate:
+        """Return a state of some components where the service has done least (0) or most (-1)."""
+        chosen = []
+        for component in map(self.components.__getitem__, numbers):
+            products = sorted(
+                component.products, key=lambda product: product.control.provenance.clock
+            )
+            chosen.append(Component([products[end]], component.model))
+        (product,) = merged(chosen).products
+        cells = [
+            states.with_rows(dict([list(states.rows.items())[end]])).states(1)[0]
+            for states in product.cells.values()
+        ]
+        return with_data(product.control, cells)
+
+
+def _marked(cells: Collection[Cell], states: CellStates) -> CellStates:
+    if next(iter(states.rows))[0].cell not in cells:
+        return states
+    return states.with_rows(
+        {row: states.model.extended(history, LINE_START) for row, history in states.rows.items()}
+    )
+
+
+_NEEDS_SNAPSHOTS = (
+    CaptureStep | events.RestoreCheckpoint | events.QuorumEvent | events.BackupClusterDatabase
+)
+
+_Stage = tuple[FactoredStates, Checks, ClusterState | None]
+"""States, checks to apply to them, and data from other cells that the checks need."""
+
+
+class _Step:
+    """One line: internal steps, the event, internal steps again, and the observation."""
+
+    def __init__(self, states: FactoredStates, line: TraceLine, route: Route) -> None:
+        self._line, self._route = line, route
+        self._seen = seen = line.observed or Observation()
+        self._status = None if line.returned is None else status_number(line.returned)
+        self._with_log = bool(seen.logged)
+        self._before = states.mapped(
+            route.components,
+            lambda component: component.begin_line().closed(with_log=self._with_log),
+        )
+        self._before.needs_snapshots |= bool(seen.stored or seen.logged) or isinstance(
+            line.event, _NEEDS_SNAPSHOTS
+        )
+        self.suspects: set[Cell] = set()
+
+    def accepted(self) -> FactoredStates | None:
+        """Return the states that explain the line, or None."""
+        states = self._after_event(self._status)
+        if self._empty(states):
+            return None
+        states = self._closed(states)
+        for stage in self._stages():
+            states = self._filtered(*stage(states))
+            if self._empty(states):
+                return None
+        return states
+
+    def rejected(self, earlier: Observation | None) -> tuple[FactoredStates, Violation | None]:
+        """Return the nearest states and the violation."""
+        states, line = self._after_event(self._status), self._line
+        violation = None
+        if failing := self._exact(self._empty(states)):
+            states, violation = self._wrong_result(failing[0])
+        else:
+            states = self._closed(states)
+        for stage in self._stages():
+            unfiltered, checks, extra = stage(states)
+            states = self._filtered(unfiltered, checks, extra)
+            found = {
+                number: Diagnosis(unfiltered.components[number], checks[number], line, extra)
+                for number in self._empty(states)
+            }
+            if found and violation is None:
+                _, first = min((found[number].position, number) for number in self._exact(found))
+                violation = found[first].violation(self._before.components[first], earlier)
+            if violation and not states.repairs:
+                return unfiltered, violation
+            states = states.with_components(
+                {number: diagnosis.repaired() for number, diagnosis in found.items()}
+            )
+        return states, violation
+
+    def _wrong_result(self, number: int) -> tuple[FactoredStates, Violation]:
+        every, line = self._after_event(None), self._line
+        if outcomes := [product.control for product in every.components[number].products]:
+            return self._before if has_failed(line) else every, wrong_status(outcomes, line)
+
+        def forced(component: Component) -> Component:
+            return component.with_products(
+                [
+                    with_control(product, happened([product.control], line.event)[0].state)
+                    for product in component.products
+                ]
+            )
+
+        return self._before.mapped([number], forced), impossible(line)
+
+    def _empty(self, states: FactoredStates) -> list[int]:
+        return [
+            number for number in self._route.components if not states.components[number].products
+        ]
+
+    def _exact(self, failing: Collection[int]) -> list[int]:
+        """Return the components whose failure proves a violation; raise if there is none."""
+        components = self._before.components
+        strict = self._before.needs_snapshots or components[0].model.rules.spreads_copies
+        limit = Precision.EXACT if strict else Precision.NO_SNAPSHOTS
+        exact = [number for number in failing if components[number].precision <= limit]
+        worst = max(components, key=lambda number: components[number].precision)
+        if exact == [0] and components[worst].precision > limit:
+            # Component 0 judges parent keys and backups with facts from all the others.
+            raise Inexact(worst)
+        if failing and not exact:
+            raise Inexact(min(failing))
+        return exact
+
+    def _after_event(self, status: int | None) -> FactoredStates:
+        states, event, targets, cell = (
+            self._before,
+            self._line.event,
+            self._route.targets,
+            self._route.cell,
+        )
+        if states.router.is_above_a_root(event):
+            place = place_of(event, states.router.platform)
+            states = _with_parent(states, place)
+            if isinstance(event, events.RegDeleteTree):
+                states = _deleted_below(states, place, event)
+        if cell is not None:
+            return states.mapped(
+                targets, lambda component: component.step_cell(cell, event, status)
+            )
+        lists = None
+        if (
+            isinstance(event, events.ClusterResourceControl)
+            and not control_code(event.code).needs_all_access
+        ):
+            lists = _certain(states, states.layout.cells_of(fold(event.resource)), checkpoint_lists)
+        return states.mapped(targets, lambda component: component.step(event, status, lists))
+
+    def _closed(self, states: FactoredStates) -> FactoredStates:
+        online = seen_online(self._line)
+        return states.mapped(
+            self._route.components,
+            lambda component: component.closed(online, with_log=self._with_log),
+        )
+
+    def _stages(self) -> Iterator[Callable[[FactoredStates], _Stage]]:
+        """Check single cells first: that usually settles the facts that span cells."""
+        if self._route.checks:
+            yield lambda states: (states, self._route.checks, None)
+        if self._route.parents:
+            yield self._parents
+        for name in self._seen.checkpoints:
+            yield partial(self._list, name)
+        if self._seen.backup_files:
+            yield self._backups
+
+    def _parents(self, states: FactoredStates) -> _Stage:
+        seen = Observation(registry=self._route.parents)
+        for place, _ in observed_keys(seen):
+            states = _with_parent(states, place)
+        return states, {0: {None if UNCOVERED in states.layout.coupled else UNCOVERED: seen}}, None
+
+    def _list(self, name: str, states: FactoredStates) -> _Stage:
+        seen = Observation(checkpoints={name: self._seen.checkpoints[name]})
+        lists = _certain(states, states.layout.cells_of(fold(name)), checkpoint_lists)
+        return states, {states.layout.component_of(name): {None: seen}}, lists
+
+    def _backups(self, states: FactoredStates) -> _Stage:
+        parts = [_certain(states, states.layout.cells, backup_contents)]
+        for number in sorted(states.components.keys() - {0}):
+            found = {
+                backup_contents(product.control.state)
+                for product in states.components[number].products
+            }
+            if len(found) > 1:
+                raise LayoutTooFine([0, number])
+            parts += found
+        return (
+            states,
+            {0: {None: Observation(backup_files=self._seen.backup_files)}},
+            reduce(join, parts),
+        )
+
+    def _filtered(
+        self, states: FactoredStates, checks: Checks, extra: ClusterState | None
+    ) -> FactoredStates:
+        changed = {}
+        for number, parts in checks.items():
+            component = states.components[number]
+            products = component.products
+            if None in parts:
+                sight = Sight(
+                    structs.replace(self._line, observed=parts[None]), component.model.rules.reading
+                )
+                products = [
+                    product
+                    for product in products
+                    if not any(
+                        sight.mismatches(
+                            with_data(product.control, [(extra, NO_HISTORY)])
+                            if extra
+                            else product.control
+                        )
+                    )
+                ]
+            kept = []
+            for product in products:
+                cells = {
+                    cell: product.cells[cell].matching(seen) for cell, seen in parts.items() if cell
+                }
+                if wrong := [cell for cell, found in cells.items() if not found.rows]:
+                    self.suspects.update(wrong)
+                else:
+                    kept.append(product.updated(cells))
+            changed[number] = component.with_products(kept)
+        return states.with_components(changed)
+
+
+def _shapes(states: FactoredStates, cell: Cell) -> set[ClusterState]:
+    """Return the states that show the structure of a cell's data."""
+    products = states.components[states.layout.cells[cell]].products
+    if cell in states.layout.coupled:
+        return {product.control.state for product in products}
+    return {shape.state for product in products for shape, _ in product.cells[cell].rows}
+
+
+def _certain(
+    states: FactoredStates, cells: Iterable[Cell], summary: Callable[[ClusterState], ClusterState]
+) -> ClusterState:
+    """Join one summary of each uncoupled cell. A cell with several has to be coupled first."""
+    found = {
+        cell: set(map(summary, _shapes(states, cell)))
+        for cell in cells
+        if cell not in states.layout.coupled
+    }
+    if uncertain := [cell for cell, summaries in found.items() if len(summaries) > 1]:
+        raise LayoutTooFine(couple=uncertain)
+    return reduce(join, chain.from_iterable(found.values()), _NOTHING)
+
+
+_NOTHING: Final = ClusterState(HashTrieMap(), HashTrieMap(), HashTrieMap())
+
+
+def _with_parent(states: FactoredStates, place: Place) -> FactoredStates:
+    """Make `UNCOVERED` show whether a key above a root exists: a restore may have created it."""
+    layout, uncertain = states.layout, []
+
+    def created(state: ClusterState) -> ClusterState:
+        registry = state.nodes[place.owner].registry
+        return (
+            state
+            if find(registry, place.path)
+            else state.with_registry(place.owner, put_key(registry, place.path, EMPTY_KEY))
+        )
+
+    def create(product: Product) -> Product:
+        if UNCOVERED in layout.coupled:
+            return product.updated(
+                {}, replace(product.control, state=created(product.control.state))
+            )
+        return product.updated({UNCOVERED: product.cells[UNCOVERED].changed(created)})
+
+    for cell in layout.cells_below(place.path):
+        exists = {
+            find(state.nodes[place.owner].registry, place.path) is not None
+            for state in _shapes(states, cell)
+        }
+        if exists == {True}:
+            return states.mapped(
+                [0], lambda home: home.with_products([*map(create, home.products)])
+            )
+        if True in exists and not (layout.coupled >= {cell, UNCOVERED} and layout.cells[cell] == 0):
+            uncertain.append(cell)
+    absent = Observation(registry={place.owner: {join_path(place.path): None}})
+    if uncertain and (
+        UNCOVERED in layout.coupled
+        or any(
+            product.cells[UNCOVERED].matching(absent).rows
+            for product in states.components[0].products
+        )
+    ):
+        raise LayoutTooFine(couple=[UNCOVERED, *uncertain])
+    return states
+
+
+def _deleted_below(states: FactoredStates, place: Place, event: AnyEvent) -> FactoredStates:
+    """Apply the deletion of a key to every cell below it."""
+    layout = states.layout
+    cells = layout.cells_below(place.path)
+    coupled = {layout.cells[cell] for cell in cells if cell in layout.coupled}
+    states = states.mapped(
+        {layout.cells[cell] for cell in cells}, lambda component: component.step_cells(cells, event)
+    )
+    # The caller applies it to the control state that has `UNCOVERED`.
+    coupled -= {0} if UNCOVERED in layout.coupled else set()
+    return states.mapped(coupled, lambda component: component.step(event, None))

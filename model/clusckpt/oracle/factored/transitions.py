@@ -1,0 +1,231 @@
+"""Cached steps of the reference model on control states and on the shapes of cells."""
+
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, replace
+from enum import IntEnum
+from functools import lru_cache
+from itertools import islice
+from operator import itemgetter
+from typing import Any, Final
+from weakref import WeakValueDictionary
+
+from msgspec import Struct, structs
+
+from clusckpt.core.connected import connected
+from clusckpt.core.names import Folded, FoldedPath, join_path
+from clusckpt.core.registry import RegistryKey
+from clusckpt.core.rules import Change, Move, Part, Rulebook
+from clusckpt.core.state import CheckpointName, ClusterState
+from clusckpt.core.steps import Outcome, internal_events
+from clusckpt.core.steps.internal import CaptureStep
+from clusckpt.oracle.candidates import LARGEST_SET, sorted_outcomes
+from clusckpt.oracle.factored.history import DATA, History, extended
+from clusckpt.oracle.factored.layout import Cell, LayoutTooFine, checkpoint_id
+from clusckpt.oracle.factored.projection import cell_data, control_state, join
+from clusckpt.oracle.factored.shapes import Place, Shape, as_tree, number_in, numbered
+from clusckpt.oracle.factored.versions import Tree
+from clusckpt_spec.api.status import Status
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.events import AnyEvent, InternalEvent
+from clusckpt_spec.register.record import RuleID
+
+CACHE_SIZE: Final = 1 << 16
+"""Entries per cache, which bounds memory on long traces."""
+
+Row = tuple[Shape, tuple[Tree, ...]]
+"""A state of a cell: its shape, and the tree for each number."""
+
+
+class Precision(IntEnum):
+    """How much of a component's state set is kept. It drops one level at each overflow."""
+
+    EXACT = 0
+    NO_SNAPSHOTS = 1
+    """Captures take one step. This is still exact if no line depends on when a copy was stored."""
+    SAMPLED = 2
+    """A few states. They can show that a trace conforms, but not that it violates a rule."""
+
+
+@dataclass(eq=False)
+class Context:
+    """The control state that a cell runs in. Contexts are interned."""
+
+    state: ClusterState
+    resources: frozenset[Folded]
+
+
+class Label(Struct, frozen=True, cache_hash=True):
+    """What an outcome in a cell means for the control state."""
+
+    status: Status
+    control: Context
+    rule: RuleID
+    list_changes: tuple[Change, ...]
+
+
+class Edge(Struct, frozen=True):
+    """An outcome on a shape. `select` picks the new shape's trees from the old one's."""
+
+    shape: Shape
+    select: Callable[[tuple[Tree, ...]], tuple[Tree, ...]]
+    changes: History
+    label: Label
+
+
+class Transitions:
+    """The caches for one rulebook."""
+
+    def __init__(self, rules: Rulebook) -> None:
+        """Start with empty caches."""
+        self.rules = rules
+        self._shapes: WeakValueDictionary[object, Shape] = WeakValueDictionary()
+        self._contexts: WeakValueDictionary[object, Context] = WeakValueDictionary()
+        cached = lru_cache(CACHE_SIZE)
+        # Equal values become one object, so that cache lookups need no deep comparison.
+        self._intern: Callable[[Any], Any] = cached(lambda value: value)
+        self.extended: Callable[[History, History], History] = cached(
+            lambda history, more: self._intern(extended(history, more))
+        )
+        self.control_outcomes = lru_cache(LARGEST_SET)(self._control_outcomes)
+        self.control_events = lru_cache(LARGEST_SET)(self._control_events)
+        self.control = lru_cache(LARGEST_SET)(self._control)
+        self.context = lru_cache(LARGEST_SET)(self._context)
+        self.edges = lru_cache(CACHE_SIZE)(self._edges)
+        self.write_edges = lru_cache(CACHE_SIZE)(self._write_edges)
+        self.internal_edges = lru_cache(CACHE_SIZE)(self._internal_edges)
+        self.relaxed = lru_cache(CACHE_SIZE)(self._relaxed)
+        self.locate = lru_cache(CACHE_SIZE)(Shape.locate)
+        self._renumbered = lru_cache(CACHE_SIZE)(self._renumber)
+        self._joined = lru_cache(16)(lambda context, shape: join(context.state, shape.state))
+
+    def row(self, data: ClusterState, cell: Cell) -> tuple[Shape, tuple[RegistryKey, ...]]:
+        """Convert the data of a cell to a row."""
+        state, trees = numbered(data, cell)
+        return self._shapes.setdefault((cell, state), Shape(cell, state)), trees
+
+    def substituted(self, row: Row, substitution: Mapping[Tree, Tree]) -> Row:
+        """Replace trees in a row. Trees that become equal get one number."""
+        shape, old = row
+        trees = tuple([substitution.get(tree, tree) for tree in old])
+        if len(set(trees)) == len(trees):
+            return shape, trees
+        shape, select = self._renumbered(shape, tuple(map(trees.index, trees)))
+        return shape, select(trees)
+
+    def _renumber(self, shape: Shape, numbers: tuple[int, ...]) -> tuple[Shape, Callable[..., Any]]:
+        merged, trees = self.row(shape.filled([*map(as_tree, numbers)]), shape.cell)
+        return merged, _selector(trees)
+
+    def _control_outcomes(self, state: ClusterState, event: AnyEvent) -> list[Outcome]:
+        return [
+            replace(outcome, state=self._intern(outcome.state))
+            for outcome in sorted_outcomes(state, event, self.rules)
+        ]
+
+    def _control_events(self, state: ClusterState) -> list[InternalEvent]:
+        return list(internal_events(state, self.rules))
+
+    def _control(self, state: ClusterState, names: frozenset[Folded]) -> Context:
+        return self._interned_context(control_state(state, names), names)
+
+    def _interned_context(self, state: ClusterState, names: frozenset[Folded]) -> Context:
+        return self._contexts.setdefault((state, names), Context(state, names))
+
+    def _context(self, state: ClusterState, names: frozenset[Folded] | None) -> Context:
+        """Return the part of a control state that some resources depend on; all of it for None."""
+        versions = [state.resources, *(backup.resources for backup in state.backups.values())]
+        resources = [item for version in versions for item in version.items()]
+        # A coupled checkpoint can fail an online part-way through the restores of other cells.
+        if names is None or (names and any(resource.checkpoints for _, resource in resources)):
+            return self._interned_context(state, frozenset(name for name, _ in resources))
+        ties = [(name, other) for name, resource in resources for other in resource.dependencies]
+        return self._control(
+            state, names.union(*(tied for tied in connected(ties) if tied & names))
+        )
+
+    def outcomes(
+        self, state: ClusterState, cell: Cell, context: Context, event: AnyEvent
+    ) -> Iterator[tuple[Shape, tuple[RegistryKey, ...], History, Label]]:
+        """Run an event on a cell that is joined with its context.
+
+        Raises:
+            LayoutTooFine: if a restore in the cell fails its resource.
+        """
+        for outcome in sorted_outcomes(state, event, self.rules):
+            if any(self._is_fatal(move, cell) for move in outcome.moves):
+                raise LayoutTooFine(couple=[cell])
+            lists = tuple(change for change in outcome.changes if change.part is Part.LIST)
+            data = tuple(change for change in outcome.changes if change.part in DATA)
+            control = (
+                context
+                if isinstance(event, _DATA_ONLY)
+                else self._control(outcome.state, context.resources)
+            )
+            label = Label(outcome.status, control, outcome.rule, lists)
+            yield (
+                *self.row(cell_data(outcome.state, cell), cell),
+                self._intern(History(data)),
+                self._intern(label),
+            )
+
+    def _is_fatal(self, move: Move, cell: Cell) -> bool:
+        match move:
+            case Move("miss_copy" | "fail_restore", (str(resource), CheckpointName() as name, *_)):
+                is_survived = move.action == "fail_restore" and self.rules.survives_failures
+                return not is_survived and checkpoint_id(resource, name.folded) in cell.checkpoints
+            case _:
+                return False
+
+    def _edges(self, shape: Shape, context: Context, event: AnyEvent) -> list[Edge]:
+        """Return the outcomes of an event that does not look inside trees."""
+        found = self.outcomes(self._joined(context, shape), shape.cell, context, event)
+        return [
+            Edge(after, _selector(trees), changes, label) for after, trees, changes, label in found
+        ]
+
+    def _write_edges(
+        self, shape: Shape, context: Context, top: Place, number: int, keys: tuple[FoldedPath, ...]
+    ) -> Edge:
+        """Return the outcome of writes to `keys` that give the tree at `top` another number."""
+        event = events.RegSetValueEx(top.owner, join_path(top.path), "", number)
+        (edge,) = self.edges(shape, context, event)
+        changes = edge.changes.changes
+        written = [structs.replace(change, where=key) for change in changes[:1] for key in keys]
+        return structs.replace(edge, changes=self._intern(History((*written, *changes[1:]))))
+
+    def _internal_edges(self, shape: Shape, context: Context, precision: Precision) -> list[Edge]:
+        """Return the restores and captures that the cluster service can do next in a cell."""
+        edges = (
+            edge
+            for event in internal_events(self._joined(context, shape), self.rules)
+            if isinstance(event, CaptureStep | events.RestoreCheckpoint)
+            if checkpoint_id(event.resource, event.checkpoint) in shape.cell.checkpoints
+            if precision is Precision.EXACT or not isinstance(event, events.TakeSnapshot)
+            for edge in self._edges(shape, context, event)
+        )
+        if precision is Precision.SAMPLED:
+            return list(islice((edge for edge in edges if edge.shape is not shape), 1))
+        return list(edges)
+
+    def _relaxed(self, shape: Shape) -> Shape:
+        """Return the shape with required captures made optional; it can do all that `shape` can."""
+        state = shape.state
+        for name, resource in shape.state.resources.items():
+            optional = resource.dirty | resource.doubtful
+            state = state.with_resource(
+                name, replace(resource, dirty=frozenset(), doubtful=optional)
+            )
+        return self.row(state, shape.cell)[0]
+
+
+transitions_for = lru_cache(maxsize=8)(Transitions)
+"""Shared caches: minimization and conformance runs follow many similar traces."""
+
+_DATA_ONLY = CaptureStep | events.RegistryWrite
+
+
+def _selector(trees: Sequence[RegistryKey]) -> Callable[..., Any]:
+    numbers = [number_in(tree) or 0 for tree in trees]
+    if len(numbers) > 1:
+        return itemgetter(*numbers)
+    return itemgetter(slice(numbers[0], numbers[0] + 1) if numbers else slice(0))

@@ -1,0 +1,74 @@
+"""Symbolic trees for a burst of writes.
+
+After n unobserved writes, the stored copy can be any version of the tree and the snapshot any later
+one. Two variables, `earlier < later`, stand for all those pairs until an observation narrows them.
+"""
+
+from bisect import bisect_left, bisect_right
+from collections import defaultdict
+from collections.abc import Sequence
+from dataclasses import dataclass
+from typing import Final
+
+from msgspec import Struct
+
+from clusckpt.core.registry import RegistryKey
+
+
+@dataclass(frozen=True, eq=False, slots=True)
+class _Versions:
+    """The successive versions of one tree; compared by identity, which takes constant time."""
+
+    trees: Sequence[RegistryKey]
+
+
+class Version(Struct, frozen=True, cache_hash=True):
+    """One of the two variables. Every index that it allows has a partner in the other variable."""
+
+    versions: _Versions
+    earlier: Sequence[int]
+    later: Sequence[int]
+    is_later: bool
+
+    def options(self) -> list[tuple[int, RegistryKey]]:
+        """Return the possible trees with their indexes, oldest first."""
+        trees = self.versions.trees
+        return [(index, trees[index]) for index in (self.later if self.is_later else self.earlier)]
+
+    def narrowed(self, indexes: tuple[int, ...]) -> "dict[Tree, Tree]":
+        """Return the substitution that limits this variable to some of its options."""
+        earlier, later = self.earlier, self.later
+        if self.is_later:
+            earlier, later = earlier[: bisect_left(earlier, indexes[-1])], indexes
+        else:
+            earlier, later = indexes, later[bisect_right(later, indexes[0]) :]
+        substitution: dict[Tree, Tree] = {
+            Version(self.versions, self.earlier, self.later, is_later): Version(
+                self.versions, earlier, later, is_later
+            )
+            for is_later in (False, True)
+        }
+        first = self.versions.trees[indexes[0]]
+        if all(self.versions.trees[index] == first for index in indexes[1:]):
+            substitution[self] = first
+        return substitution
+
+    def cases(self) -> "list[dict[Tree, Tree]]":
+        """Return one substitution for each distinct tree that this variable can be."""
+        by_tree = defaultdict(list)
+        for index, tree in self.options():
+            by_tree[tree].append(index)
+        return [self.narrowed(tuple(indexes)) for indexes in by_tree.values()]
+
+
+Tree = RegistryKey | Version
+
+_WRITES: Final = 3
+
+
+def summarized(trees: Sequence[RegistryKey]) -> Sequence[Tree]:
+    """Return at most three writes that lead to the same states as writing each tree in turn."""
+    if len(trees) <= _WRITES:
+        return trees
+    pair = _Versions(trees), range(len(trees) - 2), range(1, len(trees) - 1)
+    return Version(*pair, is_later=False), Version(*pair, is_later=True), trees[-1]

@@ -1,0 +1,64 @@
+"""What a follower needs from a set of possible states, and the explicit implementation."""
+
+from dataclasses import dataclass, replace
+from typing import Protocol, Self, TypeVar
+
+from clusckpt.core.rules import Rulebook
+from clusckpt.oracle.candidates import Candidate
+from clusckpt.oracle.line import followed
+from clusckpt.oracle.search_mode import SearchMode
+from clusckpt.oracle.verdict import Violation
+from clusckpt_spec.formats.trace import Observation, TraceLine
+
+
+class StateSet(Protocol):
+    """An immutable set of possible states."""
+
+    @property
+    def breadth(self) -> int:
+        """A measure of the work that one more line takes."""
+
+    def after(
+        self, line: TraceLine, earlier: Observation | None = None
+    ) -> tuple[Self, Violation | None]:
+        """Return the states after a line; if there are none, the nearest ones and the violation."""
+
+    def union(self, other: Self) -> Self:
+        """Return the states that are in either set."""
+
+    def samples(self, line: TraceLine, /) -> list[Candidate]:
+        """Return some of the states, complete in everything that a line mentions."""
+
+
+States = TypeVar("States", bound=StateSet)
+
+
+@dataclass(frozen=True, slots=True)
+class ExplicitStates:
+    """A plain list of states: the reference that the factored form is tested against."""
+
+    candidates: list[Candidate]
+    rules: Rulebook
+    mode: SearchMode
+
+    @property
+    def breadth(self) -> int:
+        """The number of states."""
+        return len(self.candidates)
+
+    def after(
+        self, line: TraceLine, earlier: Observation | None = None
+    ) -> tuple[Self, Violation | None]:
+        """Return the states after a line; if there are none, the nearest ones and the violation."""
+        found, violation = followed(self.candidates, line, self.rules, self.mode, earlier)
+        return replace(self, candidates=found), violation
+
+    def union(self, other: Self) -> Self:
+        """Return the states that are in either set."""
+        known = {candidate.state for candidate in self.candidates}
+        more = [candidate for candidate in other.candidates if candidate.state not in known]
+        return replace(self, candidates=self.candidates + more)
+
+    def samples(self, _line: TraceLine, /) -> list[Candidate]:
+        """Return all states."""
+        return self.candidates

@@ -1,0 +1,125 @@
+"""The factored follower agrees with the reference follower, which lists every state."""
+
+from dataclasses import replace
+from itertools import product
+from unittest.mock import patch
+
+import pytest
+from hypothesis import assume, given, settings
+from hypothesis import strategies as st
+from msgspec import structs
+from rpds import HashTrieMap
+
+from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind
+from clusckpt.core.rules import rulebook
+from clusckpt.core.steps.elementary import rested
+from clusckpt.oracle import candidates
+from clusckpt.oracle.evidence import with_choice
+from clusckpt.oracle.factored import FactoredFollower, cell
+from clusckpt.oracle.factored.regrouping import merged, with_data
+from clusckpt.oracle.replay import Follower
+from clusckpt.testkit.conformance.session import of_products
+from clusckpt_spec.ambiguities import AMBIGUITIES
+from clusckpt_spec.formats.events import CaptureDelayPasses
+from clusckpt_spec.formats.trace import TraceLine
+from clusckpt_spec.readings import READINGS
+from tests.oracle.factored.traces import random_trace
+
+randoms = st.randoms(use_true_random=True)
+
+
+@pytest.fixture(autouse=True, scope="module")
+def _small_reference():
+    """The reference takes seconds to reach its usual limit."""
+    with patch.object(candidates, "LARGEST_SET", 300):
+        yield
+
+
+def relaxed(state):
+    """Erase what the factored form may drop: whether a capture is required, flags in backups."""
+    for name, resource in state.resources.items():
+        changed = resource.dirty | resource.doubtful
+        state = state.with_resource(name, replace(resource, dirty=frozenset(), doubtful=changed))
+    for path, backup in state.backups.items():
+        resources = {name: rested(old, old.state) for name, old in backup.resources.items()}
+        state = replace(
+            state,
+            backups=state.backups.insert(path, replace(backup, resources=HashTrieMap(resources))),
+        )
+    return state
+
+
+def every_state(states):
+    """Multiply out the factored form."""
+    return {
+        relaxed(with_data(factors.control, chosen).state)
+        for factors in merged([part.closed() for part in states.components.values()]).products
+        for chosen in product(*(rows.states() for rows in factors.cells.values()))
+    }
+
+
+def random_rules(random, name):
+    """A shipped reading, as it is, as it applies to products, or with one other choice."""
+    ambiguity = random.choice(list(AMBIGUITIES.values()))
+    other = with_choice(READINGS[name], ambiguity.id, random.choice(ambiguity.choices).name)
+    return random.choice([rulebook(READINGS[name]), of_products(READINGS[name]), rulebook(other)])
+
+
+def compare(header, lines, rules):
+    """Assert equal verdicts, and equal states after the lines that the reference accepts."""
+    reference = Follower(header, rules).follow_all(lines)
+    found = FactoredFollower(header, rules, goes_on=True).follow_all(lines)
+    accepted = lines[: reference.explained]
+    plain, factored = Follower(header, rules), FactoredFollower(header, rules)
+
+    if reference.kind is VerdictKind.UNDECIDED:
+        assert found.explained >= reference.explained
+        return reference, found
+    assert (found.kind, found.explained) == (reference.kind, reference.explained)
+    assert factored.follow_all(accepted) == plain.follow_all(accepted)
+    with patch.object(candidates, "LARGEST_SET", 4096):
+        expected = {relaxed(known.state) for known in candidates.closed(plain.candidates, rules)}
+    assert factored.inspect(every_state, TraceLine(0, CaptureDelayPasses())) == expected
+    return reference, found
+
+
+@pytest.mark.parametrize("name", READINGS)
+@settings(max_examples=30)
+@given(random=randoms)
+def test_same_states_and_verdict(name, random):
+    """Factoring neither loses a state nor adds one."""
+    rules = random_rules(random, name)
+    compare(*random_trace(random, rules), rules)
+
+
+@settings(max_examples=25)
+@given(random=randoms)
+def test_same_verdict_with_clock_skew(random):
+    """Lines of unknown order are tried in every order."""
+    rules = WINDOWS_OBSERVED_RULES
+    header, lines = random_trace(random, rules, 6)
+    header = structs.replace(header, skew=1.0)
+    lines = [
+        structs.replace(line, at=line.number // 2 * 5.0, clock=random.choice(("N1", "N2")))
+        for line in lines
+    ]
+    reference = Follower(header, rules).follow_all(lines)
+    assume(reference.kind is not VerdictKind.UNDECIDED)
+    found = FactoredFollower(header, rules).follow_all(lines)
+
+    assert (found.kind, found.explained) == (reference.kind, reference.explained)
+
+
+@settings(max_examples=60)
+@given(random=randoms, limit=st.sampled_from([2, 4, 8]))
+def test_a_lower_precision_never_gives_a_wrong_verdict(random, limit):
+    """Past the state limit the verdict is the exact one, or undecided."""
+    header, lines = random_trace(random, WINDOWS_OBSERVED_RULES)
+    exact = FactoredFollower(header, WINDOWS_OBSERVED_RULES).follow_all(lines)
+    with patch.multiple(cell, MAX_ROWS=limit, SAMPLE_ROWS=2):
+        found = FactoredFollower(header, WINDOWS_OBSERVED_RULES).follow_all(lines)
+
+    assert VerdictKind.UNDECIDED in {found.kind, exact.kind} or (found.kind, found.explained) == (
+        exact.kind,
+        exact.explained,
+    )

@@ -1,0 +1,121 @@
+"""Clusters with many roots, bursts of writes and asynchronous capture are decided."""
+
+from pathlib import Path
+
+import pytest
+from typer.testing import CliRunner
+
+from clusckpt import WINDOWS_OBSERVED_RULES, load_trace, replay
+from clusckpt.cli.app import app
+from clusckpt.oracle.factored.transitions import transitions_for
+from clusckpt_spec.formats import events
+from tests.benchmarks.width import WORKLOADS, save, through_plugin, wide_trace
+from tests.oracle.factored.clusters import header, line
+
+KIT = Path(__file__).parents[2] / "data" / "kit"
+KEY = "S\\A"
+
+
+def check(path):
+    """Run the command and return its output on one line."""
+    return " ".join(CliRunner().invoke(app, ["check", str(path)]).stdout.split())
+
+
+def verdict(*lines):
+    """Judge lines about one online resource."""
+    lines = line(events.OnlineClusterResource("A"), 0), *lines
+    return replay(header(), lines, WINDOWS_OBSERVED_RULES).kind.value
+
+
+def writes(values):
+    """Unobserved writes on the owner."""
+    return [line(events.RegSetValueEx("N1", KEY, "v", value)) for value in values]
+
+
+def stored(value):
+    """An observation of the stored copy."""
+    return line(events.RegCloseKey("N2", KEY), stored={"A": {KEY: {KEY: {"v": value}}}})
+
+
+@pytest.mark.parametrize(
+    ("name", "expected"),
+    [
+        ("14-roots-wrong-value", "violates"),
+        ("4-instances-wrong-value", "violates"),
+        ("only-63-roots-watched", "violates CKPT-CAPTURE-ONLINE"),
+        ("honest-capture-in-flight", "conforms"),
+        ("debounce-drops-last-write", "violates CKPT-CAPTURE-ONLINE"),
+        ("watches-wrong-view", "violates"),
+        ("backup-keeps-old-files", "violates"),
+        ("dependent-starts-first", "violates"),
+    ],
+)
+def test_traces_of_other_implementations(name, expected):
+    """Each gets its verdict, and a violation is in the last line."""
+    path = KIT / f"{name}.jsonl"
+    output = check(path)
+
+    assert output.startswith(expected)
+    assert (f".jsonl:{load_trace(path).lines[-1].number} " in output) == (expected != "conforms")
+
+
+def test_the_explanation_comes_from_an_accepted_run():
+    """The write landed while the online was pending; no restore failed."""
+    output = check(KIT / "43-old-value-conforms.jsonl")
+
+    assert output.startswith("conforms")
+    assert "still starting" in output
+    assert "could not write" not in output
+
+
+@pytest.mark.parametrize("workload", WORKLOADS)
+@pytest.mark.parametrize("legal", [True, False])
+def test_the_plugin_decides_wide_traces(tmp_path, workload, legal):
+    """The product of these roots' states would have millions of elements."""
+    trace = load_trace(save(tmp_path / "t.jsonl", wide_trace(2, 12, workload, legal=legal)))
+
+    assert through_plugin(trace) == (0 if legal else 1)
+
+
+def test_model_steps_grow_linearly(tmp_path):
+    """Four times the roots take at most four times the steps of the model."""
+    steps = []
+    for roots in (4, 16):
+        transitions_for.cache_clear()
+        through_plugin(load_trace(save(tmp_path / "t.jsonl", wide_trace(1, roots, "crashes"))))
+        steps.append(transitions_for(WINDOWS_OBSERVED_RULES).edges.cache_info().misses)
+
+    assert steps[0] < steps[1] <= 4 * steps[0]
+
+
+@pytest.mark.parametrize("legal", [True, False])
+def test_overlapping_roots_are_named(tmp_path, legal):
+    """Past the state limit a legal run can still be found, but a violation cannot be shown."""
+    lines = wide_trace(1, 14, "moves", legal=legal)
+    lines[0]["cluster"]["resources"][0]["registry_checkpoints"].append({"key": "Software\\App0"})
+    output = check(save(tmp_path / "t.jsonl", lines))
+
+    assert output.startswith("conforms" if legal else "undecided")
+    assert legal or "the roots Software\\App0, Software\\App0\\K0" in output
+
+
+@pytest.mark.parametrize(
+    ("value", "expected"), [(0, "conforms"), (7, "conforms"), (9999, "violates")]
+)
+def test_a_crash_after_a_long_burst(value, expected):
+    """Any version may come back, however old, and no other value."""
+    crash = line(
+        events.NodeCrash("N1"), states={"A": "Online"}, registry={"N2": {KEY: {"v": value}}}
+    )
+
+    assert verdict(*writes(range(1, 5000)), crash) == expected
+
+
+@pytest.mark.rule("CKPT-CAPTURE-ONLINE")
+@pytest.mark.parametrize(
+    ("copies", "expected"),
+    [((3, 5, 9), "conforms"), ((5, 3), "violates"), ((9, 8), "violates"), ((3, 5, 7), "violates")],
+)
+def test_copies_advance_with_one_snapshot_in_flight(copies, expected):
+    """A late store never overwrites a newer copy, and there is no queue of snapshots."""
+    assert verdict(*writes(range(1, 10)), *map(stored, copies)) == expected
