@@ -81,6 +81,7 @@ folder = pathlib.Path(sys.argv[sys.argv.index(option) + 1])
 def zipped(folder: Path, python: str) -> "subprocess.CompletedProcess[str]":
     """Make the zip for a machine without a network, where pip only says what it was asked."""
     (folder / "pip").mkdir()
+    (folder / "pip" / "__init__.py").touch()  # or an installed pip would be found first
     (folder / "pip" / "__main__.py").write_text(PIP, encoding="utf-8")
     command = [sys.executable, REPOSITORY / ".ci" / "offline.py", "--python", python]
     return subprocess.run(  # noqa: S603 - our own command

@@ -16,7 +16,6 @@ from clusckpt.cli.app import app
 from clusckpt.cli.prove import exit_status
 from clusckpt.cli.rules import UNEXPLAINED
 from clusckpt.design.advice import EVERY_ADVICE
-from clusckpt.oracle import candidates
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.register import RULES
 from tests.commands import run
@@ -201,7 +200,7 @@ def test_check_in_json_under_every_reading() -> None:
 
 def test_check_can_be_undecided(monkeypatch: pytest.MonkeyPatch) -> None:
     """What could not be followed has status 3, and says what would decide."""
-    monkeypatch.setattr(candidates, "LARGEST_SET", 0)
+    monkeypatch.setattr("clusckpt.oracle.factored.component.MAX_PRODUCTS", 0)
     result = _run("check", "--reading", "live-pair", NOT_A_PAIR)
 
     assert result.exit_code == 3

@@ -15,7 +15,7 @@ from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Step, action
 from clusckpt_spec.system.progress import captured_in_the_end, comes
 from clusckpt_spec.system.state import State
-from clusckpt_spec.system.symbols import unbounded
+from clusckpt_spec.system.symbols import bound, unbounded
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term
 
@@ -56,7 +56,9 @@ def forgets(s: State, resource: Term, root: Term) -> Step:
     def kept(r: Term, p: Term) -> Term:
         return z3.And(s.dirty(r, p), z3.Not(z3.And(r == resource, p == root)))
 
-    return Step(z3.BoolVal(val=True), s.updated(dirty=kept))
+    # One resource and one key: the solver finds a counterexample of this size at once.
+    r, p = *bound(s, "resource", "r"), *bound(s, "key", "p")
+    return Step(z3.ForAll([r, p], z3.And(r == resource, p == root)), s.updated(dirty=kept))
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")

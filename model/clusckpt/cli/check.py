@@ -225,7 +225,8 @@ def checked(
         return judged
     # What was observed is settled, whatever a document leaves open.
     settled = () if by_all else WINDOWS_OBSERVED.reasons
-    minimized = judged.slice.trace if judged.slice else None
+    # Not the slice itself: it lacks events that matter only under another choice.
+    minimized = judged.slice.related if judged.slice else None
     judgement = with_open_choices(
         judgement, trace.header, trace.lines, deciding, settled, minimized
     )

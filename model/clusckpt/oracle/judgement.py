@@ -6,7 +6,7 @@ from enum import StrEnum
 from typing import Final
 
 from clusckpt.core.rules import rulebook
-from clusckpt.oracle.underspecified import OpenChoice, open_choices, reports_on
+from clusckpt.oracle.underspecified import MOST_LINES, OpenChoice, open_choices, reports_on
 from clusckpt.oracle.verdict import Report, VerdictKind
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.trace import Header, Trace, TraceLine
@@ -158,6 +158,8 @@ def with_open_choices(
     if judgement.kind is not JudgementKind.VIOLATES:
         return judgement
     explained = {name: report.explained for name, report in judgement.reports.items()}
+    if max(explained.get(reading.name, 0) for reading in readings) >= MOST_LINES:
+        return replace(judgement, all_tried=False)
     likeliest = sorted(readings, key=lambda one: -explained.get(one.name, 0))
     found = open_choices(header, lines, likeliest, settled, minimized)
     return replace(judgement, open_choices=found.found, all_tried=found.is_complete)

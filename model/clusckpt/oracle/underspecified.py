@@ -5,14 +5,14 @@ once a single choice is made otherwise, then it breaks no document: it is unspec
 """
 
 from collections.abc import Container, Iterable, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from itertools import islice
 from typing import Final
 
 from clusckpt.core.rules import Rulebook, rulebook
 from clusckpt.oracle.clock_skew import skew_windows
 from clusckpt.oracle.evidence import asking, with_choice
-from clusckpt.oracle.factored import FactoredFollower, replay
+from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.verdict import Report, VerdictKind
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.events import ClusterResourceControl
@@ -114,7 +114,7 @@ def open_choices(
                 continue
             other = with_choice(reading, open_choice.ambiguity, open_choice.choice)
             for tried in (short, trace) if minimized else (trace,):
-                report = replay(tried.header, tried.lines, rulebook(other))
+                report = _trial(tried, other)
                 work += report.explained + 1 + width(tried.header, tried.lines) * LINES_PER_ROOT
                 is_complete &= report.kind is not VerdictKind.UNDECIDED
                 if report.kind is not VerdictKind.CONFORMS:
@@ -127,6 +127,22 @@ def open_choices(
         if found:
             return OpenChoices(tuple(found))
     return OpenChoices(is_complete=is_complete)
+
+
+MAX_TRIAL_STATES: Final = 20_000
+"""A trial ends undecided after this many states, summed over its lines."""
+
+
+def _trial(trace: Trace, reading: Reading) -> Report:
+    follower, states = FactoredFollower(trace.header, rulebook(reading)), 0
+    for window in skew_windows(trace.lines, trace.header.skew):
+        follower.follow_window(window)
+        if follower.has_ended:
+            break
+        states += follower.breadth
+        if states > MAX_TRIAL_STATES:
+            return replace(follower.report(), kind=VerdictKind.UNDECIDED)
+    return follower.report()
 
 
 def next_to(reading: Reading, header: Header, trace: Sequence[TraceLine]) -> Iterator[OpenChoice]:

@@ -174,6 +174,7 @@ class Slice:
         violation: what its last line breaks.
         trials: how many replays it took.
         is_shortest: whether nothing of it can be spared; not if as much was tried as may be.
+        related: for a wide trace, every line about the roots that the violation involves.
     """
 
     trace: Trace
@@ -181,6 +182,7 @@ class Slice:
     violation: Violation
     trials: int
     is_shortest: bool
+    related: Trace | None = None
 
     @property
     def sentences(self) -> Iterator[tuple[int, str]]:

@@ -119,3 +119,19 @@ def test_a_crash_after_a_long_burst(value, expected):
 def test_copies_advance_with_one_snapshot_in_flight(copies, expected):
     """A late store never overwrites a newer copy, and there is no queue of snapshots."""
     assert verdict(*writes(range(1, 10)), *map(stored, copies)) == expected
+
+
+@pytest.mark.parametrize("roots", [1, 9])
+def test_open_choices_see_events_that_the_slice_drops(tmp_path, roots):
+    """The new key matters only if the leading backslash is stripped (A7)."""
+    start = wide_trace(1, roots, "moves")[:2]
+    add = {
+        "call": "ClusterResourceControl",
+        "resource": "R0",
+        "code": "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT",
+        "input": "\\Software\\New",
+        "returned": 0,
+    }
+    create = {"call": "RegCreateKeyEx", "node": "N1", "key": "Software\\New"}
+
+    assert check(save(tmp_path / "t.jsonl", [*start, create, add])).startswith("unspecified")

@@ -163,11 +163,8 @@ def initial_layout(state: ClusterState) -> Layout:
     return layout
 
 
-def couples_all_cells(rules: Rulebook) -> bool:
-    """Whether the reading ties disjoint roots of a resource together. No shipped reading does."""
-    return (
-        rules.leaves_keys_out
-        or not rules.chooses(AmbiguityID.A15, "unordered")
-        or rules.chooses(AmbiguityID.A26, "all-or-nothing")
-        or rules.chooses(AmbiguityID.A42, "two-steps")
+def couples_roots(rules: Rulebook, checkpoints: int) -> bool:
+    """Whether a reading ties the checkpoints of a resource to each other, or to their contents."""
+    return rules.leaves_keys_out or (
+        checkpoints > 1 and rules.chooses(AmbiguityID.A26, "all-or-nothing")
     )

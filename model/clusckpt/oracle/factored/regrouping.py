@@ -22,7 +22,7 @@ from clusckpt.oracle.factored.layout import (
     Layout,
     LayoutTooFine,
     checkpoint_id,
-    couples_all_cells,
+    couples_roots,
     union_of,
 )
 from clusckpt.oracle.factored.projection import (
@@ -57,7 +57,10 @@ def initial_components(
         components[number] = Component(
             [Product(Candidate(control, NO_PROVENANCE), cells[number])], model
         )
-        if number and couples_all_cells(model.rules):
+        if any(
+            couples_roots(model.rules, len(state.resources[name].checkpoints))
+            for name in resources[number]
+        ):
             components[number] = _coupled(components[number], list(cells[number]))
             layout.coupled.update(cells[number])
     return components
@@ -213,9 +216,7 @@ class Regrouping:
         if new and self._uncovered:
             cell = union_of([new, *self._replaced])
             self._carve(cell, *self._uncovered)
-            if couples_all_cells(components[number].model.rules) or layout.coupled.intersection(
-                self._replaced
-            ):
+            if layout.coupled.intersection(self._replaced):
                 couple = [cell]
         if couple:
             components[number] = _coupled(components[number], couple)

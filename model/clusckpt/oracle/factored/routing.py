@@ -21,6 +21,7 @@ from clusckpt.oracle.factored.layout import (
     Layout,
     LayoutTooFine,
     checkpoint_id,
+    couples_roots,
     single_cell,
     union_of,
 )
@@ -97,6 +98,11 @@ class Router:
             return layout.by_checkpoint.get(checkpoint_id(event.resource, event.checkpoint))
         if isinstance(event, events.ClusterResourceControl):
             return self._cell_of_code(event)
+        if isinstance(event, events.DeleteClusterResource) and self._rules.chooses(
+            AmbiguityID.A42, "two-steps"
+        ):
+            # All of the resource's copies are dropped together, in a later step.
+            self._require_coupled(layout.cells_of(fold(event.resource)))
         return None
 
     def _cell_of_code(self, event: events.ClusterResourceControl) -> Cell | None:
@@ -121,8 +127,13 @@ class Router:
             needed = union_of([single_cell(resource, name, root) for root in roots])
             if cell is None or union_of([cell, needed]) != cell:
                 raise LayoutTooFine([layout.resources[resource]], new_cell=needed)
-            limit = self._rules.reading.product.most_checkpoints
-            if limit is not None and len(layout.checkpoints_of[resource]) > limit:
+            rules, count = self._rules, len(layout.checkpoints_of[resource])
+            is_full = count > (rules.reading.product.most_checkpoints or count)
+            if (
+                is_full
+                or couples_roots(rules, count)
+                or not rules.chooses(AmbiguityID.A15, "unordered")
+            ):
                 self._require_coupled(layout.cells_of(resource))
         return cell
 

@@ -310,7 +310,7 @@ def _only_list_changed(
     """
     was, now = before.resources[name], after.resources[name]
     changed = {*was.checkpoints} ^ {*now.checkpoints}
-    under_way = {kind: getattr(was, kind) for kind in UNDER_WAY}
+    under_way = {kind: getattr(was, kind) for kind in (*UNDER_WAY, "snapshots")}
     copies = after.copies
     for one in changed:
         copies = copies.discard((name, one))

@@ -30,7 +30,8 @@ def failed_restore_is_told(
     """What is blocked is not restored: if the online goes on, an event says so (A25)."""
     after = outcome.state
     for name, entry in _restored(before, after):
-        tried = (name, entry.name) in before.copies
+        # A product that restores nothing at an online marks a root when it first captures it.
+        tried = (name, entry.name) in before.copies and reading.product.restore_when != "continuous"
         owner = after.owner_of(name)
         throughout = after.with_node(owner, before.nodes[owner])
         if (

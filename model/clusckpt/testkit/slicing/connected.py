@@ -74,7 +74,7 @@ def _places_of_input(event: ClusterResourceControl, platform: Platform) -> Itera
     if text:
         yield "container", container_id(text)
         for view in _VIEWS:
-            yield from key_places(text, view, platform)
+            yield from key_places(text.strip("\\"), view, platform)  # as A7 and A8 may read it
 
 
 def place_seen(part: Part, platform: Platform) -> frozenset[Place]:

@@ -183,6 +183,8 @@ def sliced(
     """
     trials = Trials(rules, violation, most_work, progress)
     trace = tuple(_up_to(lines, violation.line)) if isinstance(lines, Iterator) else lines
+    if related := _related(header, trace, rules, violation):
+        header, trace = related.header, related.lines
     slicer = _Slicer(trials, *_cut_roughly(trials, header, trace))
     slicer.narrow()
     is_shortest = slicer.has_finished()
@@ -196,19 +198,26 @@ def sliced(
         replace(violation, line=renumbered[-1].number),
         trials.count,
         is_shortest,
+        related,
     )
+
+
+def _related(
+    header: Header, trace: Iterable[TraceLine], rules: Rulebook, wanted: Violation
+) -> Trace | None:
+    """Drop the unrelated roots of a wide trace. It makes all trials cheap, so it has no budget."""
+    if width(header, islice(_up_to(trace, wanted.line), SET_UP)) <= NARROW:
+        return None
+    lines = tuple(_up_to(trace, wanted.line))
+    for near, fewer in islice(connected(header, lines, violating_part(lines[-1], wanted)), 2):
+        if is_usable(near, fewer) and replay(near, fewer, rules).violation == wanted:
+            return Trace(near, fewer)
+    return None
 
 
 def _cut_roughly(trials: Trials, header: Header, trace: Iterable[TraceLine]) -> Cut:
     """The first rough cut that breaks the same rule, or else the trace up to its violation."""
-    wanted = trials.wanted
-    trials.last_work = wanted.line
-    if width(header, islice(_up_to(trace, wanted.line), SET_UP)) > NARROW:
-        # Dropping the other roots makes every later trial cheap, so it is not part of the budget.
-        lines = tuple(_up_to(trace, wanted.line))
-        for near, fewer in islice(connected(header, lines, violating_part(lines[-1], wanted)), 1):
-            if is_usable(near, fewer) and replay(near, fewer, trials.rules).violation == wanted:
-                header, trace = near, fewer
+    trials.last_work = trials.wanted.line
     with suppress(Spent):
         for cut, _ in groupby(rough_cuts(header, trace, trials.wanted)):  # equal ones once
             if trials.violates_the_same(*cut):
