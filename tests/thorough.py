@@ -31,6 +31,7 @@ THOROUGH: Final = (
     "test_no_function_leads_back_to_its_sort[live-pair-checkpoints]",
     # The whole of something that is always tried in part.
     "test_demo_shows_all_three",
+    "test_the_whole_suite",
     "test_every_small_design_is_judged_exactly",
     "test_pages_are_deterministic",
     "test_what_is_in_memory_does_not_matter",

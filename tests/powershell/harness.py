@@ -89,7 +89,8 @@ class Left(End, frozen=True):
     errors: str
 
 
-def run(
+def prepare(
+    folder: Path,
     script: str,
     cluster: Cluster,
     registry: Registry | None = None,
@@ -98,13 +99,12 @@ def run(
     answers: Sequence[str] = (),
     arguments: Mapping[str, object] | None = None,
     wildcards: bool = True,
-    given: str = "",
-) -> Left:
-    """Run a script on the first node of a cluster, and tell what it left behind.
+) -> list[str]:
+    """Fill a folder, and return the command that runs a script on the first node of a cluster.
 
     `online` names the resources that are online at the start. `wildcards` is whether a name that is
     given to a cmdlet is taken for a wildcard: the reference does not say it of all, so a script has
-    to work either way. `given` is what stands on standard input.
+    to work either way.
     """
     start = {
         "nodes": cluster.nodes,
@@ -124,21 +124,33 @@ def run(
         "arguments": arguments or {},
         "wildcards": wildcards,
     }
+    module = folder / "FailoverClusters"
+    module.mkdir()
+    # An empty module: `#Requires -Modules FailoverClusters` asks whether there is one.
+    (module / "FailoverClusters.psm1").touch()
+    (folder / "cmdlets.ps1").write_text(stand_ins(), encoding="utf-8")
+    # A type that is on Windows only; nothing else of a script is changed.
+    script = script.replace("[Microsoft.Win32.RegistryKey]", "$StandInKey")
+    (folder / "script.ps1").write_text(script, encoding="utf-8")
+    (folder / "start.json").write_bytes(msgspec.json.encode(start))
+    # Without -InputFormat None, PowerShell would read standard input itself.
+    options = ["-NoProfile", "-NonInteractive", "-InputFormat", "None"]
+    return ["pwsh", *options, "-File", str(HERE / "run.ps1"), str(folder)]
+
+
+def final_state(folder: Path) -> End:
+    """Read what the command of `prepare` left behind."""
+    return msgspec.json.decode((folder / "end.json").read_bytes(), type=End)
+
+
+def run(
+    script: str, cluster: Cluster, registry: Registry | None = None, *, given: str = "", **options
+) -> Left:
+    """Run a script with `given` on standard input. The options are those of `prepare`."""
     with TemporaryDirectory() as name:
         folder = Path(name)
-        module = folder / "FailoverClusters"
-        module.mkdir()
-        # An empty module: `#Requires -Modules FailoverClusters` asks whether there is one.
-        (module / "FailoverClusters.psm1").touch()
-        (folder / "cmdlets.ps1").write_text(stand_ins(), encoding="utf-8")
-        # A type that is on Windows only; nothing else of a script is changed.
-        script = script.replace("[Microsoft.Win32.RegistryKey]", "$StandInKey")
-        (folder / "script.ps1").write_text(script, encoding="utf-8")
-        (folder / "start.json").write_bytes(msgspec.json.encode(start))
-        # PowerShell would take what stands on standard input for itself.
-        own = ["-InputFormat", "None"] if given else []
         done = subprocess.run(  # noqa: S603
-            ["pwsh", "-NoProfile", "-NonInteractive", *own, "-File", HERE / "run.ps1", folder],  # noqa: S607
+            prepare(folder, script, cluster, registry, **options),
             env=os.environ | {"NO_COLOR": "1", "POWERSHELL_TELEMETRY_OPTOUT": "1"},
             input=given,
             capture_output=True,
@@ -146,9 +158,8 @@ def run(
             timeout=300,
             check=False,
         )
-        end = folder / "end.json"
-        assert end.exists(), done.stderr
-        left = msgspec.json.decode(end.read_bytes(), type=End)
+        assert (folder / "end.json").exists(), done.stderr
+        left = final_state(folder)
     return Left(
         **msgspec.structs.asdict(left),
         status=done.returncode,

@@ -94,11 +94,19 @@ def talk(
         here,
         REGISTRY,
         online=("Name",),
-        arguments={"AllowedRoots": [r"Software\Other,Software\Acme"], "Nodes": [nodes]},
+        arguments={
+            "AllowedRoots": [r"Software\Other,Software\Acme"],
+            "Nodes": [nodes],
+            "KeepState": True,
+        },
         wildcards=wildcards,
         given="".join(lines),
     )
     answers = [json.loads(line) for line in left.output.splitlines()]
+
+    for tree in left.registry.values():
+        for key in [key for key in tree if "ClusckptSaved" in key]:
+            del tree[key]
 
     assert left.errors == ""
     assert [answer["id"] for answer in answers] == list(range(len(requests)))
@@ -111,7 +119,15 @@ def test_initialize() -> None:
     """It says what it is, and what it can do."""
     _, (capabilities,) = talk("initialize")
 
-    assert set(capabilities) == {"protocol", "implementation", "calls", "observes"}
+    assert set(capabilities) == {
+        "protocol",
+        "implementation",
+        "calls",
+        "observes",
+        "nodes",
+        "platform",
+    }
+    assert (capabilities["nodes"], capabilities["platform"]) == (2, "x64")
     assert capabilities["protocol"] == "clusckpt-adapter/1"
     assert capabilities["implementation"]["name"] == "Windows failover cluster"
     assert capabilities["observes"] == ["states", "owners", "registry", "checkpoints", "groups"]

@@ -22,6 +22,52 @@ class ReportFormat(StrEnum):
     JUNIT = "junit"
 
 
+class Suite(StrEnum):
+    """Which programs to run."""
+
+    RANDOM = "random"
+    QUICK = "quick"
+
+
+class Disruption(StrEnum):
+    """Calls that affect the whole cluster."""
+
+    CRASHES = "crashes"
+    QUORUM_LOSS = "quorum-loss"
+    DATABASE_RESTORE = "database-restore"
+
+
+SuiteOption = Annotated[
+    Suite,
+    typer.Option(
+        "--suite",
+        help="quick: fixed test cases for slow systems, with at most 3 resets and 40 moves. It "
+        "saves its trace and progress in --artifacts (default: clusckpt-quick), and resumes.",
+    ),
+]
+AllowOption = Annotated[
+    list[Disruption] | None,
+    typer.Option("--allow", help="Add a disruptive case to the quick suite. Repeatable."),
+]
+ShrinkOption = Annotated[
+    bool,
+    typer.Option("--shrink", help="Shrink the quick suite's failures. This takes many resets."),
+]
+KeyPrefixOption = Annotated[
+    str | None,
+    typer.Option(
+        "--key-prefix", metavar="KEY", help="Put all test keys under this subkey of Software."
+    ),
+]
+DryRunOption = Annotated[
+    bool, typer.Option("--dry-run", help="List what a run may change. The adapter is not started.")
+]
+RequireOption = Annotated[
+    list[str] | None,
+    typer.Option(
+        "--require", metavar="RULE", help="Exit with 3 if this rule was not tested. Repeatable."
+    ),
+]
 Command = Annotated[
     list[str] | None,
     typer.Argument(help="The adapter and its arguments, after --.", show_default=False),
@@ -103,6 +149,12 @@ class Asked:
     form: ReportFormat
     output: Path | None
     keep_going: bool
+    suite: Suite
+    allow: frozenset[Disruption]
+    shrink: bool
+    key_prefix: str | None
+    dry_run: bool
+    required: tuple[str, ...]
 
 
 def conform(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them by name
@@ -121,6 +173,12 @@ def conform(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
     output: OutputOption = None,
     *,
     keep_going: KeepGoingOption = False,
+    suite: SuiteOption = Suite.RANDOM,
+    allow: AllowOption = None,
+    shrink: ShrinkOption = False,
+    key_prefix: KeyPrefixOption = None,
+    dry_run: DryRunOption = False,
+    require: RequireOption = None,
 ) -> None:
     """Run generated programs on an implementation and report the first rule that it breaks.
 
@@ -157,5 +215,11 @@ def conform(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
         form=form,
         output=output,
         keep_going=keep_going,
+        suite=suite,
+        allow=frozenset(allow or ()),
+        shrink=shrink,
+        key_prefix=key_prefix,
+        dry_run=dry_run,
+        required=tuple(require or ()),
     )
     raise typer.Exit(conformance(asked))

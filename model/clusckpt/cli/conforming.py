@@ -2,26 +2,30 @@
 
 import sys
 import tempfile
-from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager, suppress
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from contextlib import ExitStack, contextmanager
 from functools import partial
 from pathlib import Path
 from typing import Final
 
 import typer
 from hypothesis.configuration import set_hypothesis_home_dir
-from rich.console import Console
-from rich.progress import Progress
 
 from clusckpt.cli.answers import notes, opened, write_exactly
-from clusckpt.cli.conform import Asked, ReportFormat
+from clusckpt.cli.conform import Asked, ReportFormat, Suite
 from clusckpt.cli.options import chosen_reading
+from clusckpt.cli.progress import progress
 from clusckpt.core.rules import rulebook
 from clusckpt.files.errors import UnusableInput
 from clusckpt.oracle import PRODUCT_READINGS, VerdictKind, replay
 from clusckpt.testkit.conformance.artifacts import named, write_artifacts
+from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
+from clusckpt.testkit.conformance.quick_cases import CASES, SUITE
 from clusckpt.testkit.conformance.report import difference, dump_report, load_report, report, told
-from clusckpt.testkit.conformance.run import Finding, Plan, Result, run
+from clusckpt.testkit.conformance.result import Finding, Plan, Result
+from clusckpt.testkit.conformance.run import run
+from clusckpt.testkit.conformance.sandbox import BACKUP, TEST_CONTAINERS, Sandbox
 from clusckpt.testkit.conformance.search import BadBudget, Budget, budget
 from clusckpt.testkit.conformance.text import junit, text
 from clusckpt.testkit.slicing import sliced
@@ -65,6 +69,8 @@ NEWLY_BROKEN: Final = 1
 INTERRUPTED: Final = 130
 """As a shell has it after Ctrl-C."""
 
+QUICK_FOLDER: Final = Path("clusckpt-quick")
+
 BY_HAND: Final = Budget(programs=12)
 """What a person is asked for at most; each program tests something that the others do not."""
 
@@ -78,8 +84,13 @@ def conformance(asked: Asked) -> int:
         typer.BadParameter: if an option is wrong.
     """
     plan = _plan(asked)
+    _check_suite(asked)
+    if asked.dry_run:
+        with opened(asked.output) as console:
+            console.out("\n".join(_dry_run(asked, plan)), highlight=False)
+        return 0
     _check_one(asked.command, asked.model, asked.console)
-    result = _tested(_system(asked), plan)
+    result = _tested(_system(asked), plan, asked)
     if asked.artifacts is not None:
         write_artifacts(result, asked.artifacts)
         write_vectors(result, asked.artifacts)
@@ -111,6 +122,51 @@ def _check_one(*systems: object) -> None:
         raise typer.BadParameter(message, param_hint="COMMAND")
 
 
+def _check_suite(asked: Asked) -> None:
+    """Reject options that the chosen suite would ignore."""
+    ignored: dict[str, object] = {"--allow": asked.allow, "--shrink": asked.shrink}
+    if asked.suite is Suite.QUICK:
+        ignored = {"--budget": asked.budgets, "--rules": asked.rules, "--database": asked.database}
+    for option, value in ignored.items():
+        if value:
+            message = f"it does not apply to --suite {asked.suite}"
+            raise typer.BadParameter(message, param_hint=option)
+
+
+_DISRUPTIVE: Final = {
+    "FailClusterResource": "fails a test resource",
+    "NodeCrash": "stops a node, with all groups on it",
+    "QuorumChange": "fills the quorum or takes it away, which stops every node",
+    "RestoreClusterDatabase": "replaces the cluster database and stops the other nodes",
+    "LoseStoredCopy": "deletes a test checkpoint's file from the quorum",
+}
+
+
+def _dry_run(asked: Asked, plan: Plan) -> Iterator[str]:
+    keys, containers, disruptive = plan.sandbox.keys, TEST_CONTAINERS, list(_DISRUPTIVE)
+    yield "Nothing was run. An adapter receives only the calls that it declares."
+    if asked.suite is Suite.QUICK:
+        cases = [case for case in CASES if case.disruption in {"", *asked.allow}]
+        calls = Counter(type(event).__name__ for case in cases for event in case.events)
+        disruptive = [name for name in disruptive if calls[name]]
+        keys = tuple(key for key in keys if key.endswith("\\App"))
+        containers = containers[:1]
+        yield (
+            f"Suite {SUITE}: cases {len(cases)}, resets {len({case.stage for case in cases})}, "
+            f"moves {calls['MoveClusterGroup']}, capture delays {calls['CaptureDelayPasses']}."
+        )
+    sections = {
+        "Keys written and deleted on every node, with their subkeys": [
+            f"HKLM\\{key}" for key in keys
+        ],
+        "Key containers overwritten": containers,
+        "Backup folders overwritten": [BACKUP],
+        "Disruptive calls": [f"{name}: {_DISRUPTIVE[name]}" for name in disruptive],
+    }
+    for title, items in sections.items():
+        yield from ("", f"{title}:", *(f"  {item}" for item in items))
+
+
 def _plan(asked: Asked) -> Plan:
     return Plan(
         readings=tuple(map(chosen_reading, asked.readings)) or PRODUCT_READINGS,
@@ -120,6 +176,8 @@ def _plan(asked: Asked) -> Plan:
         database=asked.database,
         keep_going=asked.keep_going,
         by_hand=asked.console is not None,
+        sandbox=Sandbox.under(asked.key_prefix),
+        required=frozenset(rule(name).id for name in asked.required),
     )
 
 
@@ -138,17 +196,26 @@ def _budget(texts: Sequence[str]) -> Budget:
         raise typer.BadParameter(str(error), param_hint="--budget") from None
 
 
-def _tested(system: SystemUnderTest, plan: Plan) -> Result:
+def _tested(system: SystemUnderTest, plan: Plan, asked: Asked) -> Result:
     """The result of a run; the implementation is closed whatever happens."""
     try:
         capabilities = _initialized(system)
-        with _files_of_hypothesis(), _progress(plan) as progress:
-            work = partial(run, system, capabilities, plan, progress)
+        with _files_of_hypothesis(), ExitStack() as stack:
+            work = partial(run, system, capabilities, plan)
+            if asked.suite is Suite.QUICK:
+                options = QuickOptions(asked.allow, asked.artifacts or QUICK_FOLDER, asked.shrink)
+                notes().print(f"traces and progress are saved in {options.folder}")
+                work = partial(run_quick, system, capabilities, plan, options, notes().print)
+            elif not plan.by_hand:
+                work = partial(
+                    work, stack.enter_context(progress("programs", plan.budget.programs))
+                )
             return system.with_all_taken_back(work) if isinstance(system, ConsoleSystem) else work()
     finally:
-        # What it has to say at its end changes no verdict, and the report is due.
-        with suppress(SystemFault):
+        try:
             system.close()
+        except SystemFault as error:  # it changes no verdict, and the report is due
+            notes().print(f"warning: the adapter may not have cleaned up: {error}")
 
 
 def _initialized(system: SystemUnderTest) -> Capabilities:
@@ -171,15 +238,6 @@ def _files_of_hypothesis() -> Iterator[None]:
             yield
         finally:
             set_hypothesis_home_dir(None)
-
-
-@contextmanager
-def _progress(plan: Plan) -> Iterator[Callable[[int], None]]:
-    with Progress(
-        console=Console(stderr=True), disable=plan.by_hand or not sys.stderr.isatty()
-    ) as bar:
-        task = bar.add_task("programs", total=plan.budget.programs)
-        yield lambda done: bar.update(task, completed=done)
 
 
 def _write(result: Result, form: ReportFormat, output: Path | None) -> None:

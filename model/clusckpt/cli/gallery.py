@@ -1,17 +1,14 @@
 """`clusckpt gallery`: is every planted bug caught, and nothing accused that is only odd?"""
 
-import sys
 from collections.abc import Callable, Iterator, Sequence
-from contextlib import contextmanager
 from pathlib import Path
 from typing import Annotated
 
 import typer
-from rich.console import Console
-from rich.progress import Progress
 
 from clusckpt.cli.answers import opened, write_exactly
 from clusckpt.cli.options import Format, FormatOption, OutputOption
+from clusckpt.cli.progress import progress
 from clusckpt.files.wording import did_you_mean, quoted
 from clusckpt.testkit.conformance.search import BadBudget, Budget, budget
 from clusckpt.testkit.gallery import EXHIBITS, UNSEEN, GalleryReport, Showing, gallery_report
@@ -65,7 +62,7 @@ def gallery(
         return
     names = _chosen(only or [])
     chosen = _budget(budgets or [])
-    with _progress(len(names)) as done:
+    with progress("test cases", len(names)) as done:
         shown = _each(showings(names, chosen, seed, jobs), done)
         report = gallery_report(shown, chosen, seed, None if only else UNSEEN)
     _write(report, form, output)
@@ -94,17 +91,10 @@ def _budget(texts: Sequence[str]) -> Budget:
         raise typer.BadParameter(str(error), param_hint="--budget") from None
 
 
-def _each(coming: Iterator[Showing], done: Callable[[], None]) -> Iterator[Showing]:
-    for one in coming:
-        done()
-        yield one
-
-
-@contextmanager
-def _progress(number: int) -> Iterator[Callable[[], None]]:
-    with Progress(console=Console(stderr=True), disable=not sys.stderr.isatty()) as bar:
-        task = bar.add_task("exhibits", total=number)
-        yield lambda: bar.advance(task)
+def _each(coming: Iterator[Showing], done: Callable[[int], None]) -> Iterator[Showing]:
+    for number, showing in enumerate(coming, 1):
+        done(number)
+        yield showing
 
 
 def _write(report: GalleryReport, form: Format, output: Path | None) -> None:

@@ -55,7 +55,7 @@ def at_stake(candidates: Iterable[Candidate], line: TraceLine) -> Iterator[RuleI
         line: what was returned and observed.
     """
     written = isinstance(line.event, RegistryWrite)
-    places = [] if line.observed is None else list(_looked_at(line.observed))
+    places = [] if line.observed is None else list(observed_places(line.observed))
     for candidate in candidates:
         if line.returned is not None and candidate.outcome is not None and not written:
             yield candidate.outcome.rule
@@ -65,7 +65,7 @@ def at_stake(candidates: Iterable[Candidate], line: TraceLine) -> Iterator[RuleI
                 yield rule_of_mismatch(candidate.provenance, place, line.event)
 
 
-def _looked_at(seen: Observation) -> Iterator[Mismatch]:
+def observed_places(seen: Observation) -> Iterator[Mismatch]:
     """Every part that was looked at, as if it had come out otherwise."""
     whole: list[tuple[Part, Iterable[str]]] = [
         (Part.STATE, seen.states),
@@ -149,13 +149,13 @@ def _with_the_rest(found: Grounds, lines: Iterable[TraceLine]) -> Grounds:
     """The first lines have tested nothing; nor has the whole, if no other says what came out."""
     number = found.lines
     for line in islice(lines, number, None):
-        if _says_a_status(line) or (line.observed and any(_looked_at(line.observed))):
+        if has_service_status(line) or (line.observed and any(observed_places(line.observed))):
             return found
         number += 1
     return Grounds((), (), number)
 
 
-def _says_a_status(line: TraceLine) -> bool:
+def has_service_status(line: TraceLine) -> bool:
     """Whether a line says what the cluster service answered; Windows answers the other calls."""
     of_windows = isinstance(line.event, RegistryWrite | Hindrance | CryptGenKey)
     return line.returned is not None and not of_windows
@@ -193,9 +193,9 @@ def _grounds(
 
 def _decided(candidate: Candidate, line: TraceLine) -> Iterator[RuleID]:
     """The rules that decided what a line returned, and what was seen after it."""
-    if _says_a_status(line) and candidate.outcome is not None:
+    if has_service_status(line) and candidate.outcome is not None:
         yield candidate.outcome.rule
-    for place in () if line.observed is None else _looked_at(line.observed):
+    for place in () if line.observed is None else observed_places(line.observed):
         if _is_decided(candidate, place):
             yield rule_of_mismatch(candidate.provenance, place, line.event)
 

@@ -50,12 +50,22 @@ class Status(IntEnum):
     NTE_BAD_KEYSET = 0x80090016
     """The key container does not exist."""
 
+    @property
+    def is_any_failure(self) -> bool:
+        """Whether the sources say only that the call fails; a number here is the likely one."""
+        return self in {
+            Status.UNSPECIFIED_FAILURE,
+            Status.ERROR_DEPENDENT_RESOURCE_EXISTS,
+            Status.ERROR_RESOURCE_NOT_FOUND,
+            Status.ERROR_RESOURCE_ONLINE,
+        }
+
     def satisfied_by(self, returned: int) -> bool:
-        """Whether a returned status is this one; any failing one satisfies UNSPECIFIED_FAILURE.
+        """Whether a returned status is this one; or any failure where no source gives a number.
 
         >>> Status.UNSPECIFIED_FAILURE.satisfied_by(5), Status.ERROR_SUCCESS.satisfied_by(5)
         (True, False)
         """
-        if self is Status.UNSPECIFIED_FAILURE:
+        if self.is_any_failure:
             return returned not in (Status.ERROR_SUCCESS, Status.ERROR_IO_PENDING)
         return returned == self

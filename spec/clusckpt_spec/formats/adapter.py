@@ -7,11 +7,11 @@ result is an `Answer`. What is answered with error -32601, -32602 or -32000 has 
 the kit leaves it out. `schemas/adapter-1.md` says what every call does and answers.
 """
 
-from typing import Final, Literal
+from typing import Annotated, Final, Literal
 
 import msgspec
 
-from clusckpt_spec.formats.cluster import Cluster
+from clusckpt_spec.formats.cluster import Cluster, Platform
 from clusckpt_spec.formats.trace import Observation
 from clusckpt_spec.formats.values import ByteCount, HexBytes, WrittenTree
 
@@ -52,13 +52,16 @@ class Capabilities(msgspec.Struct, frozen=True, omit_defaults=True):
     """The result of `initialize`.
 
     `calls` are the calls that the adapter has a method for, and `observes` the parts of an
-    observation that it can fill: the kit asks for no others.
+    observation that it can fill: the kit asks for no others. With `nodes` or `platform`, every
+    cluster has that many nodes, or that platform.
     """
 
     protocol: Literal["clusckpt-adapter/1"]
     implementation: Implementation
     calls: tuple[str, ...]
     observes: tuple[Observable, ...] = ()
+    nodes: Annotated[int, msgspec.Meta(ge=2, le=64)] | None = None
+    platform: Platform | None = None
 
 
 class ResetParams(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -68,6 +68,24 @@ class TriedRecord(_Part, frozen=True):
     reason: str = ""
 
 
+class CaseRecord(_Part, frozen=True):
+    """One test case of a fixed suite; `detail` is the counterexample or the reason."""
+
+    name: str
+    verdict: Literal["conforms", "violates", "undecided", "skipped"]
+    detail: str = ""
+
+
+class DecidedRecord(_Part, frozen=True):
+    """The choices of an ambiguity that a run ruled out; `specified` is that of windows-observed."""
+
+    ambiguity: str
+    question: str
+    possible: tuple[str, ...]
+    refuted: tuple[str, ...]
+    specified: str
+
+
 class ConformanceReport(_Part, frozen=True):
     """The whole report; `consistent` are the readings that explain everything that was seen.
 
@@ -103,3 +121,13 @@ class ConformanceReport(_Part, frozen=True):
     interrupted: bool = False
     kit: str = ""
     date: str = ""
+    programs_not_run: int = 0
+    without_status: tuple[str, ...] = ()
+    always_refused: tuple[str, ...] = ()
+    required_not_tested: tuple[str, ...] = ()
+    pairs_covered: int = 0
+    pairs_not_covered: tuple[tuple[str, str], ...] = ()
+    features_not_supported: tuple[str, ...] = ()
+    suite: str = ""
+    cases: tuple[CaseRecord, ...] = ()
+    decided: tuple[DecidedRecord, ...] = ()

@@ -281,6 +281,8 @@ $global:StandInWork = @{
         if (-not $Given['RegistryCheckpoint'] -and -not $Given['CryptoCheckpointKey']) {
             Stop-StandIn 87 'a key or a container is wanted'
         }
+        # The page of CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT says that this fails.
+        if ($Given['RegistryCheckpoint'] -like '\*') { Stop-StandIn 161 'a leading backslash' }
         $made = if ($Given['RegistryCheckpoint']) {
             [Checkpoint] @{ Kind = 'registry'; Name = $Given['RegistryCheckpoint'] }
         } else {

@@ -291,7 +291,13 @@ function Send-StandInValue($Value) {
     , [Management.Automation.PSSerializer]::Deserialize($written)
 }
 
-function Set-Service { param([string] $Name, [string] $StartupType) }
+# The start type is recorded if the test gave the service a registry key.
+function Set-Service {
+    param([string] $Name, [string] $StartupType)
+    $key = (Get-StandInTree)["System\CurrentControlSet\Services\$Name"]
+    $start = @{ Automatic = 2; Manual = 3; Disabled = 4 }[$StartupType]
+    if ($null -ne $key) { $key['Start'] = @{ Kind = 'DWord'; Content = $start } }
+}
 
 function Stop-Process {
     param([string] $Name, [switch] $Force)
@@ -300,7 +306,13 @@ function Stop-Process {
     Update-StandInCluster
 }
 
-function Start-Sleep { param([int] $Seconds, [int] $Milliseconds) }
+# The watcher captures the keys of online resources while a script waits.
+function Start-Sleep {
+    param([int] $Seconds, [int] $Milliseconds)
+    foreach ($resource in @($global:StandIn.Resources | Where-Object { $_.State -eq 'Online' })) {
+        foreach ($one in $resource.StandInCheckpoints) { Save-StandInCheckpoint $resource $one }
+    }
+}
 
 function Read-Host {
     param([string] $Prompt)

@@ -85,7 +85,7 @@ def test_a_person_is_not_asked_for_much(sit: Sit) -> None:
     done = sit(Human(ModelSystem(MSCS_PAGE)), "--reading", "mscs-page", "--format", "json")
     document = json.loads(done.report)
 
-    assert document["programs"] == document["executions"] == 12
+    assert document["programs"] == document["executions"] == 11
     assert done.answers <= 62
     assert len([one for one in document["rules"] if one["verdict"] == "conforms"]) >= 20
 

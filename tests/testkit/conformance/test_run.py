@@ -135,7 +135,8 @@ def test_the_same_seed_gives_the_same_run() -> None:
 def test_a_run_ends_when_nothing_new_is_left(monkeypatch: pytest.MonkeyPatch) -> None:
     """Where every scenario has run out of programs, the budget is not waited for."""
     portions: list[Aim] = []
-    module = sys.modules[Plan.__module__]
+    module = sys.modules[run.__module__]
+    monkeypatch.setattr(module.Swarm, "has_untried_pairs", False)
     monkeypatch.setattr(module, "search", lambda aim, _: portions.append(aim))
     result = result_of(ModelSystem(MSCS_PAGE), Plan((MSCS_PAGE,), Budget(100_000)))
 

@@ -11,7 +11,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.testkit.conformance import Program, execute
 from clusckpt.testkit.conformance.catalogue import CATALOGUE
 from clusckpt.testkit.conformance.programs import programs
-from clusckpt.testkit.conformance.sandbox import require_test_keys
+from clusckpt.testkit.conformance.sandbox import DEFAULT_SANDBOX, Sandbox
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams
@@ -29,23 +29,89 @@ ADD = "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT"
 def test_generated_programs_use_test_keys(scenario, data):
     """No scenario names a key that Windows owns."""
     program = data.draw(programs(CAPABILITIES.calls, scenario))
-    require_test_keys(program)
+
+    assert DEFAULT_SANDBOX.confine(program) == program
 
     assert "SOFTWARE" not in {getattr(event, "key", "").upper() for event in program.events}
 
 
+PREFIX = r"Software\Lab\Test"
+PARTS = ["Software", "SOFTWARE", "System", "Wow6432Node", "App", "Apple", "Lab", "Test", "..", ""]
+KEYS = st.builds(
+    str.__add__,
+    st.sampled_from(["", "Software\\", "Software\\App\\"]),
+    st.lists(st.sampled_from(PARTS), min_size=1, max_size=4).map("\\".join),
+)
+
+
+def calls_on(key):
+    """Calls that change a key, or let the cluster service change it."""
+    return (
+        events.RegDeleteTree("N1", key),
+        events.RegSetValueEx("N1", key, "v", 1, "32"),
+        events.ClusterResourceControl("R1", ADD, key),
+    )
+
+
+def sent(calls, sandbox=DEFAULT_SANDBOX):
+    """The calls that reach the adapter."""
+    system = Mock(wraps=ModelSystem(MSCS_PAGE))
+    execute(system, CAPABILITIES, Program(START, calls), [MSCS_PAGE_RULES], sandbox=sandbox)
+    return [call.args[0] for call in system.call.call_args_list]
+
+
+@settings(max_examples=150)
+@given(KEYS.filter(bool))
+def test_whatever_is_sent_lies_under_the_prefix(key):
+    """Any key is moved or dropped."""
+    for event in sent(calls_on(key), Sandbox.under(PREFIX)):
+        parts = (getattr(event, "key", None) or event.input).upper().strip("\\").split("\\")
+
+        assert [part for part in parts if part != "WOW6432NODE"][:4] == [
+            "SOFTWARE",
+            "LAB",
+            "TEST",
+            "APP",
+        ]
+        assert ".." not in parts
+
+
+def test_test_keys_are_moved_not_dropped():
+    """The property above is not met by sending nothing."""
+    assert sent(calls_on(r"Software\App"), Sandbox.under(f"HKLM\\{PREFIX}\\")) == [
+        *calls_on(rf"{PREFIX}\App")
+    ]
+
+
 @pytest.mark.parametrize(
-    "key", ["Software", "software\\Wow6432Node", "Software\\Apple", "System", "Software\\App\\.."]
+    "key", ["Software", r"software\Wow6432Node", r"Software\Apple", "System", r"Software\App\.."]
 )
 def test_other_keys_never_reach_the_adapter(key):
-    """The whole program is rejected before its first request."""
+    """A call is dropped, and a start is rejected before the first request."""
     system = Mock()
-    for program in (
-        Program(START, (events.RegDeleteTree("N1", key),)),
-        Program(START, (events.ClusterResourceControl("R1", ADD, key),)),
-        Program(ResetParams(START.cluster, {"N1": {key: {}}}), ()),
-    ):
-        with pytest.raises(UnusableInput, match="not a test key"):
-            execute(system, CAPABILITIES, program, [MSCS_PAGE_RULES])
+    with pytest.raises(UnusableInput, match="not a test key"):
+        execute(
+            system,
+            CAPABILITIES,
+            Program(ResetParams(START.cluster, {"N1": {key: {}}}), ()),
+            [MSCS_PAGE_RULES],
+        )
 
-    assert system.mock_calls == []
+    assert system.mock_calls == sent(calls_on(key)) == []
+
+
+def test_other_containers_and_folders_never_reach_the_adapter():
+    """Both would be overwritten."""
+    assert (
+        sent((events.CryptGenKey("N1", r"1\\Real", "k"), events.BackupClusterDatabase("C:\\")))
+        == []
+    )
+
+
+@pytest.mark.parametrize(
+    "prefix", ["", "Software", r"System\X", r"Software\Microsoft\X", r"Software\A\.."]
+)
+def test_unsafe_prefixes(prefix):
+    """A prefix is a key that an application could own."""
+    with pytest.raises(UnusableInput, match="--key-prefix"):
+        Sandbox.under(prefix)

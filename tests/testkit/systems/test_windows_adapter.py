@@ -72,7 +72,7 @@ def test_what_it_cannot_do_is_not_supported() -> None:
 
     assert "key containers cannot be set up by this adapter" in reasons
     assert "a 32-bit Windows cannot be set up by this adapter" in reasons
-    assert "} catch [NotSupportedException] {\n        Write-Fault $id -32602" in SOURCE
+    assert "} catch [NotSupportedException] {\n            Write-Fault $id -32602" in SOURCE
 
 
 def test_the_header_warns() -> None:

@@ -80,7 +80,7 @@ def begin_offline(rules: Rulebook, transition: Transition, name: Folded) -> Tran
     """
     resource = transition.state.resources[name]
     if rules.saves_at_offline and not rules.saves_in_between:
-        transition = _saved(transition, name)
+        transition = _saved(rules, transition, name)
     resource = transition.state.resources[name]
     transition = _with_state(transition, name, ResourceState.OFFLINE_PENDING, "begin_offline")
     if rules.chooses(AmbiguityID.A3, "overwritten"):
@@ -96,11 +96,18 @@ def begin_offline(rules: Rulebook, transition: Transition, name: Folded) -> Tran
     return transition.to(transition.state.with_resource(name, still))
 
 
-def _saved(transition: Transition, name: Folded) -> Transition:
+def _must_save(rules: Rulebook, checkpoint: Checkpoint) -> bool:
+    """A product may keep a container's first copy (A39), or capture it before the offline."""
+    return (
+        bool(checkpoint.root) or not rules.of_product or rules.chooses(AmbiguityID.A39, "monitored")
+    )
+
+
+def _saved(rules: Rulebook, transition: Transition, name: Folded) -> Transition:
     """Every checkpoint is saved, but for those whose good copy is kept (A28)."""
     resource = transition.state.resources[name]
     for checkpoint in in_order(resource):
-        if checkpoint.name not in resource.failed:
+        if checkpoint.name not in resource.failed and _must_save(rules, checkpoint):
             transition = stored(transition, name, checkpoint, RuleID.KB_SAVE_AT_OFFLINE)
     return transition
 
@@ -117,6 +124,7 @@ def unsaved(rules: Rulebook, state: ClusterState, name: Folded) -> list[Checkpoi
         entry
         for entry in in_order(resource)
         if entry.name not in resource.saved | resource.failed
+        and _must_save(rules, entry)
         and followed_copy(state, name, entry) is not None
     ]
 
@@ -146,7 +154,7 @@ def may_complete_offline(rules: Rulebook, state: ClusterState, name: Folded) -> 
 def complete_offline(rules: Rulebook, transition: Transition, name: Folded) -> Transition:
     """The resource DLL's Offline has run; a change on the way counted where A3 says so."""
     if rules.saves_at_offline and rules.chooses(AmbiguityID.A3, "captured"):
-        transition = _saved(transition, name)
+        transition = _saved(rules, transition, name)
     transition = _with_state(transition, name, ResourceState.OFFLINE, "complete_offline")
     if rules.remembers_node:
         left = replace(transition.state.resources[name], left=transition.state.owner_of(name))

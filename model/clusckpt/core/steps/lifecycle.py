@@ -60,13 +60,14 @@ def _brought_online(rules: Rulebook, state: ClusterState, name: Folded) -> froze
     accepted = Transition(state)
     for one in coming:
         accepted = begin_online(accepted, one)
-    return frozenset(
-        {outcome(Status.ERROR_IO_PENDING, accepted, rule)}
-        | {
-            outcome(_answer(end.state.resources[name]), end, rule)
-            for end in all_online(rules, accepted, coming)
-        }
-    )
+    ends = {
+        outcome(_answer(end.state.resources[name]), end, rule)
+        for end in all_online(rules, accepted, coming)
+    }
+    if rules.of_product and any(end.status is Status.UNSPECIFIED_FAILURE for end in ends):
+        # No document says which other roots are restored before the one that fails.
+        ends.add(outcome(Status.UNSPECIFIED_FAILURE, accepted, rule))
+    return frozenset({outcome(Status.ERROR_IO_PENDING, accepted, rule), *ends})
 
 
 def _answer(resource: Resource) -> Status:

@@ -16,7 +16,7 @@ from msgspec.structs import replace
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.rules import Rulebook
-from clusckpt.core.state import ClusterState
+from clusckpt.core.state import RESTING, ClusterState
 from clusckpt.core.steps import Outcome
 from clusckpt.core.steps.internal import CaptureStep
 from clusckpt.oracle.candidates import Candidate, TooManyCandidates, identity
@@ -138,6 +138,18 @@ class Component(Struct, frozen=True):
                 raise TooManyCandidates
             waiting += successors
         return self.with_products([product for similar in known.values() for product in similar])
+
+    def settled(self) -> "Component":
+        """Drop the states in which a resource is pending, unless all are like that."""
+        stable = (ResourceState.ONLINE, *RESTING)
+        products = [
+            product
+            for product in self.products
+            if all(
+                resource.state in stable for resource in product.control.state.resources.values()
+            )
+        ]
+        return self.with_products(products) if products else self
 
     def _close_cells(self, product: Product) -> Product:
         if not product.stale:

@@ -31,8 +31,10 @@ _T = TypeVar("_T")
 class FactoredFollower(BaseFollower[FactoredStates]):
     """Gives the verdicts of `Follower` at a cost that is linear in the number of disjoint roots."""
 
-    def __init__(self, header: Header, rules: Rulebook, *, goes_on: bool = False) -> None:
-        """Start with the cluster of a header."""
+    def __init__(
+        self, header: Header, rules: Rulebook, *, goes_on: bool = False, settled: bool = False
+    ) -> None:
+        """Start with the cluster of a header. `settled`: no resource is pending after a line."""
         model = transitions_for(rules)
         state = initial_state(header)
         layout = initial_layout(state)
@@ -41,6 +43,7 @@ class FactoredFollower(BaseFollower[FactoredStates]):
             layout,
             Router(layout, model.rules, state.platform),
             repairs=goes_on,
+            settled=settled,
         )
         super().__init__(header, model.rules, states, goes_on=goes_on)
         self._bursts = Bursts()

@@ -55,6 +55,7 @@ class FactoredStates:
     """The product of all components.
 
     `repairs` says whether anybody continues from the nearest states after a violation.
+    `settled` means that no resource is pending after a line, as an adapter guarantees.
     `needs_snapshots` is set once a line depends on the moment at which a copy was stored.
     """
 
@@ -62,6 +63,7 @@ class FactoredStates:
     layout: Layout
     router: Router
     repairs: bool
+    settled: bool
     needs_snapshots: bool = False
 
     def with_components(self, changed: Mapping[int, Component]) -> "FactoredStates":
@@ -71,6 +73,7 @@ class FactoredStates:
             self.layout,
             self.router,
             self.repairs,
+            self.settled,
             self.needs_snapshots,
         )
 
@@ -308,10 +311,12 @@ class _Step:
 
     def _closed(self, states: FactoredStates) -> FactoredStates:
         online = seen_online(self._line)
-        return states.mapped(
+        states = states.mapped(
             self._route.components,
             lambda component: component.closed(online, with_log=self._with_log),
         )
+
+        return states.mapped(self._route.components if states.settled else (), Component.settled)
 
     def _stages(self) -> Iterator[Callable[[FactoredStates], _Stage]]:
         """Check single cells first: that usually settles the facts that span cells."""

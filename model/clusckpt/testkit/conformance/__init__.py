@@ -14,7 +14,8 @@ from clusckpt.testkit.conformance.execution import execute
 from clusckpt.testkit.conformance.judged_run import Execution
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.report import Difference, difference, load_report, report
-from clusckpt.testkit.conformance.run import Finding, Plan, Result, run
+from clusckpt.testkit.conformance.result import Finding, Plan, Result
+from clusckpt.testkit.conformance.run import run
 from clusckpt.testkit.conformance.search import BadBudget, Budget, budget
 from clusckpt_spec.formats.conformance import ConformanceReport
 

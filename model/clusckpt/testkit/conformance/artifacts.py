@@ -1,5 +1,6 @@
 """Artifacts: the program of each violation as a trace, and as a script that stands alone."""
 
+from collections import Counter
 from pathlib import Path
 from typing import Final
 
@@ -7,8 +8,8 @@ import msgspec
 
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.files.writing import make_folder, write_file
-from clusckpt.testkit.conformance.program import Program
-from clusckpt.testkit.conformance.run import Finding, Result
+from clusckpt.testkit.conformance.program import Program, continues_burst
+from clusckpt.testkit.conformance.result import Finding, Result
 from clusckpt.testkit.conformance.watching import wanted
 from clusckpt_spec.formats.adapter import ADAPTER_PROTOCOL, Capabilities
 
@@ -73,9 +74,11 @@ def script(program: Program, capabilities: Capabilities, rule: str, name: str) -
     hello = {"protocol": ADAPTER_PROTOCOL, "kit": "clusckpt"}
     requests: list[object] = [["initialize", hello]]
     requests.append(["reset", msgspec.to_builtins(program.start)])
-    for event in program.events:
+    for index, event in enumerate(program.events):
         parameters = dict(msgspec.to_builtins(event))
-        requests += [[parameters.pop("call"), parameters], ["observe", asked]]
+        requests.append([parameters.pop("call"), parameters])
+        if not continues_burst(program.events, index):
+            requests.append(["observe", asked])
     requests.append(["shutdown", {}])
     lines = ",\n".join(_ascii(one) for one in requests)
     return _SCRIPT.format(name=name, rule=rule, requests=f"[{lines}]")
@@ -103,7 +106,11 @@ def write_artifacts(result: Result, directory: Path) -> tuple[Path, ...]:
 
 def named(result: Result) -> list[tuple[str, Finding]]:
     """The findings with their file names: IDs of rules, and the place of a reading in the run."""
-    named = [(str(one.rule), one) for one in result.violations]
+    named, counts = [], Counter[str]()
+    for finding in result.violations:
+        counts[finding.rule] += 1
+        suffix = f"-{counts[finding.rule]}" if counts[finding.rule] > 1 else ""
+        named.append((f"{finding.rule}{suffix}", finding))
     for at, reading in enumerate(result.plan.readings, start=1):
         if reading.name in result.refuted and result.refuted[reading.name] not in result.violations:
             one = result.refuted[reading.name]
@@ -112,7 +119,7 @@ def named(result: Result) -> list[tuple[str, Finding]]:
 
 
 def _contents(result: Result, finding: Finding, stem: str) -> list[tuple[str, str]]:
-    trace = finding.execution.trace
+    trace = finding.counterexample[0]
     told = f"breaks {finding.rule} under {', '.join(finding.readings)}"
     headed = msgspec.structs.replace(
         trace, header=msgspec.structs.replace(trace.header, title=told)

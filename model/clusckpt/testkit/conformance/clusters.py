@@ -18,7 +18,6 @@ from clusckpt_spec.formats.cluster import (
 )
 from clusckpt_spec.formats.values import WrittenTree
 
-NODES = ("N1", "N2", "N3")
 GROUPS = ("G1", "G2", "G3")
 RESOURCES = ("R1", "R2", "R3")
 CONTAINERS = ("1\\\\Box", "24\\Provider\\Key")
@@ -26,6 +25,11 @@ CONTAINERS = ("1\\\\Box", "24\\Provider\\Key")
 _SOFTWARE: Final = "Software\\"
 _APPLICATIONS: Final = ("App", "App", "Acme Ltd.\\Payroll 2.1 (x64)", "Größe\\製品", "a.b-c_d\\$1")
 """Names of applications below `Software`; the likeliest is the plain one."""
+
+
+def node_names(count: int) -> tuple[str, ...]:
+    """Return N1, N2 and so on."""
+    return tuple(f"N{number + 1}" for number in range(count))
 
 
 def names_of(application: str, nodes: int = 2, resources: int = 1, groups: int = 1) -> Names:
@@ -50,7 +54,7 @@ def names_of(application: str, nodes: int = 2, resources: int = 1, groups: int =
         f"{root}\\Sub\\Größe 1.0\\x\\y",
         root.upper(),
     )
-    return Names(NODES[:nodes], GROUPS[:groups], RESOURCES[:resources], roots, keys, CONTAINERS)
+    return Names(node_names(nodes), GROUPS[:groups], RESOURCES[:resources], roots, keys, CONTAINERS)
 
 
 def _first_roots(roots: tuple[str, ...]) -> st.SearchStrategy[tuple[str, ...]]:
@@ -85,7 +89,7 @@ def _plain_registries(draw: st.DrawFn, names: Names) -> dict[str, WrittenTree]:
 
 @st.composite
 def starts(
-    draw: st.DrawFn, platform: Platform = "x64", *, plain: bool = False
+    draw: st.DrawFn, platform: Platform = "x64", *, plain: bool = False, nodes: int | None = None
 ) -> tuple[ResetParams, Names]:
     """A cluster of two or three nodes and one to three resources, and the names to use on it.
 
@@ -93,9 +97,10 @@ def starts(
         draw: given by Hypothesis.
         platform: the Windows of its nodes.
         plain: whether registries hold as little as possible.
+        nodes: the number of nodes, if the implementation has a fixed one.
     """
     application = "App" if plain else draw(st.sampled_from(_APPLICATIONS))
-    nodes, resources = draw(st.integers(2, 3)), draw(st.integers(1, 3))
+    nodes, resources = nodes or draw(st.integers(2, 3)), draw(st.integers(1, 3))
     names = names_of(application, nodes, resources, draw(st.integers(1, resources)))
     entries = _resources(draw, names)
     owned = tuple(

@@ -1,7 +1,9 @@
 """The execution of one program on an implementation, judged call by call."""
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
+from functools import partial
 
 import msgspec
 
@@ -10,9 +12,9 @@ from clusckpt.core.rules import Rulebook
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_checks import ClusterNames, event_faults
 from clusckpt.files.trace_line import parse_line
-from clusckpt.testkit.conformance.judged_run import Execution, JudgedRun
-from clusckpt.testkit.conformance.program import Program
-from clusckpt.testkit.conformance.sandbox import require_test_keys
+from clusckpt.testkit.conformance.judged_run import Execution, JudgedRun, Reconsider
+from clusckpt.testkit.conformance.program import Program, continues_burst
+from clusckpt.testkit.conformance.sandbox import DEFAULT_SANDBOX, Sandbox
 from clusckpt.testkit.conformance.watching import decisive_parts, wanted
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault, SystemUnderTest
 from clusckpt_spec.api.control_codes import control_code
@@ -29,6 +31,9 @@ def execute(
     rulebooks: Sequence[Rulebook],
     *,
     sparing: bool = False,
+    sandbox: Sandbox = DEFAULT_SANDBOX,
+    reset: bool = True,
+    reconsider: Reconsider | None = None,
 ) -> Execution:
     """Run a program on an implementation, to its end, to a fault, or until no reading explains it.
 
@@ -38,44 +43,58 @@ def execute(
         program: the cluster to set up, and the calls to make.
         rulebooks: those of the readings to judge by.
         sparing: look only at what the oracle cannot know without it.
+        sandbox: the keys that it may change. Other calls are not sent.
+        reset: whether to set the cluster up first; if not, `set_up` must have done so.
+        reconsider: asked for another rulebook when one rejects a line.
 
     Raises:
-        UnusableInput: if the program names a key that is not a test key; nothing is sent.
+        UnusableInput: if the initial state is outside the sandbox; nothing is sent.
     """
-    require_test_keys(program)
-    fault = None
-    run = JudgedRun(program, rulebooks)
+    judged = partial(
+        JudgedRun, rulebooks=rulebooks, settled=is_black_box(capabilities), reconsider=reconsider
+    )
+    confined, fault, refused = sandbox.confine(program), None, 0
+    run = None
     try:
-        run = _set_up(system, run)
-        for line in _lines(system, capabilities, run, sparing=sparing):
-            run.follow(line)
-            if run.has_ended:
+        for start in _starts(confined.start, capabilities):
+            if not reset or set_up(system, start, sandbox):
+                run = judged(Program(start, confined.events))
                 break
+            refused += 1
+        if run is not None:
+            for line in _lines(system, capabilities, run, sparing=sparing):
+                run.follow(line)
+                if run.has_ended:
+                    break
     except SystemFault as error:
         fault = error.fault
+    run = run or judged(confined if fault else Program(confined.start, ()))
+    run.unsupported += Counter(
+        {
+            "reset": refused,
+            "calls outside the test keys": len(program.events) - len(confined.events),
+        }
+    )
     return run.execution(fault)
 
 
-def _set_up(system: SystemUnderTest, run: JudgedRun) -> JudgedRun:
-    """Set the cluster up as far as the system supports it; if it does not, there are no calls."""
-    program, rulebooks = run.program, [*run.rulebooks.values()]
-    refused = 0
-    for start in _starts(program.start):
-        with _refusals() as refusals:
-            system.reset(start)
-        if not refusals:
-            able = JudgedRun(Program(start, program.events), rulebooks)
-            able.unsupported["reset"] += refused
-            return able
-        refused += 1
-    unable = JudgedRun(Program(program.start, ()), rulebooks)
-    unable.unsupported["reset"] += refused
-    return unable
+def is_black_box(capabilities: Capabilities) -> bool:
+    """Whether only the protocol, and no observation, shows that a call has finished."""
+    return "states" not in capabilities.observes
 
 
-def _starts(start: ResetParams) -> Iterator[ResetParams]:
-    """A start, and without what not every system has: containers, dependencies, 32-bit Windows."""
+def set_up(system: SystemUnderTest, start: ResetParams, sandbox: Sandbox) -> bool:
+    """Reset the system; return False if it does not support this cluster."""
+    with _refusals() as refusals:
+        system.reset(sandbox.confine(Program(start, ())).start)
+    return not refusals
+
+
+def _starts(start: ResetParams, capabilities: Capabilities) -> Iterator[ResetParams]:
+    """Yield a start, then simpler ones for a system that refuses it."""
     replace = msgspec.structs.replace
+    if capabilities.nodes not in {None, len(start.cluster.nodes)}:
+        return
     yield start
     bare = replace(start, containers={})
     if bare != start:
@@ -83,10 +102,19 @@ def _starts(start: ResetParams) -> Iterator[ResetParams]:
     resources = tuple(
         replace(one, dependencies=(), crypto_checkpoints=()) for one in start.cluster.resources
     )
-    cluster = replace(start.cluster, resources=resources, platform="x64")
+    cluster = replace(start.cluster, resources=resources, platform=capabilities.platform or "x64")
     plain = replace(bare, cluster=cluster)
     if plain != bare:
         yield plain
+    registry = {
+        node: {
+            key: {name: value for name, value in values.items() if isinstance(value, int | str)}
+            for key, values in tree.items()
+        }
+        for node, tree in start.registry.items()
+    }
+    if registry != start.registry:
+        yield replace(plain, registry=registry)
 
 
 @contextmanager
@@ -108,25 +136,27 @@ def _lines(
     program = run.program
     asked = wanted(program, capabilities.observes)
     names = ClusterNames.of(program.start.cluster)
-    number = 2
-    for event in program.events:
+    answered: list[tuple[AnyEvent, Answer]] = []
+    for index, event in enumerate(program.events):
         if next(event_faults(event, names), None) or not run.can_happen(event):
             run.skipped += 1
+        else:
+            with _refusals() as refusals:
+                answered.append((event, system.call(event)))
+            run.unsupported[call_name(event)] += len(refusals)
+        # Judging takes time too, so it waits for the end of a burst.
+        if not answered or continues_burst(program.events, index):
             continue
-        with _refusals() as refusals:
-            answer = system.call(event)
-        if refusals:
-            run.unsupported[_named(event)] += 1
-            continue
-        beside = _beside(event, asked)
+        (*burst, (last, answer)), answered = answered, []
+        for write in burst:
+            yield _checked(len(run.lines) + 2, *write, Observation(), names)
+        number, beside = len(run.lines) + 2, _beside(last, asked)
         if sparing:
-            beside = decisive_parts(run, TraceLine(number, event, answer.returned), beside)
-        seen = system.observe(beside)
-        yield _checked(number, event, answer, seen, names)
-        number += 1
+            beside = decisive_parts(run, TraceLine(number, last, answer.returned), beside)
+        yield _checked(number, last, answer, system.observe(beside), names)
 
 
-def _named(event: AnyEvent) -> str:
+def call_name(event: AnyEvent) -> str:
     """The name of a call; of a control code, which one."""
     code = f" {event.code}" if isinstance(event, events.ClusterResourceControl) else ""
     return f"{type(event).__name__}{code}"

@@ -1,21 +1,21 @@
 """The run of a program: its trace so far, and what each reading makes of it."""
 
 from collections import Counter
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
+from functools import partial
 
-from clusckpt.core.names import fold
 from clusckpt.core.rules import Rulebook
-from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import step
-from clusckpt.core.steps.elementary import RUNNING
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle import Judgement, JudgementKind, Report, VerdictKind
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.replay import LOST
-from clusckpt.oracle.tested import rules_of_line
+from clusckpt.oracle.underspecified import width
+from clusckpt.testkit.conformance.fairness import is_unspecified
 from clusckpt.testkit.conformance.program import Program
+from clusckpt.testkit.conformance.refutable import Refutable
 from clusckpt.testkit.systems.system import Fault
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
@@ -38,7 +38,7 @@ class Execution:
     """What a system made of a program: its trace, the judgement on it, or the fault that ended it.
 
     `actions` are those of the transition system by which some outcome of a call is explained,
-    `tested` the rules that determined what came under the first reading;
+    `tested` the rules that another result would have refuted;
     `skipped` counts calls that were left out because they cannot happen where they stand, and
     `unsupported` those, by name, of which the system said that it does not support them. Its
     program is without what the implementation does not support at the start.
@@ -60,50 +60,42 @@ class Execution:
         return judgement.deciding_report if judgement.kind is JudgementKind.VIOLATES else None
 
 
-def is_unwritten(state: ClusterState, event: AnyEvent) -> bool:
-    """Whether no document says what comes of a call in a state.
-
-    A database is restored on a node whose service is stopped; a resource is created in a group
-    whose owner is down, or the group is moved to that owner; a resource fails on which another,
-    running one depends.
-    """
-    match event:
-        case events.RestoreClusterDatabase(node=node):
-            return not state.nodes[fold(node)].up
-        case events.CreateClusterResource(group=group):
-            owner = state.groups.get(fold(group))
-            return owner is not None and not state.nodes[owner.owner].up
-        case events.MoveClusterGroup(group=group, node=str(node)):
-            its_owner = state.groups[fold(group)].owner
-            return its_owner == fold(node) and not state.nodes[its_owner].up
-        case events.FailClusterResource(resource=resource):
-            return any(
-                fold(resource) in one.dependencies and one.state in RUNNING
-                for one in state.resources.values()
-            )
-        case _:
-            return False
-
-
 def is_undecided(execution: Execution) -> bool:
     """Whether no reading is known to explain an execution, and none could be ruled out."""
     kinds = {one.kind for one in execution.judgement.reports.values()}
     return VerdictKind.UNDECIDED in kinds and VerdictKind.CONFORMS not in kinds
 
 
+_NARROW = 8
+"""Actions are recorded for clusters with at most this many checkpoints; more add no new ones."""
+
+Reconsider = Callable[[Rulebook, Trace], Rulebook | None]
+"""Given a rulebook that rejects a trace, returns a variant that accepts it, if there is one."""
+
+
 class JudgedRun:
     """The trace so far, with a follower for each reading."""
 
-    def __init__(self, program: Program, rulebooks: Sequence[Rulebook]) -> None:
-        """Begin with the cluster of a program, judged by the rulebooks of some readings."""
-        self.program = program
+    def __init__(
+        self,
+        program: Program,
+        rulebooks: Sequence[Rulebook],
+        *,
+        settled: bool = False,
+        reconsider: Reconsider | None = None,
+    ) -> None:
+        """Begin with the cluster of a program, judged by the rulebooks of some readings.
+
+        `settled` relies on the protocol's promise that no resource is pending after a call.
+        """
+        self.program, self._reconsider = program, reconsider
+        self._follower = partial(FactoredFollower, program.header, settled=settled)
         self.rulebooks = {rules.reading.name: rules for rules in rulebooks}
-        self.followers = {
-            name: FactoredFollower(program.header, rules) for name, rules in self.rulebooks.items()
-        }
+        self.followers = {name: self._follower(rules) for name, rules in self.rulebooks.items()}
         self.lines: list[TraceLine] = []
         self.actions: set[str] = set()
-        self.tested: set[RuleID] = set()
+        self._refutable = Refutable(program.start)
+        self._kinds: set[object] = set()
         self.skipped = 0
         self.unsupported: Counter[str] = Counter()
 
@@ -117,7 +109,7 @@ class JudgedRun:
 
         A happening has to be possible there, and no document may be silent on what comes of it.
         """
-        if isinstance(event, events.RegistryWrite):
+        if isinstance(event, events.RegistryWrite | events.CaptureDelayPasses):
             return True
         possible = (
             (state, self.rulebooks[name])
@@ -126,7 +118,7 @@ class JudgedRun:
             for state in follower.states_for(event)
         )
         return all(
-            not is_unwritten(state, event)
+            not is_unspecified(state, event)
             and (not isinstance(event, HAPPENINGS) or bool(step(state, event, rules)))
             for state, rules in possible
         )
@@ -134,32 +126,43 @@ class JudgedRun:
     def follow(self, line: TraceLine) -> None:
         """Judge one more line."""
         self.lines.append(line)
-        for name, follower in self.followers.items():
-            if not follower.has_ended:
-                self._note_actions(follower, self.rulebooks[name], line)
+        for follower, rules in self._live()[:1]:
+            self._note_actions(follower, rules, line)
+        live = self._live()
+        for follower, _ in live:
             follower.follow(line)
-        self._note_tested(line)
+        for follower, rules in live:
+            if (
+                follower.has_violations
+                and self._reconsider
+                and (
+                    other := self._reconsider(rules, Trace(self.program.header, tuple(self.lines)))
+                )
+            ):
+                name = rules.reading.name
+                self.rulebooks[name], self.followers[name] = other, self._follower(other)
+                self.followers[name].follow_all(self.lines)
+        self._refutable.add(line, self._live())
+
+    def _live(self) -> list[tuple[FactoredFollower, Rulebook]]:
+        return [
+            (follower, self.rulebooks[name])
+            for name, follower in self.followers.items()
+            if not follower.has_ended
+        ]
 
     def _note_actions(self, follower: FactoredFollower, rules: Rulebook, line: TraceLine) -> None:
-        """Record the actions that explain a call's status in one of the possible states."""
-        if isinstance(line.event, events.RegSetValueEx):
-            self.actions.add("write")
+        """Record the actions of the first call of each kind, in one of the possible states."""
+        kind = type(line.event), getattr(line.event, "code", None), line.returned
+        if kind in self._kinds or width(self.program.header) > _NARROW:
             return
+        self._kinds.add(kind)
         with suppress(*LOST):
             for outcome in step(follower.sample(line), line.event, rules):
                 if line.returned is None or outcome.status.satisfied_by(
                     status_number(line.returned)
                 ):
                     self.actions.update(move.action for move in outcome.moves)
-
-    def _note_tested(self, line: TraceLine) -> None:
-        """Note which rules a line puts to the test; later readings are not asked about that."""
-        first = next(iter(self.followers.values()))
-        report = first.report()
-        if report.violation is not None:
-            self.tested.add(report.violation.rule)
-        elif not first.has_ended:
-            self.tested.update(rules_of_line(first, line))
 
     def execution(self, fault: Fault | None) -> Execution:
         """What it came to."""
@@ -177,5 +180,5 @@ class JudgedRun:
             actions=actions,
             skipped=self.skipped,
             unsupported=self.unsupported,
-            tested=frozenset(self.tested),
+            tested=frozenset(self._refutable.rules),
         )

@@ -1,6 +1,6 @@
 """A program: the cluster that it starts with, and the calls that are made one after the other."""
 
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
 from itertools import chain
 
@@ -8,8 +8,8 @@ import msgspec
 
 from clusckpt.testkit.shrinking import minimal, simpler_starts
 from clusckpt_spec.formats.adapter import ResetParams
-from clusckpt_spec.formats.cluster import Cluster
-from clusckpt_spec.formats.events import AnyEvent, RegSetValueEx
+from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint
+from clusckpt_spec.formats.events import AnyEvent, RegCreateKeyEx, RegSetValueEx
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
 from clusckpt_spec.formats.values import WrittenTree
 
@@ -78,13 +78,34 @@ def shortened(program: Program, still: Callable[[Program], bool]) -> Program:
     >>> len(shortened(whole, lambda one: NodeCrash("N1") in one.events).events)
     1
     """
-    start = program.start
+    # Roots go first: with dozens of them, every other attempt is slow.
+    roots = minimal(
+        tuple(
+            (resource.name, root)
+            for resource in program.start.cluster.resources
+            for root in resource.registry_checkpoints
+        ),
+        lambda fewer: still(Program(_with_roots(program.start, fewer), program.events)),
+    )
+    start = _with_roots(program.start, roots)
     events = minimal(program.events, lambda fewer: bool(fewer) and still(Program(start, fewer)))
     written = minimal(_written(start), lambda fewer: still(Program(_holding(start, fewer), events)))
     shorter = Program(_holding(start, written), events)
     plainer = chain(_with_plain_values(shorter), _with_simpler_start(shorter))
     simpler = next((one for one in plainer if still(one)), None)
     return shorter if simpler is None else shortened(simpler, still)
+
+
+def _with_roots(start: ResetParams, roots: Sequence[tuple[str, RegistryCheckpoint]]) -> ResetParams:
+    replace = msgspec.structs.replace
+    resources = tuple(
+        replace(
+            resource,
+            registry_checkpoints=tuple(root for name, root in roots if name == resource.name),
+        )
+        for resource in start.cluster.resources
+    )
+    return replace(start, cluster=replace(start.cluster, resources=resources))
 
 
 _Written = tuple[str, str, str | None]
@@ -122,3 +143,13 @@ def _with_plain_values(program: Program) -> Iterator[Program]:
 
 def _with_simpler_start(program: Program) -> Iterator[Program]:
     return (Program(one, program.events) for one in simpler_starts(program.start, program.events))
+
+
+def continues_burst(calls: Sequence[AnyEvent], index: int) -> bool:
+    """Whether the next call follows at once: consecutive writes on a node are not observed."""
+    pair = [
+        call.node
+        for call in calls[index : index + 2]
+        if isinstance(call, RegSetValueEx | RegCreateKeyEx)
+    ]
+    return len(pair) > 1 and pair[0] == pair[1]

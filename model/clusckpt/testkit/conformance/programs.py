@@ -11,6 +11,7 @@ from clusckpt.testkit.conformance.contents import VALUE_NAMES, VALUES
 from clusckpt.testkit.conformance.program import Names, Program
 from clusckpt.testkit.conformance.scenarios import Cast, Scenario, casts
 from clusckpt_spec.formats import events
+from clusckpt_spec.formats.cluster import Platform
 from clusckpt_spec.formats.events import AnyEvent, InternalEvent
 from clusckpt_spec.register import RuleID
 
@@ -45,7 +46,13 @@ def scenarios_for(
 
 @st.composite
 def programs(
-    draw: st.DrawFn, calls: Iterable[str], focus: Scenario | None = None, *, plain: bool = False
+    draw: st.DrawFn,
+    calls: Iterable[str],
+    focus: Scenario | None = None,
+    *,
+    plain: bool = False,
+    nodes: int | None = None,
+    platform: Platform | None = None,
 ) -> Program:
     """A program of calls that an implementation has.
 
@@ -54,9 +61,13 @@ def programs(
         calls: the names of the calls that the implementation has a method for.
         focus: a scenario that the program plays, among others and single calls.
         plain: whether registries hold as little as possible at the start.
+        nodes: the number of nodes that the implementation declares, if any.
+        platform: the platform that it declares, if any.
     """
     kinds = callable_events(calls)
-    start, names = draw(starts("x64" if focus is None else focus.platform, plain=plain))
+    start, names = draw(
+        starts(platform or ("x64" if focus is None else focus.platform), plain=plain, nodes=nodes)
+    )
     piece = _pieces(names, kinds, scenarios_for(kinds))
     before = draw(st.lists(piece, max_size=1))
     played = [] if focus is None else [draw(_played(focus, names, kinds))]

@@ -14,9 +14,9 @@ from clusckpt.oracle import VerdictKind
 from clusckpt.oracle.blame import blamed_instead
 from clusckpt.testkit.conformance.catalogue import CATALOGUE
 from clusckpt.testkit.conformance.programs import callable_events
-from clusckpt.testkit.conformance.run import Finding, Result
-from clusckpt.testkit.conformance.session import OPEN_CHOICES
+from clusckpt.testkit.conformance.result import Finding, Result
 from clusckpt.testkit.conformance.story import story
+from clusckpt.testkit.conformance.swarm import Feature, pairs_of, supported
 from clusckpt.testkit.conformance.tried import KINDS, Kind
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.conformance import (
@@ -60,6 +60,15 @@ def why_not(rule: RuleID, result: Result) -> str:
         return "no reading that judges has this rule"
     if result.plan.rules and rule not in result.plan.rules:
         return "the run was asked for other rules"
+    return _why_not_observed(rule, result)
+
+
+def _why_not_observed(rule: RuleID, result: Result) -> str:
+    if rule is RuleID.CAPTURE_ONLINE and not result.findings:
+        return (
+            "nothing told a capture from the save at offline; that takes CaptureDelayPasses, "
+            "and stored copies, a failure or a crash"
+        )
     seen, shown = (
         blamed_instead(["stored"]).get(rule),
         blamed_instead(result.capabilities.observes).get(rule),
@@ -67,6 +76,8 @@ def why_not(rule: RuleID, result: Result) -> str:
     if shown is not None:
         unseen = "" if shown is seen else "the implementation does not show its stored copies, and "
         return f"{unseen}a breach shows as one of {shown}"
+    if result.suite:
+        return "no case that ran could have refuted it"
     if result.findings and not result.plan.keep_going:
         return "the run ended at the first rule that was broken; --keep-going goes on"
     return "no program of this budget showed it; give a bigger budget, or name it with --rules"
@@ -90,6 +101,8 @@ def report(result: Result) -> ConformanceReport:
     against = result.violations
     exercised = [rule for rule in RULES if result.tested[rule]]
     touched = {one for rule in exercised for one in RULES[rule].ambiguities}
+    is_random = not result.suite and not result.plan.by_hand
+    features = supported(result.capabilities) if is_random else []
     return ConformanceReport(
         format=CONFORMANCE_FORMAT,
         implementation=result.capabilities.implementation,
@@ -98,7 +111,7 @@ def report(result: Result) -> ConformanceReport:
         consistent=result.consistent,
         rules=tuple(RuleResult(*one) for one in rule_results(result)),
         seed=result.plan.seed,
-        budget=str(result.plan.budget),
+        budget=result.suite or str(result.plan.budget),
         programs=result.programs,
         executions=result.executions,
         seconds=round(result.seconds, 1),
@@ -121,12 +134,24 @@ def report(result: Result) -> ConformanceReport:
         unsupported=dict(sorted(result.unsupported.items())),
         tried=tuple(_tried(one, result) for one in KINDS),
         own_choices=tuple(
-            f"{one} {OPEN_CHOICES[one]}: {AMBIGUITIES[one].question}"
-            for one in sorted(
-                {one for name in result.consistent for one in result.own_choices[name]}
+            f"{one} {choice}: {AMBIGUITIES[one].question}"
+            for one, choice in sorted(
+                {one for name in result.consistent for one in result.own_choices[name].items()}
             )
         ),
         interrupted=result.interrupted,
+        programs_not_run=result.programs_not_run,
+        without_status=tuple(sorted(result.without_status)),
+        always_refused=tuple(sorted(result.always_refused)),
+        required_not_tested=tuple(result.required_not_tested),
+        pairs_covered=len(result.pairs),
+        pairs_not_covered=tuple(sorted(pairs_of(features) - result.pairs)),
+        features_not_supported=tuple(
+            feature for feature in Feature if is_random and feature not in features
+        ),
+        suite=result.suite,
+        cases=result.cases,
+        decided=result.decided,
         kit=version("clusckpt"),
         date=datetime.now(tz=UTC).date().isoformat(),
         actions=tuple(sorted(result.actions)),
@@ -144,6 +169,8 @@ def _tried(kind: Kind, result: Result) -> TriedRecord:
         reason = ""
     elif missing:
         reason = f"the implementation has no {' and no '.join(missing)}"
+    elif result.suite:
+        reason = "no case that ran has it"
     elif result.findings and not result.plan.keep_going:
         reason = "the run ended at the first rule that was broken; --keep-going goes on"
     else:
@@ -201,10 +228,7 @@ def _reading(result: Result, name: str) -> ReadingResult:
 def _record(finding: Finding, result: Result) -> FindingRecord:
     told = blamed_instead(result.capabilities.observes)
     instead_of = {one for one in result.plan.rules if told.get(one) is finding.rule}
-    reports = finding.execution.judgement.reports
-    seen = [reports[name].violation for name in finding.readings if name in reports]
-    violation = next(one for one in seen if one is not None and one.rule is finding.rule)
-    trace = finding.execution.trace
+    trace, violation = finding.counterexample
     return FindingRecord(
         rule=finding.rule,
         readings=finding.readings,

@@ -1,143 +1,38 @@
 """The conformance run: programs within a budget, and what they show about an implementation."""
 
 import time
-from collections import Counter
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import replace
 from functools import partial
-from pathlib import Path
 from typing import Final
 
 import msgspec
 
-from clusckpt.oracle import PRODUCT_READINGS, VerdictKind
 from clusckpt.oracle.blame import blamed_instead, may_be_blamed
 from clusckpt.testkit.conformance.by_hand import programs_by_hand
 from clusckpt.testkit.conformance.judged_run import Execution
 from clusckpt.testkit.conformance.program import Program, shortened
 from clusckpt.testkit.conformance.programs import callable_events, scenarios_for
-from clusckpt.testkit.conformance.search import DEFAULT_BUDGET, PORTION, Aim, Budget, Enough, search
+from clusckpt.testkit.conformance.result import Finding, Plan, Result, result_of, session_for
+from clusckpt.testkit.conformance.search import PORTION, Aim, Enough, search
 from clusckpt.testkit.conformance.session import (
-    FaultSeen,
     Session,
     SystemLost,
     broken_rule,
     keep,
     kept,
 )
-from clusckpt.testkit.conformance.tried import Kind
+from clusckpt.testkit.conformance.swarm import Swarm
 from clusckpt.testkit.systems.system import Guided, SystemUnderTest
-from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.adapter import Capabilities
-from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID
 
-MOST_IN_PART: Final = 0.05
-"""The share of executions that may be judged in part only, if the whole run is to be judged."""
+_PORTIONS_PER_SWARM: Final = 100
+"""With a large budget, all pairs of features are covered again after this many portions."""
 
 Progress = Callable[[int], None]
 """Told the number of programs so far."""
-
-
-@dataclass(frozen=True, slots=True)
-class Plan:
-    """What a run is to do: the readings to judge by, the budget, the seed, the rules to look for.
-
-    No rules means all. `keep_going` looks for further rules after the first that is broken.
-    By the readings of products, an implementation may also choose for itself where no document
-    decides; a reading that somebody names is followed to the letter.
-    `by_hand` spares a person: there are only as many programs as test further rules, none is run
-    twice, and nothing is looked at that the oracle knows.
-    """
-
-    readings: tuple[Reading, ...] = PRODUCT_READINGS
-    budget: Budget = DEFAULT_BUDGET
-    seed: int = 0
-    rules: frozenset[RuleID] = frozenset()
-    database: Path | None = None
-    keep_going: bool = False
-    by_hand: bool = False
-
-
-@dataclass(frozen=True, slots=True)
-class Finding:
-    """A rule that is broken, the shortest program found that shows it, and under which readings.
-
-    `steady` says whether the program showed it again when it was run once more.
-    """
-
-    rule: RuleID
-    readings: tuple[str, ...]
-    execution: Execution
-    steady: bool
-
-
-@dataclass(frozen=True, slots=True)
-class Result:
-    """What a run has shown.
-
-    `findings` no reading explains; `refuted` has, for a reading that fails where another one
-    explains, what refutes it, in the order in which that was seen. `programs` were made, and
-    `executions` include those of shrinking. `tried` counts the programs that had a kind of data,
-    key or life cycle. `unsupported` are calls that the implementation does not support, and that
-    were left out. `own_choices` has, by reading, the ambiguities in which the implementation chose
-    otherwise. `interrupted` says that somebody ended the run early.
-    """
-
-    plan: Plan
-    capabilities: Capabilities
-    programs: int
-    executions: int
-    seconds: float
-    findings: tuple[Finding, ...]
-    refuted: Mapping[str, Finding]
-    faults: tuple[FaultSeen, ...]
-    undecided: int
-    tested: Counter[RuleID]
-    tried: Counter[Kind]
-    calls: Counter[str]
-    actions: frozenset[str]
-    unsupported: Counter[str]
-    own_choices: Mapping[str, frozenset[AmbiguityID]]
-    interrupted: bool = False
-
-    @property
-    def violations(self) -> tuple[Finding, ...]:
-        """What speaks against the implementation.
-
-        Where a reading explains each program, but none of them the whole run, that is what refuted
-        the reading that lasted longest.
-        """
-        if self.findings or self.consistent:
-            return self.findings
-        return tuple(self.refuted.values())[-1:]
-
-    @property
-    def consistent(self) -> tuple[str, ...]:
-        """The readings that explain everything that was seen."""
-        broken = {name for one in self.findings for name in one.readings} | set(self.refuted)
-        names = (reading.name for reading in self.plan.readings)
-        return tuple(name for name in names if name not in broken)
-
-    @property
-    def verdict(self) -> VerdictKind:
-        """Violates if no reading explains everything; undecided if too little could be judged."""
-        if not self.consistent:
-            return VerdictKind.VIOLATES
-        if self.is_unsure or self.interrupted:
-            return VerdictKind.UNDECIDED
-        return VerdictKind.CONFORMS
-
-    @property
-    def is_unsure(self) -> bool:
-        """Whether too little could be judged for anything to conform.
-
-        Of an execution whose possible states become too many, the calls before that are judged; a
-        few such executions leave out no more than a smaller budget would.
-        """
-        in_part = self.undecided > self.executions * MOST_IN_PART
-        return bool(self.faults) or in_part or not self.calls
 
 
 def run(
@@ -156,33 +51,23 @@ def run(
         plan: what to do.
         progress: told how far it has come.
     """
-    session = Session(
-        system,
-        capabilities,
-        plan.readings,
-        sparing=plan.by_hand,
-        own_choices=plan.readings == PRODUCT_READINGS,
-    )
+    session = session_for(system, capabilities, plan)
     conductor = _Conductor(session, plan, progress)
     began = time.monotonic()
     conductor.search()
-    return Result(
-        plan=plan,
-        capabilities=capabilities,
-        programs=conductor.programs,
-        executions=session.executions,
-        seconds=time.monotonic() - began,
-        findings=tuple(conductor.found),
-        refuted=conductor.refuted,
-        faults=(*session.faults, *session.unkept()),
-        undecided=session.undecided,
-        tested=session.tested,
-        tried=session.tried,
-        calls=session.calls,
-        actions=frozenset(session.actions),
-        unsupported=session.unsupported,
-        own_choices={name: frozenset(made) for name, made in session.own_choices.items()},
+    result = result_of(
+        session,
+        plan,
+        conductor.programs - conductor.not_run,
+        time.monotonic() - began,
+        tuple(conductor.found),
+        conductor.refuted,
+    )
+    return replace(
+        result,
         interrupted=conductor.interrupted,
+        programs_not_run=conductor.not_run,
+        pairs=frozenset(conductor.swarm.covered),
     )
 
 
@@ -191,7 +76,9 @@ class _Conductor:
 
     def __init__(self, session: Session, plan: Plan, progress: Progress) -> None:
         self.session, self.plan, self.progress = session, plan, progress
-        self.programs = 0
+        self.programs = self.not_run = 0
+        self.swarm = Swarm(session.capabilities, plan.seed)
+        self._latest: Execution | None = None
         self.lost = self.ended = self.interrupted = False
         self.found: list[Finding] = []
         self.refuted: dict[str, Finding] = {}
@@ -218,11 +105,26 @@ class _Conductor:
         portion = in_vain = 0
         self.found += self._findings_of_kept()
         while not self._is_over(in_vain) and (not self.found or self.plan.keep_going):
+            # The simplest program of each scenario comes first: it gives the clearest failure.
+            if portion >= len(self.scenarios) and self.swarm.has_untried_pairs:
+                self._search_swarm()
+                continue
+            if portion % _PORTIONS_PER_SWARM == 0:
+                self.swarm.restart()
             self.shortest, made = None, self.programs
             search(self._aim(portion), self._broken)
             self.found += self._findings_of_portion()
             portion += 1
             in_vain = 0 if self.programs > made else in_vain + 1
+
+    def _search_swarm(self) -> None:
+        self._latest = None
+        self.found += self._findings_of(self.swarm.program())
+        self._record_pairs()
+
+    def _record_pairs(self) -> None:
+        if self._latest is not None:
+            self.swarm.record(self._latest)
 
     def _findings_of_portion(self) -> list[Finding]:
         """What the last search ended with: one finding or none."""
@@ -237,7 +139,7 @@ class _Conductor:
 
     def _findings_of_kept(self) -> list[Finding]:
         """What the programs that an earlier run has kept still break."""
-        programs = () if self.plan.database is None else kept(self.plan.database)
+        programs = () if self.plan.database is None else kept(self.plan.database, self.plan.sandbox)
         return [finding for program in programs for finding in self._findings_of(program)]
 
     def _findings_of(self, program: Program) -> list[Finding]:
@@ -262,10 +164,11 @@ class _Conductor:
     def _aim(self, portion: int) -> Aim:
         """The scenarios take turns to be in focus: first with their simplest program each."""
         calls, seed = self.session.capabilities.calls, self.plan.seed + portion
+        fixed = self.session.capabilities.nodes, self.session.capabilities.platform
         if not self.scenarios:
-            return Aim(calls, None, seed, PORTION)
+            return Aim(calls, None, seed, PORTION, *fixed)
         turn, at = divmod(portion, len(self.scenarios))
-        return Aim(calls, self.scenarios[at], seed, PORTION + 1 if turn else 1)
+        return Aim(calls, self.scenarios[at], seed, PORTION + 1 if turn else 1, *fixed)
 
     def _search_refutations(self) -> None:
         """For each reading that another one outlived, find the shortest program that refutes it."""
@@ -296,8 +199,10 @@ class _Conductor:
             return None
         execution = self._executed(program)
         self.made.add(said)
+        self._latest = execution
         if self.shortest is None:
             self.programs += 1
+            self.not_run += not execution.trace.lines
             self.progress(self.programs)
         rule = broken_rule(execution.violation)
         if rule is None:

@@ -22,9 +22,6 @@ from clusckpt_spec.register import RuleID
 LARGE_BUFFER: Final = 4096
 """In bytes."""
 
-BACKUP: Final = "D:\\Backup\\"
-"""Where backups go."""
-
 CAPTURE_RULES: Final = frozenset({RuleID.CAPTURE_ONLINE, RuleID.KB_CAPTURE_ONLINE})
 RESTORE_RULES: Final = frozenset(
     {RuleID.RESTORE_BEFORE_ONLINE, RuleID.TREE_REPLACED, RuleID.KB_RESTORE_AT_ONLINE}

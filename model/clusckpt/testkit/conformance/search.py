@@ -13,6 +13,7 @@ from hypothesis.errors import HypothesisException
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.programs import programs
 from clusckpt.testkit.conformance.scenarios import Scenario
+from clusckpt_spec.formats.cluster import Platform
 from clusckpt_spec.register import RuleID
 
 PORTION: Final = 4
@@ -38,6 +39,8 @@ class Aim:
     focus: Scenario | None
     seed: int
     programs: int = 1
+    nodes: int | None = None
+    platform: Platform | None = None
 
 
 def search(aim: Aim, broken: Broken) -> None:
@@ -59,7 +62,7 @@ def search(aim: Aim, broken: Broken) -> None:
     # No exception is meant for the caller: that nothing was found is no error.
     with suppress(Enough, HypothesisException):
         find(
-            programs(aim.calls, aim.focus),
+            programs(aim.calls, aim.focus, nodes=aim.nodes, platform=aim.platform),
             is_found,
             settings=_settings(aim.programs),
             random=Random(aim.seed),  # noqa: S311 - a search is no secret

@@ -4,28 +4,29 @@ from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass, replace
 from pathlib import Path
-from types import MappingProxyType
 from typing import Final, Protocol, runtime_checkable
 
 import msgspec
 
-from clusckpt.core.rules import Rulebook, rulebook
+from clusckpt.core.rules import Rulebook
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_checks import ClusterNames, event_faults, header_faults
 from clusckpt.files.trace_line import CALLS
 from clusckpt.files.wording import closest, quoted
 from clusckpt.files.writing import make_folder, write_file
-from clusckpt.oracle import Judgement, Report, VerdictKind, for_products, replay
-from clusckpt.oracle.evidence import with_choice
-from clusckpt.testkit.conformance.execution import execute
-from clusckpt.testkit.conformance.judged_run import Execution, is_undecided
+from clusckpt.oracle import Judgement, Report, VerdictKind, for_products
+from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.testkit.conformance.execution import call_name, execute, is_black_box, set_up
+from clusckpt.testkit.conformance.fairness import alternatives, of_products
+from clusckpt.testkit.conformance.judged_run import Execution, JudgedRun, is_undecided
 from clusckpt.testkit.conformance.program import Program
-from clusckpt.testkit.conformance.sandbox import require_test_keys
+from clusckpt.testkit.conformance.sandbox import DEFAULT_SANDBOX, Sandbox
 from clusckpt.testkit.conformance.tried import Kind, kinds_tried
 from clusckpt.testkit.conformance.watching import wanted
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault, SystemUnderTest
 from clusckpt_spec.ambiguities import AmbiguityID
-from clusckpt_spec.formats.adapter import Capabilities, Observable
+from clusckpt_spec.formats.adapter import Capabilities, Observable, ResetParams
+from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID
 
@@ -58,22 +59,6 @@ class FaultSeen:
     times: int = 1
 
 
-def of_products(reading: Reading) -> Rulebook:
-    """The rulebook of a reading, with what no document forbids a product besides."""
-    return replace(rulebook(for_products(reading)), of_product=True)
-
-
-OPEN_CHOICES: Final[Mapping[AmbiguityID, str]] = MappingProxyType(
-    {AmbiguityID.A28: "good-copy-kept", AmbiguityID.A33: "kept-until-offline"}
-)
-"""Choices that no shipped reading makes, no document rules out, and by which nobody loses data."""
-
-
-def _with_own(rules: Rulebook, ambiguity: AmbiguityID, choice: str) -> Rulebook:
-    other = with_choice(rules.reading, ambiguity, choice)
-    return of_products(replace(other, name=rules.reading.name))
-
-
 class SystemLost(Exception):
     """The implementation faults at every program, or does not start any more."""
 
@@ -92,6 +77,7 @@ class Session:
         *,
         sparing: bool = False,
         own_choices: bool = False,
+        sandbox: Sandbox = DEFAULT_SANDBOX,
     ) -> None:
         """Take an implementation that has answered `initialize` with these capabilities.
 
@@ -99,7 +85,9 @@ class Session:
         `own_choices`, it may choose otherwise than a reading where no document decides.
         """
         self._sparing, self._may_choose = sparing, own_choices
-        self.own_choices: dict[str, set[AmbiguityID]] = {one.name: set() for one in readings}
+        self._sandbox = sandbox
+        self.answered: set[str] = set()
+        self.with_status: set[str] = set()
         self.system, self.capabilities = system, capabilities
         self.readings = tuple(readings)
         self.rulebooks: dict[str, Rulebook] = {one.name: of_products(one) for one in readings}
@@ -120,7 +108,7 @@ class Session:
         """The readings that are still to be asked: those not refuted, or all if none is left."""
         return [one for one in self.readings if one.name not in self.refuted] or [*self.readings]
 
-    def executed(self, program: Program) -> Execution:
+    def executed(self, program: Program, *, reset: bool = True) -> Execution:
         """Execute a program, judged by every reading that matters, and note what it showed.
 
         Raises:
@@ -128,8 +116,57 @@ class Session:
         """
         asked = self.asked()
         rulebooks = [self.rulebooks[one.name] for one in asked]
-        execution = self._with_all(self._execute(program, rulebooks))
-        self.executions += 1
+        return self._recorded(self._with_all(self._execute(program, rulebooks, reset=reset)))
+
+    def reset(self, start: ResetParams) -> bool:
+        """Set a cluster up for several programs; return False if the system does not support it.
+
+        Raises:
+            SystemLost: after a fault.
+        """
+        try:
+            return set_up(self.system, start, self._sandbox)
+        except SystemFault as error:
+            self.faults.append(FaultSeen(error.fault, Program(start, ())))
+            self._restart(Program(start, ()))  # so that it can clean up at shutdown
+            raise SystemLost from error
+
+    def rejudged(self, trace: Trace, refused: Mapping[str, int]) -> Execution:
+        """Judge and record a program that an interrupted run has executed."""
+        header = trace.header
+        program = Program(
+            ResetParams(header.cluster, header.registry, header.containers),
+            tuple(line.event for line in trace.lines),
+        )
+        run = JudgedRun(
+            program,
+            list(self.rulebooks.values()),
+            settled=is_black_box(self.capabilities),
+            reconsider=self._reconsider,
+        )
+        run.unsupported.update(refused)
+        for line in trace.lines:
+            run.follow(line)
+        return self._recorded(run.execution(None))
+
+    def replay(self, trace: Trace, rules: Rulebook) -> Report:
+        """Judge a trace of this system by a rulebook."""
+        return FactoredFollower(
+            trace.header, rules, settled=is_black_box(self.capabilities)
+        ).follow_all(trace.lines)
+
+    def own_choices(self, reading: Reading) -> dict[AmbiguityID, str]:
+        """Return the open choices in which the system has differed from a reading."""
+        current, base = self.rulebooks[reading.name].reading, for_products(reading)
+        return {name: choice for name, choice in current.choices.items() if choice != base[name]}
+
+    def _recorded(self, execution: Execution) -> Execution:
+        lines = execution.trace.lines
+        self.executions += bool(lines)
+        self.answered.update(call_name(line.event) for line in lines)
+        self.with_status.update(
+            type(line.event).__name__ for line in lines if line.returned is not None
+        )
         self.calls.update(type(line.event).__name__ for line in execution.trace.lines)
         self.unsupported.update(+execution.unsupported)
         self.actions |= execution.actions
@@ -180,30 +217,33 @@ class Session:
             SystemLost: if there is no point in going on.
         """
         execution = self._execute(program, [self.rulebooks[name]])
-        self.executions += 1
+        self.executions += bool(execution.trace.lines)
         self._note_fault(execution)
         return execution
 
-    def _execute(self, program: Program, rulebooks: Sequence[Rulebook]) -> Execution:
-        execution = execute(
-            self.system, self.capabilities, program, rulebooks, sparing=self._sparing
+    def _execute(
+        self, program: Program, rulebooks: Sequence[Rulebook], *, reset: bool = True
+    ) -> Execution:
+        return execute(
+            self.system,
+            self.capabilities,
+            program,
+            rulebooks,
+            sparing=self._sparing,
+            sandbox=self._sandbox,
+            reset=reset,
+            reconsider=self._reconsider,
         )
-        return self._by_own_choices(execution) if self._may_choose else execution
 
-    def _by_own_choices(self, execution: Execution) -> Execution:
-        """The execution, in which a reading explains what it would with another open choice."""
-        trace, reports = execution.trace, dict(execution.judgement.reports)
-        for name, report in reports.items():
-            if report.kind is not VerdictKind.VIOLATES:
-                continue
-            for ambiguity, choice in OPEN_CHOICES.items():
-                rules = _with_own(self.rulebooks[name], ambiguity, choice)
-                other = replay(trace.header, trace.lines, rules)
-                if other.kind is VerdictKind.CONFORMS:
-                    self.rulebooks[name], reports[name] = rules, other
-                    self.own_choices[name].add(ambiguity)
-                    break
-        return replace(execution, judgement=Judgement(reports, tuple(reports)))
+    def _reconsider(self, rules: Rulebook, trace: Trace) -> Rulebook | None:
+        """Adopt an open choice that explains a trace, for the rest of the session."""
+        base = next(reading for reading in self.readings if reading.name == rules.reading.name)
+        is_open = self._may_choose and base.name not in self.refuted
+        for other in alternatives(rules, base, trace.lines) if is_open else ():
+            if self.replay(trace, other).kind is VerdictKind.CONFORMS:
+                self.rulebooks[base.name] = other
+                return other
+        return None
 
     def _with_all(self, execution: Execution) -> Execution:
         """If no reading that was asked explains a trace, the others are asked as well."""
@@ -211,7 +251,7 @@ class Session:
             return execution
         trace, known = execution.trace, execution.judgement.reports
         reports = {
-            name: known.get(name) or replay(trace.header, trace.lines, rules)
+            name: known.get(name) or self.replay(trace, rules)
             for name, rules in self.rulebooks.items()
         }
         # What the readings say that have lasted so far tells more than what others say besides.
@@ -269,7 +309,7 @@ def keep(directory: Path, rule: RuleID, program: Program) -> None:
     write_file(directory / f"{rule}.json", msgspec.json.encode(program), "--database")
 
 
-def kept(directory: Path) -> Iterator[Program]:
+def kept(directory: Path, sandbox: Sandbox = DEFAULT_SANDBOX) -> Iterator[Program]:
     """The programs that are kept in a directory, in the order of the rules.
 
     Raises:
@@ -278,10 +318,10 @@ def kept(directory: Path) -> Iterator[Program]:
     for rule in RuleID:
         path = directory / f"{rule}.json"
         if path.is_file():
-            yield _program(path)
+            yield _program(path, sandbox)
 
 
-def _program(path: Path) -> Program:
+def _program(path: Path, sandbox: Sandbox) -> Program:
     try:
         with path.open("rb") as stream:
             program = msgspec.json.decode(stream.read(LARGEST_KEPT), type=Program)
@@ -294,7 +334,7 @@ def _program(path: Path) -> Program:
         names.learn(event)
     if found:
         raise _unusable(path, found[0].came)
-    require_test_keys(program, str(path))
+    sandbox.confine(program, str(path))
     return program
 
 

@@ -26,7 +26,8 @@ def _lines(trace: Trace) -> Iterator[str]:
     start = ResetParams(header.cluster, header.registry, header.containers)
     yield from (f"   {line}" for line in set_up(start))
     for at, line in enumerate(trace.lines, start=1):
-        yield f"{at:2}. {told(line.event)}{_returned(line)}"
+        view = _in_view(getattr(line.event, "view", "native"))
+        yield f"{at:2}. {told(line.event)}{view}{_returned(line)}"
 
 
 def set_up(start: ResetParams) -> tuple[str, ...]:
@@ -35,9 +36,14 @@ def set_up(start: ResetParams) -> tuple[str, ...]:
     lines = [f"Nodes {', '.join(cluster.nodes)}; every resource is offline."]
     for resource in cluster.resources:
         group = next(one for one in cluster.groups if one.name == resource.group)
-        roots = ", ".join(one.key for one in resource.registry_checkpoints) or "no roots"
+        roots = (
+            ", ".join(root.key + _in_view(root.view) for root in resource.registry_checkpoints)
+            or "no roots"
+        )
         owner = group.owner or cluster.nodes[0]
         above = f", depends on {', '.join(resource.dependencies)}" if resource.dependencies else ""
+        if resource.possible_owners is not None:
+            above += f", possible owners {', '.join(resource.possible_owners)}"
         lines.append(f"{resource.name} in group {group.name} on {owner}{above}: {roots}.")
     for node, tree in start.registry.items():
         values = ", ".join(
@@ -49,6 +55,10 @@ def set_up(start: ResetParams) -> tuple[str, ...]:
     for node, held in start.containers.items():
         lines.append(f"On {node} containers: {', '.join(held)}.")
     return tuple(lines)
+
+
+def _in_view(view: str) -> str:
+    return "" if view == "native" else f" [{view}-bit view]"
 
 
 def _returned(line: TraceLine) -> str:

@@ -1,5 +1,6 @@
 """A report for people and build servers: the verdict, what speaks against it, what was tried."""
 
+import textwrap
 from collections.abc import Iterable, Iterator, Mapping
 from itertools import groupby
 from textwrap import wrap
@@ -18,7 +19,9 @@ def text(document: ConformanceReport) -> tuple[str, ...]:
         *_verdict(document),
         *_found(document),
         *_faults(document),
+        *_cases(document),
         *_tried(document),
+        *_pairs(document),
         *_rules(document),
         *_other_readings(document),
     )
@@ -27,7 +30,9 @@ def text(document: ConformanceReport) -> tuple[str, ...]:
 def _verdict(document: ConformanceReport) -> Iterator[str]:
     made = document.implementation
     name = " ".join(part for part in (made.name, made.version) if part)
-    yield f"{document.verdict}: {name}"
+    yield f"{document.verdict}: {name}" + ("" if document.findings else f" ({_scope(document)})")
+    if document.required_not_tested:
+        yield f"  required, but not tested: {', '.join(document.required_not_tested)}"
     if document.consistent:
         explains = "explains" if len(document.consistent) == 1 else "each explain"
         yield f"  {' and '.join(document.consistent)} {explains} everything that was seen"
@@ -47,8 +52,59 @@ def _verdict(document: ConformanceReport) -> Iterator[str]:
         f"{document.seconds:.1f} s ({rate:.0f} a second); budget {document.budget}, "
         f"seed {document.seed}"
     )
+    if document.programs_not_run:
+        yield f"  {document.programs_not_run} more programs did not run: the adapter refused them"
     if document.kit:
         yield f"  tested by clusckpt {document.kit} on {document.date}"
+
+
+def _scope(document: ConformanceReport) -> str:
+    tested = sum(rule.verdict != "not exercised" for rule in document.rules)
+    parts = [f"{tested} of {len(document.rules)} rules tested"]
+    if document.without_status:
+        parts.append(f"status never reported: {', '.join(document.without_status)}")
+    if document.always_refused:
+        parts.append(
+            f"always refused: {', '.join(name.split()[-1] for name in document.always_refused)}"
+        )
+    return "; ".join(parts)
+
+
+def _cases(document: ConformanceReport) -> Iterator[str]:
+    if not document.suite:
+        return
+    yield from ("", f"suite {document.suite}")
+    for case in document.cases:
+        reason = case.detail.partition("\n")[0]
+        yield f"  {case.verdict:10} {case.name}" + (reason and f": {reason}")
+    yield ""
+    for entry in document.decided:
+        if entry.refuted:
+            yield f"decided {entry.ambiguity}: {entry.question}"
+            differs = (
+                "; this contradicts windows-observed" if entry.specified in entry.refuted else ""
+            )
+            yield f"  {' or '.join(entry.possible)}, not {' or '.join(entry.refuted)}{differs}"
+    yield from _listed(
+        "not decided", (entry.ambiguity for entry in document.decided if not entry.refuted)
+    )
+
+
+_MAX_PAIRS = 12
+
+
+def _pairs(document: ConformanceReport) -> Iterator[str]:
+    missing = [" + ".join(pair) for pair in document.pairs_not_covered]
+    if total := document.pairs_covered + len(missing):
+        yield from ("", f"covered {document.pairs_covered} of {total} pairs of features")
+    if len(missing) > _MAX_PAIRS:
+        missing[_MAX_PAIRS:] = [f"and {len(missing) - _MAX_PAIRS} more (see --format json)"]
+    if missing and not document.findings:
+        yield from _listed("pairs not covered", missing)
+    if document.features_not_supported:
+        yield from _listed(
+            "features that the adapter has no calls for", document.features_not_supported
+        )
 
 
 def _found(document: ConformanceReport) -> Iterator[str]:
@@ -91,7 +147,7 @@ def _tried(document: ConformanceReport) -> Iterator[str]:
     for reason, names in reasons.items():
         yield from _listed(f"not tried, since {reason}", names)
     seldom = [one.kind for one in document.tried if 0 < one.programs < SELDOM]
-    if seldom and document.verdict == "conforms":
+    if seldom and not document.suite and document.verdict == "conforms":
         yield from _listed("tried seldom; a larger --budget tries more", seldom)
 
 
@@ -121,8 +177,8 @@ def _other_readings(document: ConformanceReport) -> Iterator[str]:
     yield "For information: a product that follows another reading of the documents would differ."
     for one in document.refutations:
         yield f"  {one.readings[0]}, after {_calls(one)} ({one.rule}):"
-        yield f"    here     {one.got}"
-        yield f"    there    {' or '.join(one.allowed)}"
+        yield f"    here     {textwrap.shorten(one.got, 200)}"
+        yield f"    there    {textwrap.shorten(' or '.join(one.allowed), 200)}"
 
 
 def _counted(calls: Mapping[str, int]) -> list[str]:
@@ -143,25 +199,41 @@ def _listed(title: str, items: Iterable[str]) -> Iterator[str]:
 
 
 def junit(document: ConformanceReport) -> str:
-    """The report as one test suite: a broken rule fails, one that was not exercised is skipped."""
-    rules = document.rules
+    """Return JUnit XML with one test case per rule, or per case of a fixed suite."""
+    rules = () if document.suite else document.rules
     suite = ET.Element(
         "testsuite",
         name=clean(f"clusckpt conform {document.implementation.name}".strip()),
-        tests=str(len(rules) + bool(document.faults)),
-        failures=str(sum(one.verdict == "violates" for one in rules)),
-        errors=str(int(bool(document.faults))),
-        skipped=str(sum(one.verdict == "not exercised" for one in rules)),
         time=str(document.seconds),
     )
     for one in rules:
         _add(suite, one, document)
+    for record in document.cases:
+        case = ET.SubElement(
+            suite, "testcase", classname=f"clusckpt.{document.suite}", name=record.name
+        )
+        if tag := {"violates": "failure", "undecided": "error", "skipped": "skipped"}.get(
+            record.verdict
+        ):
+            ET.SubElement(case, tag, message=clean(record.detail.partition("\n")[0])).text = clean(
+                record.detail
+            )
+    for rule in document.required_not_tested:
+        case = ET.SubElement(suite, "testcase", classname="clusckpt", name=f"--require {rule}")
+        ET.SubElement(case, "error", message="the rule was not tested")
     if document.faults:
         case = ET.SubElement(
             suite, "testcase", classname="clusckpt", name="the implementation answers"
         )
         lines = [f"{one.kind}: {one.method}: {one.detail} ({one.times})" for one in document.faults]
         ET.SubElement(case, "error", message=clean(lines[0])).text = clean("\n".join(lines))
+    for count, tag in (
+        ("tests", "testcase"),
+        ("failures", "failure"),
+        ("errors", "error"),
+        ("skipped", "skipped"),
+    ):
+        suite.set(count, str(len(suite.findall(f".//{tag}"))))
     ET.indent(suite)
     return ET.tostring(suite, encoding="unicode", xml_declaration=True) + "\n"
 

@@ -75,6 +75,10 @@ Held = dict[FoldedPath, tuple[Path, tuple[str, ...]]]
 """The keys that are named, by their place, each with the values that may be in it."""
 
 
+_MAX_STRAY_NAMES = 8
+"""The number of written value names that are looked for in every key."""
+
+
 def _held(program: Program) -> Held:
     """Every key that is named, once, as the native view has it; nothing above a key.
 
@@ -93,7 +97,9 @@ def _held(program: Program) -> Held:
             path = canonical(parse_path(text), view, platform=platform)
         except InvalidPath:
             continue
-        _, known = found.setdefault(fold_path(path), (path, {fold(one): one for one in called}))
+        _, known = found.setdefault(
+            fold_path(path), (path, {fold(one): one for one in list(called)[:_MAX_STRAY_NAMES]})
+        )
         for name in names:
             known.setdefault(fold(name), name)
     return {place: (path, tuple(names.values())) for place, (path, names) in found.items()}
@@ -106,7 +112,7 @@ def _named_keys(program: Program) -> Iterator[tuple[str, View, Iterable[str]]]:
         yield from ((one.key, one.view, ()) for one in resource.registry_checkpoints)
     for event in program.events:
         if isinstance(event, events.RegistryWrite):
-            yield event.key, event.view, ()
+            yield event.key, event.view, (event.name,) if hasattr(event, "name") else ()
     for _, given, view in _added_roots(program):
         yield given, view, ()
 

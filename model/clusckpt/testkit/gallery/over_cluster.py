@@ -5,6 +5,7 @@ The cluster is a program of its own; what can be planted in it stands in its `bu
 """
 
 import sys
+from dataclasses import replace
 from functools import partial
 from importlib.resources import files
 from typing import Final
@@ -21,9 +22,9 @@ DELAY: Final = "0.05"
 """Of the capture timer, in seconds: long enough that a change is not always captured at once."""
 
 
-def _system(option: str, name: str) -> ProcessSystem:
+def _system(*arguments: str) -> ProcessSystem:
     adapter = files("clusckpt") / "data" / "examples" / OVER_CLUSTER / "adapter.py"
-    return ProcessSystem([sys.executable, str(adapter), "--delay", DELAY, option, name])
+    return ProcessSystem([sys.executable, str(adapter), "--delay", DELAY, *arguments])
 
 
 def _bug(name: str, description: str, rule: RuleID, *also_broken: RuleID) -> Exhibit:
@@ -40,6 +41,12 @@ def _bug(name: str, description: str, rule: RuleID, *also_broken: RuleID) -> Exh
     )
 
 
+def _combined(name: str, description: str, rule: RuleID, *also_broken: RuleID) -> Exhibit:
+    """A bug that needs several features at once, planted with asynchronous capture."""
+    system = partial(_system, "--asynchronous", "--bug", name)
+    return replace(_bug(name, description, rule, *also_broken), system=system)
+
+
 def _odd(name: str, description: str) -> Exhibit:
     system = partial(_system, "--odd", name)
     return Exhibit(
@@ -50,6 +57,37 @@ def _odd(name: str, description: str) -> Exhibit:
 _R = RuleID
 
 CLUSTER_BUGS: Final = (
+    _combined(
+        "watches the native view", "Changes in the 32-bit view are missed.", _R.CAPTURE_ONLINE
+    ),
+    _combined("watches 63 roots", "Further roots are not watched.", _R.CAPTURE_ONLINE),
+    _combined("drops the end of a burst", "Only its first write is captured.", _R.CAPTURE_ONLINE),
+    _combined(
+        "keeps old backup files",
+        "A second backup keeps the copies of the first.",
+        _R.IN_BACKUP,
+        _R.RESTORE_DATABASE,
+        _R.RESTORE_BEFORE_ONLINE,
+    ),
+    _combined("stops watching after a failure", "The watcher does not recover.", _R.CAPTURE_ONLINE),
+    _combined(
+        "restores dependents first",
+        "A provider's tree overwrites its dependent's.",
+        _R.RESTORE_BEFORE_ONLINE,
+        _R.OFFLINE_OVERWRITTEN,
+    ),
+    _combined(
+        "misses another letter case",
+        "Writing PORT does not count as changing Port.",
+        _R.CAPTURE_ONLINE,
+    ),
+    _combined(
+        "stores 100 keys",
+        "A large tree is cut off.",
+        _R.CAPTURE_ONLINE,
+        _R.KB_CAPTURE_AT_ADD,
+        _R.RESTORE_BEFORE_ONLINE,
+    ),
     _bug(
         "captures nothing",
         "The timer runs, and what has changed is not copied.",

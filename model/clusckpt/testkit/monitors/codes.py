@@ -127,7 +127,10 @@ def list_is_told(
         return
     rule, output = request.code.rule, outcome.output or frozenset()
     refusal = _unreachable(before, request)
-    if refusal is not None:
+    is_answered = (
+        before.is_served and request.name in before.resources and outcome.status is not refusal
+    )
+    if refusal is not None and not is_answered:
         yield from wrong_refusal(rule, before, outcome, refusal)
         return
     expected = {entry.given for entry in _of_kind(before, request)}

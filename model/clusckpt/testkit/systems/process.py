@@ -267,6 +267,7 @@ class ProcessSystem:
         self._timeout_s = timeout_s
         self._grace_s = grace_s
         self._running: Conversation | None = None
+        self._is_waiting = False
         self._names = ClusterNames.of(_NO_CLUSTER)
         self.noise: list[Fault] = []
 
@@ -318,7 +319,9 @@ class ProcessSystem:
             self._end()
 
     def _shut_down(self, process: AdapterProcess) -> None:
-        self._ask("shutdown", {}, type(None))
+        # After Ctrl-C an answer is still due. The end of input lets the adapter clean up.
+        if not self._is_waiting:
+            self._ask("shutdown", {}, type(None))
         process.close_input()
         status = process.exit_status(self._timeout_s)
         if status is None:
@@ -347,7 +350,9 @@ class ProcessSystem:
         if self._running is None:
             detail = "no adapter runs"
             raise SystemFault(Fault(FaultKind.NOT_STARTED, method, detail, "call initialize first"))
+        self._is_waiting = True
         response = self._running.response(method, parameters)
+        self._is_waiting = False
         if isinstance(response, Fault):
             raise self._fatal(response)
         if response.error is not None:

@@ -178,4 +178,6 @@ def statuses(returned: frozenset[Status] | tuple[Status, ...]) -> tuple[Returned
     (0, 'failing')
     """
     numbers = sorted(int(one) for one in returned if one is not Status.UNSPECIFIED_FAILURE)
-    return (*numbers, "failing") if Status.UNSPECIFIED_FAILURE in returned else (*numbers,)
+    return (
+        (*numbers, "failing") if any(status.is_any_failure for status in returned) else (*numbers,)
+    )

@@ -202,10 +202,16 @@ def test_no_code_depends_on_the_resource_dll(cluster: Driver, online: bool) -> N
 
 
 def test_codes_need_an_active_owner(cluster: Driver) -> None:
-    """While the owner is down, nobody carries the code out."""
+    """While the owner is down, a change fails; another node may answer a list code."""
     cluster.do(NodeCrash("N1"))
 
-    assert cluster.statuses(ClusterResourceControl("A", GET)) == {Status.UNSPECIFIED_FAILURE}
+    assert cluster.statuses(ClusterResourceControl("A", ADD, "Software")) == {
+        Status.UNSPECIFIED_FAILURE
+    }
+    assert cluster.statuses(ClusterResourceControl("A", GET, output_size=4096)) == {
+        Status.UNSPECIFIED_FAILURE,
+        Status.ERROR_SUCCESS,
+    }
 
 
 def test_unknown_resource_and_unknown_code(cluster: Driver) -> None:

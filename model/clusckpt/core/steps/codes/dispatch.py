@@ -178,14 +178,16 @@ def control_resource(
     if no_answer := unanswered(state, name, code.rule):
         return no_answer
     failed = refused(Status.UNSPECIFIED_FAILURE, state, code.rule)
-    if not state.nodes[state.owner_of(name)].up:
+    is_owner_up = state.nodes[state.owner_of(name)].up
+    # Every node has the list, and no document says whether another one answers for the owner.
+    if not is_owner_up and code.needs_all_access:
         return failed
     call = CodeCall(code, name, _executor(state, name, event), event)
     gates = verdict(rules, state, call)
     if gates is Verdict.MUST_REFUSE:
         return failed
     carried_out = _HANDLERS[code](rules, state, call)
-    return carried_out if gates is Verdict.PASSES else failed | carried_out
+    return carried_out if gates is Verdict.PASSES and is_owner_up else failed | carried_out
 
 
 def _executor(state: ClusterState, name: Folded, event: ClusterResourceControl) -> Folded:

@@ -11,12 +11,24 @@ It reads requests of JSON-RPC 2.0 on standard input, one a line, and answers on 
 It changes only groups that it has created itself (it knows them by their description), and only
 registry keys at or below AllowedRoots. Every node must accept PowerShell remoting.
 
+At shutdown and at end of input it restores the cluster: it restarts the nodes that it crashed,
+removes its groups, puts the AllowedRoots back as they were, and moves back the groups that a crash
+displaced. If it was killed, run it again with the same arguments and empty input; that does all of
+this but the last step.
+
 Run it on a node that is not to crash, with Windows PowerShell, as in the example. The kit must wait
 for each answer longer than PendingSeconds and CaptureSeconds.
 
 .PARAMETER AllowedRoots
-Keys below HKEY_LOCAL_MACHINE that it may write and delete, with all that is under them, such as
-Software\Acme. At each reset it deletes them on every node, in both views of the registry.
+Keys below HKEY_LOCAL_MACHINE that it may write, checkpoint and delete, with their subkeys, in both
+registry views. Give the kit's --key-prefix. Without a prefix the kit uses ten keys, which
+clusckpt conform --dry-run lists; calls on keys that are not allowed are refused.
+
+Each reset deletes these keys on every node, so choose one that does not exist. Existing content is
+kept in Software\ClusckptSaved until the end. Its permissions are not kept.
+
+.PARAMETER KeepState
+Do not restore the cluster, so that you can inspect it. The next run without this switch restores it.
 
 .PARAMETER PendingSeconds
 How long it waits for what a call sets going.
@@ -29,10 +41,10 @@ All nodes of the cluster, for N1, N2 and so on, as the kit calls them; this one 
 Left out, the nodes have the names that the kit has for them.
 
 .EXAMPLE
-clusckpt conform --timeout 300 -- powershell.exe -NoProfile -NonInteractive -ExecutionPolicy Bypass -InputFormat None -File ClusterAdapter.ps1 -AllowedRoots Software\App,Software\Other -Nodes SQLNODE2,SQLNODE1
+clusckpt conform --suite quick --key-prefix Software\ClusckptTest --timeout 600 -- powershell.exe -NoProfile -NonInteractive -ExecutionPolicy Bypass -InputFormat None -File ClusterAdapter.ps1 -AllowedRoots Software\ClusckptTest -Nodes SQLNODE2,SQLNODE1
 
-The kit writes to these two keys. Without -InputFormat None, PowerShell may read requests before the
-adapter does; without -NonInteractive it may take them for answers to questions of its own.
+Without -InputFormat None, PowerShell may read requests before the adapter does; without
+-NonInteractive it may take them for answers to questions of its own.
 #>
 #Requires -Version 5.1
 #Requires -Modules FailoverClusters
@@ -41,7 +53,8 @@ param(
     [Parameter(Mandatory)] [ValidatePattern('^[^\\]+\\[^\\]')] [string[]] $AllowedRoots,
     [ValidateRange(1, 3600)] [int] $PendingSeconds = 60,
     [ValidateRange(1, 3600)] [int] $CaptureSeconds = 60,
-    [string[]] $Nodes = @()
+    [string[]] $Nodes = @(),
+    [switch] $KeepState
 )
 
 Set-StrictMode -Version 3.0
@@ -50,8 +63,17 @@ $ProgressPreference = 'SilentlyContinue'
 $WarningPreference = 'SilentlyContinue' # PowerShell writes warnings to standard output
 $OwnGroup = 'Created by the clusckpt adapter; it may be removed.'
 $Sessions = @{}
+$Displaced = @{} # the owners of other groups before a crash
+# What has to be undone is recorded on each node, so that it outlasts a killed adapter.
+$Journal = 'Software\ClusckptSaved'
 # With -File, PowerShell takes a list for one text. A name of a key may have commas in it as well.
 $AllowedRoots = $AllowedRoots -split ',\s*(?=(?:Software|System)\\)'
+$shared = 'Software(\\Wow6432Node)?(\\(Classes|ClusckptSaved|Microsoft(\\Windows.*)?|Policies))?'
+foreach ($root in $AllowedRoots) {
+    if ($root -match "^($shared|System\\[^\\]+(\\[^\\]+)?|Cluster\\.*)\\*$") {
+        throw "AllowedRoots: each reset would delete $root. Use a new key, such as Software\ClusckptTest."
+    }
+}
 $NamesHere = @{}
 $NamesOfKit = @{}
 foreach ($node in @($Nodes -split ',' | Where-Object { $_ -ne '' })) {
@@ -107,6 +129,20 @@ $RegistryWork = {
             $global:ClusckptHandles.Remove("$View $Key")
             return 0
         }
+        'closeall' {
+            foreach ($handles in $global:ClusckptHandles.Values) {
+                foreach ($opened in $handles) { $opened.Close() }
+            }
+            $global:ClusckptHandles = @{}
+        }
+        'copy' {
+            $null = reg.exe copy "HKLM\$Key" "HKLM\$Name" /s /f "/reg:$View"
+            if ($LASTEXITCODE -ne 0) { throw "cannot copy $Key to $Name" }
+        }
+        'names' {
+            $opened = $machine.OpenSubKey($Key)
+            if ($null -ne $opened) { $opened.GetValueNames(); $opened.Close() }
+        }
         'read' {
             $opened = $machine.OpenSubKey($Key)
             if ($null -eq $opened) { return $false }
@@ -138,10 +174,13 @@ function Invoke-RegistryWork([string] $Node, [string] $Action, [string] $Key, [s
         -ArgumentList $arguments
 }
 
+function Test-Under([string] $Key, [string] $Root) {
+    $inner, $outer = @($Key, $Root) -replace '^\\?Software\\(Wow6432Node\\)?', 'Software\'
+    "$inner\".StartsWith("$($outer.TrimEnd('\'))\", 'OrdinalIgnoreCase')
+}
+
 function Assert-Allowed([string] $Key) {
-    foreach ($root in $AllowedRoots) {
-        if ($Key -eq $root -or $Key.StartsWith("$root\", 'OrdinalIgnoreCase')) { return }
-    }
+    foreach ($root in $AllowedRoots) { if (Test-Under $Key $root) { return } }
     Stop-Unsupported "the key $Key is not at or below one of the AllowedRoots"
 }
 
@@ -161,7 +200,9 @@ function ConvertTo-RegistryValue($Written) {
         'REG_EXPAND_SZ' { return @{ Kind = 'ExpandString'; Content = $text } }
         'REG_MULTI_SZ' {
             $texts = [string[]] @($text.Split([char] 0) | Where-Object { $_ -ne '' })
-            return @{ Kind = 'MultiString'; Content = $texts }
+            $value = @{ Kind = 'MultiString'; Content = $texts }
+            if ((ConvertFrom-RegistryValue $value).hex -eq $Written.hex) { return $value }
+            Stop-Unsupported 'RegistryKey would write other bytes for this REG_MULTI_SZ'
         }
         default { Stop-Unsupported "values of the type $($Written.type) cannot be written by this adapter" }
     }
@@ -250,6 +291,7 @@ function Invoke-ClusterResourceControl($Parameters) {
     if (-not $text -and $Parameters.code -notmatch '_GET_') { Stop-Unsupported 'a cmdlet needs an input' }
     switch ($Parameters.code) {
         'CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT' {
+            Assert-Allowed $text # a restore overwrites the key
             $null = $resource | Add-ClusterCheckpoint -RegistryCheckpoint $text
         }
         'CLUSCTL_RESOURCE_DELETE_REGISTRY_CHECKPOINT' {
@@ -333,6 +375,7 @@ function Invoke-NodeCrash($Parameters) {
     if ($Parameters.node -eq $env:COMPUTERNAME) {
         Stop-Unsupported 'the adapter asks the node that it runs on, which therefore has to stay up'
     }
+    Save-Node $Parameters.node
     # The service is disabled first, because its recovery action would start it at once.
     Invoke-Command -Session (Get-NodeSession $Parameters.node) -ScriptBlock {
         Set-Service -Name ClusSvc -StartupType Disabled
@@ -345,11 +388,16 @@ function Invoke-NodeCrash($Parameters) {
 }
 
 function Invoke-NodeJoin($Parameters) {
-    Invoke-Command -Session (Get-NodeSession $Parameters.node) -ScriptBlock {
-        Set-Service -Name ClusSvc -StartupType Automatic
+    $type = if ((Read-Value $Parameters.node $Journal 'ClusSvc') -eq 'Manual') { 'Manual' } else { 'Automatic' }
+    Invoke-Command -Session (Get-NodeSession $Parameters.node) -ArgumentList $type -ScriptBlock {
+        param($Type)
+        Set-Service -Name ClusSvc -StartupType $Type
     }
     # A node that has crashed a few times is kept out of the cluster for hours.
-    $null = Start-ClusterNode -Name $Parameters.node -ClearQuarantine -Wait $PendingSeconds
+    if (@(Get-UpNode) -notcontains $Parameters.node) {
+        $null = Start-ClusterNode -Name $Parameters.node -ClearQuarantine -Wait $PendingSeconds
+    }
+    $null = Invoke-RegistryWork $Parameters.node 'deletevalue' $Journal '64' 'ClusSvc'
     Wait-WhilePending
     $null
 }
@@ -422,6 +470,8 @@ function Reset-Nodes([string[]] $Wanted) {
 
 function Reset-Registry($Registry, [string[]] $Nodes) {
     foreach ($node in $Nodes) {
+        Invoke-RegistryWork $node 'closeall' '' 'native'
+        Save-Registry $node
         foreach ($root in $AllowedRoots) {
             foreach ($view in '64', '32') { $null = Invoke-RegistryWork $node 'deletetree' $root $view }
         }
@@ -456,6 +506,7 @@ function Reset-Resource($Resource) {
     }
     foreach ($checkpoint in @(Get-Field $Resource 'registry_checkpoints' @())) {
         if ((Get-Field $checkpoint 'view' 'native') -ne 'native') { Stop-Unsupported 'a cmdlet has no view' }
+        Assert-Allowed $checkpoint.key
         try { $null = $made | Add-ClusterCheckpoint -RegistryCheckpoint $checkpoint.key } catch {
             # Where there is no such key, the add may fail, and there is no such start.
             Stop-Unsupported "the checkpoint $($checkpoint.key) cannot be set up: $_"
@@ -464,6 +515,104 @@ function Reset-Resource($Resource) {
     if (@(Get-Field $Resource 'crypto_checkpoints' @()).Count -gt 0) {
         Stop-Unsupported 'key containers cannot be set up by this adapter'
     }
+}
+
+#endregion
+#region Saving and restoring the cluster
+
+function Read-Value([string] $Node, [string] $Key, [string] $Name) {
+    $null, $found = Invoke-RegistryWork $Node 'read' $Key '64' @($Name)
+    if ($null -ne $found) { $found.Content }
+}
+
+function Write-Journal([string] $Node, [string] $Name, [string] $Text) {
+    $null = Invoke-RegistryWork $Node 'set' $Journal '64' $Name (ConvertTo-RegistryValue $Text)
+}
+
+function Get-SavedRoot {
+    foreach ($root in $AllowedRoots) {
+        foreach ($view in '64', '32') {
+            $entry = "$view $([uri]::EscapeDataString($root.ToUpperInvariant()))"
+            @{ Key = $root; View = $view; Entry = $entry; Copy = "$Journal\$entry" }
+        }
+    }
+}
+
+# The cluster would capture the deletion of a key that another resource checkpoints.
+function Assert-RootsUnused {
+    foreach ($resource in Get-ClusterResource) {
+        foreach ($checkpoint in @($resource | Get-ClusterCheckpoint -RegistryCheckpoint)) {
+            foreach ($root in $AllowedRoots) {
+                if ((Test-Under $checkpoint.Name $root) -or (Test-Under $root $checkpoint.Name)) {
+                    throw "the resource $resource checkpoints $($checkpoint.Name); choose other AllowedRoots"
+                }
+            }
+        }
+    }
+}
+
+function Save-Registry([string] $Node) {
+    foreach ($root in Get-SavedRoot) {
+        if (Read-Value $Node $Journal $root.Entry) { continue }
+        $state = 'absent'
+        if (Invoke-RegistryWork $Node 'read' $root.Key $root.View @()) {
+            $null = Invoke-RegistryWork $Node 'deletetree' $root.Copy $root.View
+            Invoke-RegistryWork $Node 'copy' $root.Key $root.View $root.Copy
+            $state = 'copied'
+        }
+        Write-Journal $Node $root.Entry $state
+    }
+}
+
+function Restore-Registry([string] $Node) {
+    Invoke-RegistryWork $Node 'closeall' '' 'native'
+    foreach ($root in Get-SavedRoot) {
+        $state = Read-Value $Node $Journal $root.Entry
+        if (-not $state) { continue }
+        $null = Invoke-RegistryWork $Node 'deletetree' $root.Key $root.View
+        if ($state -eq 'copied') { Invoke-RegistryWork $Node 'copy' $root.Copy $root.View $root.Key }
+        $null = Invoke-RegistryWork $Node 'deletevalue' $Journal '64' $root.Entry
+    }
+    # A run with other AllowedRoots may have left entries.
+    if (@(Invoke-RegistryWork $Node 'names' $Journal '64').Count -eq 0) {
+        foreach ($view in '64', '32') { $null = Invoke-RegistryWork $Node 'deletetree' $Journal $view }
+    }
+}
+
+function Save-Node([string] $Node) {
+    $start = Read-Value $Node 'System\CurrentControlSet\Services\ClusSvc' 'Start'
+    Write-Journal $Node 'ClusSvc' $(if ($start -eq 3) { 'Manual' } else { 'Automatic' })
+    foreach ($group in Get-ClusterGroup) {
+        $isForeign = $group.Description -ne $OwnGroup -and "$($group.OwnerNode)" -eq $Node
+        if ($isForeign -and -not $Displaced.ContainsKey($group.Name)) { $Displaced[$group.Name] = $Node }
+    }
+}
+
+# A step that fails does not stop the others.
+function Restore-Cluster {
+    if ($KeepState) { return }
+    $names = @(Get-ClusterNode | ForEach-Object { $_.Name })
+    $problems = @()
+    foreach ($node in $names) {
+        try {
+            if (Read-Value $node $Journal 'ClusSvc') { $null = Invoke-NodeJoin @{ node = $node } }
+        } catch { $problems += "the node ${node}: $_" }
+    }
+    try {
+        # The keys wait for this, because a test resource could overwrite them again.
+        Remove-OwnGroups
+        foreach ($node in $names) {
+            try { Restore-Registry $node } catch { $problems += "the registry of ${node}: $_" }
+        }
+    } catch { $problems += "the test groups and keys: $_" }
+    foreach ($group in Get-ClusterGroup) {
+        $owner = $Displaced[$group.Name]
+        if (-not $owner -or $owner -eq "$($group.OwnerNode)") { continue }
+        try {
+            $null = $group | Move-ClusterGroup -Node $owner -Wait $PendingSeconds
+        } catch { $problems += "the group ${group}: $_" }
+    }
+    if ($problems) { throw "not restored: $($problems -join '; ')" }
 }
 
 #endregion
@@ -487,6 +636,8 @@ function Get-Capabilities {
         }
         calls = $Calls
         observes = $Observes
+        nodes = @(Get-ClusterNode).Count
+        platform = 'x64'
     }
 }
 
@@ -500,6 +651,7 @@ function Reset-Cluster($Parameters) {
     }
     Reset-Nodes $cluster.nodes
     Remove-OwnGroups
+    Assert-RootsUnused
     Reset-Registry (Get-Field $Parameters 'registry' ([pscustomobject] @{})) $cluster.nodes
     foreach ($group in $cluster.groups) { Reset-Group $group }
     foreach ($resource in $cluster.resources) { Reset-Resource $resource }
@@ -572,10 +724,7 @@ function Invoke-Method([string] $Method, $Parameters) {
         'initialize' { return Get-Capabilities }
         'reset' { $null = Reset-Cluster $Parameters; return $null }
         'observe' { return Get-Observation $Parameters }
-        'shutdown' {
-            foreach ($session in @($Sessions.Values)) { Remove-PSSession -Session $session }
-            return $null
-        }
+        'shutdown' { $null = Restore-Cluster; return $null }
     }
     if ($Calls -cnotcontains $Method) { throw [MissingMethodException] "there is no method $Method" }
     Invoke-Call $Method $Parameters
@@ -612,29 +761,35 @@ $utf8 = [Text.UTF8Encoding]::new($false)
 $requests = [IO.StreamReader]::new([Console]::OpenStandardInput(), $utf8)
 $Output = [IO.StreamWriter]::new([Console]::OpenStandardOutput(), $utf8)
 $Output.AutoFlush = $true
-while ($null -ne ($line = $requests.ReadLine())) {
-    try {
-        $request = ConvertFrom-Line $line
-    } catch {
-        Write-Fault $null -32700 "$_"
-        continue
+$method = ''
+try {
+    while ($null -ne ($line = $requests.ReadLine())) {
+        try {
+            $request = ConvertFrom-Line $line
+        } catch {
+            Write-Fault $null -32700 "$_"
+            continue
+        }
+        # Whatever a cmdlet returns is a [pscustomobject], numbers too.
+        if ($request -isnot [Management.Automation.PSCustomObject]) {
+            Write-Fault $null -32600 'a request is an object'
+            continue
+        }
+        $id = Get-Field $request 'id' $null
+        $method = Get-Field $request 'method' ''
+        try {
+            $result = Invoke-Method $method (Get-Field $request 'params' ([pscustomobject] @{}))
+            Write-Response $id 'result' $result
+        } catch [MissingMethodException] {
+            Write-Fault $id -32601 "$_"
+        } catch [NotSupportedException] {
+            Write-Fault $id -32602 "$_"
+        } catch {
+            Write-Fault $id -32000 "$_"
+        }
+        if ($method -eq 'shutdown') { break }
     }
-    # Whatever a cmdlet returns is a [pscustomobject], numbers too.
-    if ($request -isnot [Management.Automation.PSCustomObject]) {
-        Write-Fault $null -32600 'a request is an object'
-        continue
-    }
-    $id = Get-Field $request 'id' $null
-    $method = Get-Field $request 'method' ''
-    try {
-        $result = Invoke-Method $method (Get-Field $request 'params' ([pscustomobject] @{}))
-        Write-Response $id 'result' $result
-    } catch [MissingMethodException] {
-        Write-Fault $id -32601 "$_"
-    } catch [NotSupportedException] {
-        Write-Fault $id -32602 "$_"
-    } catch {
-        Write-Fault $id -32000 "$_"
-    }
-    if ($method -eq 'shutdown') { break }
+} finally {
+    if ($method -ne 'shutdown') { $null = Restore-Cluster }
+    foreach ($session in @($Sessions.Values)) { Remove-PSSession -Session $session }
 }

@@ -64,10 +64,12 @@ class Membership:
         return requests.look(self._unattended(node), {"keys": keys})
 
     def wait_for_timers(self) -> None:
-        """Wait until every timer that is started has run once."""
+        """Wait until every timer that is started has run once, and has stored what it read."""
         for process in self.up.values():
             before = now = process.ask("timer")
-            while now["seconds"] is not None and now["runs"] == before["runs"]:
+            while now["seconds"] is not None and (
+                now["runs"] == before["runs"] or now["in_flight"]
+            ):
                 time.sleep(now["seconds"])
                 now = process.ask("timer")
 

@@ -2,6 +2,7 @@
 
 import argparse
 
+from . import rules
 from .bugs import BUGS
 from .oddities import ODDITIES
 from .planted import plant
@@ -9,6 +10,9 @@ from .planted import plant
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     """Let a command line name what is to be planted: one thing, or nothing."""
+    parser.add_argument(
+        "--asynchronous", action="store_true", help="read a tree, and store it one delay later"
+    )
     one = parser.add_mutually_exclusive_group()
     one.add_argument("--bug", choices=tuple(BUGS), help="plant a bug, which breaks a rule")
     one.add_argument("--odd", choices=tuple(ODDITIES), help="plant what is odd, and allowed")
@@ -16,6 +20,8 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 def plant_chosen(chosen: argparse.Namespace) -> None:
     """Plant in this process what the command line names."""
+    if chosen.asynchronous:
+        rules.capture_by_timer = rules.capture_asynchronously
     if chosen.bug is not None:
         plant(BUGS, chosen.bug)
     if chosen.odd is not None:
@@ -25,8 +31,9 @@ def plant_chosen(chosen: argparse.Namespace) -> None:
 def arguments_of(chosen: argparse.Namespace) -> list[str]:
     """The arguments by which another process plants the same.
 
-    >>> arguments_of(argparse.Namespace(bug="captures nothing", odd=None))
+    >>> arguments_of(argparse.Namespace(bug="captures nothing", odd=None, asynchronous=False))
     ['--bug', 'captures nothing']
     """
     named = (("--bug", chosen.bug), ("--odd", chosen.odd))
-    return [text for option, name in named if name is not None for text in (option, name)]
+    flags = ["--asynchronous"] if chosen.asynchronous else []
+    return flags + [text for option, name in named if name is not None for text in (option, name)]

@@ -111,7 +111,11 @@ def delete(host: Host, request: Request) -> None:
 
 def timer(host: Host, _: Request) -> dict[str, float | int | None]:
     """How often the timer has run, and when it will run again."""
-    return {"runs": host.timer.runs, "seconds": host.timer.seconds_left()}
+    return {
+        "runs": host.timer.runs,
+        "in_flight": len(host.timer.in_flight),
+        "seconds": host.timer.seconds_left(),
+    }
 
 
 REQUESTS: dict[str, Callable[[Host, Request], object]] = {

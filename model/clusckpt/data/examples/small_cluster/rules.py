@@ -6,6 +6,7 @@ restore that failed is survived). A host is the node with its registry, its time
 
 import json
 from collections.abc import Iterator
+from copy import deepcopy
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -58,8 +59,25 @@ def when_the_timer_runs(host: Host) -> None:
         return
     for name, resource in online_here(host, host.quorum.database()):
         for entry in resource["checkpoints"]:
-            if (name, entry["file"]) in due and not capture(host, resource, entry):
+            if (name, entry["file"]) in due and not capture_by_timer(host, resource, entry):
                 host.timer.mark((name, entry["file"]))
+
+
+def capture_by_timer(host: Host, resource: Resource, entry: Entry) -> bool:
+    """Capture a changed tree; return False if the timer has to run for it again."""
+    return capture(host, resource, entry)
+
+
+def capture_asynchronously(host: Host, resource: Resource, entry: Entry) -> bool:
+    """With `--asynchronous`: store what the last run read, and read the tree if it has changed."""
+    due = fold(resource["name"]), entry["file"]
+    snapshot, tree = host.timer.in_flight.pop(due, None), host.registry.tree(entry["root"])
+    if snapshot is not None:
+        host.quorum.store(resource, entry, snapshot)
+    if tree is None or tree == snapshot:
+        return True
+    host.timer.in_flight[due] = deepcopy(tree)
+    return False
 
 
 def capture(host: Host, resource: Resource, entry: Entry) -> bool:
@@ -68,6 +86,7 @@ def capture(host: Host, resource: Resource, entry: Entry) -> bool:
     if tree is None:
         host.log(SAVE_FAILED, resource, entry)
         return False
+    host.timer.in_flight.pop((fold(resource["name"]), entry["file"]), None)
     host.quorum.store(resource, entry, tree)
     return True
 
@@ -105,6 +124,7 @@ def when_a_resource_goes_offline(host: Host, resource: Resource) -> None:
 
 def when_a_checkpoint_is_deleted(host: Host, resource: Resource, entry: Entry) -> None:
     """Its copy is deleted; the registry stays."""
+    host.timer.in_flight.pop((fold(resource["name"]), entry["file"]), None)
     host.quorum.drop(resource, entry)
 
 

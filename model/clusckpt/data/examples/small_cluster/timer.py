@@ -3,6 +3,8 @@
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
+from .registry import Keys
+
 Due = tuple[str, str]
 """A changed checkpoint: the folded name of its resource, and its file."""
 
@@ -27,6 +29,8 @@ class Timer:
     runs: int = 0
     due: set[Due] = field(default_factory=set)
     at: float | None = None
+    in_flight: dict[Due, Keys] = field(default_factory=dict)
+    """Trees that were read, and are stored at the next run."""
 
     def mark(self, changed: Due) -> None:
         """A checkpoint has changed; the timer is started unless it runs."""
@@ -37,6 +41,7 @@ class Timer:
     def forget(self, resource: str) -> None:
         """Nothing of a resource is to be captured any more."""
         self.due = {due for due in self.due if due[0] != resource}
+        self.in_flight = {due: tree for due, tree in self.in_flight.items() if due[0] != resource}
 
     def seconds_left(self) -> float | None:
         """How long until the timer runs, or None if it was not started."""

@@ -63,10 +63,12 @@ def _added_while_online(cast: Cast) -> list[AnyEvent]:
 
 @scenario({ClusterResourceControl}, {RuleID.ADD_REGISTRY, RuleID.GET_REGISTRY})
 def _not_a_path(cast: Cast) -> list[AnyEvent]:
+    # An add of a listed root would fail anyway, as a duplicate.
+    unlisted = cast.root + "\\Unlisted"
     return [
-        write(cast),
-        control(cast, "ADD_REGISTRY_CHECKPOINT", "\\" + cast.root),
-        control(cast, "ADD_REGISTRY_CHECKPOINT", cast.root + "\\"),
+        RegSetValueEx(cast.node, unlisted, cast.name, cast.value),
+        control(cast, "ADD_REGISTRY_CHECKPOINT", "\\" + unlisted),
+        control(cast, "ADD_REGISTRY_CHECKPOINT", unlisted + "\\"),
         control(cast, "ADD_REGISTRY_CHECKPOINT", "Software\\Nowhere"),
         control(cast, "GET_REGISTRY_CHECKPOINTS", None),
     ]

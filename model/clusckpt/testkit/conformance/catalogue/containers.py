@@ -2,8 +2,8 @@ r"""Scenarios of key containers: their names `Type\Name\Key`, their keys, their 
 
 from typing import Final
 
+from clusckpt.testkit.conformance.sandbox import BACKUP
 from clusckpt.testkit.conformance.scenarios import (
-    BACKUP,
     Cast,
     Scenario,
     control,

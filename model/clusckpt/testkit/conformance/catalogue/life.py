@@ -2,8 +2,8 @@
 
 from typing import Final
 
+from clusckpt.testkit.conformance.sandbox import BACKUP
 from clusckpt.testkit.conformance.scenarios import (
-    BACKUP,
     CAPTURE_RULES,
     RESTORE_RULES,
     Cast,

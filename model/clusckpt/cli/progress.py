@@ -1,0 +1,34 @@
+"""Progress on standard error: a bar at a terminal, and an occasional line in a log."""
+
+import sys
+import time
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
+from typing import Final
+
+from rich.console import Console
+from rich.progress import Progress
+
+from clusckpt.cli.answers import notes
+
+LOG_INTERVAL: Final = 10.0
+"""Seconds between two lines."""
+
+
+@contextmanager
+def progress(unit: str, total: int | None) -> Iterator[Callable[[int], None]]:
+    """Yield a function that takes the number of finished units."""
+    if sys.stderr.isatty():
+        with Progress(console=Console(stderr=True)) as bar:
+            task = bar.add_task(unit, total=total)
+            yield lambda done: bar.update(task, completed=done)
+        return
+    began = last = time.monotonic()
+
+    def log(done: int) -> None:
+        nonlocal last
+        if time.monotonic() - last >= LOG_INTERVAL:
+            last = time.monotonic()
+            notes().print(f"{done}{f' of {total}' if total else ''} {unit}, {last - began:.0f} s")
+
+    yield log

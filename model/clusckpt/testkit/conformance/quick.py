@@ -1,0 +1,286 @@
+"""Run the quick suite: fixed cases for slow systems, with few resets, saved after each case."""
+
+import dataclasses
+import time
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+from itertools import groupby
+from operator import attrgetter
+from pathlib import Path
+from typing import Final
+
+import msgspec
+from msgspec.structs import replace
+
+from clusckpt.core.rules import rulebook
+from clusckpt.files.errors import UnusableInput
+from clusckpt.files.trace_file import dump_trace, parse_trace
+from clusckpt.files.writing import make_folder, write_file
+from clusckpt.oracle.evidence import with_choice
+from clusckpt.testkit.conformance.clusters import node_names
+from clusckpt.testkit.conformance.judged_run import Execution
+from clusckpt.testkit.conformance.program import Program, shortened
+from clusckpt.testkit.conformance.quick_cases import CASES, SUITE, Case
+from clusckpt.testkit.conformance.result import Finding, Plan, Result, result_of, session_for
+from clusckpt.testkit.conformance.session import Session, SystemLost, broken_rule
+from clusckpt.testkit.conformance.story import story
+from clusckpt.testkit.systems.system import SystemUnderTest
+from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
+from clusckpt_spec.formats.adapter import Capabilities, ResetParams
+from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster
+from clusckpt_spec.formats.conformance import CaseRecord, DecidedRecord
+from clusckpt_spec.formats.trace import Trace, TraceLine
+from clusckpt_spec.formats.values import WrittenTree
+from clusckpt_spec.readings import WINDOWS_OBSERVED
+
+PROGRESS_FILE: Final = "progress.json"
+
+
+@dataclass(frozen=True, slots=True)
+class QuickOptions:
+    """The allowed disruptions, the folder for traces and progress, and whether to shrink."""
+
+    allow: frozenset[str] = frozenset()
+    folder: Path | None = None
+    shrink: bool = False
+
+
+class _Progress(msgspec.Struct):
+    """The finished cases of an interrupted run: each one's trace, and the calls it had refused."""
+
+    run: str
+    traces: dict[str, str] = {}
+    refused: dict[str, dict[str, int]] = {}
+
+
+def start_of(cases: Sequence[Case], capabilities: Capabilities) -> ResetParams:
+    """Return the cluster that has all these cases. On more than two nodes it uses N1 and N2."""
+    nodes = node_names(capabilities.nodes or 2)
+    owners = nodes[:2] if nodes[2:] else None
+    registry: dict[str, WrittenTree] = {}
+    for case in cases:
+        for node, tree in case.registry.items():
+            if tree:
+                registry.setdefault(node, {}).update(tree)
+    groups = tuple(group for case in cases for group in case.groups)
+    resources = tuple(
+        replace(resource, possible_owners=owners) for case in cases for resource in case.resources
+    )
+    return ResetParams(
+        Cluster(CLUSTER_FORMAT, nodes, groups, resources, platform=capabilities.platform or "x64"),
+        registry,
+    )
+
+
+def run_quick(
+    system: SystemUnderTest,
+    capabilities: Capabilities,
+    plan: Plan,
+    options: QuickOptions,
+    log: Callable[[str], None] = lambda _: None,
+) -> Result:
+    """Run every case that the adapter supports. A fault or Ctrl-C ends the run early.
+
+    Raises:
+        UnusableInput: if the folder cannot be written, or has the progress of another run.
+    """
+    return _QuickRun(session_for(system, capabilities, plan), plan, options, log).result()
+
+
+class _QuickRun:
+    def __init__(
+        self, session: Session, plan: Plan, options: QuickOptions, log: Callable[[str], None]
+    ) -> None:
+        self._session, self._plan, self._options, self._log = session, plan, options, log
+        self._skipped = {case.name: reason for case in CASES if (reason := self._why_skipped(case))}
+        self._done: dict[str, Execution] = {}
+        self._progress = self._load()
+
+    def _why_skipped(self, case: Case) -> str:
+        needs = {"RegSetValueEx", "OnlineClusterResource", *case.needs}
+        if missing := sorted(needs.difference(self._session.capabilities.calls)):
+            return f"the adapter has no {', '.join(missing)}"
+        if case.disruption and case.disruption not in self._options.allow:
+            return f"needs --allow {case.disruption}"
+        observes = self._session.capabilities.observes
+        needed = {"backup-files": "backup_files", "key-container": "containers"}.get(
+            case.name, "registry"
+        )
+        return "" if needed in observes else f"the adapter does not observe {needed}"
+
+    def _load(self) -> _Progress:
+        tested, folder = self._session.capabilities.implementation, self._options.folder
+        fresh = _Progress(
+            f"{SUITE} on {tested.name} {tested.version} under {self._plan.sandbox.prefix}"
+        )
+        if folder is None:
+            return fresh
+        make_folder(folder, "--artifacts")
+        path, advice = (
+            folder / PROGRESS_FILE,
+            "delete it to start again, or use another --artifacts",
+        )
+        # A console session resumes by replaying its own answers.
+        if not path.exists() or self._plan.by_hand:
+            return fresh
+        try:
+            saved = msgspec.json.decode(path.read_bytes(), type=_Progress)
+        except (OSError, ValueError, RecursionError, msgspec.DecodeError) as error:
+            raise UnusableInput(
+                str(path), None, f"an unreadable file ({error})", "saved progress", advice
+            ) from error
+        if saved.run != fresh.run:
+            raise UnusableInput(str(path), None, f"the progress of {saved.run}", fresh.run, advice)
+        self._log(f"resuming after {len(saved.traces)} cases; delete {path} to start again")
+        return saved
+
+    def result(self) -> Result:
+        began, interrupted, session = time.monotonic(), False, self._session
+        for name, text in self._progress.traces.items():
+            self._done[name] = session.rejudged(
+                parse_trace(text, PROGRESS_FILE), self._progress.refused.get(name, {})
+            )
+        try:
+            for _, cases in groupby(CASES, attrgetter("stage")):
+                self._run_stage(
+                    [case for case in cases if case.name not in {*self._skipped, *self._done}]
+                )
+        except KeyboardInterrupt:
+            interrupted = True
+        except SystemLost:
+            self._log("the adapter failed; run the same command again to resume")
+        is_complete = all(case.name in {*self._done, *self._skipped} for case in CASES)
+        if is_complete and self._options.folder:
+            (self._options.folder / PROGRESS_FILE).unlink(missing_ok=True)
+        # One reading has to explain every case, so failures are those of the nearest reading.
+        failures = {reading.name: self._failures(reading.name) for reading in self._plan.readings}
+        nearest = min(reversed(failures), key=lambda name: len(failures[name]))
+        failed = failures.pop(nearest)
+        if self._options.shrink and is_complete:
+            failed = {name: self._shrunk(finding) for name, finding in failed.items()}
+        refuted = {name: next(iter(found.values())) for name, found in failures.items() if found}
+        result = result_of(
+            session,
+            self._plan,
+            len(self._done),
+            time.monotonic() - began,
+            tuple(failed.values()),
+            refuted,
+        )
+        records = tuple(self._record(case, failed.get(case.name), nearest) for case in CASES)
+        return dataclasses.replace(
+            result,
+            interrupted=interrupted,
+            suite=SUITE,
+            cases=records,
+            decided=tuple(self._decided()),
+        )
+
+    def _run_stage(self, cases: list[Case]) -> None:
+        session, capabilities = self._session, self._session.capabilities
+        if not cases:
+            return
+        self._log("setting up the cluster")
+        if not session.reset(start_of(cases, capabilities)):
+            refused = [case for case in cases if case.optional] or cases
+            self._skipped |= {case.name: "the adapter cannot set it up" for case in refused}
+            self._run_stage([case for case in cases if case not in refused])
+            return
+        whole, lines = start_of(cases, capabilities), list[TraceLine]()
+        for case in cases:
+            self._log(f"[{CASES.index(case) + 1}/{len(CASES)}] {case.name}")
+            start = (
+                whole if "BackupClusterDatabase" in case.needs else start_of([case], capabilities)
+            )
+            calls = tuple(
+                event for event in case.events if type(event).__name__ in capabilities.calls
+            )
+            execution = session.executed(Program(start, calls), reset=False)
+            if execution.fault:
+                raise SystemLost
+            self._done[case.name] = execution
+            self._progress.traces[case.name] = dump_trace(execution.trace)
+            self._progress.refused[case.name] = dict(+execution.unsupported)
+            lines += execution.trace.lines
+            if folder := self._options.folder:
+                header = replace(self._plan.sandbox.confine(Program(whole, ())).header, title=SUITE)
+                name = f"trace-{CASES.index(cases[0]) + 1:02d}.jsonl"
+                write_file(
+                    folder / name, dump_trace(Trace(header, tuple(lines))).encode(), "--artifacts"
+                )
+                write_file(
+                    folder / PROGRESS_FILE, msgspec.json.encode(self._progress), "--artifacts"
+                )
+
+    def _failures(self, reading: str) -> dict[str, Finding]:
+        return {
+            name: Finding(rule, (reading,), execution, steady=True)
+            for name, execution in self._done.items()
+            if (rule := broken_rule(execution.judgement.reports[reading]))
+        }
+
+    def _shrunk(self, finding: Finding) -> Finding:
+        self._log(f"shrinking a violation of {finding.rule}")
+        smallest = [finding.execution]
+
+        def still_fails(program: Program) -> bool:
+            execution = self._session.broken_by(program, finding.readings[0])
+            if fails := broken_rule(execution.violation) is finding.rule:
+                smallest[0] = execution
+            return fails
+
+        with suppress(SystemLost, KeyboardInterrupt):
+            shortened(finding.execution.program, still_fails)
+        return dataclasses.replace(finding, execution=smallest[0])
+
+    def _record(self, case: Case, failure: Finding | None, reading: str) -> CaseRecord:
+        if failure is not None:
+            return CaseRecord(
+                case.name, "violates", "\n".join((failure.rule, *story(*failure.counterexample)))
+            )
+        if (execution := self._done.get(case.name)) is None:
+            reason = self._skipped.get(case.name)
+            return CaseRecord(case.name, "skipped" if reason else "undecided", reason or "not run")
+        if decisive := execution.judgement.reports[reading].decisive:
+            return CaseRecord(case.name, "undecided", decisive)
+        refused = ", ".join(sorted(+execution.unsupported))
+        called = {type(line.event).__name__ for line in execution.trace.lines}
+        ran = called.issuperset(case.needs)
+        return CaseRecord(
+            case.name,
+            "conforms" if ran else "skipped",
+            refused and f"the adapter refused {refused}",
+        )
+
+    def _decided(self) -> Iterator[DecidedRecord]:
+        """For each ambiguity that a case probes, yield the choices that its trace rules out."""
+        for ambiguity, record in AMBIGUITIES.items():
+            if cases := [case for case in CASES if ambiguity in case.ambiguities]:
+                choices, refuted = [choice.name for choice in record.choices], set[str]()
+                for execution in filter(None, (self._done.get(case.name) for case in cases)):
+                    failing = {
+                        choice
+                        for choice in choices
+                        if self._refutes(execution.trace, ambiguity, choice)
+                    }
+                    # A trace that no choice explains is wrong for another reason.
+                    refuted |= failing if len(failing) < len(choices) else set()
+                possible = tuple(choice for choice in choices if choice not in refuted)
+                yield DecidedRecord(
+                    ambiguity,
+                    record.question,
+                    possible,
+                    tuple(sorted(refuted)),
+                    WINDOWS_OBSERVED[ambiguity],
+                )
+
+    def _refutes(self, trace: Trace, ambiguity: AmbiguityID, choice: str) -> bool:
+        variants = (
+            dataclasses.replace(
+                rulebook(with_choice(rules.reading, ambiguity, choice)),
+                of_product=ambiguity is not AmbiguityID.A39,  # which allows both choices
+            )
+            for rules in self._session.rulebooks.values()
+        )
+        return all(self._session.replay(trace, rules).violation for rules in variants)

@@ -1,0 +1,327 @@
+"""The test cases of the quick suite. Any change to a case needs a new `SUITE` version.
+
+Each case has its own groups, resources and keys, so that all of them share one reset and none
+depends on another.
+"""
+
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import dataclass, field
+from functools import partial
+from typing import Final
+
+from clusckpt.testkit.conformance.contents import one_of_each
+from clusckpt.testkit.conformance.sandbox import BACKUP, TEST_CONTAINERS
+from clusckpt.testkit.conformance.scenarios import LARGE_BUFFER
+from clusckpt.testkit.conformance.swarm import MANY_ROOTS
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.cluster import Group, RegistryCheckpoint, Resource, View
+from clusckpt_spec.formats.events import (
+    AnyEvent,
+    CaptureDelayPasses,
+    MoveClusterGroup,
+    OfflineClusterResource,
+    OnlineClusterResource,
+)
+from clusckpt_spec.formats.values import WrittenTree
+
+SUITE: Final = "quick/1"
+WAIT: Final = CaptureDelayPasses()
+
+
+@dataclass
+class Case:
+    """A named program. `needs` are the calls without which it is skipped.
+
+    `disruption` is the `--allow` value that enables it. Cases with the same `stage` share a reset.
+    An `optional` case is skipped if the adapter cannot set it up.
+    """
+
+    name: str
+    needs: tuple[str, ...] = ()
+    ambiguities: tuple[str, ...] = ()
+    disruption: str = ""
+    stage: int = 1
+    optional: bool = False
+    groups: list[Group] = field(default_factory=list)
+    resources: list[Resource] = field(default_factory=list)
+    registry: dict[str, WrittenTree] = field(default_factory=dict)
+    events: list[AnyEvent] = field(default_factory=list)
+
+    def keys(self, count: int) -> list[str]:
+        """Return the names of some keys of this case."""
+        return [f"Software\\App\\{self.name}\\K{number:02d}" for number in range(count)]
+
+    def resource(
+        self, roots: Sequence[str], node: str = "N1", provider: Resource | None = None
+    ) -> tuple[str, str]:
+        """Add a resource whose roots exist on a node; return its name and its group's."""
+        name = f"R-{self.name}-{len(self.resources) + 1}"
+        group = provider.group if provider else f"G{name[1:]}"
+        if provider is None:
+            self.groups.append(Group(group, node))
+        self.resources.append(
+            Resource(
+                name,
+                group,
+                dependencies=(provider.name,) if provider else (),
+                registry_checkpoints=tuple(map(RegistryCheckpoint, roots)),
+            )
+        )
+        self.registry.setdefault(node, {}).update(
+            {root: {"Port": f"first on {node}"} for root in roots}
+        )
+        return name, group
+
+    def do(self, *calls: AnyEvent) -> None:
+        """Append calls."""
+        self.events += calls
+
+    def write(
+        self, node: str, keys: Iterable[str], name: str = "Port", view: View = "native"
+    ) -> None:
+        """Write a new value into each key."""
+        for key in keys:
+            self.do(events.RegSetValueEx(node, key, name, len(self.events), view))
+
+    def code(self, resource: str, code: str, text: str | None = None) -> None:
+        """Send a control code."""
+        size = None if text else LARGE_BUFFER
+        self.do(
+            events.ClusterResourceControl(
+                resource, f"CLUSCTL_RESOURCE_{code}", text, output_size=size
+            )
+        )
+
+
+CASES: Final[list[Case]] = []
+"""In the order in which they run."""
+
+
+def _case(case: Case) -> Callable[[Callable[[Case], None]], None]:
+    def register(build: Callable[[Case], None]) -> None:
+        build(case)
+        CASES.append(case)
+
+    return register
+
+
+_CODE: Final = "ClusterResourceControl"
+_MOVE: Final = "MoveClusterGroup"
+_ADD, _DELETE = "ADD_REGISTRY_CHECKPOINT", "DELETE_REGISTRY_CHECKPOINT"
+
+
+# First, because a backup has files of every resource, and other cases change their checkpoints.
+@_case(Case("backup-files", ("BackupClusterDatabase",), ("A35",)))
+def _backup_files(case: Case) -> None:
+    resource, _ = case.resource(roots := case.keys(2))
+    case.do(events.BackupClusterDatabase(BACKUP))
+    case.code(resource, _DELETE, roots[0])
+    case.do(events.BackupClusterDatabase(BACKUP))
+
+
+@_case(Case("data-follows-moves", (_MOVE,), ("A31",)))
+def _data_follows_moves(case: Case) -> None:
+    resource, group = case.resource(roots := case.keys(8))
+    case.do(OnlineClusterResource(resource))
+    for key, values in one_of_each(roots[0], with_a_lot=True).items():
+        case.do(
+            events.RegCreateKeyEx("N1", key),
+            *(events.RegSetValueEx("N1", key, *item) for item in values.items()),
+        )
+    case.write("N1", roots[1:])
+    case.do(WAIT, MoveClusterGroup(group, "N2"))
+    case.write("N2", [roots[1].swapcase()], "pORT")
+    case.write("N2", [roots[2]] * 5)
+    case.write("N2", [f"{roots[3]}\\New\\Deep", f"{roots[3]}-not-a-root"])
+    case.do(
+        events.RegDeleteValue("N2", roots[4], "Port"),
+        events.RegDeleteTree("N2", f"{roots[0]}\\Sub"),
+    )
+    case.do(WAIT, MoveClusterGroup(group, "N1"))
+
+
+@_case(Case("move-right-after-a-change", (_MOVE,), ("A1", "A2")))
+def _move_right_after_a_change(case: Case) -> None:
+    resource, group = case.resource(roots := case.keys(4))
+    case.do(OnlineClusterResource(resource))
+    for owner, target in (("N1", "N2"), ("N2", "N1"), ("N1", "N2")):
+        case.write(target, roots[:2], "Passive")
+        case.write(owner, roots)
+        case.do(MoveClusterGroup(group, target))
+
+
+@_case(Case("offline-change-overwritten", ("OfflineClusterResource",), ("A30",)))
+def _offline_change(case: Case) -> None:
+    resource, group = case.resource(roots := case.keys(4))
+    for calls in ((), (WAIT,), (MoveClusterGroup(group, "N2"),)):
+        case.write("N1", [*roots[:2], f"{roots[2]}\\New"])
+        case.write("N1", roots[1:], "Offline")
+        case.do(*calls, OnlineClusterResource(resource), OfflineClusterResource(resource))
+
+
+@_case(Case("instances-share-a-key", (_MOVE,), ("A24",)))
+def _instances(case: Case) -> None:
+    first, first_group = case.resource(roots := case.keys(1))
+    second, second_group = case.resource(roots, "N2")
+    case.do(OnlineClusterResource(first), OnlineClusterResource(second))
+    case.write("N2", roots)
+    case.do(
+        MoveClusterGroup(second_group, "N1"),
+        WAIT,
+        events.FailClusterResource(first),
+        OnlineClusterResource(first),
+        MoveClusterGroup(first_group, "N2"),
+    )
+
+
+@_case(Case("nested-roots", (_MOVE,), optional=True))
+def _nested_roots(case: Case) -> None:
+    (outer,) = case.keys(1)
+    resource, group = case.resource([outer, f"{outer}\\Sub"])
+    case.do(OnlineClusterResource(resource))
+    case.write("N1", [outer, f"{outer}\\Sub"])
+    case.do(WAIT, MoveClusterGroup(group, "N2"))
+
+
+def _watcher(case: Case, count: int) -> None:
+    """A failure saves nothing, so what is restored after it must have been captured online."""
+    resource, group = case.resource(roots := case.keys(count))
+    case.do(OnlineClusterResource(resource))
+    for node, target in (("N1", "N2"), ("N2", "N1")):
+        case.write(node, [f"{roots[0]}\\Sub", *roots[1:], *[roots[1]] * 4])
+        case.do(
+            WAIT,
+            events.FailClusterResource(resource),
+            OnlineClusterResource(resource),
+            MoveClusterGroup(group, target),
+        )
+
+
+_case(Case("captured-while-online", ("CaptureDelayPasses",), ("A1",)))(partial(_watcher, count=4))
+_case(Case("many-roots", (_MOVE,), optional=True))(partial(_watcher, count=MANY_ROOTS))
+
+
+@_case(Case("add-list-delete", (_CODE,), ("A4", "A5", "A9", "A33")))
+def _add_list_delete(case: Case) -> None:
+    resource, group = case.resource([])
+    case.write("N1", roots := case.keys(3))
+    for root in (roots[0], roots[0].upper(), roots[1]):
+        case.code(resource, _ADD, root)
+    case.write("N1", roots)
+    case.do(OnlineClusterResource(resource))
+    for code, root in (
+        (_ADD, roots[2]),
+        (_DELETE, roots[1]),
+        (_DELETE, roots[1]),
+        (_DELETE, roots[0]),
+        (_ADD, roots[0]),
+    ):
+        case.code(resource, code, root)
+    case.code(resource, "GET_REGISTRY_CHECKPOINTS")
+    case.write("N1", roots)
+    case.do(WAIT, MoveClusterGroup(group, "N2"))
+
+
+@_case(Case("add-a-missing-key", (_CODE,), ("A6",)))
+def _add_a_missing_key(case: Case) -> None:
+    resource, _ = case.resource([])
+    case.code(resource, _ADD, *case.keys(1))
+
+
+@_case(Case("add-with-a-leading-backslash", (_CODE,), ("A7",)))
+def _leading_backslash(case: Case) -> None:
+    resource, _ = case.resource([])
+    case.write("N1", roots := case.keys(1))
+    case.code(resource, _ADD, f"\\{roots[0]}")
+
+
+@_case(Case("root-recreated-while-online", ("RegDeleteTree", _MOVE), ("A45",)))
+def _root_recreated(case: Case) -> None:
+    resource, group = case.resource(roots := case.keys(2))
+    case.do(OnlineClusterResource(resource), *(events.RegDeleteTree("N1", root) for root in roots))
+    case.write("N1", roots[:1])
+    case.do(WAIT, MoveClusterGroup(group, "N2"))
+
+
+@_case(Case("deleted-with-resource", ("DeleteClusterResource", "OfflineClusterResource"), ("A32",)))
+def _deleted_with_resource(case: Case) -> None:
+    resource, group = case.resource(roots := case.keys(2))
+    case.do(OnlineClusterResource(resource), OfflineClusterResource(resource))
+    case.do(events.DeleteClusterResource(resource), events.CreateClusterResource(resource, group))
+    case.write("N1", roots)
+    case.code(resource, "GET_REGISTRY_CHECKPOINTS")
+    case.do(OnlineClusterResource(resource))
+
+
+@_case(Case("dependency-order", (_CODE,), optional=True))
+def _dependency_order(case: Case) -> None:
+    provider, _ = case.resource(roots := case.keys(1))
+    dependent, _ = case.resource([], provider=case.resources[0])
+    case.write("N1", roots)
+    case.code(dependent, _ADD, roots[0])
+    case.do(OnlineClusterResource(dependent), OfflineClusterResource(provider))
+
+
+@_case(Case("32-bit-view", (_CODE, _MOVE)))
+def _view(case: Case) -> None:
+    resource, group = case.resource([])
+    case.write("N1", roots := case.keys(1))
+    case.write("N1", roots, view="32")
+    case.code(resource, f"{_ADD}_32BIT", roots[0])
+    case.do(OnlineClusterResource(resource))
+    case.write("N1", roots, view="32")
+    case.do(WAIT, MoveClusterGroup(group, "N2"))
+
+
+@_case(Case("key-container", (_CODE, "CryptGenKey", _MOVE), ("A39",)))
+def _container(case: Case) -> None:
+    resource, group = case.resource([])
+    box = TEST_CONTAINERS[0]
+    case.do(events.CryptGenKey("N1", box, "added"))
+    case.code(resource, "ADD_CRYPTO_CHECKPOINT", box)
+    case.do(events.CryptGenKey("N1", box, "offline"), OnlineClusterResource(resource))
+    case.do(events.CryptGenKey("N1", box, "online"), WAIT, MoveClusterGroup(group, "N2"))
+    case.code(resource, "GET_CRYPTO_CHECKPOINTS")
+    case.code(resource, "DELETE_CRYPTO_CHECKPOINT", box)
+
+
+def _outage(case: Case, *calls: AnyEvent) -> None:
+    """Change data before and after an outage."""
+    resource, group = case.resource(roots := case.keys(8))
+    case.do(OnlineClusterResource(resource))
+    case.write("N1", roots)
+    case.do(WAIT, *calls, MoveClusterGroup(group, "N1"), OnlineClusterResource(resource))
+    case.write("N1", roots)
+    case.do(WAIT, MoveClusterGroup(group, "N2"))
+
+
+# An outage affects every group, so each of these is the last case before a reset.
+@_case(Case("node-crash", ("NodeCrash", "NodeJoin"), ("A1",), "crashes"))
+def _crash(case: Case) -> None:
+    _outage(case, events.NodeCrash("N1"), events.NodeJoin("N1"))
+
+
+@_case(Case("quorum-loss", ("QuorumChange", "NodeJoin"), (), "quorum-loss", stage=2))
+def _quorum_loss(case: Case) -> None:
+    _outage(
+        case,
+        events.QuorumChange("lost"),
+        events.QuorumChange("online"),
+        events.NodeJoin("N1"),
+        events.NodeJoin("N2"),
+    )
+
+
+@_case(
+    Case(
+        "database-restore",
+        ("BackupClusterDatabase", "RestoreClusterDatabase", "NodeJoin"),
+        (),
+        "database-restore",
+        stage=3,
+    )
+)
+def _database_restore(case: Case) -> None:
+    later = events.RegSetValueEx("N1", case.keys(1)[0], "Port", "after the backup")
+    restore = events.RestoreClusterDatabase(BACKUP, "N1", force=True)
+    _outage(case, events.BackupClusterDatabase(BACKUP), later, WAIT, restore, events.NodeJoin("N2"))

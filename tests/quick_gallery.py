@@ -1,0 +1,41 @@
+"""Print the share of the gallery's bugs that the quick suite finds, and those that it misses."""
+
+from contextlib import closing
+from unittest.mock import patch
+
+from clusckpt.testkit.conformance import Budget, Plan, quick
+from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
+from clusckpt.testkit.conformance.quick_cases import CASES
+from clusckpt.testkit.gallery import EXHIBITS
+from clusckpt_spec.system.workers import in_parallel
+
+
+def failed_cases(name):
+    """Return the cases that an exhibit fails, with all disruptions allowed."""
+    exhibit, options = EXHIBITS[name], QuickOptions(frozenset(case.disruption for case in CASES))
+    # Deciding ambiguities takes time and changes no verdict.
+    with closing(exhibit.system()) as system, patch.object(quick, "AMBIGUITIES", {}):
+        result = run_quick(
+            system, system.initialize(), Plan((exhibit.judged_by,), Budget(programs=1)), options
+        )
+    return {case.name for case in result.cases if case.verdict == "violates"}
+
+
+def main():
+    """Run every exhibit."""
+    failed, names = {}, list(EXHIBITS)
+    for index, cases in in_parallel(failed_cases, names, 2):
+        name = names[index]
+        failed[name] = cases
+        print(EXHIBITS[name].kind, name, sorted(cases), flush=True)  # noqa: T201
+    default = {case.name for case in CASES if not case.disruption}
+    for kind in ("bug", "odd"):
+        results = [cases for name, cases in failed.items() if EXHIBITS[name].kind == kind]
+        print(  # noqa: T201
+            f"{kind}: {sum(bool(cases & default) for cases in results)} of {len(results)} fail, "
+            f"{sum(map(bool, results))} with disruptions"
+        )
+
+
+if __name__ == "__main__":
+    main()
