@@ -80,7 +80,7 @@ ConsoleOption = Annotated[
     Path | None,
     typer.Option(
         "--console",
-        help="Ask a person, who makes the calls by hand: some 60 questions. This file keeps the "
+        help="Ask a person, who makes the calls by hand: some 65 questions. This file keeps the "
         "answers, and with it a session goes on where it stopped.",
     ),
 ]

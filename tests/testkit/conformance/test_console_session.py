@@ -81,12 +81,12 @@ def test_a_sitting_ends_with_a_verdict(sit: Sit, tmp_path: Path) -> None:
 
 
 def test_a_person_is_not_asked_for_much(sit: Sit) -> None:
-    """Without options it is some 60 questions for 20 rules, and nothing has to be done twice."""
+    """Without options it is 65 questions for 20 rules, and nothing has to be done twice."""
     done = sit(Human(ModelSystem(MSCS_PAGE)), "--reading", "mscs-page", "--format", "json")
     document = json.loads(done.report)
 
     assert document["programs"] == document["executions"] == 11
-    assert done.answers <= 62
+    assert done.answers <= 65
     assert len([one for one in document["rules"] if one["verdict"] == "conforms"]) >= 20
 
 

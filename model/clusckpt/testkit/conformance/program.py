@@ -78,17 +78,17 @@ def shortened(program: Program, still: Callable[[Program], bool]) -> Program:
     >>> len(shortened(whole, lambda one: NodeCrash("N1") in one.events).events)
     1
     """
-    # Roots go first: with dozens of them, every other attempt is slow.
+    first = program.start
+    events = minimal(program.events, lambda fewer: bool(fewer) and still(Program(first, fewer)))
     roots = minimal(
         tuple(
             (resource.name, root)
-            for resource in program.start.cluster.resources
+            for resource in first.cluster.resources
             for root in resource.registry_checkpoints
         ),
-        lambda fewer: still(Program(_with_roots(program.start, fewer), program.events)),
+        lambda fewer: still(Program(_with_roots(first, fewer), events)),
     )
-    start = _with_roots(program.start, roots)
-    events = minimal(program.events, lambda fewer: bool(fewer) and still(Program(start, fewer)))
+    start = _with_roots(first, roots)
     written = minimal(_written(start), lambda fewer: still(Program(_holding(start, fewer), events)))
     shorter = Program(_holding(start, written), events)
     plainer = chain(_with_plain_values(shorter), _with_simpler_start(shorter))

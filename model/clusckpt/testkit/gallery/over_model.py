@@ -82,7 +82,7 @@ ALSO_BROKEN: Final[Mapping[str, Mapping[RuleID, str]]] = MappingProxyType(
         },
         "restore half-way over an open key": {
             _R.OFFLINE_OVERWRITTEN: "half of an offline edit is overwritten",
-            _R.CAPTURE_ONLINE: "half of a change made while online is overwritten",
+            _R.RESTORE_BEFORE_ONLINE: "the tree is neither the old one nor the stored copy",
         },
         "give up after the first failure": {
             _R.RESTORE_BEFORE_ONLINE: _RESTORED,
