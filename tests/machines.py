@@ -21,7 +21,9 @@ from clusckpt.core.names import FoldedPath, fold, join_path
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import RESTING, Checkpoint, ClusterState, Quorum
 from clusckpt.core.steps import internal_events, step
+from clusckpt.stateful import CheckpointMachine
 from clusckpt.testkit.monitors import Run, Violation
+from clusckpt.testkit.systems.objects import OPERATIONS
 from clusckpt_proofs.agreement import Carrier, explained
 from clusckpt_proofs.agreement.abstraction import Abstraction
 from clusckpt_spec.api.control_codes import ControlCode
@@ -137,13 +139,22 @@ class RuleBroken(Exception):
         self.violation, self.begun, self.run = violation, begun, run
 
 
-class ModelMachine(RuleBasedStateMachine):
-    """A run of a model, faultless or not, through every kind of event; each step is judged."""
+class ModelMachine(CheckpointMachine):
+    """A run of a model, faultless or not, through every kind of event.
+
+    The whole state is visible here, so monitors judge each step in place of the oracle. The rules
+    below replace most inherited operations, because they also choose among the outcomes.
+    """
+
+    left_out = tuple(sorted(OPERATIONS.keys() - {"wait", "join"}))
 
     def __init__(self, begin: Callable[[ClusterState], Run]) -> None:
         """Take what starts a run in a state."""
         super().__init__()
         self.begin = begin
+
+    def reset(self, cluster, registry=None) -> None:
+        """`start` draws a whole state instead."""
 
     @initialize(state=strategies.start_states(), first=strategies.first_checkpoints)
     def start(self, state: ClusterState, first: list[tuple[int, str, bool]]) -> None:
@@ -169,19 +180,19 @@ class ModelMachine(RuleBasedStateMachine):
     ) -> None:
         """A resource is to get a root that its owner has, in one of the views."""
         name = _pick(self._resources(), resource)
-        self._happens(events.RegSetValueEx(self._owner(name), key, "v", "first"))
-        self._happens(events.ClusterResourceControl(name, code.value, before + key))
+        self.perform(events.RegSetValueEx(self._owner(name), key, "v", "first"))
+        self.perform(events.ClusterResourceControl(name, code.value, before + key))
 
     @rule(resource=picks, choice=choices)
     def bring_online(self, resource: int, choice: int) -> None:
         """A resource is asked to come online."""
-        self._happens(events.OnlineClusterResource(_pick(self._resources(), resource)), choice)
+        self.perform(events.OnlineClusterResource(_pick(self._resources(), resource)), choice)
 
     @rule()
     def bring_all_online(self) -> None:
         """Every resource is asked to come online."""
         for name in self._resources():
-            self._happens(events.OnlineClusterResource(name))
+            self.perform(events.OnlineClusterResource(name))
 
     @rule(root=picks, below=below, value=strategies.values, waits=either)
     def set_value_under_a_root(
@@ -191,9 +202,9 @@ class ModelMachine(RuleBasedStateMachine):
         if roots := self._roots():
             name, entry = _pick(roots, root)
             key = join_path(entry.root) + below
-            self._happens(events.RegSetValueEx(self._owner(name), key, "v", value))
+            self.perform(events.RegSetValueEx(self._owner(name), key, "v", value))
             if waits:
-                self._happens(events.CaptureDelayPasses())
+                self.perform(events.CaptureDelayPasses())
 
     @rule(root=picks, below=st.sampled_from(["", "", "\\B"]), waits=either)
     def delete_under_a_root(self, root: int, below: str, *, waits: bool) -> None:
@@ -201,9 +212,9 @@ class ModelMachine(RuleBasedStateMachine):
         if roots := self._roots():
             name, entry = _pick(roots, root)
             key = join_path(entry.root) + below
-            self._happens(events.RegDeleteTree(self._owner(name), key))
+            self.perform(events.RegDeleteTree(self._owner(name), key))
             if waits:
-                self._happens(events.CaptureDelayPasses())
+                self.perform(events.CaptureDelayPasses())
 
     @rule(chosen=st.lists(choices, min_size=1, max_size=4))
     def serve(self, chosen: list[int]) -> None:
@@ -211,7 +222,7 @@ class ModelMachine(RuleBasedStateMachine):
         for choice in chosen:
             possible = list(internal_events(self.run.state, self.run.rules))
             if possible:
-                self._happens(_pick(possible, choice))
+                self.perform(_pick(possible, choice))
 
     @rule(root=picks)
     def store_late(self, root: int) -> None:
@@ -219,16 +230,16 @@ class ModelMachine(RuleBasedStateMachine):
         if roots := list(self._roots()):
             name, entry = _pick(roots, root)
             for value, half in enumerate((events.TakeSnapshot, events.StoreSnapshot), 1):
-                self._happens(
+                self.perform(
                     events.RegSetValueEx(self._owner(name), join_path(entry.root), "v", value)
                 )
-                self._happens(half(name, entry.given))
+                self.perform(half(name, entry.given))
 
     @rule(group=picks, node=st.none() | picks, choice=choices)
     def move(self, group: int, node: int | None, choice: int) -> None:
         """A group is moved to a node, or to any."""
         target = None if node is None else _pick(self.nodes, node)
-        self._happens(events.MoveClusterGroup(_pick(self.groups, group), target), choice)
+        self.perform(events.MoveClusterGroup(_pick(self.groups, group), target), choice)
 
     @rule(resource=picks, how=stops, choice=choices, changed=either)
     def stop(
@@ -239,9 +250,9 @@ class ModelMachine(RuleBasedStateMachine):
         for owner, entry in self._roots() if changed else ():
             if owner == name:
                 key = join_path(entry.root)
-                self._happens(events.RegSetValueEx(self._owner(name), key, "v", "last"))
+                self.perform(events.RegSetValueEx(self._owner(name), key, "v", "last"))
         if events.DllOffline in how:
-            self._happens(events.OnlineClusterResource(name))
+            self.perform(events.OnlineClusterResource(name))
         # What follows an offline has to find it pending; left to chance, it hardly ever does.
         first, *then = (request(name) for request in how)
         fitting = [
@@ -256,17 +267,17 @@ class ModelMachine(RuleBasedStateMachine):
                 for event in then
             )
         ]
-        self._happens(first, _pick(fitting, choice) if fitting else choice)
+        self.perform(first, _pick(fitting, choice) if fitting else choice)
         for event in then:
             for owner, entry in self._roots() if isinstance(event, events.DllOffline) else ():
                 if owner == name:
-                    self._happens(events.CaptureCheckpoint(name, entry.given))
-            self._happens(event, choice)
+                    self.perform(events.CaptureCheckpoint(name, entry.given))
+            self.perform(event, choice)
 
     @rule(request=requests, resource=picks, choice=choices)
     def ask(self, request: type[Request], resource: int, choice: int) -> None:
         """Something is asked of a resource."""
-        self._happens(request(_pick(self._resources(), resource)), choice)
+        self.perform(request(_pick(self._resources(), resource)), choice)
 
     @rule(resource=picks, container=strategies.containers, exportable=either, code=crypto_adds)
     def add_container(
@@ -279,8 +290,8 @@ class ModelMachine(RuleBasedStateMachine):
     ) -> None:
         """A resource is to get a container that its owner has; its keys may be fixed."""
         name = _pick(self._resources(), resource)
-        self._happens(events.CryptGenKey(self._owner(name), container, "first", exportable))
-        self._happens(events.ClusterResourceControl(name, code.value, container))
+        self.perform(events.CryptGenKey(self._owner(name), container, "first", exportable))
+        self.perform(events.ClusterResourceControl(name, code.value, container))
 
     @rule(container=picks, held=st.sampled_from(["other", "third"]), restart=either)
     def generate_keys(self, container: int, held: str, *, restart: bool) -> None:
@@ -288,21 +299,21 @@ class ModelMachine(RuleBasedStateMachine):
         listed = [(name, entry.given) for name, entry in self._checkpoints() if not entry.root]
         if listed:
             name, given = _pick(listed, container)
-            self._happens(events.CryptGenKey(self._owner(name), given, held))
+            self.perform(events.CryptGenKey(self._owner(name), given, held))
             if restart:
-                self._happens(events.OfflineClusterResource(name))
-                self._happens(events.OnlineClusterResource(name))
+                self.perform(events.OfflineClusterResource(name))
+                self.perform(events.OnlineClusterResource(name))
 
     @rule(write=strategies.writes(NODES[:2]))
     def write(self, write: events.RegistryWrite) -> None:
         """Somebody creates or deletes a key, or sets or deletes a value, on some node."""
-        self._happens(write)
+        self.perform(write)
 
     @rule(code=st.sampled_from(ControlCode), resource=picks, given=strategies.control_inputs)
     def control(self, code: ControlCode, resource: int, given: str) -> None:
         """A control code is sent with some input, fitting or not."""
         name = _pick(self.resources, resource)
-        self._happens(events.ClusterResourceControl(name, code.value, given))
+        self.perform(events.ClusterResourceControl(name, code.value, given))
 
     @rule(code=st.integers(0, 5), entry=picks)
     def control_listed(self, code: int, entry: int) -> None:
@@ -313,15 +324,19 @@ class ModelMachine(RuleBasedStateMachine):
                 one for one in ControlCode if ("CRYPTO" in one.name) is not bool(listed.root)
             ]
             chosen = _pick(fitting, code)
-            self._happens(events.ClusterResourceControl(name, chosen.value, listed.given))
+            self.perform(events.ClusterResourceControl(name, chosen.value, listed.given))
 
     @rule(node=picks, restart=st.sampled_from([True, True, False]))
     def crash_or_join(self, node: int, *, restart: bool) -> None:
         """The nodes that are down take part again; if none is, one stops, perhaps to restart."""
         if not self._join():
-            self._happens(events.NodeCrash(_pick(self.nodes, node)))
+            self.perform(events.NodeCrash(_pick(self.nodes, node)))
             if restart:
                 self._join()
+            else:
+                self.perform(
+                    events.FailoverClusterGroup(self.groups[0], _pick(self.nodes, node + 1))
+                )
 
     @rule(entry=picks, below=below, how=hindrances, tried=either)
     def hinder(self, entry: int, below: str, how: str, *, tried: bool) -> None:
@@ -334,60 +349,60 @@ class ModelMachine(RuleBasedStateMachine):
             node, free = self._owner(name), how in ("close", "allow")
             key = join_path(listed.root) + below
             if not listed.root:
-                self._happens(events.CryptSetProvParam(node, listed.given, writable=free))
+                self.perform(events.CryptSetProvParam(node, listed.given, writable=free))
             elif how in ("open", "close"):
                 kind = events.RegCloseKey if free else events.RegOpenKeyEx
-                self._happens(kind(node, key))
+                self.perform(kind(node, key))
             else:
-                self._happens(events.RegSetKeySecurity(node, key, writable=free))
+                self.perform(events.RegSetKeySecurity(node, key, writable=free))
             if tried:
-                self._happens(events.FailClusterResource(name))
+                self.perform(events.FailClusterResource(name))
                 if listed.root:
                     root = join_path(listed.root)
-                    self._happens(events.RegSetValueEx(node, root, "v", "tried"))
-                self._happens(events.OnlineClusterResource(name))
+                    self.perform(events.RegSetValueEx(node, root, "v", "tried"))
+                self.perform(events.OnlineClusterResource(name))
 
     @rule(entry=picks, how=st.sampled_from(["lose", "recreate", "wait", "full", "lost", "back"]))
     def disturb_the_quorum(self, entry: int, how: str) -> None:
         """Copies are lost or made anew, time passes, or the quorum is full, lost, or back."""
         entries = self._checkpoints()
         if how == "wait":
-            self._happens(events.CaptureDelayPasses())
+            self.perform(events.CaptureDelayPasses())
         elif how in ("full", "lost") and self.run.state.quorum is Quorum.ONLINE:
-            self._happens(events.QuorumChange("full" if how == "full" else "lost"))
+            self.perform(events.QuorumChange("full" if how == "full" else "lost"))
         elif how in ("full", "lost", "back"):
-            self._happens(events.QuorumChange("online"))
+            self.perform(events.QuorumChange("online"))
             self._join()
         elif entries and how == "lose":
             name, listed = _pick(entries, entry)
-            self._happens(events.LoseStoredCopy(name, listed.given))
+            self.perform(events.LoseStoredCopy(name, listed.given))
         elif how == "recreate":
-            self._happens(events.RecreateCheckpoints(_pick(self._resources(), entry)))
+            self.perform(events.RecreateCheckpoints(_pick(self._resources(), entry)))
 
     @rule(resource=picks, group=picks, again=either)
     def create(self, resource: int, group: int, *, again: bool) -> None:
         """A resource is created, perhaps under the name of one that is deleted for it."""
         name = _pick(self._resources(), resource)
         if again:
-            self._happens(events.DeleteClusterResource(name))
-            self._happens(events.DropStoredCopies(name))
-        self._happens(events.CreateClusterResource(name, _pick(self.groups, group)))
+            self.perform(events.DeleteClusterResource(name))
+            self.perform(events.DropStoredCopies(name))
+        self.perform(events.CreateClusterResource(name, _pick(self.groups, group)))
 
     @rule(node=picks, how=st.sampled_from(["back up", "restore", "restore alone"]))
     def database(self, node: int, how: str) -> None:
         """The database is backed up, or restored, perhaps after all other nodes stopped."""
         name = _pick(self.nodes, node)
         if how == "back up":
-            self._happens(events.BackupClusterDatabase("D:\\B"))
+            self.perform(events.BackupClusterDatabase("D:\\B"))
             return
         for other in self.nodes if how == "restore alone" else ():
             if other != name:
-                self._happens(events.NodeCrash(other))
-        self._happens(events.RestoreClusterDatabase("d:\\b", name))
+                self.perform(events.NodeCrash(other))
+        self.perform(events.RestoreClusterDatabase("d:\\b", name))
         if how == "restore alone":
             self._join()
 
-    def _happens(self, event: AnyEvent, choice: int = 0) -> None:
+    def perform(self, event: AnyEvent, choice: int = 0) -> None:
         """Let an event happen with one of its outcomes, if it can happen here, and judge it."""
         outcomes = self.run.outcomes(event)
         if outcomes:
@@ -415,7 +430,7 @@ class ModelMachine(RuleBasedStateMachine):
         """Let all nodes that are down take part again; false if there is none."""
         down = [name for name in self.nodes if not self.run.state.nodes[fold(name)].up]
         for name in down:
-            self._happens(events.NodeJoin(name))
+            self.perform(events.NodeJoin(name))
         return bool(down)
 
     def _checkpoints(self) -> list[tuple[str, Checkpoint]]:

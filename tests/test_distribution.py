@@ -2,6 +2,7 @@
 
 import os
 import re
+import shutil
 import subprocess
 import sys
 import zipfile
@@ -184,3 +185,34 @@ def test_commands_run_from_the_wheel(
     )
 
     assert finished.returncode == 0, finished.stderr.decode()
+
+
+EXAMPLES = {
+    "graph": ("query_graph.py", 0, "Software\\Acme ['Billing', 'Payroll']"),
+    "review": ("run_review.py", 0, "one-failure Billing Payroll"),
+    "state": ("read_state.py", 0, "Online N2 {'Port': 1}"),
+    "conform": ("run_conform.py", 0, "conforms\n"),
+    "stateful": ("-m pytest test_replicator.py", 0, "1 passed"),
+    "queries": (
+        "-m clusckpt prove --invariant questions.py --steps 6",
+        1,
+        "reachable: runs_with_foreign_data",
+    ),
+}
+
+
+@pytest.mark.parametrize("name", EXAMPLES)
+def test_examples_run_from_the_wheel(unpacked, tmp_path, name):
+    """Each runs in a copy of docs/examples outside the checkout."""
+    arguments, status, expected = EXAMPLES[name]
+    finished = subprocess.run(  # noqa: S603 - our own examples
+        [sys.executable, *arguments.split()],
+        cwd=shutil.copytree(REPOSITORY / "docs" / "examples", tmp_path / "examples"),
+        env={**os.environ, "PYTHONPATH": str(unpacked)},
+        capture_output=True,
+        encoding="utf-8",
+        check=False,
+    )
+
+    assert finished.returncode == status, finished.stdout + finished.stderr
+    assert expected in finished.stdout

@@ -18,7 +18,7 @@ from clusckpt_spec.prose.pages import headings
 REPOSITORY = Path(__file__).resolve().parent.parent
 README = REPOSITORY / "README.md"
 LIBRARY = REPOSITORY / "model" / "library.md"
-FOLDERS = ("spec/clusckpt_spec", "model", "proofs", "tests")
+FOLDERS = ("docs", "spec/clusckpt_spec", "model", "proofs", "tests")
 DOCUMENTS = sorted(
     path.relative_to(REPOSITORY).as_posix()
     for path in (

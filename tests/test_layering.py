@@ -49,6 +49,7 @@ MODEL_LAYERS = (
     "pages",
     "design",
     "testkit",
+    "stateful",
     "pytest_plugin",
     "cli",
 )
@@ -74,6 +75,7 @@ PROOFS_LAYERS = (
     "explanation",
     "exactness",
     "mutation",
+    "queries",
 )
 PACKAGES = {
     "clusckpt_spec": Package("spec", "SPEC_LAYERS", SPEC_LAYERS, ()),

@@ -26,6 +26,8 @@ MODULES = [
     "clusckpt.examples",
     "clusckpt.files.errors",
     "clusckpt.pytest_plugin",
+    "clusckpt.stateful",
+    "clusckpt_proofs.queries",
     "clusckpt_spec.readings",
     *(f"clusckpt_spec.formats.{one.name}" for one in iter_modules(clusckpt_spec.formats.__path__)),
 ]
@@ -68,10 +70,11 @@ def test_no_other_module_is_listed() -> None:
 
 
 def test_every_example_works(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The examples run as one doctest, in the order of the page, where there are the two files."""
+    """The examples run as one doctest, in the order of the page, beside the files they read."""
     released = REPOSITORY / "tests" / "data" / "released"
     shutil.copy(released / "cluster.yaml", tmp_path)
     shutil.copy(released / "trace-page.jsonl", tmp_path / "trace.jsonl")
+    shutil.copy(REPOSITORY / "docs" / "examples" / "questions.py", tmp_path)
     monkeypatch.chdir(tmp_path)
     text = ROW.sub(as_example, HEADING.sub(r"\n>>> from \1 import *\n", PAGE))
     told: list[str] = []

@@ -26,6 +26,7 @@ TOP_LEVEL = {
     "CONTRIBUTING.md",
     "LICENSE",
     "README.md",
+    "docs",
     "model",
     "proofs",
     "pyproject.toml",

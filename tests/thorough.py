@@ -32,6 +32,9 @@ THOROUGH: Final = (
     # The whole of something that is always tried in part.
     "test_demo_shows_all_three",
     "test_the_whole_suite",
+    "test_examples_run_from_the_wheel[conform]",
+    "test_examples_run_from_the_wheel[stateful]",
+    "test_examples_run_from_the_wheel[queries]",
     "test_every_small_design_is_judged_exactly",
     "test_pages_are_deterministic",
     "test_what_is_in_memory_does_not_matter",

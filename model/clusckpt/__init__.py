@@ -44,10 +44,12 @@ if TYPE_CHECKING:
     )
     from clusckpt.core.state import ClusterState
     from clusckpt.core.steps import Outcome
+    from clusckpt.design.library import collision_graph, review
     from clusckpt.files.cluster_file import load_cluster
     from clusckpt.files.trace_file import load_trace
     from clusckpt.oracle import Report, VerdictKind
     from clusckpt.oracle.library import initial_state, replay, rulebook, step
+    from clusckpt.testkit.library import conform
 
 __all__ = [
     "KB174070_RULES",
@@ -59,10 +61,13 @@ __all__ = [
     "Report",
     "Rulebook",
     "VerdictKind",
+    "collision_graph",
+    "conform",
     "initial_state",
     "load_cluster",
     "load_trace",
     "replay",
+    "review",
     "rulebook",
     "step",
 ]
@@ -70,6 +75,8 @@ __all__ = [
 _HOMES = {
     "core.state": ("ClusterState",),
     "core.steps": ("Outcome",),
+    "design.library": ("collision_graph", "review"),
+    "testkit.library": ("conform",),
     "files.cluster_file": ("load_cluster",),
     "files.trace_file": ("load_trace",),
     "oracle": ("Report", "VerdictKind"),

@@ -10,13 +10,24 @@ from typing import TYPE_CHECKING
 if TYPE_CHECKING:
     from clusckpt_proofs.engine import PROVED_READINGS, obligations, prove
     from clusckpt_proofs.obligation import Kind, Obligation, Result, Verdict
+    from clusckpt_proofs.queries import check_invariant
 
-__all__ = ["PROVED_READINGS", "Kind", "Obligation", "Result", "Verdict", "obligations", "prove"]
+__all__ = [
+    "PROVED_READINGS",
+    "Kind",
+    "Obligation",
+    "Result",
+    "Verdict",
+    "check_invariant",
+    "obligations",
+    "prove",
+]
 
 _ORIGINS = {
     "PROVED_READINGS": "engine",
     "obligations": "engine",
     "prove": "engine",
+    "check_invariant": "queries",
     "Kind": "obligation",
     "Obligation": "obligation",
     "Result": "obligation",

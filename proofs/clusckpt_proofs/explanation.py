@@ -14,7 +14,7 @@ from clusckpt_proofs.recheck.execution import Executed, executed, named
 from clusckpt_proofs.recheck.records import Applies, Breaks, Happens, Met, Run, Stuck
 from clusckpt_spec.register import RULES
 from clusckpt_spec.system.clause import ActionTheorem, StepTheorem
-from clusckpt_spec.system.program import Concrete, Table
+from clusckpt_spec.system.program import Concrete, Program, Table
 from clusckpt_spec.system.symbols import Declaration, declarations
 from clusckpt_spec.system.terms import mentioned
 
@@ -55,8 +55,8 @@ def explained(obligation: Obligation) -> Explanation:
 def _steps(done: Executed) -> Iterator[Row]:
     for number, instance in enumerate(done.schedule, start=1):
         before, after = done.states[number - 1 : number + 1]
-        facts = tuple(changed(done.program, before, after)) or ("changes nothing",)
-        yield Row(f"{number}. {instance_name(done.program, instance)}", facts)
+        changes = tuple(changed(done.program, before, after)) or ("changes nothing",)
+        yield Row(f"{number}. {instance_name(done.program, instance)}", changes)
 
 
 def _start(done: Executed, run: Run) -> Row:
@@ -67,7 +67,7 @@ def _start(done: Executed, run: Run) -> Row:
         return Row("at the start", ("a state in which all that is promised holds",))
     claim = named(run.shows.invariant, done.program.specification.invariants)
     spoken_of = mentioned(claim.formula(done.program.state))
-    return Row("at the start", tuple(_facts(done, done.states[0], spoken_of)))
+    return Row("at the start", tuple(facts(done.program, done.states[0], spoken_of)))
 
 
 def _told(done: Executed, run: Run) -> tuple[tuple[str, ...], str]:
@@ -94,21 +94,21 @@ def _told(done: Executed, run: Run) -> tuple[tuple[str, ...], str]:
             return (named(name, specification.actions).purpose,), f"now {name} may not happen"
 
 
-def _facts(done: Executed, state: Concrete, spoken_of: frozenset[str]) -> Iterator[str]:
+def facts(program: Program, state: Concrete, spoken_of: frozenset[str]) -> Iterator[str]:
     """What a state says about what is spoken of; what is false or absent is left out."""
-    names = [entry.name for entry in done.program.symbols]
-    tables = {**done.program.rigid, **dict(zip(names, state, strict=True))}
-    for entry in declarations(done.program.specification.state_type):
-        if entry.name in spoken_of and entry.domain:
-            yield from _true(done, entry, (), tables[entry.name])
+    names = [entry.name for entry in program.symbols]
+    tables = {**program.rigid, **dict(zip(names, state, strict=True))}
+    for entry in declarations(program.specification.state_type):
+        if entry.name in spoken_of and (entry.domain or entry.range == "bool"):
+            yield from _true(program, entry, (), tables[entry.name])
 
 
-def _true(done: Executed, entry: Declaration, at: tuple[int, ...], table: Table) -> Iterator[str]:
+def _true(program: Program, entry: Declaration, at: tuple[int, ...], table: Table) -> Iterator[str]:
     if len(at) < len(entry.domain):
         for number, part in enumerate(table):
-            yield from _true(done, entry, (*at, number), part)
+            yield from _true(program, entry, (*at, number), part)
         return
-    rigid = done.program.rigid
+    rigid = program.rigid
     value = element_name(entry.range, table, rigid)
     elements = (element_name(*one, rigid) for one in zip(entry.domain, at, strict=True))
     applied = f"{entry.name}({', '.join(elements)})"

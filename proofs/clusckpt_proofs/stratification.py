@@ -35,6 +35,22 @@ def sort_graph(system: TransitionSystem) -> "nx.DiGraph[str]":
     return graph
 
 
+def sort_cycle(system: TransitionSystem, formula: Term) -> list[str]:
+    """Return a cycle of sorts that arises when a formula is assumed and refuted, if any."""
+    edges = [
+        edge
+        for term in (formula, z3.Not(formula))
+        for edge in quantifier_edges(term)
+        if "Status" not in edge
+    ]
+    if not edges:
+        return []
+    graph = sort_graph(system)
+    graph.add_edges_from(edges)
+    cycle: list[str] = next(nx.simple_cycles(graph), [])
+    return cycle + cycle[:1]
+
+
 def asserted(system: TransitionSystem) -> Iterator[Term]:
     """Every formula that an obligation asserts."""
     specification, after = system.specification, system.after

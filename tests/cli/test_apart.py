@@ -21,7 +21,7 @@ READING = DATA / "readings" / "example.toml"
 READ_TOO = "a file that is also read"
 ALLOWED = "a file that the command does not use otherwise, or a new one"
 
-READ = {"traces", "files", "inputs", "baseline", "since", "diff", "fleet", "stand_ins"}
+READ = {"traces", "files", "inputs", "baseline", "since", "diff", "fleet", "stand_ins", "invariant"}
 """The parameters that name files or folders which are read; stand-ins are gone on with."""
 
 

@@ -17,8 +17,9 @@ from rich.progress import Progress
 from clusckpt.cli.answers import notes, opened, write_json
 from clusckpt.cli.options import Format, FormatOption, OutputOption, chosen_reading
 from clusckpt.cli.proof_output import show_explanation, write_counterexamples
+from clusckpt.cli.queries import check_file
 from clusckpt.files.wording import quoted
-from clusckpt_spec.readings import READINGS, Reading
+from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID, rule
 
 UNFINISHED = 3
@@ -89,6 +90,30 @@ Counterexamples = Annotated[
         "promise: a run that breaks it, which `clusckpt check` accepts under that reading.",
     ),
 ]
+InvariantFile = Annotated[
+    Path | None,
+    typer.Option(
+        "--invariant",
+        metavar="FILE.py",
+        help="Check your own invariants and reachability queries in z3py (docs/queries.md). "
+        "The file is Python and is executed. The default reading is windows-observed, and traces "
+        "go to --counterexamples (default: counterexamples).",
+    ),
+]
+SearchScope = Annotated[
+    tuple[int, int, int],
+    typer.Option(
+        "--scope",
+        metavar="NODES RESOURCES KEYS",
+        help="With --invariant: the cluster to search for a violation.",
+    ),
+]
+Steps = Annotated[
+    int, typer.Option("--steps", min=0, help="With --invariant: the longest run to search.")
+]
+Timeout = Annotated[
+    float, typer.Option("--timeout", min=0, help="With --invariant: seconds for each query.")
+]
 
 
 def prove(  # noqa: PLR0913, PLR0917 - what can be asked for is a parameter each
@@ -101,8 +126,12 @@ def prove(  # noqa: PLR0913, PLR0917 - what can be asked for is a parameter each
     counterexamples: Counterexamples = None,
     form: FormatOption = Format.TEXT,
     output: OutputOption = None,
+    invariant: InvariantFile = None,
+    scope: SearchScope = (2, 2, 2),
+    steps: Steps = 10,
+    timeout: Timeout = 60,
 ) -> None:
-    """Prove the rules for any number of nodes, resources and keys, and show it says something.
+    """Prove the invariants with Z3 for any cluster size, or check your own.
 
     Every invariant holds at the start and after every action (initial, step); actions do what
     their theorems say (theorem); everything that is spoken of can happen (witness); without a
@@ -112,6 +141,17 @@ def prove(  # noqa: PLR0913, PLR0917 - what can be asked for is a parameter each
 
     Example: clusckpt prove --only CKPT-CAPTURE-ONLINE
     """
+    if invariant is not None:
+        if only or certificates or explain:
+            message = "it cannot be combined with --only, --certificates or --explain"
+            raise typer.BadParameter(message, param_hint="--invariant")
+        readings = [chosen_reading(name) for name in reading or [WINDOWS_OBSERVED.name]]
+        folder = counterexamples or Path("counterexamples")
+        with opened(output) as console:
+            status = check_file(
+                console, invariant, readings, (*scope, steps), timeout, folder, form
+            )
+        raise typer.Exit(status)
     chosen = None if only is None else rule(only).id
     readings = [chosen_reading(name) for name in reading or _default_readings()]
     with opened(output) as console:

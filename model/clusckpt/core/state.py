@@ -15,10 +15,12 @@ from msgspec import Struct
 from rpds import HashTrieMap
 
 from clusckpt.core.hashed import Hashed
-from clusckpt.core.names import Folded, FoldedPath, Path, fold_path
+from clusckpt.core.names import Folded, FoldedPath, Path, fold, fold_path
 from clusckpt.core.registry import RegistryKey
-from clusckpt_spec.api.states import GroupState, ResourceState
+from clusckpt.core.registry.written import written_tree
+from clusckpt_spec.api.states import GroupState, ResourceState, state_label
 from clusckpt_spec.formats.cluster import Platform, View
+from clusckpt_spec.formats.values import WrittenTree
 
 RESTING = (ResourceState.OFFLINE, ResourceState.FAILED)
 """The states in which a resource may be brought online, moved and deleted."""
@@ -189,6 +191,29 @@ class ClusterState(Hashed):
     def is_served(self) -> bool:
         """Whether a node is active: without one, nobody answers a request about the cluster."""
         return any(node.up for node in self.nodes.values())
+
+    def registry(self, node: str) -> WrittenTree:
+        """Return the keys of a node by path, each with its values.
+
+        The public accessors ignore letter case, and raise KeyError for an unknown name.
+        """
+        return written_tree(self.nodes[fold(node)].registry)
+
+    def stored_copy(self, resource: str, root: str) -> WrittenTree | None:
+        """Return the keys in the quorum's copy of a root, or None if there is no copy."""
+        for name, checkpoint in sorted(self.resources[fold(resource)].checkpoints.items()):
+            copy = self.copies.get((fold(resource), name))
+            if fold(checkpoint.given) == fold(root) and isinstance(copy, RegistryKey):
+                return written_tree(copy, checkpoint.root)
+        return None
+
+    def resource_state(self, resource: str) -> str:
+        """Return Online, Offline, Failed, OnlinePending or OfflinePending."""
+        return state_label(self.resources[fold(resource)].state)
+
+    def owner(self, resource: str) -> str:
+        """Return the name of the node that owns a resource."""
+        return self.nodes[self.owner_of(fold(resource))].name
 
     def owner_of(self, resource: Folded) -> Folded:
         """The node that owns the group of a resource."""

@@ -131,6 +131,17 @@ def rulebook(reading: Reading) -> Rulebook:
     return unchecked_rulebook(reading)
 
 
+def named_reading(place: str, given: str | Reading) -> Reading:
+    """Return a reading, given it or the name of a shipped one.
+
+    Raises:
+        UnusableInput: for anything else.
+    """
+    found = READINGS.get(given, given) if isinstance(given, str) else given
+    _needs_reading(place, found)
+    return cast("Reading", found)
+
+
 def checked_header(place: str, header: object) -> Header:
     """The header, its keys below the hive, if a trace can begin with it.
 

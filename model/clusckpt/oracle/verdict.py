@@ -222,3 +222,12 @@ def _by_number(text: str) -> list[tuple[int, str]]:
 def distance(wrong: list[Mismatch]) -> tuple[int, int]:
     """How far a candidate is from what was observed: by states and owners, then by all."""
     return sum(one.part in (Part.STATE, Part.OWNER) for one in wrong), len(wrong)
+
+
+class RuleBroken(AssertionError):
+    """No reading allows what a system did; `rule` is the rule that it broke."""
+
+    def __init__(self, broken: RuleID, text: str) -> None:
+        """Carry the rule."""
+        super().__init__(text)
+        self.rule = broken

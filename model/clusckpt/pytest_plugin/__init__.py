@@ -27,8 +27,9 @@ from weakref import WeakKeyDictionary
 import pytest
 
 if TYPE_CHECKING:
+    from clusckpt.oracle.verdict import RuleBroken
     from clusckpt.pytest_plugin.clusters import SmallCluster
-    from clusckpt.pytest_plugin.oracle import CheckpointOracle, RuleBroken, UndecidedWarning
+    from clusckpt.pytest_plugin.oracle import CheckpointOracle, UndecidedWarning
     from clusckpt_spec.readings import Reading
 
 __all__ = ["CheckpointOracle", "RuleBroken", "SmallCluster", "UndecidedWarning"]

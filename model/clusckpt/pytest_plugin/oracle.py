@@ -14,6 +14,7 @@ from clusckpt.oracle.evidence import consistent_readings
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.library import checked_header, needs_list, rulebook
 from clusckpt.oracle.tested import rules_of_line
+from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pytest_plugin.clusters import SmallCluster
 from clusckpt.pytest_plugin.words import fields_told
 from clusckpt.testkit.conformance.story import story
@@ -36,15 +37,6 @@ class UndecidedWarning(UserWarning):
     """A test has decided nothing: too many states remain possible, or no result was told."""
 
 
-class RuleBroken(AssertionError):
-    """What was told is allowed by none of the readings; `rule` is the one that says so."""
-
-    def __init__(self, broken: RuleID, text: str) -> None:
-        """Carry the rule."""
-        super().__init__(text)
-        self.rule = broken
-
-
 class CheckpointOracle:
     r"""Follows what a test tells, with every state that remains possible.
 
@@ -60,7 +52,7 @@ class CheckpointOracle:
     >>> oracle.saw("RegSetValueEx", node="N1", key="Software\\Acme", name="Port", value=2,
     ...     stored={"SQL": {"Software\\Acme": {"Software\\Acme": {"Port": 1}}}})
     Traceback (most recent call last):
-    clusckpt.pytest_plugin.oracle.RuleBroken: CKPT-CAPTURE-ONLINE is broken under mscs-page:
+    clusckpt.oracle.verdict.RuleBroken: CKPT-CAPTURE-ONLINE is broken under mscs-page:
     ...
     """
 

@@ -8,14 +8,17 @@ can be retold is one that both readings of the rules allow.
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Any
 
+from msgspec.structs import replace
+
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import Outcome, step
 from clusckpt_proofs.agreement.abstraction import Abstraction
 from clusckpt_proofs.agreement.carrier import VALUE_NAME, Carrier
 from clusckpt_proofs.agreement.comparison import explained
 from clusckpt_spec.api.states import state_label
+from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent
-from clusckpt_spec.formats.trace import Header, Observation, ObservedKey, Trace, TraceLine
+from clusckpt_spec.formats.trace import Observation, ObservedKey, Trace, TraceLine
 from clusckpt_spec.system.program import Instance, Table
 
 
@@ -25,28 +28,49 @@ def retold(carrier: Carrier, schedule: Iterable[Instance], title: str) -> Trace:
     Raises:
         ValueError: if the reference model has no event for a step of the run.
     """
+    return replayed(carrier, schedule, title, exactly=True)[0]
+
+
+def replayed(
+    carrier: Carrier, schedule: Iterable[Instance], title: str, *, exactly: bool
+) -> tuple[Trace, tuple[Instance, ...]]:
+    """Return the trace of a run, and the steps that its events took.
+
+    Unless `exactly`, an event may take extra steps: setting a value creates its key first, and a
+    move restarts a failed resource.
+
+    Raises:
+        ValueError: if the reference model has no event for a step of the run.
+    """
     abstraction, state = Abstraction(carrier), carrier.start
     lines: list[TraceLine] = []
-    waiting = list(schedule)
+    waiting, taken = list(schedule), list[Instance]()
     while waiting:
-        event, outcome, done = _event(abstraction, state, waiting)
-        state, waiting = outcome.state, waiting[done:]
-        seen = _seen(abstraction, state)
-        lines.append(TraceLine(len(lines) + 2, event, outcome.status.name, seen))
-    header = Header(carrier.header.format, carrier.header.cluster, title=title)
-    return Trace(header, tuple(lines))
+        event, outcome, instances = _event(abstraction, state, waiting, exactly=exactly)
+        state = outcome.state
+        taken += instances
+        for instance in instances[instances.index(waiting[0]) :]:
+            if instance in waiting:
+                waiting.remove(instance)
+        status = None if outcome.status is Status.UNSPECIFIED_FAILURE else outcome.status.name
+        lines.append(TraceLine(len(lines) + 2, event, status, _seen(abstraction, state)))
+    return Trace(replace(carrier.header, title=title), tuple(lines)), tuple(taken)
 
 
 def _event(
-    abstraction: Abstraction, state: ClusterState, waiting: Sequence[Instance]
-) -> tuple[AnyEvent, Outcome, int]:
+    abstraction: Abstraction, state: ClusterState, waiting: Sequence[Instance], *, exactly: bool
+) -> tuple[AnyEvent, Outcome, list[Instance]]:
     """The first event, in the carrier's order, that does the next step, or the next few at once."""
+    inexact = []
     for event in abstraction.carrier.events:
         for outcome in step(state, event, abstraction.carrier.rules):
             instances = [one for move in outcome.moves for one in abstraction.instances(move)]
-            is_next = bool(instances) and instances == list(waiting[: len(instances)])
-            if is_next and not explained(abstraction, state, outcome)[1]:
-                return event, outcome, len(instances)
+            if waiting[0] in instances and not explained(abstraction, state, outcome)[1]:
+                if instances == list(waiting[: len(instances)]):
+                    return event, outcome, instances
+                inexact.append((event, outcome, instances))
+    if inexact and not exactly:
+        return min(inexact, key=lambda found: (len(found[2]), found[2]))
     message = f"the reference model has no event that does {waiting[0]}"
     raise ValueError(message)
 

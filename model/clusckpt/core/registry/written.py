@@ -3,7 +3,7 @@
 from collections.abc import Mapping
 from typing import Final
 
-from clusckpt.core.names import fold, parse_path
+from clusckpt.core.names import Path, fold, join_path, parse_path
 from clusckpt.core.registry.tree import EMPTY_KEY, RegistryKey, Value, find, put_key
 from clusckpt.core.registry.views import canonical
 from clusckpt_spec.formats.values import (
@@ -69,6 +69,40 @@ def tree_from_written(written: WrittenTree) -> RegistryKey:
         there = find(tree, path) or EMPTY_KEY
         tree = put_key(tree, path, there.with_values_of(key_from_written(values)))
     return tree
+
+
+def written_value(value: Value) -> WrittenValue:
+    """Write a value as text or a number where that says all of it, and raw otherwise.
+
+    >>> written_value(value_of("Port", 80)), written_value(value_of("Name", "web"))
+    (80, 'web')
+    """
+    if value.type == RegistryType.REG_DWORD and len(value.content) == _DWORD_BYTES:
+        return int.from_bytes(value.content, "little")
+    text = _decoded(value.content) if value.type == RegistryType.REG_SZ else None
+    kind = RegistryType(value.type).name if value.type in _TYPES else str(value.type)
+    return RawValue(kind, value.content.hex()) if text is None else text
+
+
+def _decoded(content: bytes) -> str | None:
+    """The text of a string that ends with one terminator, if it is well-formed UTF-16."""
+    try:
+        text = content.decode("utf-16-le")
+    except UnicodeDecodeError:
+        return None
+    return text[:-1] if text.endswith("\0") else None
+
+
+def written_tree(tree: RegistryKey, root: Path = ()) -> WrittenTree:
+    """Return every key of a tree by its full path, given the path of the tree's root."""
+    written: WrittenTree = {}
+    if root:
+        written[join_path(root)] = {
+            value.name: written_value(value) for _, value in sorted(tree.values.items())
+        }
+    for _, (name, subkey) in sorted(tree.subkeys.items()):
+        written |= written_tree(subkey, (*root, name))
+    return written
 
 
 ObservedKey = Mapping[str, WrittenValue | None] | None

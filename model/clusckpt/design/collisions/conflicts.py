@@ -11,7 +11,6 @@ from functools import reduce
 from itertools import islice
 from operator import attrgetter
 
-from clusckpt.core.connected import connected
 from clusckpt.core.names import Folded, fold
 from clusckpt.design.collisions.containers import perhaps_one_container
 from clusckpt.design.collisions.hosts import NO_NODES, Hosts, both, hosts_of_resources
@@ -177,7 +176,12 @@ def _causes(judged: Iterable[Pair]) -> list[Cause]:
         for one in apart
         if one.first.root not in met and one.second.root not in met
     ]
-    linked = {root: at for at, roots in enumerate(connected(ties)) for root in roots}
+    if not ties:
+        return []
+    import networkx as nx  # noqa: PLC0415 - slow to import, and many designs share no key
+
+    components = nx.connected_components(nx.from_edgelist(dict.fromkeys(ties)))
+    linked = {root: at for at, roots in enumerate(components) for root in roots}
     found: dict[int, tuple[list[Conflict], list[Apart]]] = {}
     for one in conflicts:
         found.setdefault(linked[one.first.root], ([], []))[0].append(one)

@@ -1,11 +1,8 @@
 """The graph of a design: which resource may run where, and which roots it checkpoints.
 
-Three kinds of vertices (cluster nodes, resources, roots) and three relations: a resource may run
-on a node, a resource checkpoints a root, a root lies under the nearest root above it. Two roots
-overlap exactly if one is reached from the other along `lies under`. It is for pictures and for
-questions of one's own; what is in conflict is found without it, since a design can be large.
-
-Finding it costs one step for each component of the path, however many other paths there are.
+There are three kinds of vertices (cluster nodes, resources, roots) and three relations. Two roots
+overlap exactly if one is reachable from the other along `lies under`. A review searches the
+subgraph of resources and roots that may be shared, because a design can have a million roots.
 """
 
 from collections.abc import Iterable, Iterator
@@ -16,7 +13,7 @@ from typing import TYPE_CHECKING, TypeAlias
 from clusckpt.core.names import Folded, FoldedPath, fold
 from clusckpt.core.state import CheckpointKind
 from clusckpt.design.collisions.hosts import hosts_of_resources
-from clusckpt.design.collisions.roots import Root, roots_of
+from clusckpt.design.collisions.roots import CheckpointedRoot, Root, roots_of
 from clusckpt_spec.formats.cluster import Cluster
 
 if TYPE_CHECKING:
@@ -90,26 +87,45 @@ CollisionGraph: TypeAlias = "nx.DiGraph[Vertex]"
 
 
 def collision_graph(cluster: Cluster) -> CollisionGraph:
-    """The graph of a design; `relation` on an edge says which of the three it is.
-
-    On a resource that other nodes might host as well, `hosts_known` is false.
-    """
-    import networkx as nx  # noqa: PLC0415 - slow to import, and most reviews need no graph
-
-    graph: CollisionGraph = nx.DiGraph()
-    graph.add_nodes_from(NodeVertex(fold(node)) for node in cluster.nodes)
+    """Return the graph of a design. model/library.md lists its attributes."""
+    graph = checkpoint_graph(
+        entry for resource in cluster.resources for entry in roots_of(resource, cluster.platform)
+    )
+    for node in cluster.nodes:
+        graph.add_node(NodeVertex(fold(node)), kind="node", name=node)
     hosts_of = hosts_of_resources(cluster)
     for resource in cluster.resources:
         vertex = ResourceVertex(fold(resource.name))
-        hosts = hosts_of[fold(resource.name)]
-        graph.add_node(vertex, hosts_known=hosts.known)
-        for node in sorted(hosts.at_least):
-            graph.add_edge(vertex, NodeVertex(node), relation=Relation.MAY_RUN_ON)
-        for entry in roots_of(resource, cluster.platform):
-            graph.add_edge(vertex, entry.root, relation=Relation.CHECKPOINTS, entry=entry)
-    roots = [vertex for vertex in graph if isinstance(vertex, Root)]
-    for root, above in _nearest_above(roots):
-        graph.add_edge(root, above, relation=Relation.LIES_UNDER)
+        hosts = hosts_of[vertex.name]
+        graph.add_node(
+            vertex,
+            kind="resource",
+            name=resource.name,
+            group=resource.group,
+            hosts_known=hosts.known,
+        )
+        for host in sorted(hosts.at_least):
+            graph.add_edge(vertex, NodeVertex(host), relation=Relation.MAY_RUN_ON)
+    return graph
+
+
+def checkpoint_graph(entries: Iterable[CheckpointedRoot]) -> CollisionGraph:
+    """Return the subgraph of resources and roots for some checkpoints."""
+    import networkx as nx  # noqa: PLC0415 - slow to import, and `--help` imports this module
+
+    graph: CollisionGraph = nx.DiGraph()
+    roots = []
+    for entry in entries:
+        resource = ResourceVertex(fold(entry.resource))
+        if entry.root not in graph:
+            is_key = entry.root.kind is CheckpointKind.REGISTRY
+            graph.add_node(
+                entry.root, kind="registry key" if is_key else "key container", name=entry.text
+            )
+            roots.append(entry.root)
+        if not graph.has_edge(resource, entry.root):
+            graph.add_edge(resource, entry.root, relation=Relation.CHECKPOINTS, entry=entry)
+    graph.add_edges_from(_nearest_above(roots), relation=Relation.LIES_UNDER)
     return graph
 
 

@@ -11,11 +11,19 @@ with one other: a resource that is in any conflict is then in a conflict that is
 from collections.abc import Callable, Collection, Iterable, Iterator
 from dataclasses import dataclass
 from itertools import chain, combinations, islice, product
+from typing import cast
 
 from clusckpt.core.containers import container_id
 from clusckpt.core.names import SEPARATOR, Folded, fold, fold_path, join_path, parse_path
 from clusckpt.core.registry import canonical
-from clusckpt.design.collisions.roots import CheckpointedRoot, Entry, checkpointed_root, entries_of
+from clusckpt.design.collisions.graph import Relation, checkpoint_graph
+from clusckpt.design.collisions.roots import (
+    CheckpointedRoot,
+    Entry,
+    Root,
+    checkpointed_root,
+    entries_of,
+)
 from clusckpt_spec.formats.cluster import Cluster, Platform
 
 Overlap = tuple[CheckpointedRoot, CheckpointedRoot]
@@ -52,17 +60,29 @@ class Meeting:
 def meetings(cluster: Cluster) -> Iterator[Meeting]:
     """Every two roots of a design that meet, each root with all who have it."""
     crowded = _crowded(cluster)
-    holders: dict[str, dict[str, CheckpointedRoot]] = {}
-    for place in sorted(set().union(*crowded.values())):
-        resource = cluster.resources[place]
-        for entry in entries_of(resource):
-            compared = compared_root(entry, cluster.platform)
-            if compared in crowded:
-                root = checkpointed_root(resource, entry, cluster.platform)
-                holders.setdefault(compared, {}).setdefault(resource.name, root)
-    lists = {compared: tuple(entries.values()) for compared, entries in holders.items()}
-    yield from (Meeting(lowers, lowers) for lowers in lists.values() if len(lowers) > 1)
-    yield from (Meeting(lists[above], lists[root]) for root, above in _nested(lists))
+    if not crowded:
+        return
+    import networkx as nx  # noqa: PLC0415 - slow to import, and many designs share no key
+
+    graph = checkpoint_graph(
+        checkpointed_root(cluster.resources[place], entry, cluster.platform)
+        for place in sorted(set().union(*crowded.values()))
+        for entry in entries_of(cluster.resources[place])
+        if compared_root(entry, cluster.platform) in crowded
+    )
+    holders = {
+        root: tuple(
+            edge["entry"] for edge in edges.values() if edge["relation"] is Relation.CHECKPOINTS
+        )
+        for root, edges in graph.pred.items()
+        if isinstance(root, Root)
+    }
+    for root, lowers in holders.items():
+        if len(lowers) > 1:
+            yield Meeting(lowers, lowers)
+        # The only edges that leave a root are those to the root above it.
+        for _, above in nx.dfs_edges(graph, root):
+            yield Meeting(holders[cast("Root", above)], lowers)
 
 
 def compared_root(entry: Entry, platform: Platform = "x64") -> str:

@@ -62,7 +62,11 @@ def execute(
                 break
             refused += 1
         if run is not None:
-            for line in _lines(system, capabilities, run, sparing=sparing):
+            asked, names = (
+                wanted(run.program, capabilities.observes),
+                ClusterNames.of(start.cluster),
+            )
+            for line in make_calls(system, run, run.program.events, asked, names, sparing=sparing):
                 run.follow(line)
                 if run.has_ended:
                     break
@@ -129,15 +133,18 @@ def _refusals() -> Iterator[list[Fault]]:
         refusals.append(error.fault)
 
 
-def _lines(
-    system: SystemUnderTest, capabilities: Capabilities, run: JudgedRun, *, sparing: bool
+def make_calls(
+    system: SystemUnderTest,
+    run: JudgedRun,
+    calls: Sequence[AnyEvent],
+    asked: ObserveParams,
+    names: ClusterNames,
+    *,
+    sparing: bool = False,
 ) -> Iterator[TraceLine]:
-    """Make each call that can happen, look at the cluster after it, and tell both as a line."""
-    program = run.program
-    asked = wanted(program, capabilities.observes)
-    names = ClusterNames.of(program.start.cluster)
+    """Make each confined call that can happen, observe, and yield a line for the run to follow."""
     answered: list[tuple[AnyEvent, Answer]] = []
-    for index, event in enumerate(program.events):
+    for index, event in enumerate(calls):
         if next(event_faults(event, names), None) or not run.can_happen(event):
             run.skipped += 1
         else:
@@ -145,7 +152,7 @@ def _lines(
                 answered.append((event, system.call(event)))
             run.unsupported[call_name(event)] += len(refusals)
         # Judging takes time too, so it waits for the end of a burst.
-        if not answered or continues_burst(program.events, index):
+        if not answered or continues_burst(calls, index):
             continue
         (*burst, (last, answer)), answered = answered, []
         for write in burst:

@@ -100,7 +100,7 @@ def _pieces(
     """A scenario, or (half as often) a single call."""
     if playable and draw(st.sampled_from([False, True, True])):
         return draw(_played(draw(st.sampled_from(playable)), names, kinds))
-    possible = [one for one in _single_calls(draw(casts(names))) if type(one) in kinds]
+    possible = [one for one in single_calls(draw(casts(names))) if type(one) in kinds]
     return [draw(st.sampled_from(possible))] if possible else []
 
 
@@ -112,7 +112,8 @@ def _played(
     return [one for one in scenario.pattern(draw(casts(names))) if type(one) in kinds]
 
 
-def _single_calls(cast: Cast) -> list[AnyEvent]:
+def single_calls(cast: Cast) -> list[AnyEvent]:
+    """Return the calls that programs make outside scenarios."""
     return [
         events.RegSetValueEx(cast.node, cast.key, cast.name, cast.value),
         events.OnlineClusterResource(cast.resource),

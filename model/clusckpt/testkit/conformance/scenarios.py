@@ -93,7 +93,7 @@ def casts(draw: st.DrawFn, names: Names) -> Cast:
         other=draw(_mostly_first(names.resources[::-1])),
         group=draw(_mostly_first(names.groups)),
         node=draw(_mostly_first(names.nodes)),
-        second=draw(_mostly_first(names.nodes[1:])),
+        second=draw(_mostly_first(names.nodes[1:] or names.nodes)),
         key=draw(_mostly_first(names.keys)),
         root=draw(_mostly_first(names.roots)),
         container=draw(_mostly_first(names.containers)),

@@ -9,7 +9,7 @@ from clusckpt.core.buffers import Listing
 from clusckpt.core.containers import container_id
 from clusckpt.core.names import Folded, fold, parse_path
 from clusckpt.core.registry import RegistryKey, canonical, find
-from clusckpt.core.registry.tree import Value
+from clusckpt.core.registry.written import written_value
 from clusckpt.core.rules import LogEntry
 from clusckpt.core.state import ClusterState, group_state
 from clusckpt.oracle.observation import copy_of
@@ -17,23 +17,7 @@ from clusckpt_spec.api.states import group_label, state_label
 from clusckpt_spec.formats.adapter import NamedValues, ObserveParams
 from clusckpt_spec.formats.events import AnyEvent, ClusterResourceControl
 from clusckpt_spec.formats.trace import LoggedEvent, Observation, ObservedKey, ObservedTree
-from clusckpt_spec.formats.values import RawValue, RegistryType, WrittenValue
 from clusckpt_spec.readings import Reading
-
-_DWORD_BYTES = 4
-
-
-def written_value(value: Value) -> WrittenValue:
-    """Write a value as text or a number where that says all of it, and raw otherwise.
-
-    >>> from clusckpt.core.registry.written import value_of
-    >>> written_value(value_of("Port", 80)), written_value(value_of("Name", "web"))
-    (80, 'web')
-    """
-    if value.type == RegistryType.REG_DWORD and len(value.content) == _DWORD_BYTES:
-        return int.from_bytes(value.content, "little")
-    text = _text(value.content) if value.type == RegistryType.REG_SZ else None
-    return RawValue(RegistryType(value.type).name, value.content.hex()) if text is None else text
 
 
 def written_key(key: RegistryKey | None, names: Iterable[str]) -> ObservedKey:
@@ -47,15 +31,6 @@ def written_key(key: RegistryKey | None, names: Iterable[str]) -> ObservedKey:
         return None
     found = ((name, key.values.get(fold(name))) for name in names)
     return {name: None if value is None else written_value(value) for name, value in found}
-
-
-def _text(content: bytes) -> str | None:
-    """The text of a string that ends with one terminator, if it is well-formed UTF-16."""
-    try:
-        text = content.decode("utf-16-le")
-    except UnicodeDecodeError:
-        return None
-    return text[:-1] if text.endswith("\0") else None
 
 
 T = TypeVar("T")

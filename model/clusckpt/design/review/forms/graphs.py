@@ -9,11 +9,9 @@ from itertools import count
 from typing import TYPE_CHECKING, Final, TypeAlias
 
 from clusckpt.core.names import Folded, fold
-from clusckpt.core.state import CheckpointKind
 from clusckpt.design.collisions import CheckpointedRoot
 from clusckpt.design.collisions.graph import (
     CollisionGraph,
-    NodeVertex,
     Relation,
     ResourceVertex,
     Vertex,
@@ -90,7 +88,6 @@ def named_graph(review: ReviewDocument, cluster: Cluster) -> NamedGraph:
     `relation`.
     """
     graph = collision_graph(cluster)
-    names = dict(_names(graph, cluster))
     shared = _shared(review, graph)
     concerned = {fold(name): one for one in reversed(review.findings) for name in one.resources}
     import networkx as nx  # noqa: PLC0415 - slow to import, and most reviews need no graph
@@ -104,21 +101,14 @@ def named_graph(review: ReviewDocument, cluster: Cluster) -> NamedGraph:
             finding = concerned.get(vertex.name)
         named.add_node(
             id_,
-            kind=_kind(vertex),
-            name=escaped(names[vertex]),
+            kind=graph.nodes[vertex]["kind"],
+            name=escaped(graph.nodes[vertex]["name"]),
             finding=finding.fingerprint if finding else "",
             severity=severity,
         )
     for start, end, told in graph.edges(data=True):
         named.add_edge(ids[start], ids[end], relation=str(told["relation"]))
     return named
-
-
-def _names(graph: CollisionGraph, cluster: Cluster) -> Iterator[tuple[Vertex, str]]:
-    """Each vertex as the design spells it first."""
-    yield from ((NodeVertex(fold(node)), node) for node in cluster.nodes)
-    yield from ((ResourceVertex(fold(one.name)), one.name) for one in cluster.resources)
-    yield from ((root, entry.text) for root, entry in reversed([*_entries(graph)]))
 
 
 def _entries(graph: CollisionGraph) -> Iterator[tuple[Vertex, CheckpointedRoot]]:
@@ -134,18 +124,7 @@ def _shared(review: ReviewDocument, graph: CollisionGraph) -> Mapping[Vertex, Fi
         (kind_of(one), fold(text)): one for one in review.findings for text in one.roots
     }
     return {
-        root: found[_kind(root), fold(entry.text)]
+        root: found[graph.nodes[root]["kind"], fold(entry.text)]
         for root, entry in _entries(graph)
-        if (_kind(root), fold(entry.text)) in found
+        if (graph.nodes[root]["kind"], fold(entry.text)) in found
     }
-
-
-def _kind(vertex: Vertex) -> str:
-    match vertex:
-        case NodeVertex():
-            return "node"
-        case ResourceVertex():
-            return "resource"
-        case _:
-            crypto = vertex.kind is CheckpointKind.CRYPTO
-            return "key container" if crypto else "registry key"

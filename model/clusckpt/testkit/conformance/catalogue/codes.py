@@ -135,7 +135,8 @@ def _read_only_handle(cast: Cast) -> list[AnyEvent]:
         write(cast),
         control(cast, "ADD_REGISTRY_CHECKPOINT", cast.key, "Read"),
         control(cast, "ADD_REGISTRY_CHECKPOINT", cast.key),
-        control(cast, "DELETE_REGISTRY_CHECKPOINT", cast.key, "Read"),
+        # A server may waive the access check only now and then (A37).
+        *[control(cast, "DELETE_REGISTRY_CHECKPOINT", cast.key, "Read")] * 6,
     ]
 
 

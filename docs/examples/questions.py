@@ -1,0 +1,38 @@
+"""Five questions from a design review: `clusckpt prove --invariant questions.py`."""
+
+from z3 import And, Implies, Not
+
+from clusckpt_proofs.queries import DELETED, ONLINE, invariant, reachable
+
+
+@invariant(r="resource", p="key")
+def deletion_leaves_no_copy(s, r, p):
+    """Does deleting a resource remove its data from the quorum? Proved."""
+    return Implies(s.status(r) == DELETED, Not(s.stored(r, p)))
+
+
+@invariant(r="resource", p="key")
+def backup_is_current(s, r, p):
+    """Does the last backup have the current settings? Violated."""
+    both = And(s.stored(r, p), s.backup_stored(r, p))
+    return Implies(both, s.backup_copy(r, p, p) == s.copy(r, p, p))
+
+
+@invariant(r="resource", p="key")
+def no_change_waits_for_capture(s, r, p):
+    """Is it always safe to cut the power? Proved for mscs-page, violated for windows-observed."""
+    return Not(s.dirty(r, p))
+
+
+@invariant(r="resource", p="key", k="key")
+def copy_stays_inside_its_root(s, r, p, k):
+    """Can a key outside the root reach the quorum? Not inductive; docs/queries.md adds a lemma."""
+    return Implies(s.copy(r, p, k) != s.absent(), s.under(p, k))
+
+
+@reachable(r="resource", other="resource", p="key")
+def runs_with_foreign_data(s, r, other, p):
+    """Can a resource run with data that was restored for another one? Reachable."""
+    return And(
+        r != other, s.status(r) == ONLINE, s.checkpoint(r, p), s.origin(s.owner(r), p, other)
+    )

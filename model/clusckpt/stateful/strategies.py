@@ -1,0 +1,54 @@
+"""The Hypothesis strategies of the conformance kit, for use in other tests."""
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from hypothesis import strategies as st
+
+from clusckpt.core.names import fold
+from clusckpt.testkit.conformance.clusters import names_of, starts
+from clusckpt.testkit.conformance.contents import drawn_trees, values
+from clusckpt.testkit.conformance.programs import single_calls
+from clusckpt.testkit.conformance.scenarios import casts
+from clusckpt_spec.formats.cluster import Cluster
+from clusckpt_spec.formats.events import AnyEvent
+from clusckpt_spec.formats.values import WrittenTree, WrittenValue
+
+
+def clusters(*, nodes: int | None = None) -> st.SearchStrategy[Cluster]:
+    """Clusters of up to three resources, with shared and nested roots, and dependencies."""
+    return starts(plain=True, nodes=nodes).map(lambda drawn: drawn[0].cluster)
+
+
+def registry_values() -> st.SearchStrategy[WrittenValue]:
+    """Registry values of every type."""
+    return values
+
+
+def registry_trees(
+    keys: Sequence[str] = ("Software\\App", "Software\\App\\Sub"),
+) -> st.SearchStrategy[WrittenTree]:
+    """Trees with some of the keys, each with a few values."""
+    return drawn_trees(keys)
+
+
+def events(cluster: Cluster) -> st.SearchStrategy[AnyEvent]:
+    """Writes, requests and failures on a cluster. An event may be impossible in a given state."""
+    default = names_of("App")
+    roots = roots_of(cluster) or default.roots
+    names = replace(
+        default,
+        nodes=cluster.nodes,
+        groups=tuple(group.name for group in cluster.groups),
+        resources=tuple(resource.name for resource in cluster.resources),
+        roots=roots,
+        keys=(*roots, *(f"{root}\\Sub" for root in roots)),
+    )
+    return casts(names).map(single_calls).flatmap(st.sampled_from)
+
+
+def roots_of(cluster: Cluster) -> tuple[str, ...]:
+    """Return each checkpointed key of a cluster once, in its first spelling."""
+    keys = [root.key for resource in cluster.resources for root in resource.registry_checkpoints]
+    spelled = {fold(key): key for key in reversed(keys)}
+    return tuple(dict.fromkeys(spelled[fold(key)] for key in keys))

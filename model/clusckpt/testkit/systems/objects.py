@@ -1,0 +1,210 @@
+"""A plain Python object as a system under test. docs/stateful.md describes its methods."""
+
+from collections.abc import Callable, Mapping
+from typing import Any, Final, NoReturn, Protocol
+
+from clusckpt.core.names import SEPARATOR, Folded, fold
+from clusckpt.core.registry.written import tree_from_written, written_tree
+from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
+from clusckpt_spec.api.control_codes import ControlCode, control_code
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.adapter import (
+    ADAPTER_PROTOCOL,
+    Answer,
+    Capabilities,
+    Implementation,
+    Observable,
+    ObserveParams,
+    ResetParams,
+)
+from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
+from clusckpt_spec.formats.events import AnyEvent
+from clusckpt_spec.formats.trace import Observation, ObservedKey
+from clusckpt_spec.formats.values import WrittenTree, WrittenValue
+
+
+class CheckpointSystem(Protocol):
+    """The required methods. Each returns when its work is done."""
+
+    def set_value(self, node: str, key: str, name: str, value: WrittenValue, /) -> object:
+        """Set a value, creating the key and its parents if needed."""
+
+    def read_key(self, node: str, key: str, /) -> Mapping[str, WrittenValue] | None:
+        """Return the values of a key, or None if it does not exist."""
+
+    def online(self, resource: str, /) -> object:
+        """Bring a resource online, unless it is."""
+
+    def offline(self, resource: str, /) -> object:
+        """Take a resource offline, unless it is."""
+
+    def move(self, group: str, node: str, /) -> object:
+        """Move a group to a node, unless it is there. Online resources come online again."""
+
+
+Factory = Callable[[Cluster, dict[str, WrittenTree]], CheckpointSystem]
+
+REQUIRED: Final = ("set_value", "read_key", "online", "offline", "move")
+OPERATIONS: Final[Mapping[str, tuple[type[AnyEvent], tuple[str, ...]]]] = {
+    "set_value": (events.RegSetValueEx, ("node", "key", "name", "value")),
+    "online": (events.OnlineClusterResource, ("resource",)),
+    "offline": (events.OfflineClusterResource, ("resource",)),
+    "move": (events.MoveClusterGroup, ("group", "node")),
+    "delete_value": (events.RegDeleteValue, ("node", "key", "name")),
+    "delete_key": (events.RegDeleteTree, ("node", "key")),
+    "wait": (events.CaptureDelayPasses, ()),
+    "fail": (events.FailClusterResource, ("resource",)),
+    "crash": (events.NodeCrash, ("node",)),
+    "join": (events.NodeJoin, ("node",)),
+    "add_checkpoint": (events.ClusterResourceControl, ("resource", "input")),
+    "remove_checkpoint": (events.ClusterResourceControl, ("resource", "input")),
+}
+"""For each method: its event, and the event's fields that are its arguments."""
+
+_METHODS: Final = {kind: name for name, (kind, _) in OPERATIONS.items()}
+_CODES: Final = {
+    ControlCode.ADD_REGISTRY_CHECKPOINT: "add_checkpoint",
+    ControlCode.DELETE_REGISTRY_CHECKPOINT: "remove_checkpoint",
+}
+_OBSERVERS: Final[Mapping[Observable, str]] = {
+    "registry": "read_key",
+    "states": "state",
+    "owners": "owner",
+}
+_PROBE: Final = Cluster(CLUSTER_FORMAT, ("N1", "N2"), (Group("G1", "N1"),), (Resource("R1", "G1"),))
+
+
+class ObjectSystem:
+    """Translates events to method calls. Requests that would have to fail are not passed on.
+
+    With `plain_clusters`, clusters with dependencies or restricted owners are refused.
+    """
+
+    def __init__(self, factory: Factory, *, plain_clusters: bool = False) -> None:
+        """Create no object before the first reset."""
+        self._factory, self._plain_clusters = factory, plain_clusters
+        self.target: Any = None
+        self._nodes: tuple[str, ...] = ()
+        self._down: set[str] = set()
+        self._roots: set[tuple[str, Folded]] = set()
+
+    def has(self, method: str) -> bool:
+        """Whether the object has a method."""
+        return callable(getattr(self.target, method, None))
+
+    def initialize(self) -> Capabilities:
+        """Derive the capabilities from the object's methods."""
+        if self.target is None:
+            self.reset(ResetParams(_PROBE))
+        calls = {kind.__name__ for name, (kind, _) in OPERATIONS.items() if self.has(name)}
+        observes = tuple(part for part, name in _OBSERVERS.items() if self.has(name))
+        return Capabilities(
+            ADAPTER_PROTOCOL,
+            Implementation(type(self.target).__name__),
+            tuple(sorted(calls)),
+            observes,
+            platform="x64",
+        )
+
+    def reset(self, start: ResetParams) -> None:
+        """Replace the object with a new one.
+
+        Raises:
+            TypeError: if it lacks a required method.
+        """
+        resources = start.cluster.resources
+        if self._plain_clusters and any(
+            resource.dependencies or resource.possible_owners for resource in resources
+        ):
+            _refuse("reset")
+        self.close()
+        self._nodes, self._down = start.cluster.nodes, set()
+        self._roots = {
+            (resource.name, fold(root.key))
+            for resource in resources
+            for root in resource.registry_checkpoints
+        }
+        self.target = self._factory(
+            start.cluster,
+            {
+                node: written_tree(tree_from_written(start.registry.get(node, {})))
+                for node in self._nodes
+            },
+        )
+        if missing := [name for name in REQUIRED if not self.has(name)]:
+            message = (
+                f"{type(self.target).__name__} has no method {', '.join(missing)}; it needs "
+                f"{', '.join(REQUIRED)}"
+            )
+            raise TypeError(message)
+
+    def call(self, event: AnyEvent) -> Answer:
+        """Call the event's method. Its result is ignored, and its exceptions propagate."""
+        name = _METHODS.get(type(event), "")
+        if isinstance(event, events.ClusterResourceControl):
+            name = _CODES.get(control_code(event.code), "")
+        if not self.has(name) or not self._is_valid(event, name):
+            _refuse(type(event).__name__)
+        getattr(self.target, name)(*(getattr(event, field) for field in OPERATIONS[name][1]))
+        if isinstance(event, events.NodeCrash | events.NodeJoin):
+            self._down ^= {event.node}
+        if isinstance(event, events.ClusterResourceControl):
+            self._roots ^= {(event.resource, fold(event.input or ""))}
+        return Answer()
+
+    def _is_valid(self, event: AnyEvent, method: str) -> bool:
+        match event:
+            case events.NodeJoin(node=node):
+                return node in self._down
+            case events.NodeCrash(node=node):
+                return node not in self._down and len(self._down) + 1 < len(self._nodes)
+            case events.ClusterResourceControl(resource=resource, code=code, input=key):
+                if (
+                    not key
+                    or "" in key.split(SEPARATOR)
+                    or event != type(event)(resource, code, key)
+                ):
+                    return False
+                is_listed = (resource, fold(key)) in self._roots
+                exists = all(
+                    self.target.read_key(node, key) is not None
+                    for node in self._nodes
+                    if node not in self._down
+                )
+                return is_listed if method == "remove_checkpoint" else exists and not is_listed
+            case _:
+                return getattr(event, "view", "native") == "native" and getattr(
+                    event, "node", ""
+                ) not in {None, *self._down}
+
+    def observe(self, wanted: ObserveParams) -> Observation:
+        """Read the wanted keys on the nodes that are up."""
+        return Observation(
+            states={name: self.target.state(name) for name in wanted.states},
+            owners={name: self.target.owner(name) for name in wanted.owners},
+            registry={
+                node: {key: self._read(node, key, names) for key, names in keys.items()}
+                for node, keys in wanted.registry.items()
+                if node not in self._down
+            },
+        )
+
+    def _read(self, node: str, key: str, names: tuple[str, ...]) -> ObservedKey:
+        values = self.target.read_key(node, key)
+        if values is None:
+            return None
+        if not isinstance(values, Mapping):
+            message = f"read_key returned {values!r}; return a dict of values, or None"
+            raise TypeError(message)
+        present = set(map(fold, values))
+        return {name: None for name in names if fold(name) not in present} | dict(values)
+
+    def close(self) -> None:
+        """Close the object, if it has a `close` method."""
+        if self.has("close"):
+            self.target.close()
+        self.target = None
+
+
+def _refuse(method: str) -> NoReturn:
+    raise SystemFault(Fault(FaultKind.UNSUPPORTED, method, "not passed to a plain object", ""))

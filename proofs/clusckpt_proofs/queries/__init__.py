@@ -1,0 +1,32 @@
+"""Check your own invariants, and ask whether a state is reachable. Start reading at `checking`."""
+
+from clusckpt_proofs.queries.bounded import Bounds
+from clusckpt_proofs.queries.checking import QueryResult, QueryVerdict, check_invariant
+from clusckpt_proofs.queries.query import Query, invariant, load_queries, reachable
+from clusckpt_spec.system.state import State
+from clusckpt_spec.system.symbols import (
+    DELETED,
+    FAILED,
+    OFFLINE,
+    OFFLINE_PENDING,
+    ONLINE,
+    ONLINE_PENDING,
+)
+
+__all__ = [
+    "DELETED",
+    "FAILED",
+    "OFFLINE",
+    "OFFLINE_PENDING",
+    "ONLINE",
+    "ONLINE_PENDING",
+    "Bounds",
+    "Query",
+    "QueryResult",
+    "QueryVerdict",
+    "State",
+    "check_invariant",
+    "invariant",
+    "load_queries",
+    "reachable",
+]

@@ -1,0 +1,257 @@
+"""Bounded model checking: the transition system in a finite scope, as a SAT problem."""
+
+import time
+from collections.abc import Collection, Iterable, Iterator, Mapping
+from dataclasses import dataclass
+from functools import cache, cached_property
+from itertools import combinations
+from typing import Final, cast
+
+import z3
+
+from clusckpt_proofs.mutation.conditions import Logic, Terms
+from clusckpt_proofs.mutation.evaluation import Value
+from clusckpt_proofs.mutation.finite import sizes
+from clusckpt_proofs.mutation.interpretation import Interpretation
+from clusckpt_proofs.queries.query import SYMBOLS
+from clusckpt_spec.system.clause import Action, equalities
+from clusckpt_spec.system.program import Concrete, Instance, Program, Table
+from clusckpt_spec.system.solving import solved
+from clusckpt_spec.system.state import State
+from clusckpt_spec.system.symbols import Role, Scope, bound, changing
+from clusckpt_spec.system.system import TransitionSystem
+from clusckpt_spec.system.terms import Term, mentioned
+
+MAX_SIZE: Final = 4
+_NEXT: Final = "_next"
+_CONSTANTS: Final = {"absent": 0, "empty": 1}
+_RIGID: Final = {name for name, symbol in SYMBOLS.items() if symbol.role is Role.RIGID}
+
+
+@dataclass(frozen=True, slots=True)
+class Bounds:
+    """Where counterexamples are searched. A key is absent, empty, or has one of two values."""
+
+    nodes: int = 2
+    resources: int = 2
+    keys: int = 2
+    steps: int = 10
+
+    def __post_init__(self) -> None:
+        if self.steps < 0 or not all(
+            1 <= size <= MAX_SIZE for size in (self.nodes, self.resources, self.keys)
+        ):
+            message = (
+                f"nodes, resources and keys must be from 1 to {MAX_SIZE}, and steps at least 0"
+            )
+            raise ValueError(message)
+
+    def __str__(self) -> str:
+        return (
+            f"nodes {self.nodes}, resources {self.resources}, keys {self.keys}, values 2, "
+            f"steps {self.steps}"
+        )
+
+    @property
+    def scope(self) -> Scope:
+        """The size of each sort."""
+        return Scope(self.nodes, self.resources, self.keys, data=4)
+
+
+@dataclass(frozen=True)
+class FiniteRun:
+    """A state and some actions, on a program that has the rigid symbols of the solver's model."""
+
+    program: Program
+    start: Concrete
+    steps: tuple[Instance, ...]
+
+    def tables(self, state: Concrete) -> dict[str, Table]:
+        """Return the table of every symbol in a state."""
+        names = (symbol.name for symbol in self.program.symbols)
+        return {**self.program.rigid, **dict(zip(names, state, strict=True))}
+
+
+def is_satisfiable(solver: z3.Solver, deadline: float) -> bool:
+    """Run a solver until a time of `time.monotonic`.
+
+    Raises:
+        TimeoutError: if it has no answer by then.
+    """
+    milliseconds = int(min(deadline - time.monotonic(), 1e6) * 1000)
+    if milliseconds > 0:
+        solver.set("timeout", milliseconds)
+        if (answer := solved(solver)) != z3.unknown:
+            return bool(answer == z3.sat)
+    raise TimeoutError
+
+
+class Encoding:
+    """One Boolean variable for each value of each table entry, and a copy of them for each step.
+
+    History symbols are left out unless `symbols` depend on them.
+    """
+
+    def __init__(self, system: TransitionSystem, scope: Scope, symbols: Iterable[str]) -> None:
+        """Encode nothing yet."""
+        self._system, self._scope, self._sizes = system, scope, sizes(scope)
+        self._symbols = {
+            *symbols,
+            *(name for name, symbol in SYMBOLS.items() if symbol.role is not Role.HISTORY),
+        }
+        self._actions = system.specification.actions_under(system.reading)
+        self._terms = Interpretation(Logic(Terms()), self._sizes, self._leaf)
+        self._bits: list[tuple[str, str]] = []
+        self._one_hot: list[Term] = []
+        self.searched = -1
+        """The latest search found no run of this many steps or fewer."""
+
+    def shortest_runs(self, goal: Term, steps: int, deadline: float) -> Iterator[FiniteRun]:
+        """Yield runs from an initial state to a goal, all of the least length.
+
+        Raises:
+            TimeoutError: at the deadline.
+        """
+        self.searched = -1
+        state = self._system.before
+        resource, node = bound(state, "resource", "r")[0], bound(state, "node", "n")[0]
+        plain = self._encoded(
+            z3.ForAll([resource, node], cast("State", state).possible(resource, node))
+        )
+        target, step = self._encoded(goal), self._transition
+        path = [self._encoded(self._system.initial, *self._system.axioms.values()), *self._one_hot]
+        step = z3.And(step, *self._one_hot)
+        for depth in range(steps + 1):
+            terms = [*path, self._at(target, depth)]
+            solver = _solver(*terms)
+            if is_satisfiable(solver, deadline):
+                # A run without restrictions on owners is easier to read.
+                for candidate in (_solver(*terms, plain), solver):
+                    while is_satisfiable(candidate, deadline):
+                        model = candidate.model()
+                        chosen = [
+                            next(
+                                action
+                                for action in self._actions
+                                if _is_set(model, action.name, "!", at)
+                            )
+                            for at in range(depth)
+                        ]
+                        yield self._decoded(model, chosen)
+                        candidate.add(
+                            z3.Or(
+                                [
+                                    z3.Not(_bit(action.name, "!", at))
+                                    for at, action in enumerate(chosen)
+                                ]
+                            )
+                        )
+                return
+            self.searched = depth
+            path.append(self._at(step, depth))
+
+    def step_satisfying(
+        self, terms: Iterable[Term], action: Action, deadline: float
+    ) -> FiniteRun | None:
+        """Return a state and an instance of the action in which all the terms hold, if any."""
+        solver = _solver(self._encoded(*terms), *self._one_hot)
+        return self._decoded(solver.model(), [action]) if is_satisfiable(solver, deadline) else None
+
+    @cached_property
+    def _transition(self) -> Term:
+        before, after = self._system.before, self._system.after
+        names = [symbol.name for symbol in changing(State)]
+        steps = {
+            action.name: action.clause(before, *action.arguments(before.sorts))
+            for action in self._actions
+        }
+        updates = {
+            name: dict(zip(names, equalities(step.after, after), strict=True))
+            for name, step in steps.items()
+        }
+        needed = _with_dependencies(self._symbols, updates.values())
+        self._bits += [(name, "!") for name in steps]
+        effects = [
+            z3.Implies(
+                _bit(name, "!"),
+                self._encoded(
+                    step.guard,
+                    *(term for symbol, term in updates[name].items() if symbol in needed),
+                ),
+            )
+            for name, step in steps.items()
+        ]
+        return z3.And(_exactly_one([_bit(name, "!") for name in steps]), *effects)
+
+    def _encoded(self, *terms: Term) -> Term:
+        return z3.And([self._terms.formula(term) for term in terms])
+
+    def _leaf(self, name: str, sort: str, arguments: tuple[int, ...]) -> Value:
+        if name in _CONSTANTS:
+            return _CONSTANTS[name]
+        entries = [(name, f"{arguments}{value}") for value in range(self._sizes.get(sort, 1))]
+        self._bits += entries
+        bits = [_bit(*entry) for entry in entries]
+        if sort == "Bool":
+            return bits[0]
+        self._one_hot.append(_exactly_one(bits))
+        return tuple(bits)
+
+    def _at(self, term: Term, depth: int) -> Term:
+        return z3.substitute(term, *((_bit(*entry), _bit(*entry, depth)) for entry in self._bits))
+
+    def _decoded(self, model: z3.ModelRef, actions: Iterable[Action]) -> FiniteRun:
+        def table(
+            name: str, sorts: tuple[str, ...], at: tuple[int, ...] = (), depth: int = 0
+        ) -> Table:
+            values = range(self._sizes.get(sorts[0].capitalize(), 1))
+            if sorts[1:]:
+                return tuple(table(name, sorts[1:], (*at, value)) for value in values)
+            chosen = [value for value in values if _is_set(model, name, f"{at}{value}", depth)]
+            return bool(chosen) if sorts[0] == "bool" else min(chosen, default=0)
+
+        tables = {
+            name: table(name, (*symbol.domain, symbol.range)) for name, symbol in SYMBOLS.items()
+        } | _CONSTANTS
+        rigid = {name: tables[name] for name in _RIGID}
+        program = Program(
+            self._system.specification, self._system.reading, self._scope, rigid, history=True
+        )
+        steps = tuple(
+            (
+                action.name,
+                tuple(table(name, (sort,), depth=depth) for name, sort in action.parameters),
+            )
+            for depth, action in enumerate(actions)
+        )
+        return FiniteRun(program, program.concrete(**tables), steps)
+
+
+def _with_dependencies(symbols: set[str], updates: Collection[Mapping[str, Term]]) -> set[str]:
+    more = symbols.union(
+        *(mentioned(term) for update in updates for name, term in update.items() if name in symbols)
+    )
+    return symbols if more == symbols else _with_dependencies(more, updates)
+
+
+@cache
+def _bit(name: str, entry: str, depth: int = 0) -> Term:
+    moment = 0 if name in _RIGID else depth + name.endswith(_NEXT)
+    return z3.Bool(f"{name.removesuffix(_NEXT)}{entry}@{moment}")
+
+
+def _is_set(model: z3.ModelRef, name: str, entry: str, depth: int) -> bool:
+    return bool(z3.is_true(model.eval(_bit(name, entry, depth), model_completion=True)))
+
+
+def _exactly_one(bits: list[Term]) -> Term:
+    logic = Logic(Terms())
+    return logic.every(
+        [logic.some(bits), *(logic.no(logic.every(pair)) for pair in combinations(bits, 2))]
+    )
+
+
+def _solver(*terms: Term) -> z3.Solver:
+    solver = z3.SolverFor("QF_FD")
+    solver.add(*terms)
+    return solver

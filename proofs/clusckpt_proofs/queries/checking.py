@@ -1,0 +1,338 @@
+"""Decide a query: try induction for any cluster size, then search a finite scope for a run."""
+
+import math
+import time
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from enum import StrEnum
+from functools import cache, partial
+from itertools import islice
+from typing import Final
+
+import z3
+
+from clusckpt.files.errors import UnusableInput
+from clusckpt_proofs.queries.bounded import Bounds, Encoding, FiniteRun, is_satisfiable
+from clusckpt_proofs.queries.formulas import (
+    in_next_state,
+    is_finite,
+    normalized,
+    premise_never_met,
+    sources,
+)
+from clusckpt_proofs.queries.query import Property, Query
+from clusckpt_proofs.queries.replay import describe, trace_of, violates
+from clusckpt_proofs.stratification import sort_cycle
+from clusckpt_proofs.unbounded import after_action
+from clusckpt_spec.formats.trace import Trace
+from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
+from clusckpt_spec.system.checkpoints import CHECKPOINTS
+from clusckpt_spec.system.clause import Action
+from clusckpt_spec.system.symbols import Scope, unbounded
+from clusckpt_spec.system.system import TransitionSystem
+from clusckpt_spec.system.terms import Term, mentioned
+
+DEFAULT_BOUNDS: Final = Bounds()
+DEFAULT_TIMEOUT: Final = 60.0
+MAX_REPLAYS: Final = 20
+
+_FIRST_TRY: Final = 0.5
+"""Seconds for an unbounded query before a finite scope is tried. Z3 is slow to find models."""
+
+
+class QueryVerdict(StrEnum):
+    """The answer to a query."""
+
+    PROVED = "proved"
+    VIOLATED = "violated"
+    REACHABLE = "reachable"
+    UNREACHABLE = "unreachable"
+    NOT_INDUCTIVE = "not inductive"
+    UNKNOWN = "unknown"
+
+
+@dataclass(frozen=True)
+class QueryResult:
+    """A verdict with its evidence.
+
+    `steps` are the actions of the shortest run or of the counterexample to induction, and
+    `counterexample` prints them with their states. `trace` is the run on the reference model.
+    """
+
+    name: str
+    reading: str
+    verdict: QueryVerdict
+    summary: str
+    steps: tuple[str, ...] = ()
+    counterexample: tuple[str, ...] = ()
+    trace: Trace | None = None
+    warnings: tuple[str, ...] = ()
+
+    @property
+    def status(self) -> int:
+        """The exit status: 0 if the query's claim is true, 1 if it is false, 3 if undecided."""
+        return {"proved": 0, "reachable": 0, "violated": 1, "unreachable": 1}.get(self.verdict, 3)
+
+    def __bool__(self) -> bool:
+        return self.status == 0
+
+    def __str__(self) -> str:
+        warnings = (f"warning: {warning}" for warning in self.warnings)
+        return "\n  ".join(
+            (
+                f"{self.verdict}: {self.name} ({self.reading})",
+                self.summary,
+                *self.counterexample,
+                *warnings,
+            )
+        )
+
+
+def check_invariant(
+    query: Query | Property,
+    reading: str | Reading = WINDOWS_OBSERVED,
+    *,
+    lemmas: Iterable[Query | Property] = (),
+    bounds: Bounds = DEFAULT_BOUNDS,
+    timeout: float = DEFAULT_TIMEOUT,
+) -> QueryResult:
+    """Check a property, with the shipped invariants as lemmas.
+
+    Args:
+        query: a function with `@invariant` or `@reachable`, or a plain function of the state.
+        reading: a shipped reading, or its name.
+        lemmas: more invariants. One is used only if it is proved too.
+        bounds: where to search for a counterexample.
+        timeout: seconds for the solver.
+
+    Raises:
+        UnusableInput: if a function has a mistake, or the reading is not a shipped one.
+    """
+    chosen = READINGS.get(reading) if isinstance(reading, str) else reading
+    if chosen is None or chosen not in READINGS.values():
+        source, problem = (
+            "reading",
+            f"{getattr(reading, 'name', reading)!r}, which has no proved invariants",
+        )
+        raise UnusableInput(source, None, problem, ", ".join(READINGS), "choose one of these")
+    first, *others = (
+        given if isinstance(given, Query) else Query(given) for given in (query, *lemmas)
+    )
+    return _Check(first, others, _system(chosen), bounds, timeout).result()
+
+
+@cache
+def _system(reading: Reading) -> TransitionSystem:
+    return TransitionSystem(CHECKPOINTS, reading, unbounded())
+
+
+@dataclass(frozen=True)
+class _Failure:
+    """A failed induction. No action means the initial states; `refuted` is false on a timeout."""
+
+    action: Action | None
+    refuted: bool
+    example: FiniteRun | None = None
+
+
+class _Check:
+    def __init__(
+        self,
+        query: Query,
+        lemmas: Sequence[Query],
+        system: TransitionSystem,
+        bounds: Bounds,
+        timeout: float,
+    ) -> None:
+        self._query, self._system, self._bounds = query, system, bounds
+        self._written = query.formula(system.before)
+        self._formula = normalized(self._written)
+        self._lemmas = [(lemma.name, normalized(lemma.formula(system.before))) for lemma in lemmas]
+        self._unproved: list[str] = []
+        self._encoding = cache(lambda scope: Encoding(system, scope, mentioned(self._written)))
+        self._deadline = time.monotonic() + timeout
+        self._result = partial(QueryResult, query.name, system.reading.name)
+
+    def result(self) -> QueryResult:
+        failure = self._induction(self._formula, [])
+        if failure and self._lemmas:
+            failure = self._induction_with_lemmas()
+        if failure is None:
+            if self._query.asks_reachable:
+                return self._result(
+                    QueryVerdict.UNREACHABLE, "No cluster of any size reaches such a state."
+                )
+            return self._result(
+                QueryVerdict.PROVED,
+                "It holds for any number of nodes, resources and keys.",
+                warnings=self._vacuity(),
+            )
+        violation = self._violation()
+        return self._undecided(failure) if violation is None else violation
+
+    def _induction_with_lemmas(self) -> _Failure | None:
+        """Drop lemmas until the rest are inductive together with the query (Houdini)."""
+        lemmas = list(self._lemmas)
+        while True:
+            assumed = [self._formula, *(formula for _, formula in lemmas)]
+            if failure := self._induction(self._formula, assumed):
+                return failure
+            failed = next(
+                (
+                    index
+                    for index, (_, formula) in enumerate(lemmas)
+                    if self._induction(formula, assumed)
+                ),
+                None,
+            )
+            if failed is None:
+                return None
+            self._unproved.append(lemmas.pop(failed)[0])
+
+    def _induction(self, formula: Term, assumed: Sequence[Term]) -> _Failure | None:
+        system = self._system
+        axioms = list(system.axioms.values())
+        # The first test needs no induction; what it cannot show at once is left to the others.
+        if self._solve([*axioms, system.invariant, z3.Not(formula)], _FIRST_TRY) is False:
+            return None
+        if (found := self._solve([*axioms, system.initial, z3.Not(formula)])) is not False:
+            return _Failure(None, bool(found))
+        primed = in_next_state(system, formula)
+        for action in CHECKPOINTS.actions_under(system.reading):
+            terms = [*after_action(system, action, primed), formula, *assumed]
+            if (found := self._solve(terms, _FIRST_TRY)) is False:
+                continue
+            example = (
+                self._example(terms, action) if all(map(is_finite, (formula, *assumed))) else None
+            )
+            if (found := found or bool(example) or self._solve(terms)) is not False:
+                return _Failure(action, bool(found), example)
+        return None
+
+    def _solve(self, terms: Sequence[Term], seconds: float = math.inf) -> bool | None:
+        """Return whether terms are satisfiable, or None. Half the remaining time is kept back."""
+        solver, now = z3.Solver(), time.monotonic()
+        solver.add(*terms)
+        with suppress(TimeoutError):
+            return is_satisfiable(solver, min(now + seconds, (now + self._deadline) / 2))
+        return None
+
+    def _example(self, terms: Sequence[Term], action: Action) -> FiniteRun | None:
+        with suppress(TimeoutError):
+            for scope in (Scope(1, 1, 1, 4), Scope(1, 1, 2, 4), self._bounds.scope):
+                if run := self._encoding(scope).step_satisfying(terms, action, self._deadline):
+                    return run
+        return None
+
+    def _runs_violating(self, formula: Term) -> Iterator[FiniteRun]:
+        if is_finite(formula):
+            with suppress(TimeoutError):
+                runs = self._encoding(self._bounds.scope).shortest_runs(
+                    z3.Not(formula), self._bounds.steps, self._deadline
+                )
+                for run in islice(runs, MAX_REPLAYS):
+                    if not violates(run, formula):
+                        message = f"the solver's run does not execute as predicted: {run.steps}"
+                        raise AssertionError(message)
+                    yield run
+
+    def _searched(self) -> Bounds | None:
+        steps = self._encoding(self._bounds.scope).searched
+        return replace(self._bounds, steps=steps) if steps >= 0 else None
+
+    def _violation(self) -> QueryResult | None:
+        verdict = QueryVerdict.REACHABLE if self._query.asks_reachable else QueryVerdict.VIOLATED
+        run, trace = None, None
+        for run in self._runs_violating(self._formula):
+            if trace := trace_of(
+                run,
+                self._formula,
+                f"{self._query.name} is {verdict} under {self._system.reading.name}",
+            ):
+                break
+        if run is None:
+            return None
+        return self._result(
+            verdict,
+            f"A shortest run within the bounds ({self._bounds}):",
+            tuple(name for name, _ in run.steps),
+            tuple(describe(run, mentioned(self._formula) | {"owner", "registry", "under"})),
+            trace,
+            ()
+            if trace
+            else (
+                (
+                    "the transition system allows this run, but the reference model did not "
+                    "reproduce it, so there is no trace"
+                ),
+            ),
+        )
+
+    def _undecided(self, failure: _Failure) -> QueryResult:
+        bounds = self._searched()
+        searched = (
+            f"No run was found within the bounds ({bounds})."
+            if bounds
+            else "No runs were searched."
+        )
+        warnings = [
+            f"the lemma {name} was not proved, so it was not used" for name in self._unproved
+        ]
+        if bounds and bounds != self._bounds:
+            warnings.append("the search timed out before the requested number of steps")
+        if not is_finite(self._formula):
+            warnings.append(
+                "the formula leaves the decidable fragment: it uses arithmetic or another theory"
+            )
+        elif cycle := sort_cycle(self._system, self._formula):
+            warnings.append(
+                "the formula leaves the decidable fragment: its quantifiers close the "
+                f"cycle {' -> '.join(cycle)}"
+            )
+        result = partial(self._result, warnings=tuple(warnings))
+        if not failure.refuted:
+            return result(QueryVerdict.UNKNOWN, f"The solver timed out. {searched}")
+        if failure.action is None or failure.example is None:
+            where = f"after {failure.action.name}" if failure.action else "in an initial state"
+            return result(
+                QueryVerdict.NOT_INDUCTIVE,
+                (
+                    f"{searched} Induction fails {where}, in a cluster of a size that was not "
+                    "searched."
+                ),
+            )
+        guard = failure.action.clause(
+            self._system.before, *failure.action.arguments(self._system.sorts)
+        ).guard
+        return result(
+            QueryVerdict.NOT_INDUCTIVE,
+            (
+                f"{searched}\n  Induction fails from this state. If it is unreachable, add a "
+                "lemma that excludes it."
+            ),
+            (failure.action.name,),
+            tuple(
+                describe(
+                    failure.example,
+                    mentioned(self._formula)
+                    | mentioned(guard)
+                    | sources(self._system, failure.action, self._formula),
+                )
+            ),
+        )
+
+    def _vacuity(self) -> tuple[str, ...]:
+        never = premise_never_met(self._written)
+        if never is None:
+            return ()
+        if self._induction(never, [self._formula]) is None:
+            return ("its premise is never met, so it holds vacuously",)
+        if next(self._runs_violating(never), None):
+            return ()
+        return (
+            (
+                f"its premise was not met in any searched run ({self._searched() or 'none'}); "
+                "it may hold vacuously"
+            ),
+        )

@@ -1,0 +1,114 @@
+"""Execute a run that the solver found: on the compiled clauses, and on the reference model."""
+
+from collections.abc import Iterator
+from dataclasses import dataclass, replace
+from functools import cached_property
+from itertools import product
+
+import msgspec
+
+from clusckpt.files.errors import UnusableInput
+from clusckpt.oracle.library import checked_header
+from clusckpt_proofs.agreement.carrier import VALUE_NAME, Carrier
+from clusckpt_proofs.agreement.retold import replayed
+from clusckpt_proofs.decode import differences, instance_name
+from clusckpt_proofs.explanation import facts
+from clusckpt_proofs.mutation.evaluation import Reader
+from clusckpt_proofs.mutation.finite import Case, rows, sizes
+from clusckpt_proofs.queries.bounded import FiniteRun
+from clusckpt_proofs.witness_run import run as execute
+from clusckpt_spec.formats.cluster import Group
+from clusckpt_spec.formats.events import AnyEvent, RegSetKeySecurity
+from clusckpt_spec.formats.trace import Header, Trace
+from clusckpt_spec.formats.values import WrittenTree
+from clusckpt_spec.system.program import Table
+from clusckpt_spec.system.terms import Term
+
+
+def violates(run: FiniteRun, formula: Term) -> bool:
+    """Whether the compiled clauses lead through a state in which a formula is false."""
+    scope = run.program.scope
+    cases = [
+        Case(run.tables(state), {}, scope) for state in execute(run.program, run.start, run.steps)
+    ]
+    return rows(cases, sizes(scope), Reader()).formula(formula) is not True
+
+
+def describe(run: FiniteRun, symbols: frozenset[str]) -> Iterator[str]:
+    """Yield the first state and each step with its changes, for some symbols only."""
+    states = execute(run.program, run.start, run.steps)
+    yield "state (false and absent entries are omitted):"
+    yield from (f"     {fact}" for fact in facts(run.program, run.start, symbols))
+    for number, instance in enumerate(run.steps, 1):
+        yield f"{number}. {instance_name(run.program, instance)}"
+        for change in differences(run.program, states[number - 1], states[number]):
+            if change.partition("(")[0] in symbols:
+                yield f"     {change}"
+
+
+def trace_of(run: FiniteRun, formula: Term, title: str) -> Trace | None:
+    """Return the run as a trace of the reference model, if that violates the formula too."""
+    tables, scope = run.tables(run.start), run.program.scope
+    under = tables["under"]
+    outermost_first = sorted(range(scope.key), key=lambda key: -sum(under[key]))
+    keys = tuple(
+        "\\".join(f"K{above + 1}" for above in outermost_first if under[above][key])
+        for key in range(scope.key)
+    )
+    impossible = frozenset(
+        (resource, node)
+        for resource, node in product(range(scope.resource), range(scope.node))
+        if not tables["possible"][resource][node]
+    )
+    cluster = _StartedCluster(
+        title,
+        scope.node,
+        scope.resource,
+        keys,
+        scope.data - 1,
+        run.program.reading,
+        impossible,
+        owners=tables["owner"],
+        registry=tables["registry"],
+    )
+    try:
+        checked_header(title, cluster.header)
+        trace, steps = replayed(cluster, run.steps, title, exactly=False)
+        return trace if violates(replace(run, steps=steps), formula) else None
+    except (ValueError, UnusableInput):
+        return None
+
+
+@dataclass(frozen=True)
+class _StartedCluster(Carrier):
+    """A small cluster with the owners and registries that the solver chose."""
+
+    owners: Table = ()
+    registry: Table = ()
+
+    @cached_property
+    def header(self) -> Header:
+        header = super().header
+        groups = tuple(
+            Group(group, self.node_names[node])
+            for group, node in zip(self.groups, self.owners, strict=True)
+        )
+        registry: dict[str, WrittenTree] = {
+            node: {
+                key: {VALUE_NAME: data - 1} if data > 1 else {}
+                for key, data in zip(self.keys, tree, strict=True)
+                if data
+            }
+            for node, tree in zip(self.node_names, self.registry, strict=True)
+        }
+        return msgspec.structs.replace(
+            header,
+            cluster=msgspec.structs.replace(header.cluster, groups=groups),
+            registry=registry,
+        )
+
+    @cached_property
+    def events(self) -> tuple[AnyEvent, ...]:
+        # Unlike an open handle, a denied right outlasts a crash, as `blocked` does.
+        rights = product(self.node_names, self.keys, (False, True))
+        return (*(RegSetKeySecurity(*right) for right in rights), *super().events)

@@ -1,0 +1,141 @@
+"""Users' invariants and reachability queries."""
+
+import json
+import re
+from pathlib import Path
+
+import pytest
+import z3
+from z3 import And, Implies, Not
+
+from clusckpt import replay, rulebook
+from clusckpt_proofs import check_invariant
+from clusckpt_proofs.queries import DELETED, ONLINE, Bounds, invariant, load_queries, reachable
+from clusckpt_spec.readings import READINGS
+from tests.commands import run
+
+DOCS = Path(__file__).parents[2] / "docs"
+QUESTIONS = {query.name: query for query in load_queries(DOCS / "examples/questions.py")}
+SHORT = Bounds(steps=2)
+HEAD = (
+    "from z3 import *\nfrom clusckpt_proofs.queries import *\n@invariant(r='resource', "
+    "n='node')\ndef mine(s, r, n):\n"
+)
+
+
+@pytest.mark.parametrize(
+    ("name", "reading", "verdict", "steps"),
+    [
+        ("deletion_leaves_no_copy", "mscs-page", "proved", 0),
+        ("backup_is_current", "live-pair", "violated", 4),
+        ("no_change_waits_for_capture", "mscs-page", "proved", 0),
+        ("no_change_waits_for_capture", "windows-observed", "violated", 4),
+    ],
+)
+def test_shipped_questions(name, reading, verdict, steps):
+    """A violation is a shortest run, and the oracle accepts its trace."""
+    result = check_invariant(QUESTIONS[name], reading)
+
+    assert (result.verdict, len(result.steps), result.warnings) == (verdict, steps, ())
+    assert bool(result) is (verdict == "proved")
+    if steps:
+        assert (
+            replay(result.trace.header, result.trace.lines, rulebook(READINGS[reading])).kind
+            == "conforms"
+        )
+
+
+def test_the_lemma_of_the_manual():
+    """The counterexample to induction names the symbol that needs it."""
+    query, names = QUESTIONS["copy_stays_inside_its_root"], {**vars(z3), "invariant": invariant}
+    exec(  # noqa: S102
+        re.findall(r"```python\n(.*?)```", (DOCS / "queries.md").read_text("utf-8"), re.DOTALL)[1],
+        names,
+    )
+    alone = check_invariant(query, bounds=SHORT)
+
+    assert (alone.verdict, alone.status, alone.steps) == ("not inductive", 3, ("restore_database",))
+    assert "backup_copy(" in str(alone)
+    assert "registry(" not in str(alone)
+    assert check_invariant(query, lemmas=[names["others_stay_inside"]]).verdict == "proved"
+
+
+def test_a_false_lemma_proves_nothing():
+    """Nor do two that would prove each other."""
+    query = QUESTIONS["no_change_waits_for_capture"]
+    result = check_invariant(query, lemmas=[lambda _: z3.BoolVal(val=False), query], bounds=SHORT)
+
+    assert result.verdict == "not inductive"
+    assert "was not proved" in result.warnings[0]
+
+
+def test_an_impossible_premise():
+    """The proof comes with a warning, and the same state is unreachable."""
+
+    def premise(s, r, p):
+        return And(s.status(r) == DELETED, s.stored(r, p))
+
+    vacuous = invariant(r="resource", p="key")(
+        lambda s, r, p: Implies(premise(s, r, p), s.status(r) == ONLINE)
+    )
+
+    assert "never met" in check_invariant(vacuous).warnings[0]
+    assert check_invariant(reachable(premise, r="resource", p="key")).verdict == "unreachable"
+
+
+def test_a_violation_beyond_the_scope_is_no_proof():
+    """It takes three nodes."""
+    query = invariant(a="node", b="node", c="node")(lambda _, a, b, c: Not(z3.Distinct(a, b, c)))
+
+    assert check_invariant(query, bounds=SHORT).status == 3
+    assert check_invariant(query, bounds=Bounds(3, 1, 1)).verdict == "violated"
+
+
+def test_a_timeout_outside_the_decidable_fragment():
+    """`owner` leads from resources to nodes, and this leads back."""
+
+    @invariant(n="node")
+    def busy(s, n):
+        r = z3.Const("r", s.sorts.resource)
+        return z3.Exists([r], s.owner(r) == n)
+
+    result = check_invariant(busy, timeout=0)
+
+    assert (result.verdict, result.status) == ("unknown", 3)
+    assert "leaves the decidable fragment" in result.warnings[0]
+
+
+@pytest.mark.parametrize(
+    ("body", "line", "message"),
+    [
+        ("s.ownr(r) == n", 5, '"owner"'),
+        ("s.up(r)", 5, "write up(node)"),
+        ("s.owner(r) == ONLINE", 5, "one sort"),
+        ("s.owner(r) == n and s.up(n)", 5, "use z3's And"),
+        ("Bool('free')", 3, "free is not a state symbol"),
+        ("s.owner(r)", 3, "Boolean"),
+        ("(", 5, "SyntaxError"),
+        ("__import__('sys').exit(0)", 5, "SystemExit"),
+    ],
+)
+def test_mistakes(tmp_path, body, line, message):
+    """Each is reported with its place."""
+    path = tmp_path / "mine.py"
+    path.write_text(f"{HEAD}    return {body}\n", "utf-8")
+    done = run("prove", "--invariant", path)
+
+    assert done.returncode == 2
+    assert f"mine.py:{line}: " in done.stderr
+    assert message in done.stderr
+
+
+def test_the_command(tmp_path):
+    """It reads a file as PowerShell saves it, and replaces no other file."""
+    path, other = tmp_path / "mine.py", tmp_path / "windows-observed-mine.jsonl"
+    path.write_text(f"{HEAD}    return s.up(n)\n", "utf-16")
+    other.write_text("kept", "utf-8")
+    done = run("prove", "--invariant", path, "--counterexamples", tmp_path, "--format", "json")
+    (result,) = json.loads(done.stdout)
+
+    assert (done.returncode, result["steps"], other.read_text("utf-8")) == (1, ["crash"], "kept")
+    assert run("check", result["trace"], "--format", "html").returncode == 0

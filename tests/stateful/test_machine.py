@@ -1,0 +1,203 @@
+"""CheckpointMachine finds and shrinks bugs in the example replicator, and drives adapters."""
+
+import runpy
+import sys
+from pathlib import Path
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+from hypothesis.stateful import initialize, invariant, rule, run_state_machine_as_test
+from msgspec.structs import replace
+
+import clusckpt
+from clusckpt import stateful
+from clusckpt.stateful import CheckpointMachine, RuleBroken
+from clusckpt_spec.formats.cluster import RegistryCheckpoint
+from clusckpt_spec.formats.events import RegDeleteTree, RegSetValueEx
+from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
+from tests.machines import bounded
+
+Replicator = runpy.run_path(str(Path(__file__).parents[2] / "docs/examples/replicator.py"))[
+    "Replicator"
+]
+ADAPTER = (
+    sys.executable,
+    str(Path(clusckpt.__file__).parent / "data/examples/small_cluster/adapter.py"),
+    "--delay",
+    "0.01",
+)
+
+
+class NeverSaves(Replicator):
+    """Loses changes made while online."""
+
+    def offline(self, resource):
+        """Skip the save."""
+        self.running.discard(resource)
+
+
+class Merges(Replicator):
+    """Keeps subkeys that the copy does not have."""
+
+    def restore(self, resource):
+        """Skip the deletion."""
+        for keys, root in self.roots(resource):
+            keys.update(
+                {key: dict(values) for key, values in self.copies.get((resource, root), {}).items()}
+            )
+
+
+class SavesWhileOffline(Replicator):
+    """Keeps offline edits."""
+
+    def set_value(self, node, key, name, value):
+        """Save after any write."""
+        super().set_value(node, key, name, value)
+        self.save("R1")
+
+
+class Complete(Replicator):
+    """Has a watcher, and fails over."""
+
+    def wait(self):
+        """Capture."""
+        for resource in self.running:
+            self.save(resource)
+
+    def crash(self, node):
+        """Restore on the other node, without saving."""
+        if self.owners["G1"] == node:
+            self.owners["G1"] = "N2" if node == "N1" else "N1"
+            for resource in self.running:
+                self.restore(resource)
+
+    def fail(self, resource):
+        """Restart at once, without saving."""
+        self.restore(resource)
+
+    def add_checkpoint(self, resource, key):
+        """Take the first copy."""
+        self.resources[resource] = replace(
+            self.resources[resource], registry_checkpoints=(RegistryCheckpoint(key),)
+        )
+        self.save(resource)
+
+    def remove_checkpoint(self, resource, _key):
+        """There is only one."""
+        self.resources[resource] = replace(self.resources[resource], registry_checkpoints=())
+
+    def delete_key(self, node, key):
+        """It has no subkeys."""
+        self.keys[node].pop(key.lower(), None)
+
+    def state(self, resource):
+        """Never failed."""
+        return "Online" if resource in self.running else "Offline"
+
+    def join(self, node):
+        """Nothing fails back."""
+
+    def delete_value(self, node, key, name):
+        """Ignore a missing value."""
+        (self.read_key(node, key) or {}).pop(name.lower(), None)
+
+
+def machine_for(factory):
+    """A machine that tests one class."""
+    return type("Machine", (CheckpointMachine,), {"create_system": staticmethod(factory)})
+
+
+@pytest.mark.parametrize("system", [Replicator, Complete])
+def test_a_correct_system_passes(system):
+    """With and without optional methods."""
+    run_state_machine_as_test(machine_for(system), settings=bounded(25, 30))
+
+    assert ("crash" in machine_for(system)().left_out) is (system is Replicator)
+
+
+@pytest.mark.parametrize("bug", [NeverSaves, Merges, SavesWhileOffline])
+def test_a_bug_shrinks_to_five_steps(bug):
+    """The printed reproduction fails in the same way."""
+    machine = machine_for(bug)
+    with pytest.raises(RuleBroken, match=r"(?s)CKPT-.*got.*allowed") as failure:
+        run_state_machine_as_test(machine, settings=bounded(100, 50))
+    notes = failure.value.__notes__
+    steps = [note for note in notes if note.startswith("state.") and "teardown" not in note]
+
+    assert 1 < len(steps) <= 5
+    assert any("left out: delete_value" in note for note in notes)
+    with pytest.raises(RuleBroken, match=failure.value.rule):
+        exec("\n".join(steps), {"state": machine()})  # noqa: S102
+
+
+def test_a_missing_watcher_shows_after_a_crash():
+    """No status, state or owner is observed here."""
+    machine = machine_for(type("Deaf", (Complete,), {"wait": lambda _: None, "state": None}))()
+    machine.online("R1")
+    machine.set_value("N1", r"Software\App", "Port", 2)
+    machine.wait()
+
+    with pytest.raises(RuleBroken):
+        machine.crash("N1")
+
+
+def test_own_rules_and_invariants():
+    """They run with the inherited ones."""
+
+    class Machine(machine_for(Replicator)):
+        @rule()
+        def mark(self):
+            self.set_value("N1", r"Software\App", "Mark", 1)
+
+        @invariant()
+        def stays_on_n1(self):
+            assert "mark" not in self.system.read_key("N2", r"Software\App"), "it moved"
+
+    with pytest.raises(AssertionError, match="it moved"):
+        run_state_machine_as_test(Machine, settings=bounded(100, 20))
+
+
+def test_a_required_method_is_named():
+    """A misspelt name is not left out silently."""
+    with pytest.raises(TypeError, match="has no method read_key;"):
+        machine_for(type("Typo", (Replicator,), {"read_key": None}))()
+
+
+def test_an_adapter_with_generated_clusters():
+    """Keys move under the prefix, and others are refused."""
+
+    class Machine(CheckpointMachine):
+        command, key_prefix = ADAPTER, r"Software\Lab"
+
+        @initialize(cluster=stateful.clusters())
+        def choose(self, cluster):
+            self.reset(cluster)
+            self.perform(RegSetValueEx("N1", r"Software\App", "v", 1))
+            assert self._run.lines[-1].event.key == r"Software\Lab\App"
+            with pytest.raises(ValueError, match="outside the test keys"):
+                self.perform(RegDeleteTree("N1", "Software"))
+
+    run_state_machine_as_test(Machine, settings=bounded(4, 15))
+
+
+@given(stateful.clusters(), stateful.registry_trees(), st.data())
+def test_strategies_fit_the_model(cluster, tree, data):
+    """The accessors return what was drawn."""
+    state = clusckpt.initial_state(Header(TRACE_FORMAT, cluster, registry={"N1": tree}))
+    again = clusckpt.initial_state(
+        Header(TRACE_FORMAT, cluster, registry={"N1": state.registry("n1")})
+    )
+
+    assert again == state
+    for outcome in clusckpt.step(state, data.draw(stateful.events(cluster))):
+        assert outcome.state.owner("r1") in cluster.nodes
+
+
+@pytest.mark.parametrize(
+    ("system", "verdict"),
+    [(Replicator, "conforms"), (NeverSaves, "violates"), (ADAPTER, "conforms")],
+)
+def test_conform_as_a_function(system, verdict):
+    """It takes the same classes and commands."""
+    assert clusckpt.conform(system, budget=8).verdict == verdict
