@@ -1,0 +1,50 @@
+"""Repair plans: lists of model events that are verified by replay and rendered to PowerShell.
+
+`review`, `explain` and `check` build a `Plan`, pass it to `verify`, and print it with `render`
+only if there is no failure. Start with `plan`.
+"""
+
+from clusckpt.design.plans.plan import (
+    Action,
+    CopyKey,
+    ExportKey,
+    ImportKey,
+    OwnerOf,
+    Placeholder,
+    Plan,
+    SetOwners,
+    Step,
+    add_checkpoint,
+    add_crypto_checkpoint,
+    physical_key,
+    remove_checkpoint,
+    remove_crypto_checkpoint,
+)
+from clusckpt.design.plans.powershell import literal, render
+from clusckpt.design.plans.replay import successors
+from clusckpt.design.plans.verifier import Failure, Goal, Property, good_copies, verify
+
+__all__ = [
+    "Action",
+    "CopyKey",
+    "ExportKey",
+    "Failure",
+    "Goal",
+    "ImportKey",
+    "OwnerOf",
+    "Placeholder",
+    "Plan",
+    "Property",
+    "SetOwners",
+    "Step",
+    "add_checkpoint",
+    "add_crypto_checkpoint",
+    "good_copies",
+    "literal",
+    "physical_key",
+    "remove_checkpoint",
+    "remove_crypto_checkpoint",
+    "render",
+    "successors",
+    "verify",
+]

@@ -1,0 +1,231 @@
+"""Verify a plan by replay from every start state, with background captures between the steps.
+
+Crashes and failovers during the plan are not explored.
+"""
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from enum import StrEnum
+
+from clusckpt.core.containers import container_id
+from clusckpt.core.names import FoldedPath, fold, lies_under
+from clusckpt.core.registry import RegistryKey, find
+from clusckpt.core.rules import WINDOWS_OBSERVED_RULES, Rulebook
+from clusckpt.core.state import ClusterState, Container, Node
+from clusckpt.core.steps.elementary import can_host
+from clusckpt.design.plans.plan import Plan, Step
+from clusckpt.design.plans.replay import (
+    Run,
+    StepRefused,
+    TooManyStates,
+    key_path,
+    perform,
+    successors,
+    with_captures,
+)
+from clusckpt_spec.api.states import ResourceState
+from clusckpt_spec.formats.events import (
+    AnyEvent,
+    MoveClusterGroup,
+    OfflineClusterResource,
+    OnlineClusterResource,
+)
+
+
+@dataclass(frozen=True, slots=True)
+class Goal:
+    r"""The data that a resource must find after the plan, and after a later restart or move.
+
+    Attributes:
+        resource: the resource that reads the data.
+        key: the key in the 64-bit view, or the container `Type\Provider\Key`.
+        good: the right contents.
+        name: compare only this value of the key; by default the whole tree.
+        old_key: where the data are before the plan, if the plan relocates them.
+        survives_move: whether to test a move to every other possible owner.
+    """
+
+    resource: str
+    key: str
+    good: RegistryKey | Container
+    name: str | None = None
+    old_key: str = ""
+    survives_move: bool = True
+
+    @property
+    def keys(self) -> tuple[str, ...]:
+        """The places where a good copy counts."""
+        return (self.key, self.old_key) if self.old_key else (self.key,)
+
+    def matches(self, found: object) -> bool:
+        """Return whether a key or container has the right contents."""
+        if self.name is None or not isinstance(self.good, RegistryKey):
+            return found == self.good
+        name = fold(self.name)
+        actual = found.values.get(name) if isinstance(found, RegistryKey) else None
+        wanted = self.good.values.get(name)
+        if actual is None or wanted is None:
+            return actual is wanted
+        return (actual.type, actual.content) == (wanted.type, wanted.content)
+
+    def is_on(self, node: Node, key: str = "") -> bool:
+        """Return whether a node has the right contents, by default under `self.key`."""
+        if isinstance(self.good, Container):
+            return self.matches(node.containers.get(container_id(key or self.key)))
+        return self.matches(find(node.registry, key_path(key or self.key)))
+
+
+class Property(StrEnum):
+    """What a plan must satisfy."""
+
+    RUNS = "every step succeeds"
+    KEEPS_GOOD_COPY = "the last good copy is never destroyed"
+    KEEPS_ONLINE = "every resource that was online is online at the end"
+    FIXES = "the setting is right at the end, and stays right"
+    DECIDED = "all states were explored"
+
+
+@dataclass(frozen=True, slots=True)
+class Failure:
+    """A violated property; `step` counts from 1, and is None for the end of the plan."""
+
+    violated: Property
+    step: int | None
+    detail: str
+
+    def __str__(self) -> str:
+        """Describe the failure in one line."""
+        return f"{f'at step {self.step}' if self.step else 'after the plan'}, {self.detail}"
+
+
+def verify(
+    plan: Plan,
+    starts: Iterable[ClusterState],
+    goals: Sequence[Goal],
+    rules: Rulebook = WINDOWS_OBSERVED_RULES,
+) -> Failure | None:
+    """Return the first failure of a plan, or None if it is verified from every start state.
+
+    Raises:
+        ValueError: there is no start state, so nothing would be verified.
+    """
+    states = list(starts)
+    if not states:
+        message = "a plan needs at least one start state"
+        raise ValueError(message)
+    try:
+        return next((found for state in states if (found := _run(plan, state, goals, rules))), None)
+    except TooManyStates:
+        return Failure(Property.DECIDED, None, "too many states are possible")
+
+
+def good_copies(state: ClusterState, goal: Goal) -> tuple[frozenset[str], frozenset[str]]:
+    """Return the nodes that have the good data, and the resources whose stored copy has them."""
+    nodes = (n.name for n in state.nodes.values() if any(goal.is_on(n, key) for key in goal.keys))
+    return frozenset(nodes), frozenset(_good_stored_copies(state, goal))
+
+
+def _good_stored_copies(state: ClusterState, goal: Goal) -> Iterator[str]:
+    for name, resource in state.resources.items():
+        for entry in resource.checkpoints.values():
+            copy = state.copies.get((name, entry.name))
+            if isinstance(copy, RegistryKey):
+                if _tree_is_good(entry.folded_root, copy, goal):
+                    yield resource.name
+            elif copy == goal.good:
+                yield resource.name
+
+
+def _tree_is_good(root: FoldedPath, tree: RegistryKey, goal: Goal) -> bool:
+    return isinstance(goal.good, RegistryKey) and any(
+        lies_under(root, path) and goal.matches(find(tree, path[len(root) :]))
+        for path in map(key_path, goal.keys)
+    )
+
+
+def _has_good_copy(run: Run, goal: Goal) -> bool:
+    in_files = any(_tree_is_good(root, tree, goal) for _, root, tree in run.files)
+    return in_files or any(good_copies(run.state, goal))
+
+
+def _run(plan: Plan, start: ClusterState, goals: Sequence[Goal], rules: Rulebook) -> Failure | None:
+    keys = [key_path(k) for goal in goals if isinstance(goal.good, RegistryKey) for k in goal.keys]
+    runs = with_captures([Run(start)], keys, rules)
+    for number, step in enumerate(plan, 1):
+        after: set[Run] = set()
+        for run in runs:
+            try:
+                results = _results(run, step, rules)
+            except StepRefused as error:
+                return Failure(Property.RUNS, number, f"the step can fail: {error}")
+            # A loss by a capture that was due anyway is not the step's doing.
+            for goal in goals:
+                if _has_good_copy(run, goal) and not all(_has_good_copy(r, goal) for r in results):
+                    return _lost(number, goal)
+            after |= results
+        runs = with_captures(after, keys, rules)
+        for goal in goals:
+            safe = _always_has_good_copy(after, goal) and _is_stable(start, goal, keys, rules)
+            if safe and not _always_has_good_copy(runs, goal):
+                return _lost(number, goal)
+    ends = (_check_end(start, state, goals, rules) for state in {run.state for run in runs})
+    return min(filter(None, ends), key=str, default=None)
+
+
+def _always_has_good_copy(runs: Iterable[Run], goal: Goal) -> bool:
+    return all(_has_good_copy(run, goal) for run in runs)
+
+
+def _is_stable(start: ClusterState, goal: Goal, keys: list[FoldedPath], rules: Rulebook) -> bool:
+    """Return whether a good copy would survive if nobody did anything."""
+    return _always_has_good_copy(with_captures([Run(start)], keys, rules), goal)
+
+
+def _lost(number: int, goal: Goal) -> Failure:
+    detail = f"the last good copy of {goal.key} for {goal.resource} can be destroyed"
+    return Failure(Property.KEEPS_GOOD_COPY, number, detail)
+
+
+def _results(run: Run, step: Step, rules: Rulebook) -> set[Run]:
+    try:
+        return {run} if step.action is None else perform(run, step.action, rules)
+    except StepRefused:
+        if step.optional:
+            return {run}
+        raise
+
+
+def _check_end(
+    start: ClusterState, end: ClusterState, goals: Sequence[Goal], rules: Rulebook
+) -> Failure | None:
+    for name, before in sorted(start.resources.items()):
+        after = end.resources.get(name)
+        if before.state is ResourceState.ONLINE and (not after or after.state is not before.state):
+            return Failure(Property.KEEPS_ONLINE, None, f"{before.name} is not online")
+    for goal in goals:
+        for when, probe in _probes(end, goal):
+            states = {end}
+            try:
+                for event in probe:
+                    states = successors(states, event, rules)
+            except StepRefused as error:
+                return Failure(Property.FIXES, None, f"{goal.resource} can fail{when}: {error}")
+            if not all(goal.is_on(s.nodes[s.owner_of(fold(goal.resource))]) for s in states):
+                detail = f"{goal.resource} can find wrong data in {goal.key}{when}"
+                return Failure(Property.FIXES, None, detail)
+    return None
+
+
+def _probes(state: ClusterState, goal: Goal) -> Iterator[tuple[str, list[AnyEvent]]]:
+    """Yield what may happen next without bringing the wrong data back."""
+    resource = state.resources[fold(goal.resource)]
+    start = OnlineClusterResource(resource.name)
+    yield "", [start]
+    members = [state.resources[name] for name in state.members(resource.group)]
+    running = [member.name for member in members if member.state is ResourceState.ONLINE]
+    restart = [*map(OfflineClusterResource, running), *map(OnlineClusterResource, running)]
+    yield " after a restart", [*restart, start]
+    group = state.groups[resource.group]
+    for name, node in sorted(state.nodes.items()):
+        if goal.survives_move and name != group.owner and can_host(state, resource.group, name):
+            yield f" after a move to {node.name}", [MoveClusterGroup(group.name, node.name), start]
