@@ -7,13 +7,13 @@ from pathlib import Path
 import pytest
 
 
-def main() -> int:
-    """Run them all; without `pwsh` on the path, say that none ran."""
+def main(*arguments: str) -> int:
+    """Run them all, with more arguments for pytest; without `pwsh`, report that none ran."""
     if shutil.which("pwsh") is None:
         print("no script ran: pwsh is not on the path", file=sys.stderr)  # noqa: T201
         return 2
-    return pytest.main(["-n", "0", *map(str, sorted(Path(__file__).parent.glob("run_*.py")))])
+    return pytest.main([*map(str, sorted(Path(__file__).parent.glob("run_*.py"))), *arguments])
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(main(*sys.argv[1:]))

@@ -20,11 +20,13 @@ A resource that goes offline stores its checkpointed keys, after all that need i
 one that comes online writes what was stored over what is there, and what it needs comes first. So
 data that a script loses are lost here too. Where nobody is left to answer, asking is an error.
 
-Run what uses this with `python -m tests.powershell`: it needs `pwsh`, and the gate does without.
+A test that uses this is skipped where `pwsh` is missing, and fails instead if the environment
+variable CLUSCKPT_REQUIRE_PWSH is set, as it is in the gate.
 """
 
 import os
 import re
+import shutil
 import subprocess
 from collections.abc import Mapping, Sequence
 from pathlib import Path
@@ -32,6 +34,7 @@ from tempfile import TemporaryDirectory
 from typing import Any, Final
 
 import msgspec
+import pytest
 
 from clusckpt_spec.formats.cluster import Cluster, Resource
 from tests.powershell.cmdlets import Cmdlet, Parameter, cmdlets
@@ -47,6 +50,15 @@ TYPES: Final = {
     "SwitchParameter": "switch",
 }
 """The types of the parameters that are stood in for."""
+
+ENVIRONMENT: Final = {
+    "NO_COLOR": "1",
+    "POWERSHELL_TELEMETRY_OPTOUT": "1",
+    # A run is too short for optimized code to repay the time that .NET takes to compile it.
+    "DOTNET_TieredPGO": "0",
+    "DOTNET_TC_BackgroundWorkerTimeoutMs": "0",
+    "DOTNET_TC_CallCounting": "0",
+}
 
 Registry = Mapping[str, Mapping[str, Mapping[str, str | int]]]
 """Nodes, their keys below HKEY_LOCAL_MACHINE, and the values of each."""
@@ -89,6 +101,13 @@ class Left(End, frozen=True):
     errors: str
 
 
+def require_pwsh() -> None:
+    """Skip the running test if PowerShell is missing, or fail it where PowerShell is required."""
+    if shutil.which("pwsh") is None:
+        stop = pytest.fail if os.environ.get("CLUSCKPT_REQUIRE_PWSH") else pytest.skip
+        stop("pwsh is not on the path: install PowerShell 7")
+
+
 def prepare(
     folder: Path,
     script: str,
@@ -106,6 +125,7 @@ def prepare(
     given to a cmdlet is taken for a wildcard: the reference does not say it of all, so a script has
     to work either way.
     """
+    require_pwsh()
     start = {
         "nodes": cluster.nodes,
         "groups": [
@@ -151,7 +171,7 @@ def run(
         folder = Path(name)
         done = subprocess.run(  # noqa: S603
             prepare(folder, script, cluster, registry, **options),
-            env=os.environ | {"NO_COLOR": "1", "POWERSHELL_TELEMETRY_OPTOUT": "1"},
+            env=os.environ | ENVIRONMENT,
             input=given,
             capture_output=True,
             encoding="utf-8",

@@ -6,7 +6,9 @@ billing services are online and share a key; the second one gets a key of its ow
 
 from collections.abc import Sequence
 from pathlib import Path
+from tempfile import TemporaryDirectory
 
+import msgspec
 import pytest
 from msgspec.structs import replace
 
@@ -14,6 +16,7 @@ from clusckpt.design.repairs import Means
 from clusckpt.design.review import Terms, document_of, read_design, review_design
 from clusckpt.design.review.forms.powershell import powershell
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint
+from clusckpt_spec.formats.review import ReviewDocument
 from tests.powershell.harness import Left, Registry, ResourceLeft, run
 
 PRODUCTION = Path(__file__).parents[1] / "data" / "repairs" / "production.yaml"
@@ -36,12 +39,21 @@ def cluster() -> Cluster:
     return replace(reviewed, nodes=("NODE4", "NODE3", "NODE2", "NODE1"))
 
 
-def script(means: Means = Means.NAMES) -> str:
+def review_of(design: Cluster, means: Means) -> ReviewDocument:
+    """The review of a design that is read from a file."""
+    with TemporaryDirectory() as folder:
+        path = Path(folder, "design.json")
+        path.write_bytes(msgspec.json.encode(design))
+        return document_of(review_design(read_design([path]), Terms(means=means)))
+
+
+def script_for(design: Cluster, means: Means = Means.NAMES) -> str:
     """The script, with an administrator to run it: what asks for one is on Windows only."""
-    review = review_design(read_design([PRODUCTION]), Terms(means=means))
-    text = powershell(document_of(review), review.given.cluster)
+    text = powershell(review_of(design, means), design)
     assert text.count("(Test-Administrator)") == 1
-    return text.replace("(Test-Administrator)", "$true")
+    return text.replace("(Test-Administrator)", "$true").replace(
+        "[Microsoft.Win32.RegistryKey]", "$StandInKey"
+    )
 
 
 def ran(
@@ -58,7 +70,7 @@ def ran(
             "$repair = Join-Path $PSScriptRoot 'repair.ps1'",
             "$back = Join-Path $PSScriptRoot 'way-back.ps1'",
             "[IO.File]::WriteAllText($repair, @'",
-            script(means),
+            script_for(read_design([PRODUCTION]).cluster, means),
             "'@)",
             *steps,
         )
@@ -97,8 +109,8 @@ def test_repair(*, wildcards: bool) -> None:
     assert left.registry["NODE4"] == {**REGISTRY["NODE4"], **COPY}
     assert list(dict.fromkeys(cmdlets(left))) == [
         "Stop-ClusterResource",
-        "Remove-ClusterCheckpoint",
         "Add-ClusterCheckpoint",
+        "Remove-ClusterCheckpoint",
         "Start-ClusterResource",
     ]
 

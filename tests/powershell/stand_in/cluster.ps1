@@ -416,13 +416,21 @@ $global:StandInWork = @{
     }
 }
 
+# A test sets $global:StandIn.Hook to act, or to throw, just before each change and each answer.
+function Invoke-StandInHook([string] $Name) {
+    if ($global:StandIn.Hook) { $null = & $global:StandIn.Hook $Name }
+}
+
 # Runs a cmdlet; one that asks gets an answer of those that the run was given, or fails.
 # What fails is no terminating error, unless the script asks for that: so do the cmdlets.
 function Invoke-StandIn([string] $Name, $Given, [bool] $Asks) {
     try {
         $told = @($Name) + @($Given.Keys | Sort-Object | ForEach-Object { "-$_ $($Given[$_])" })
         if ($Given['WhatIf']) { return "What if: $told" }
-        if ($Name -notlike 'Get-*') { $global:StandIn.Done += "$told" }
+        if ($Name -notlike 'Get-*') {
+            Invoke-StandInHook $Name
+            $global:StandIn.Done += "$told"
+        }
         if ($Asks -and (Read-Host "$told") -notmatch '^[ay]') { return }
         $answer = @(& $global:StandInWork[$Name] $Given)
         Update-StandInCluster
@@ -449,6 +457,7 @@ function New-StandIn($Start) {
         Answers = @($Start.answers)
         Asked = @()
         Done = @()
+        Hook = $null
     }
     foreach ($node in $Start.nodes) {
         $tree = $global:StandIn.Registry[$node] = @{}

@@ -121,6 +121,7 @@ function reg.exe {
     $options = @($given -match '^/[a-z]+$')
     $global:LASTEXITCODE = 0
     try {
+        Invoke-StandInHook "reg $($given[0])"
         switch ($given[0]) {
             'add' { Add-StandInRegValue (Get-StandInRegKey $given[1] $view) $given $options }
             'copy' {
@@ -317,6 +318,7 @@ function Start-Sleep {
 function Read-Host {
     param([string] $Prompt)
     $global:StandIn.Asked += $Prompt
+    Invoke-StandInHook 'Read-Host'
     if ($global:StandIn.Answers.Count -eq 0) { throw "nobody answers: $Prompt" }
     $global:StandIn.Answers[0]
     $global:StandIn.Answers = @($global:StandIn.Answers | Select-Object -Skip 1)

@@ -10,7 +10,11 @@ As it is, it changes nothing: it tells its steps and, on a node, what is not as 
         administrator. If anything here is not as it was reviewed, it changes nothing. It saves the
         keys and lists of checkpoints beside itself, writes way-back.ps1, and asks before a group
         goes offline. Where it stops it says why; run it again, and it goes on from there.
--Back   undoes on this node what was done there. way-back.ps1 is this script with -Back.
+        If a group moves before its keys are checkpointed, the script stops: leave its resources as
+        they are, move the group back, and run the script again on the node where it began.
+-Back   undoes on this node what was done there. way-back.ps1 is this script with -Back. It copies
+        the new key over the old one and deletes nothing, because others may use the old key. So it
+        brings back values and subkeys that were deleted from the new key since the repair.
 
 powershell.exe -NoProfile -ExecutionPolicy Bypass -File repair.ps1 -Apply
 #>
@@ -41,6 +45,16 @@ function Test-Online([string] $Name) {
 }
 
 function Get-Node([string] $Group) { "$((Get-Named (Get-ClusterGroup) $Group).OwnerNode)" }
+
+function Test-Owner($Plan) { $OnNode -and (Get-Node $Plan.Group) -eq $env:COMPUTERNAME }
+
+# The script reads and writes this node's registry, but the cluster checkpoints that of the owner.
+function Assert-Owner($Plan) {
+    $owner = Get-Node $Plan.Group
+    if ($owner -eq $env:COMPUTERNAME) { return }
+    throw ("$($Plan.Group) has moved to $owner, and its keys are on $env:COMPUTERNAME. " +
+        "Do not bring its resources online there: move the group back to $env:COMPUTERNAME")
+}
 
 function Get-GroupMember($Plan) { Get-ClusterResource | Where-Object { "$($_.OwnerGroup)" -eq $Plan.Group } }
 
@@ -117,15 +131,51 @@ function Remove-Checkpoint($Change, [string] $Name) {
     if (Test-Checkpoint $Change $Name) { throw "$Name was not removed. $problem" }
 }
 
-# The new one takes its first copy when it is added. If it cannot be, the old one comes back.
-function Switch-Checkpoint($Change, [string] $Old, [string] $New) {
-    $there = Test-Checkpoint $Change $Old
-    if ($there) { Remove-Checkpoint $Change $Old }
-    if ((Test-Checkpoint $Change $New) -or (Test-Checkpoint $Change $Change.Listed)) { return }
-    try { Add-Checkpoint $Change $New } catch {
-        if ($there) { Add-Checkpoint $Change $Old }
+# Adding a checkpoint stores the key of the node that owns the group at that moment. The mark stays
+# until the owner is known to have been this node.
+function Save-Checkpoint($Plan, $Change, [string] $Name, [string] $Mark) {
+    $registry = $Change.Kind -eq 'registry'
+    if ($registry -and -not (Test-Key $Name)) { throw "there is no key HKLM\$Name on this node" }
+    if (Test-Online $Change.Resource) {
+        Assert-Yes "$($Change.Resource) was started meanwhile. Does $Name on this node hold its latest data?"
+    }
+    Set-Mark $Plan $Mark
+    Remove-OwnedCheckpoint $Plan $Change $Name
+    if ($Back) { Remove-OwnedCheckpoint $Plan $Change $Change.Listed }
+    Assert-Owner $Plan
+    Add-Checkpoint $Change $Name
+    try { Assert-Owner $Plan } catch {
+        # The next online would restore the other node's key over the good one.
+        Remove-Checkpoint $Change $Name
         throw
     }
+    Clear-Mark $Plan $Mark
+}
+
+function Remove-OwnedCheckpoint($Plan, $Change, [string] $Name) {
+    if (-not (Test-Checkpoint $Change $Name)) { return }
+    Assert-Owner $Plan
+    Remove-Checkpoint $Change $Name
+}
+
+function Get-CaptureMark($Plan, $Change) { "capture-$([array]::IndexOf($Plan.Changes, $Change))" }
+
+# The new key is checkpointed before the old checkpoint goes, so the cluster always has a copy. A
+# container can only be removed while it is the only one of its provider, so it goes first, and
+# comes back if the new one cannot be added.
+function Switch-Checkpoint($Plan, $Change, [string] $Old, [string] $New) {
+    $mark = Get-CaptureMark $Plan $Change
+    $listed = (Test-Checkpoint $Change $New) -or ($Back -and (Test-Checkpoint $Change $Change.Listed))
+    if (-not $listed -or (Test-File $Plan $mark)) {
+        Assert-Owner $Plan
+        $first = $Change.Kind -eq 'crypto' -and (Test-Checkpoint $Change $Old)
+        if ($first) { Remove-Checkpoint $Change $Old }
+        try { Save-Checkpoint $Plan $Change $New $mark } catch {
+            if ($first -and (Test-Owner $Plan) -and -not (Test-Checkpoint $Change $New)) { Add-Checkpoint $Change $Old }
+            throw
+        }
+    }
+    Remove-OwnedCheckpoint $Plan $Change $Old
 }
 
 #endregion
@@ -153,7 +203,8 @@ function Save-Key($Plan, [string] $Key) {
 # in place under the copy, because others may have it open.
 function Copy-Key($Plan, [string] $From, [string] $To) {
     Save-Key $Plan $To
-    if (-not $Back -and (Test-Key $To)) { Invoke-Reg delete "HKLM\$To" /f }
+    Assert-Owner $Plan
+    if (-not $Back -and (Test-Key $To)) { Invoke-Reg delete "HKLM\$To" /f; Assert-Owner $Plan }
     Invoke-Reg copy "HKLM\$From" "HKLM\$To" /s /f
 }
 
@@ -196,16 +247,38 @@ function Get-KeyDifference($Plan, $Change) {
     }
 }
 
+# What is left of a repair, as any node can see it.
+function Get-Remaining($Plan) {
+    foreach ($change in $Plan.Changes) {
+        if (-not (Test-Checkpoint $change $change.To)) { "$($change.Resource) has no checkpoint of $($change.To)" }
+        if (Test-Checkpoint $change $change.Listed) { "$($change.Resource) still checkpoints $($change.Listed)" }
+    }
+    if ($Plan.Changes) {
+        $names = @(Get-ChangedName $Plan)
+        $names + @(Get-Dependent $Plan $names) | Where-Object { -not (Test-Online $_) } |
+            ForEach-Object { "$_ is not online" }
+    }
+    foreach ($resource in $Plan.Resources | Where-Object { $_.Keep }) {
+        @(Get-PossibleOwner $resource.Name) + (Get-Node $Plan.Group) | Select-Object -Unique |
+            Where-Object { $resource.Keep -notcontains $_ } | ForEach-Object { "$($resource.Name) can still run on $_" }
+    }
+}
+
+function Get-ChangedName($Plan) { $Plan.Changes | ForEach-Object { $_.Resource } | Select-Object -Unique }
+
 function Test-Administrator {
     $me = [Security.Principal.WindowsPrincipal] [Security.Principal.WindowsIdentity]::GetCurrent()
     $me.IsInRole([Security.Principal.WindowsBuiltInRole]::Administrator)
 }
 
 #endregion
-#region The steps. The folder of a group has three files that say how far it is: online.txt, what is to be
-# online in the end; told, once its applications use the new keys; back, while that is being undone.
+#region The steps. Files in a folder for each group and node record the progress: online.txt lists what is
+# to be online in the end; told exists while the applications use the new keys; capture-N until the key
+# of change N is checkpointed; back while the repair is being undone.
 
-function Get-File($Plan, [string] $Name) { Join-Path (Join-Path $PSScriptRoot "repair-$($Plan.Id)") $Name }
+function Get-File($Plan, [string] $Name) {
+    Join-Path (Join-Path $PSScriptRoot "repair-$($Plan.Id)-$env:COMPUTERNAME") $Name
+}
 
 function Test-File($Plan, [string] $Name) { Test-Path -LiteralPath (Get-File $Plan $Name) }
 
@@ -252,71 +325,111 @@ function Start-Member($Plan) {
     Clear-Mark $Plan 'online.txt'
 }
 
-function Stop-Changed($Names) {
+function Stop-Changed($Plan, $Names, $Sharing) {
     foreach ($name in $Names) {
         if (-not (Test-Online $name)) { Assert-Yes "$name is not online. Has this node the latest of its keys?" }
     }
     Assert-Yes 'Now?'
     foreach ($name in $Names | Where-Object { Test-Online $_ }) {
+        Assert-Undisturbed $Plan $Sharing
         $null = Get-Resource $name | Stop-ClusterResource
         if (Test-Online $name) { throw "$name does not go offline" }
     }
 }
 
-# Going back writes to keys that other resources may share; those that are online here lose theirs.
-function Assert-Alone($Plan) {
-    $online = @(Get-ClusterResource | Where-Object { "$($_.State)" -eq 'Online' })
-    $here = @($online | Where-Object { (Get-Node "$($_.OwnerGroup)") -eq $env:COMPUTERNAME })
+# The resources that are online on this node and checkpoint one of the old keys, with that key.
+function Get-Sharing($Plan) {
+    $groups = @(Get-ClusterGroup | Where-Object { "$($_.OwnerNode)" -eq $env:COMPUTERNAME } | ForEach-Object { "$($_.Name)" })
+    $here = @(Get-ClusterResource | Where-Object { "$($_.State)" -match '^Online' -and $groups -contains "$($_.OwnerGroup)" })
     foreach ($change in $Plan.Changes | Where-Object { $_.Kind -eq 'registry' }) {
-        foreach ($other in $here) {
-            $shared = @(Get-Checkpoint "$($other.Name)" | Where-Object {
+        foreach ($other in $here | Where-Object { "$($_.Name)" -ne $change.Resource }) {
+            $other | Get-ClusterCheckpoint -RegistryCheckpoint | ForEach-Object { "$($_.Name)" } | Where-Object {
                 "$_\".StartsWith("$($change.Listed)\", [StringComparison]::OrdinalIgnoreCase) -or
                 "$($change.Listed)\".StartsWith("$_\", [StringComparison]::OrdinalIgnoreCase)
-            })
-            if ($shared) { Assert-Yes "$($other.Name) is online here and loses what it has in $($shared[0]). Go on?" }
+            } | Select-Object -First 1 | ForEach-Object { @{ Name = "$($other.Name)"; Key = $_; With = $change.Resource } }
         }
     }
 }
 
-# If the applications do not come to use the other keys, all is brought online as it was.
+# A resource that comes online here restores its own data over the key that is being copied.
+function Assert-Undisturbed($Plan, $Sharing) {
+    Assert-Owner $Plan
+    $known = @($Sharing | ForEach-Object { $_.Name })
+    foreach ($other in Get-Sharing $Plan | Where-Object { $known -notcontains $_.Name }) {
+        throw "$($other.Name) has come online on this node and overwritten $($other.Key)"
+    }
+}
+
+# Going back writes to keys that other resources may share; those that are online here lose theirs.
+function Assert-Alone($Plan) {
+    foreach ($other in Get-Sharing $Plan) {
+        Assert-Yes "$($other.Name) is online here and loses what it has in $($other.Key). Go on?"
+    }
+}
+
+# If the applications do not come to use the other keys, all is brought online as it was. That is
+# safe on any node, because no checkpoint has changed yet.
 function Move-Application($Plan, [string] $Old, [string] $New) {
-    $names = @($Plan.Changes | ForEach-Object { $_.Resource } | Select-Object -Unique)
+    $names = @(Get-ChangedName $Plan)
     $needing = if ($OnNode) { @(Get-Dependent $Plan $names) } else { 'all that needs it' }
     if (-not $needing) { $needing = 'nothing else' }
+    $sharing = @(if (Test-Owner $Plan) { Get-Sharing $Plan })
+    foreach ($other in $sharing | Where-Object { -not $Back }) {
+        Write-Host ("  WARNING: $($other.Name) is online here too, so $($other.Key) may hold its data, which " +
+            "going offline stores for $($other.With). Export the key on the other nodes first, and check the copy.")
+    }
+    if ($Back) { Write-Host '  WARNING: values and subkeys deleted since the repair come back from the old keys.' }
     try {
-        Step "take offline: $($names -join ', '), and with it $($needing -join ', ')" { Stop-Changed $names }
+        Step "take offline: $($names -join ', '), and with it $($needing -join ', ')" { Stop-Changed $Plan $names $sharing }
         if ($Back) { Step 'ask about what else is online here and uses the old keys' { Assert-Alone $Plan } }
         foreach ($one in $Plan.Changes | Where-Object { $_.Kind -eq 'registry' }) {
-            Step "copy HKLM\$($one.$Old) to HKLM\$($one.$New)" { Copy-Key $Plan $one.$Old $one.$New }
+            Step "copy HKLM\$($one.$Old) to HKLM\$($one.$New)" {
+                Assert-Undisturbed $Plan $sharing
+                Copy-Key $Plan $one.$Old $one.$New
+            }
         }
+        if ($Apply) { Assert-Undisturbed $Plan $sharing }
         foreach ($one in $Plan.Changes) {
             $first = if ($one.Kind -eq 'crypto') { 'create' } else { 'look at data and permissions in' }
-            Write-Host "  BY HAND: $first $($one.$New), and have the application of $($one.Resource) use it"
+            Write-Host "  BY HAND: $first $($one.$New), and have the application of $($one.Resource) use it on every node"
         }
         Step 'ask whether this is done; if not, all starts as before' { Assert-Yes 'Is this done?' }
     } catch {
         if ($Apply) { Start-Member $Plan; Clear-Mark $Plan 'back' }
         throw
     }
+    if ($Back) { Clear-Mark $Plan 'told' } else { Set-Mark $Plan 'told' }
+    foreach ($change in $Plan.Changes) { Set-Mark $Plan (Get-CaptureMark $Plan $change) }
 }
 
 # No group goes to a node where one is that it is to be kept apart from.
 function Move-Group($Plan) {
-    if ($Plan.Nodes -contains (Get-Node $Plan.Group)) { return }
+    $owner = Get-Node $Plan.Group
+    if ($Plan.Nodes -contains $owner) { return }
     $taken = @($Plan.Apart | ForEach-Object { Get-Node $_ })
     $free = @(Get-ClusterNode | Where-Object { "$($_.State)" -eq 'Up' } | ForEach-Object { "$($_.Name)" } |
         Where-Object { $Plan.Nodes -contains $_ -and $taken -notcontains $_ })
     if (-not $free) { throw "none of $($Plan.Nodes) is up and without $($Plan.Apart); repair those groups first" }
     Assert-Yes "To $($free[0]) now?"
+    if ((Get-Node $Plan.Group) -ne $owner) { throw "$($Plan.Group) has moved to $(Get-Node $Plan.Group) meanwhile" }
     Save-State $Plan
     $null = Get-Named (Get-ClusterGroup) $Plan.Group | Move-ClusterGroup -Node $free[0]
     Start-Member $Plan
 }
 
+function Assert-PossibleOwner($Plan, $Owners) {
+    $owner = Get-Node $Plan.Group
+    if ($Back -or $Owners -contains $owner) { return }
+    $allowed = if ($Plan.Nodes) { $Plan.Nodes } else { $Plan.Node }
+    throw "$($Plan.Group) has moved to $owner, which it must leave: move it to $($allowed -join ' or ')"
+}
+
 function Set-Owner($Plan, [string] $List) {
     foreach ($one in $Plan.Resources | Where-Object { $_.Keep }) {
         Step "let $($one.Name) run on $($one.$List -join ', ') only" {
+            Assert-PossibleOwner $Plan $one.$List
             Get-Resource $one.Name | Set-ClusterOwnerNode -Owners $one.$List
+            Assert-PossibleOwner $Plan $one.$List
         }
     }
 }
@@ -326,22 +439,21 @@ function Set-Owner($Plan, [string] $List) {
 function Repair-Group($Plan) {
     if (-not $Back -and (Test-File $Plan 'back')) { throw 'going back was begun, and comes first' }
     $listed, $from, $to = 'Listed', 'From', 'To'
-    Step "save keys and lists of checkpoints to $(Get-File $Plan); write way-back.ps1" { Save-State $Plan }
     if ($Back) {
         $listed, $from, $to = 'To', 'To', 'From'
-        Set-Mark $Plan 'back'
         Set-Owner $Plan 'Owners'
-        $away = (Test-File $Plan 'told') -and (Get-Node $Plan.Group) -ne $env:COMPUTERNAME
-        if ($away) { throw 'move the group to this node first' }
     }
-    if ($Plan.Changes -and (Test-File $Plan 'told') -eq [bool] $Back) { Move-Application $Plan $from $to }
-    if ($Plan.Changes -and -not $Back) { Set-Mark $Plan 'told' }
+    $copies = $Plan.Changes -and (Test-File $Plan 'told') -eq [bool] $Back
+    if ($Apply -and $copies) { Assert-Owner $Plan }
+    Step "save keys and lists of checkpoints to $(Get-File $Plan); write way-back.ps1" { Save-State $Plan }
+    if ($Back) { Set-Mark $Plan 'back' }
+    if ($copies) { Move-Application $Plan $from $to }
     foreach ($one in $Plan.Changes) {
         Step "replace the checkpoint $($one.$listed) of $($one.Resource) by $($one.$to)" {
-            Switch-Checkpoint $one $one.$listed $one.$to
+            Switch-Checkpoint $Plan $one $one.$listed $one.$to
         }
     }
-    if ($Back) { Clear-Mark $Plan 'told' }
+    # The cluster has stored every key by now, and restores it on whichever node owns the group.
     Step 'bring online all that was online' { Start-Member $Plan }
     if ($Back) { return Clear-Mark $Plan 'back' }
     if ($Plan.Nodes) {
@@ -350,27 +462,53 @@ function Repair-Group($Plan) {
     Set-Owner $Plan 'Keep'
 }
 
-# What was begun is undone where it was begun; all else is done where the group is.
-function Test-Here($Plan) {
-    if ($Back) { return Test-File $Plan }
-    $OnNode -and (Get-Node $Plan.Group) -eq $env:COMPUTERNAME
+# What was begun is finished or undone where it was begun; all else is done where the group is.
+function Test-Here($Plan) { (Test-File $Plan) -or (-not $Back -and (Test-Owner $Plan)) }
+
+function Test-Repaired($Plan) {
+    if ($Back -or -not $OnNode -or (Test-File $Plan 'online.txt') -or (Test-File $Plan 'back')) { return $false }
+    # Get-Difference reports a resource that is gone.
+    try { -not @(Get-Remaining $Plan) } catch { $false }
+}
+
+# Reports a group that this node does not repair, and returns its name if it is not where it should be.
+function Show-Elsewhere($Plan) {
+    if ($Back) { return Write-Host '  no repair of this group was begun on this node, from this folder' }
+    $owner = Get-Node $Plan.Group
+    Write-Host "  NOT FINISHED: $(@(Get-Remaining $Plan) -join '; ')"
+    if ($Plan.Node -and @($Plan.Node) + $Plan.Nodes -notcontains $owner) {
+        return "$($Plan.Group) has moved from $($Plan.Node) to $owner"
+    }
+    Write-Host "  run this script on $owner, or on the node where it was begun"
 }
 
 function Invoke-Repair($Plans) {
     if ($Apply -and -not ($OnNode -and (Test-Administrator))) { throw 'run it on a node, as an administrator' }
-    $new = @($Plans | Where-Object { -not $Back -and (Test-Here $_) -and -not (Test-File $_ 'told') })
+    $open = @($Plans | Where-Object { -not (Test-Repaired $_) })
+    $new = @($open | Where-Object {
+        -not $Back -and (Test-Here $_) -and -not (Test-File $_ 'told') -and -not (Test-File $_ 'back') -and
+        (-not $_.Changes -or (Test-Owner $_))
+    })
     if ($Apply) { $new | ForEach-Object { Start-Member $_ } }
     $differences = @($new | ForEach-Object { Get-Difference $_ })
     if ($differences) {
         Write-Host "This is not as it was reviewed:`n  $($differences -join "`n  ")"
+        Write-Host 'If this script stopped on another node, move the group back and run it again there.'
         if ($Apply) { throw 'nothing was changed: review the cluster as it is now' }
     }
-    foreach ($plan in $Plans) {
+    # Decided now: a group that arrives while another one is repaired has not been compared.
+    $here = @($open | Where-Object { $new -contains $_ -or (Test-File $_) })
+    $moved = foreach ($plan in $Plans) {
         Write-Host "`n$($plan.Group), on $($plan.Node): $($plan.Findings)"
-        if ($Apply -and -not (Test-Here $plan)) { Write-Host '  nothing to do on this node'; continue }
-        try { Repair-Group $plan } catch {
+        if ($open -notcontains $plan) { Write-Host '  repaired already'; continue }
+        if ($Apply -and $here -notcontains $plan) { Show-Elsewhere $plan; continue }
+        try { $null = Repair-Group $plan } catch {
             throw "stopped: $_. All steps above the last are done. Go on with this script, or back: way-back.ps1 -Apply"
         }
+    }
+    if ($moved) { throw "not finished: $($moved -join '; '). Move it back and run this script there" }
+    if ($Apply -and $open -and -not @($Plans | Where-Object { Test-Here $_ })) {
+        throw 'not finished: no group is on this node or was begun here'
     }
 }
 
