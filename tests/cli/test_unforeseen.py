@@ -2,11 +2,14 @@
 
 import sys
 from importlib import metadata
+from unittest.mock import Mock
 
 import pytest
+from z3 import Z3Exception
 
 from clusckpt.cli import check, main
 from clusckpt.cli.unforeseen import TRACEBACK
+from tests.commands import run
 
 
 def failing(*_: object, **__: object) -> None:
@@ -36,4 +39,23 @@ def test_it_is_one_line(
     assert rest.partition(", ")[2] == (
         f"version {metadata.version('clusckpt')}; next: report this line; with {TRACEBACK}=1 in "
         "the environment the same command tells more"
+    )
+
+
+@pytest.mark.parametrize(
+    "error", [MemoryError(), Z3Exception(b"out of memory"), RuntimeError("can't start new thread")]
+)
+def test_running_out_of_memory_is_undecided(monkeypatch, error):
+    """It is no refuted proof, and needs no traceback."""
+    monkeypatch.setattr("z3.Solver.check", Mock(side_effect=error))
+    done = run(
+        "prove", "--only", "CKPT-DELETED-WITH-RESOURCE", "--reading", "mscs-page", "--jobs", "1"
+    )
+
+    assert (done.returncode, done.stderr) == (
+        3,
+        (
+            "clusckpt: out of memory, so there is no result; free some memory, or use a smaller "
+            "--jobs\n"
+        ),
     )

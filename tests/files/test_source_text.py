@@ -1,5 +1,6 @@
 """Text is read from files in encodings that can be told, and nothing else is."""
 
+import tracemalloc
 from pathlib import Path
 
 import pytest
@@ -148,3 +149,24 @@ def test_archive() -> None:
     """What Windows shows as a folder, and a workbook, are named for what they are."""
     with pytest.raises(UnusableInput, match=r"got a ZIP archive .*; next: unpack the archive"):
         decoded_text(b"PK\3\4\x14\0", "a.zip")
+
+
+def test_a_small_file_takes_little_memory(tmp_path):
+    """The size limit is not allocated up front."""
+    path = tmp_path / "small.txt"
+    path.write_bytes(b"x" * 6000)
+    tracemalloc.start()
+    text = read_source_text(path)
+    peak = tracemalloc.get_traced_memory()[1]
+    tracemalloc.stop()
+
+    assert len(text) == 6000
+    assert peak < 2**20
+
+
+@pytest.mark.skipif(not Path("/dev/zero").exists(), reason="needs an endless device")
+def test_the_limit_applies_to_a_stream_without_a_size(monkeypatch):
+    """Pipes and devices report a size of zero."""
+    monkeypatch.setattr(source_text, "FILE_LIMIT", 100_000)
+    with pytest.raises(UnusableInput, match="more than 100000 bytes"):
+        read_source_text("/dev/zero")

@@ -1,6 +1,7 @@
 """Where the answers of commands go: to standard output or into a file, as text or exactly."""
 
 import json
+import re
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -57,4 +58,11 @@ def write_exactly(console: Console, text: str) -> None:
 
 def write_json(console: Console, document: Any) -> None:  # noqa: ANN401 - as json.dumps
     """Write a document as JSON, readable and stable."""
-    write_exactly(console, json.dumps(document, indent=2, ensure_ascii=False) + "\n")
+    write_json_text(console, json.dumps(document, indent=2, ensure_ascii=False) + "\n")
+
+
+def write_json_text(console: Console, text: str) -> None:
+    """Write encoded JSON. On standard output it is ASCII: PowerShell's `>` garbles the rest."""
+    if console.file is sys.stdout:
+        text = re.sub(r"[^\x00-\x7e]+", lambda match: json.dumps(match[0])[1:-1], text)
+    write_exactly(console, text)

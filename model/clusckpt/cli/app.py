@@ -98,7 +98,11 @@ def _loaded(name: str) -> Any:  # noqa: ANN401 - as above
     return command
 
 
+_OUT_OF_MEMORY: Final = ("out of memory", "can't start new thread", "failed to map segment")
+"""How Z3, `threading` and the dynamic loader report it."""
+
 UNUSABLE = 2
+UNDECIDED = 3
 READER_GONE = 141
 """As shells have it for a program whose reader has seen enough, such as `head`."""
 
@@ -156,6 +160,10 @@ def _status() -> str | int | None:
     except (UnusableInput, UnknownRule) as unusable:
         tell(str(unusable))
     except Exception as error:  # noqa: BLE001 - whatever it is
+        # Checked first: the import below needs memory too.
+        if isinstance(error, MemoryError) or any(text in str(error) for text in _OUT_OF_MEMORY):
+            tell("out of memory, so there is no result; free some memory, or use a smaller --jobs")
+            return UNDECIDED
         from clusckpt.cli.unforeseen import unforeseen  # noqa: PLC0415 - slow, and seldom needed
 
         tell(unforeseen(error))

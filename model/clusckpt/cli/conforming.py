@@ -12,7 +12,7 @@ from typing import Final
 import typer
 from hypothesis.configuration import set_hypothesis_home_dir
 
-from clusckpt.cli.answers import notes, opened, write_exactly
+from clusckpt.cli.answers import notes, opened, write_exactly, write_json_text
 from clusckpt.cli.conform import Asked, ReportFormat, Suite
 from clusckpt.cli.options import chosen_reading
 from clusckpt.cli.progress import progress
@@ -245,7 +245,7 @@ def _write(result: Result, form: ReportFormat, output: Path | None) -> None:
     with opened(output) as console:
         match form:
             case ReportFormat.JSON:
-                write_exactly(console, dump_report(document))
+                write_json_text(console, dump_report(document))
             case ReportFormat.JUNIT:
                 write_exactly(console, junit(document))
             case ReportFormat.TEXT:

@@ -10,7 +10,7 @@ import typer
 from msgspec.structs import replace
 from rich.console import Console
 
-from clusckpt.cli.answers import notes, opened, write_exactly
+from clusckpt.cli.answers import notes, opened, write_exactly, write_json_text
 from clusckpt.cli.options import OutputOption
 from clusckpt.cli.stand_ins import StandInsOption, chosen_stand_ins, keep
 from clusckpt.design.review import ReviewInput, read_design
@@ -85,7 +85,8 @@ def export(
         message = "missing; allowed: any number of files about one cluster"
         raise typer.BadParameter(message, param_hint="INPUTS")
     with opened(output) as console:
-        write_exactly(console, written)
+        write = write_exactly if to is Target.SCRIPT else write_json_text
+        write(console, written)
 
 
 def _exported(inputs: Sequence[Path], to: Target, skew: float, replacing: StandIns | None) -> str:

@@ -6,7 +6,7 @@ from typing import Annotated
 
 import typer
 
-from clusckpt.cli.answers import opened, write_exactly
+from clusckpt.cli.answers import opened, write_json_text
 from clusckpt.cli.options import Format, FormatOption, OutputOption
 from clusckpt.cli.progress import progress
 from clusckpt.files.wording import did_you_mean, quoted
@@ -100,7 +100,7 @@ def _each(coming: Iterator[Showing], done: Callable[[int], None]) -> Iterator[Sh
 def _write(report: GalleryReport, form: Format, output: Path | None) -> None:
     with opened(output) as console:
         if form is Format.JSON:
-            write_exactly(console, dump_gallery(report))
+            write_json_text(console, dump_gallery(report))
             return
         for line in text(report):
             console.out(line, highlight=False)

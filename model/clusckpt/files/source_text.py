@@ -8,6 +8,7 @@ Only `\n` ends a line. Undecodable bytes are let through as lone surrogates, whi
 never holds, and so are found on the very line they stand on.
 """
 
+import os
 import re
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -19,6 +20,8 @@ from clusckpt.files.syntax import SURROGATE
 
 FILE_LIMIT = 256 * 1024 * 1024
 """The most bytes that a file may have which is read as a whole."""
+
+_CHUNK = 64 * 1024
 
 NUL_CAME = "a NUL character (only binary contents have one)"
 TEXT_ALLOWED = "text in UTF-8 or UTF-16, not in a code page of Windows such as 1252"
@@ -74,10 +77,10 @@ def read_source(path: str | Path) -> bytes:
     """
     with opened(path) as stream:
         try:
-            raw = stream.read(FILE_LIMIT + 1)
+            raw = _read_at_most(stream, FILE_LIMIT)
         except OSError as error:
             raise unreadable(path, error) from error
-    if len(raw) > FILE_LIMIT:
+    if raw is None:
         raise UnusableInput(
             str(path),
             None,
@@ -86,6 +89,34 @@ def read_source(path: str | Path) -> bytes:
             "split the file; only a trace may be longer, because it is read line by line",
         )
     return raw
+
+
+def _read_at_most(stream: BufferedReader, limit: int) -> bytes | None:
+    """Return the contents, or None if they exceed the limit.
+
+    `read(n)` allocates n bytes, so it gets the size of the file. Pipes and devices report none.
+    """
+    size = os.fstat(stream.fileno()).st_size
+    if size > limit:
+        return None
+    chunks, total = [], 0
+    while chunk := stream.read(max(size - total, _CHUNK)):
+        chunks.append(chunk)
+        total += len(chunk)
+        if total > limit:
+            return None
+    return b"".join(chunks)
+
+
+def contains_text(raw: bytes, text: str) -> bool:
+    """Whether a file's bytes contain ASCII text, in any accepted encoding.
+
+    >>> contains_text("format: a/1".encode("utf-16"), "a/1"), contains_text(b"a/2", "a/1")
+    (True, False)
+    """
+    if encoding_of(raw) == "utf-8-sig":
+        return text.encode() in raw
+    return text.encode("utf-16-le") in raw or text.encode("utf-16-be") in raw
 
 
 def _archive(path: str | Path) -> UnusableInput:

@@ -25,7 +25,7 @@ def solved(solver: z3.Solver | z3.Optimize) -> z3.CheckSatResult:
     def ask() -> None:
         try:
             found.set_result(solver.check())
-        except z3.Z3Exception as error:
+        except Exception as error:  # noqa: BLE001 - raised again below; else the wait never ends
             found.set_exception(error)
 
     asking = Thread(target=ask)

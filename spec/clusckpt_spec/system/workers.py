@@ -6,7 +6,7 @@ import sys
 from collections.abc import Callable, Generator, Iterator, Sequence
 from concurrent.futures import ProcessPoolExecutor, as_completed
 from concurrent.futures.process import BrokenProcessPool
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from multiprocessing import resource_tracker
 from typing import TypeVar
 
@@ -93,4 +93,7 @@ def _pool(jobs: int) -> Iterator[ProcessPoolExecutor]:
                 worker.join()
         raise
     finally:
-        pool.shutdown()  # its thread must end before Python does, or the two race to close a pipe
+        # Its thread must end before Python does, or the two race to close a pipe. If the thread
+        # could not start for lack of memory, that error is the one to report.
+        with suppress(RuntimeError):
+            pool.shutdown()

@@ -15,7 +15,7 @@ from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.files.documents import is_json
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.json_text import json_steps
-from clusckpt.files.source_text import decoded_text, read_source
+from clusckpt.files.source_text import contains_text, decoded_text, read_source
 from clusckpt.files.sources import scalars
 from clusckpt.files.yaml_text import yaml_steps
 from clusckpt.importers.facts import Facts
@@ -78,7 +78,7 @@ def _lines(path: str, told: Mapping[Name, Folded]) -> Mapping[Name, int]:
         text = decoded_text(raw, path)
     except UnusableInput:
         return {}
-    if CLUSTER_FORMAT.encode() in raw:
+    if contains_text(raw, CLUSTER_FORMAT):
         return _lines_of_design(text, path)
     return dict(_lines_of_export(text, told))
 

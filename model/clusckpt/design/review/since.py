@@ -15,7 +15,7 @@ from clusckpt.design.review.report import Review, review_design
 from clusckpt.files.conversion import converted
 from clusckpt.files.documents import parse_document
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.source_text import decoded_text, read_source
+from clusckpt.files.source_text import contains_text, decoded_text, read_source
 from clusckpt.files.wording import listed
 from clusckpt_spec.formats.cluster import Cluster, Resource
 from clusckpt_spec.formats.review import REVIEW_FORMAT, Earlier, Finding, ReviewDocument, Since
@@ -51,7 +51,7 @@ def compared(path: Path, review: Review, document: ReviewDocument) -> Since:
 
 def _older(path: Path, review: Review) -> ReviewDocument:
     raw = b"" if path.is_dir() else read_source(path)
-    if REVIEW_FORMAT.encode() not in raw:
+    if not contains_text(raw, REVIEW_FORMAT):
         return document_of(review_design(read_design([path]), review.terms))
     document = parse_document(decoded_text(raw, path), str(path))
     return converted(document.content, ReviewDocument, document)

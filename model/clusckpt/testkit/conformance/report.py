@@ -4,11 +4,12 @@ from collections.abc import Iterator
 from datetime import UTC, datetime
 from importlib.metadata import version
 from pathlib import Path
-from typing import Final, Literal
+from typing import Literal
 
 import msgspec
 
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.source_text import encoding_of, read_source
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.oracle import VerdictKind
 from clusckpt.oracle.blame import blamed_instead
@@ -92,7 +93,6 @@ def _has(reading: Reading, rule: RuleID) -> bool:
     return True
 
 
-LARGEST_REPORT: Final = 64 * 2**20
 """A report file has at most so many bytes."""
 
 
@@ -189,15 +189,9 @@ def load_report(path: Path) -> ConformanceReport:
     Raises:
         UnusableInput: if the file cannot be read or holds no report.
     """
+    content = read_source(path)
     try:
-        with path.open("rb") as stream:
-            content = stream.read(LARGEST_REPORT + 1)
-    except OSError as error:
-        raise _unusable(path, f"a file that cannot be read ({error.strerror})") from error
-    if len(content) > LARGEST_REPORT:
-        raise _unusable(path, f"more than {LARGEST_REPORT} bytes")
-    try:
-        return msgspec.json.decode(content, type=ConformanceReport)
+        return msgspec.json.decode(content.decode(encoding_of(content)), type=ConformanceReport)
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
         raise _unusable(path, f"no report ({error})") from error
 

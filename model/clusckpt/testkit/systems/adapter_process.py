@@ -182,6 +182,8 @@ class AdapterProcess:
         """End it and all that it has started, and let go of its pipes."""
         self.close_input()
         self.group.end(self._grace_s)
+        with contextlib.suppress(OSError):
+            self._process.kill()  # on Windows, taskkill may be missing or denied
         self.exit_status(_LAST_WORDS_S)
         self._writer.join(_LAST_WORDS_S)
         self._lines.stop()

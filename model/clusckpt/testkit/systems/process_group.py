@@ -10,6 +10,7 @@ import signal
 import subprocess
 import sys
 import time
+from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -18,6 +19,7 @@ MARK = "CLUSCKPT_ADAPTER"
 
 _PROC = Path("/proc")
 _POLL_S = 0.02
+_TASKKILL_S = 30
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,7 +66,9 @@ class ProcessGroup:
         """
         if sys.platform == "win32":
             tree = ["taskkill", "/F", "/T", "/PID", str(self.leader)]
-            subprocess.run(tree, capture_output=True, check=False)  # noqa: S603 - a part of Windows
+            # If it fails, the caller still kills the adapter itself through its handle.
+            with suppress(OSError, subprocess.TimeoutExpired):
+                subprocess.run(tree, capture_output=True, check=False, timeout=_TASKKILL_S)  # noqa: S603 - a part of Windows
             return
         self._send(signal.SIGTERM)
         if not self.left_after(grace_s):
