@@ -150,7 +150,8 @@ def test_dump_and_parse(nodes: list[str], group: str, resource: str) -> None:
             (
                 'FILE:8: got the unknown field "possible_owner" at resources[0].possible_owner; '
                 'allowed: the fields "name", "group", "id", "type", "possible_owners", '
-                '"dependencies", "registry_checkpoints", "crypto_checkpoints", "not_known"; '
+                '"dependencies", "registry_checkpoints", "crypto_checkpoints", "not_known", '
+                '"required_keys"; '
                 'next: write "possible_owners" if you meant that'
             ),
         ),

@@ -11,7 +11,8 @@ from typer.testing import CliRunner
 from clusckpt.cli.app import app
 from clusckpt.core.rules import MSCS_PAGE_RULES, rulebook
 from clusckpt.design.review import Terms, document_of, read_design, review_design
-from clusckpt.design.review.inputs import ReviewInput, with_stand_ins
+from clusckpt.design.review.inputs import ReviewInput
+from clusckpt.design.review.pseudonyms import with_stand_ins
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.stand_ins import StandIns, dump_stand_ins, load_stand_ins
 from clusckpt.files.trace_file import dump_trace, load_trace, parse_trace

@@ -46,7 +46,7 @@ def demo(
 
 def _review(console: Console, data: Path) -> bool:
     """Review the two-instance SQL Server cluster of incident RC17; it must have a finding."""
-    console.rule("1  clusckpt review: may these resources overwrite each other's data?")
+    console.rule("1  clusckpt review: do these resources have a key collision?")
     reviewed = review_design(read_design([data / "clusters" / CLUSTER]))
     show_review(console, document_of(reviewed, with_witnesses=True))
     return reviewed.status == 1

@@ -32,7 +32,7 @@ from clusckpt.design.fleet.clusters import EVERY_ENTRY
 from clusckpt.design.repairs import Means
 from clusckpt.design.review import Terms, document_of, read_design, review_design, show_review
 from clusckpt.design.review.baseline import accepted_on, notes_on
-from clusckpt.design.review.inputs import with_stand_ins
+from clusckpt.design.review.pseudonyms import with_stand_ins
 from clusckpt.design.review.since import compared
 from clusckpt.design.review.terms import FailOn
 from clusckpt.files.baseline_file import load_baseline
@@ -61,11 +61,15 @@ def review(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them
 ) -> None:
     """Find every collision of key names in a cluster design, each with a run that shows it.
 
+    It also warns about missing checkpoints, failed restores and, given one .reg file per node,
+    values that the next failover changes. With --fail-on advice, these warnings fail the review.
+
     Exit status: 0 no collision is possible, 1 there are findings, 3 the files do not say enough,
     so that nothing is proved about a part: the answer names what is missing, and how to get it.
 
     Example: clusckpt review cluster.yaml --witness
     Example: clusckpt review cluster.yaml --format html --output review.html
+    Example: clusckpt review cluster.json NODE1.reg NODE2.reg --fail-on advice
     Example: clusckpt review today.json --since review-of-may.json
     Example: clusckpt review --fleet exports --output results
     """

@@ -85,6 +85,9 @@ def cluster_faults(cluster: Cluster) -> Iterator[Found]:
         yield from _possible_owner_faults(resource, at, nodes)
         yield from _dependency_faults(resource, at, resources, owners)
         yield from checkpoint_faults(resource, at)
+        for index, required in enumerate(resource.required_keys):
+            if fault := key_fault(required.key):
+                yield (*at, "required_keys", index, "key"), fault
     yield from _cycle_faults(cluster)
 
 

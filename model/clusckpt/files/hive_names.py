@@ -39,12 +39,16 @@ def cluster_without_hives(cluster: Cluster) -> Cluster:
 
 
 def _names_a_hive(resource: Resource) -> bool:
-    return any(HIVE.match(one.key) for one in resource.registry_checkpoints)
+    entries = (*resource.registry_checkpoints, *resource.required_keys)
+    return any(HIVE.match(entry.key) for entry in entries)
 
 
 def _resource(resource: Resource) -> Resource:
-    named = tuple(replace(one, key=without_hive(one.key)) for one in resource.registry_checkpoints)
-    return replace(resource, registry_checkpoints=named)
+    checkpoints, required = (
+        tuple(replace(entry, key=without_hive(entry.key)) for entry in entries)
+        for entries in (resource.registry_checkpoints, resource.required_keys)
+    )
+    return replace(resource, registry_checkpoints=checkpoints, required_keys=required)
 
 
 def header_without_hives(header: Header) -> Header:

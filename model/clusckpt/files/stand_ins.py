@@ -24,7 +24,7 @@ from clusckpt.files.documents import load_document
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.hive_names import HIVE
 from clusckpt.files.trace_file import TraceFile
-from clusckpt_spec.formats.cluster import Cluster
+from clusckpt_spec.formats.cluster import UNKNOWN_GROUP, Cluster, Resource
 from clusckpt_spec.formats.stand_ins import STAND_INS_FORMAT, StandInFile
 from clusckpt_spec.formats.trace import Header, Trace, TraceLine
 from clusckpt_spec.formats.values import RawValue, RegistryType, WrittenValue
@@ -53,6 +53,9 @@ _INSTANCE: Final = re.compile(
     re.IGNORECASE,
 )
 """A level that has the name of an instance of SQL Server in it."""
+
+SQL_RESOURCE_NAME: Final = re.compile(r"SQL Server(?: ?\((?P<name>[^()]+)\))?", re.IGNORECASE)
+"""The name that SQL Server setup gives to the resource of a default or named instance."""
 
 _DEFAULT_INSTANCES: Final = frozenset({"MSSQLSERVER", "SQLEXPRESS"})
 
@@ -125,8 +128,21 @@ class StandIns:
     def cluster(self, cluster: Cluster) -> Cluster:
         """The cluster with stand-ins."""
         for one in cluster.resources:  # their names say which instances there are
+            self._keep_instance_name(one)
             self._resource(one.name)
         return self._replaced(cluster, self._cluster)
+
+    def _keep_instance_name(self, resource: Resource) -> None:
+        """Name a SQL Server resource as setup does: the coverage check finds its keys that way."""
+        found = SQL_RESOURCE_NAME.fullmatch(resource.name)
+        if found and fold(resource.type) in {"", "SQL SERVER"}:
+            spellings = self._spellings("resources", resource.name)
+            name = found["name"]
+            if not spellings:
+                is_default = name is None or fold(name) in _DEFAULT_INSTANCES
+                kept = resource.name if is_default else f"SQL Server ({self.of('instances', name)})"
+                self.given.setdefault("resources", {})[resource.name] = kept
+                spellings.append(kept)
 
     def header(self, header: Header) -> Header:
         """The header of a trace with stand-ins, without its title and its source."""
@@ -217,7 +233,7 @@ class StandIns:
         is_default = fold(name) in _DEFAULT_INSTANCES
         return found["before"] + (name if is_default else self.of("instances", name))
 
-    def _checkpoint(self, given: str) -> str:
+    def checkpoint(self, given: str) -> str:
         r"""What a checkpoint names: `Type\Name\Key` is a container, everything else a key."""
         try:
             parse_container(given)
@@ -281,6 +297,7 @@ class StandIns:
                     "possible_owners": [self.node],
                     "dependencies": [self._resource],
                     "registry_checkpoints": [{"key": self.key}],
+                    "required_keys": [{"key": self.key}],
                     "crypto_checkpoints": [self.container],
                 }
             ],
@@ -299,8 +316,8 @@ class StandIns:
             "value": self._content,
             "container": self.container,
             "keys": self._text,
-            "checkpoint": self._checkpoint,
-            "input": self._checkpoint,
+            "checkpoint": self.checkpoint,
+            "input": self.checkpoint,
             "path": lambda path: self.of("backups", path),
         }
 
@@ -313,13 +330,15 @@ class StandIns:
             "registry": (self.node, tree),
             "containers": (self.node, (self.container, self._text)),
             "stored": (self._resource, (self.key, tree)),
-            "checkpoints": (self._resource, [self._checkpoint]),
+            "checkpoints": (self._resource, [self.checkpoint]),
             "groups": (self._group, None),
-            "logged": [{"resource": self._resource, "about": self._checkpoint}],
+            "logged": [{"resource": self._resource, "about": self.checkpoint}],
             "backup_files": (lambda path: self.of("backups", path), [self._file]),
         }
 
     def _group(self, name: str) -> str:
+        if name.startswith(UNKNOWN_GROUP):
+            return UNKNOWN_GROUP + self.of("groups", name)
         return self.of("groups", name)
 
 

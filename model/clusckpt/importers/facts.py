@@ -80,6 +80,7 @@ class ResourceFacts:
     checkpoint_numbers: tuple[str, ...] = ()
     whole: Kinds = NO_KIND
     online: bool = False
+    required_keys: tuple[RegistryCheckpoint, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -98,6 +99,21 @@ class ExportedKey:
     number: str = ""
     whole: bool = True
     file: str = ""
+
+
+@dataclass(frozen=True, slots=True)
+class NodeRegistry:
+    """Registry contents of one node: each key with its whole tree, or None if it does not exist.
+
+    The contents under `unreadable` keys are unknown. If `hash_run` is set, values hold keyed hashes
+    that compare only with those of the same run. `error` is why the node could not be read.
+    """
+
+    node: str
+    keys: tuple[tuple[Path, RegistryKey | None], ...] = ()
+    unreadable: tuple[Path, ...] = ()
+    hash_run: str = ""
+    error: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -183,3 +199,4 @@ class Facts:
     every_resource: bool = False
     whole: Kinds = NO_KIND
     assumed: tuple[str, ...] = ()
+    registries: tuple[NodeRegistry, ...] = ()

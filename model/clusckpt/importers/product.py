@@ -62,6 +62,7 @@ def _resource(resource: Resource) -> ResourceFacts:
         crypto_checkpoints=resource.crypto_checkpoints,
         views_known="view" not in resource.not_known,
         whole=_whole(resource),
+        required_keys=resource.required_keys,
     )
 
 

@@ -9,6 +9,9 @@ import msgspec
 
 CLUSTER_FORMAT: Final = "clusckpt-cluster/1"
 
+UNKNOWN_GROUP: Final = "unknown group of "
+"""The prefix of the placeholder group of a resource whose group no input names."""
+
 View = Literal["native", "32", "64"]
 """Which registry view a key is named in: that of the system, or the one of 32 or 64 bits."""
 
@@ -37,6 +40,7 @@ class Resource(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_def
 
     `crypto_checkpoints` are strings `Type\Name\Key`, as the control code returns them. Lists are
     whole, and a list of checkpoints that is left out means none, unless `not_known` names it.
+    `required_keys` are the registry keys that must follow the resource to another node.
     """
 
     name: str
@@ -48,6 +52,7 @@ class Resource(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_def
     registry_checkpoints: tuple[RegistryCheckpoint, ...] = ()
     crypto_checkpoints: tuple[str, ...] = ()
     not_known: tuple[UnknownOfResource, ...] = ()
+    required_keys: tuple[RegistryCheckpoint, ...] = ()
 
 
 class Group(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):

@@ -24,7 +24,8 @@ class ClusterRow(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     `not_known` resources nothing is proved, because the files do not say enough.
     `error` says why nothing of it could be reviewed, and `reasons` why the rest is open, the first
     of them. `seconds` is how long the review took. The same `fingerprint` means the same files,
-    terms and version, and is empty if the review did not end.
+    terms and version, and is empty if the review did not end. `alerts` are the warnings in the
+    headline of its review, such as a failed restore or a missing checkpoint.
     """
 
     format: Literal["clusckpt-fleet/1"]
@@ -47,6 +48,7 @@ class ClusterRow(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     seconds: float = 0.0
     fingerprint: str = ""
     not_known: int = 0
+    alerts: tuple[str, ...] = ()
 
 
 class FindingRow(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -99,7 +101,8 @@ class FleetSummary(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit
 
     `status` is the exit status. Of all `clusters`, so many `fail`, are `open` (of which `unusable`
     could not be read at all) or `hold`. `listed` are the first that somebody should look at, the
-    worst first, and `findings` are those of the first of these.
+    worst first, and `findings` are those of the first of these. `alerts` counts the clusters with
+    each headline warning.
     """
 
     format: Literal["clusckpt-fleet/1"]
@@ -115,3 +118,4 @@ class FleetSummary(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit
     names: tuple[SameName, ...] = ()
     listed: tuple[ClusterRow, ...] = ()
     findings: tuple[FindingRow, ...] = ()
+    alerts: dict[str, int] = {}

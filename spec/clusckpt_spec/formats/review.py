@@ -167,7 +167,7 @@ class Finding(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
 
 
 class Advice(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """Something that field reports advise against, at the places where the design has it.
+    """Something that field reports advise against, or a fault that logs or exports show.
 
     It is no conflict and proves nothing: it says what went wrong elsewhere, and who reported it.
     A `note` never makes a review fail.
@@ -248,6 +248,30 @@ class Restore(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
     whole: bool = True
 
 
+class FailoverChange(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
+    """A key, or a value of it, as `resource` sees it before a move (`now`) and after (`then`)."""
+
+    resource: str
+    key: str
+    value: str
+    now: str
+    then: str
+
+
+class Failover(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
+    """A possible move of a group, simulated with the registry contents of both nodes.
+
+    `changes` is complete for the keys in `compared`. `unknown` lists what could not be compared.
+    """
+
+    group: str
+    source: str
+    target: str
+    compared: tuple[str, ...] = ()
+    changes: tuple[FailoverChange, ...] = ()
+    unknown: tuple[str, ...] = ()
+
+
 class Unread(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
     """Something in a file that could not be read, and why."""
 
@@ -309,11 +333,12 @@ class Since(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaul
 class ReviewDocument(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
     """A whole review.
 
-    `status` is the exit status. `free` are the resources that are proved to keep their data, and
+    `status` is the exit status. `free` are the resources proved to have no key collision, and
     `not_known` those of which the files do not say enough for that.
     `seen` is what logs say of checkpoints, and `restores` what the next online would overwrite.
     `failures` say what comes of nodes that fail, `assumptions` what was taken for granted, and
     `notes` what to do about a baseline. `since` compares it with an older review.
+    `failovers` lists the values that each possible move changes, given registry contents per node.
     """
 
     format: Literal["clusckpt-review/1"]
@@ -334,3 +359,4 @@ class ReviewDocument(msgspec.Struct, frozen=True, forbid_unknown_fields=True, om
     notes: tuple[str, ...] = ()
     not_known: tuple[NotKnown, ...] = ()
     since: Since | None = None
+    failovers: tuple[Failover, ...] = ()

@@ -20,16 +20,20 @@ DTC = r"Cluster\Resources\{GUID}\MSDTCPRIVATE\MSDTC"
 BOTH = ("SQL Server (A)", "SQL Server (B)")
 
 EXAMPLES = {
+    "checkpoint-in-other-group": set(),
     "cluster-database-key": set(),
     "edited-while-offline": set(),
     "installed-programs": set(),
     "long-path": set(),
-    "machine-wide-key": set(),
+    "machine-wide-key": {"missing-checkpoint"},  # the instances checkpoint nothing else
+    "missing-checkpoint": set(),
+    "mixed-versions": set(),
     "node-specific-key": set(),
     "non-exportable-key": set(),
     "read-on-other-nodes": set(),
     "service-root-key": {"uncovered-key"},  # Exchange, which also needs its record of backups
     "shared-branch": set(),
+    "sibling-key-missing": set(),
     "two-names": set(),
     "uncovered-key": set(),
 }
@@ -196,7 +200,7 @@ def test_instances_on_different_nodes() -> None:
     apart = cluster_with_owners(together, ("N1",), ("N2",))
     unknown = cluster_with_owners(together, None, ("N2",))
 
-    assert [found(one) for one in (together, apart, unknown)] == [
+    assert [found(one) - {"missing-checkpoint"} for one in (together, apart, unknown)] == [
         {"machine-wide-key"},
         set(),
         {"machine-wide-key"},
@@ -218,7 +222,10 @@ def test_only_one_instance_has_the_key() -> None:
     first, second = both.resources
     reader = structs.replace(second, registry_checkpoints=())
 
-    assert found(structs.replace(both, resources=(first, reader))) == {"machine-wide-key"}
+    assert found(structs.replace(both, resources=(first, reader))) == {
+        "machine-wide-key",
+        "missing-checkpoint",
+    }
 
 
 def test_missing_checkpoints_of_a_design_in_part() -> None:

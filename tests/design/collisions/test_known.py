@@ -30,7 +30,7 @@ def resource(
 
 
 def free(*resources: Resource, every_resource: bool = True) -> tuple[str, ...]:
-    """The resources of a design that are proved to keep their data."""
+    """The resources of a design that are proved to have no key collision."""
     groups = tuple(Group(one.group) for one in resources)
     not_known: tuple[UnknownOfCluster, ...] = () if every_resource else ("resources",)
     design = Cluster("clusckpt-cluster/1", NODES, groups, resources, not_known=not_known)

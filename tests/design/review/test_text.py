@@ -19,7 +19,7 @@ from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Re
 BOTH = ("N1", "N2")
 KEY = r"Software\X"
 
-WHOLE = r"""Review of Example: 1 finding, 1 resource proved free
+WHOLE = r"""Review of Example: 1 finding, 1 resource without key collision
 
 1  eeb70a28f6aa  can lose data now
 Instances that share a key: A, B
@@ -41,7 +41,7 @@ Assumed
   No file says which node owns "GA", "GB": each may be anywhere that it can be, so that
   its conflicts count as ones that can lose data now.
 
-Proved to keep their data
+No key collision
   C
 
 Because"""
@@ -78,9 +78,9 @@ Unreadable
   t.txt:7: the Name is cut off: A Cut...""".replace("OWNERS", LIST_OWNERS)
 
 
-MANY_FREE = """Review of Example: 21 resources proved free
+MANY_FREE = """Review of Example: 21 resources without key collision
 
-Proved to keep their data
+No key collision
   R0
   R1
   R2

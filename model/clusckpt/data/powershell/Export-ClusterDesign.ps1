@@ -8,7 +8,8 @@ FailoverClusters, for Windows PowerShell 5.1 and later. Read it before you run i
 
 It only reads. Of the cluster it asks the names of its nodes, groups and resources, who owns them
 and who may, on what they depend, and which registry keys and key containers are checkpointed. It
-reads no registry key and no key container. It writes one file, which must not be there yet.
+reads no key container, and no registry key unless you pass -CompareRegistry. It writes one file,
+which must not be there yet.
 
 Run it on a node, or on a computer with the failover cluster tools, as somebody who may read the
 cluster. Where scripts are not allowed, start it as in the first example.
@@ -22,6 +23,19 @@ The file to write, in UTF-8.
 .PARAMETER Cluster
 The name of the cluster; by default the one that this computer is a node of.
 
+.PARAMETER CompareRegistry
+Also read the checkpointed keys and the keys of SQL Server on every node, so that the review can
+show what the next failover changes. This needs PowerShell remoting. The file gets the names of keys
+and values, and an HMAC-SHA256 of each value instead of its contents. The HMAC key is random and is
+never saved, so nobody can test a guess against a hash. A node that cannot be read is recorded as
+unknown.
+
+.PARAMETER RequiredKey
+More keys for -CompareRegistry to read, below HKEY_LOCAL_MACHINE: the required_keys of your design.
+
+.EXAMPLE
+.\Export-ClusterDesign.ps1 -Path design.json -CompareRegistry -RequiredKey 'SOFTWARE\Acme'
+
 .EXAMPLE
 powershell.exe -NoProfile -ExecutionPolicy Bypass -File Export-ClusterDesign.ps1 -Path design.json
 
@@ -33,7 +47,9 @@ powershell.exe -NoProfile -ExecutionPolicy Bypass -File Export-ClusterDesign.ps1
 [CmdletBinding()]
 param(
     [Parameter(Mandatory)] [string] $Path,
-    [string] $Cluster = '.'
+    [string] $Cluster = '.',
+    [switch] $CompareRegistry,
+    [string[]] $RequiredKey = @()
 )
 
 Set-StrictMode -Version 3.0
@@ -44,6 +60,71 @@ function Get-OwnerName($Owned) {
     $Owned | Get-ClusterOwnerNode | ForEach-Object { $_.OwnerNodes } | ForEach-Object { "$_" }
 }
 
+# Runs on each node. Only names and hashes leave it.
+$hashRegistry = {
+    param([string[]] $Roots, [string] $Secret)
+    $ErrorActionPreference = 'Stop'
+    $hmac = [Security.Cryptography.HMACSHA256]::new([Convert]::FromBase64String($Secret))
+    $machine = [Microsoft.Win32.RegistryKey]::OpenBaseKey('LocalMachine', 'Registry64')
+    $pending = [Collections.Generic.Queue[string]]::new($Roots)
+    $visited = @{}
+    while ($pending.Count -gt 0) {
+        $name = $pending.Dequeue()
+        if ($visited.ContainsKey($name)) { continue }
+        $visited[$name] = $true
+        $key = $null
+        try {
+            $key = $machine.OpenSubKey($name)
+            if ($null -eq $key) { continue }
+            [pscustomobject] @{ Row = 'Key'; Key = $name }
+            foreach ($value in $key.GetValueNames()) {
+                $kind = "$($key.GetValueKind($value))"
+                $content = $key.GetValue($value, $null, 'DoNotExpandEnvironmentNames')
+                if ($null -eq $content) { throw "cannot read a value of kind $kind" }
+                # The path is hashed too, so that equal secrets in two places look different.
+                $text = "$name`0$value".ToUpperInvariant() + "`0$kind`0" + ($content -join "`0")
+                $bytes = $hmac.ComputeHash([Text.Encoding]::Unicode.GetBytes($text))
+                $hash = [BitConverter]::ToString($bytes, 0, 16).Replace('-', '')
+                [pscustomobject] @{ Row = 'Value'; Key = $name; Name = $value; Kind = $kind; Hash = $hash }
+            }
+            foreach ($subkey in $key.GetSubKeyNames()) { $pending.Enqueue("$name\$subkey") }
+        } catch {
+            [pscustomobject] @{ Row = 'Unreadable'; Key = $name }
+        } finally {
+            if ($null -ne $key) { $key.Close() }
+        }
+    }
+    $machine.Close()
+    $hmac.Dispose()
+}
+
+function Get-RegistryHash([string] $Node, [string[]] $Roots, [string] $Secret) {
+    $failure = ''
+    try {
+        if ($Node -eq $env:COMPUTERNAME) {
+            $rows = @(& $hashRegistry $Roots $Secret)
+        } else {
+            $remote = @{ ComputerName = $Node; ScriptBlock = $hashRegistry; ErrorAction = 'Stop' }
+            $rows = @(Invoke-Command @remote -ArgumentList $Roots, $Secret)
+        }
+    } catch {
+        $rows = @()
+        $failure = "$_"
+        Write-Warning "$Node could not be read, and the review will report it as unknown: $failure"
+    }
+    [ordered] @{
+        Node = $Node
+        Error = $failure
+        Roots = @($Roots | ForEach-Object { "$_" })
+        Keys = @($rows | Where-Object { $_.Row -eq 'Key' } | ForEach-Object { "$($_.Key)" })
+        Values = @($rows | Where-Object { $_.Row -eq 'Value' } | ForEach-Object {
+            [ordered] @{ Key = "$($_.Key)"; Name = "$($_.Name)"; Kind = "$($_.Kind)"; Hash = "$($_.Hash)" }
+        })
+        Unreadable = @($rows | Where-Object { $_.Row -eq 'Unreadable' } | ForEach-Object { "$($_.Key)" })
+    }
+}
+
+if ($RequiredKey.Count -gt 0 -and -not $CompareRegistry) { throw '-RequiredKey needs -CompareRegistry' }
 $file = $PSCmdlet.GetUnresolvedProviderPathFromPSPath($Path)
 if (Test-Path -LiteralPath $file) { throw "$file is there already; name a new file" }
 
@@ -92,6 +173,21 @@ $design = [ordered] @{
             Key = "$($_.Key)"
         }
     })
+}
+
+if ($CompareRegistry) {
+    $roots = @($registryCheckpoints | ForEach-Object { "$($_.Name)" }) + $RequiredKey
+    if (@($resources | Where-Object { "$($_.ResourceType)" -eq 'SQL Server' }).Count -gt 0) {
+        # An instance without checkpoints has no listed key, so read the keys of all instances.
+        $roots += 'SOFTWARE\Microsoft\Microsoft SQL Server'
+    }
+    $roots = @($roots | ForEach-Object { ($_ -replace '^(HKLM:?|HKEY_LOCAL_MACHINE)\\', '').Trim('\') } |
+        Where-Object { $_ } | Sort-Object -Unique)
+    $random = [byte[]]::new(32)
+    [Security.Cryptography.RandomNumberGenerator]::Create().GetBytes($random)
+    $secret = [Convert]::ToBase64String($random)
+    $design['RegistryHashes'] = @($nodes | ForEach-Object { Get-RegistryHash "$($_.Name)" $roots $secret })
+    Remove-Variable -Name random, secret
 }
 
 $json = ConvertTo-Json -InputObject $design -Depth 8

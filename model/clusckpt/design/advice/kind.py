@@ -1,7 +1,7 @@
 """What a piece of advice is, and small designs as examples of what is advised against."""
 
 from collections.abc import Callable, Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 
 from clusckpt.design.collisions.roots import Entry
 from clusckpt_spec.formats.cluster import Cluster, Group, Platform, RegistryCheckpoint, Resource
@@ -35,7 +35,19 @@ def _all_of_them(_cluster: Cluster, found: Sequence[Place]) -> Iterable[Place]:
 
 
 @dataclass(frozen=True, slots=True)
-class Advice:
+class AdviceText:
+    """The wording and level of a piece of advice; `Advice` describes the fields."""
+
+    id: str
+    title: str
+    reason: str
+    advice: str
+    source: str
+    level: AdviceLevel = field(default="warning", kw_only=True)
+
+
+@dataclass(frozen=True, slots=True)
+class Advice(AdviceText):
     r"""Something that a published report or document advises against.
 
     `id` stays for ever. `reason` says what goes wrong and `advice` what to do instead, each in a
@@ -44,22 +56,16 @@ class Advice:
     `roots` is a regular expression for whole canonical roots in capitals, such as
     `SYSTEM\\CURRENTCONTROLSET\\SERVICES\\[^\\]++`. It is held against every checkpoint of a design,
     of which there may be a million, so it must be quick. `among` then chooses from all that it
-    found, if the rest of the design matters too.
+    found, if the rest of the design matters too. Advice about coverage has no `roots`.
 
     A `warning` says that the design could be better. A `note` is about a design that may be right
     as it is, and says when it goes wrong all the same. Advice `on_absence` is about a checkpoint
     that is not there, and is given only if the whole design could be read.
     """
 
-    id: str
-    title: str
-    reason: str
-    advice: str
-    source: str
     example: Cluster
-    roots: str
+    roots: str = "(?!)"
     among: Callable[[Cluster, Sequence[Place]], Iterable[Place]] = _all_of_them
-    level: AdviceLevel = "warning"
     on_absence: bool = False
 
 

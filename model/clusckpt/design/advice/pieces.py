@@ -7,6 +7,7 @@ from itertools import accumulate
 from typing import Final
 
 from clusckpt.core.names import SEPARATOR, fold
+from clusckpt.design.advice import coverage
 from clusckpt.design.advice.kind import Advice, Place, design
 from clusckpt.design.collisions.hosts import hosts_of_groups
 from clusckpt.design.repairs.new_names import INSTANCES, KEY_PROVIDERS
@@ -283,7 +284,7 @@ TWO_NAMES = Advice(
 
 
 # An application needs a key that no checkpoint covers (incidents RC05 and RC11).
-# A design does not say which keys an application needs. Of two applications it is published: a
+# For two applications the needed keys are published, so that a design need not declare them: a
 # checkpoint that Exchange 5.5, or an instance of SQL Server, always has shows that it is there.
 _BACKUP_RECORD = r"SOFTWARE\Microsoft\Exchange\Backupinformation"
 
@@ -343,16 +344,20 @@ UNCOVERED_KEY = Advice(
 
 # All advice there is: the `ADVICE` of every other module of this package, in order of name.
 EVERY_ADVICE: Final = (
+    coverage.CHECKPOINT_IN_OTHER_GROUP,
     CLUSTER_DATABASE_KEY,
     EDITED_WHILE_OFFLINE,
     INSTALLED_PROGRAMS,
     LONG_PATH,
     MACHINE_WIDE_KEY,
+    coverage.MISSING_CHECKPOINT,
+    coverage.MIXED_VERSIONS,
     NODE_SPECIFIC_KEY,
     NON_EXPORTABLE_KEY,
     READ_ON_OTHER_NODES,
     SERVICE_ROOT_KEY,
     SHARED_BRANCH,
+    coverage.SIBLING_KEY_MISSING,
     TWO_NAMES,
     UNCOVERED_KEY,
 )

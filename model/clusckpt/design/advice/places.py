@@ -3,11 +3,13 @@
 import re
 from collections.abc import Iterable, Mapping
 
+from clusckpt.core.names import fold, join_path
 from clusckpt.design.advice.kind import Advice, Place
-from clusckpt.design.advice.pieces import EVERY_ADVICE
+from clusckpt.design.advice.pieces import EVERY_ADVICE, UNCOVERED_KEY
 from clusckpt.design.collisions.meetings import compared_root
 from clusckpt.design.collisions.roots import entries_of
-from clusckpt_spec.formats.cluster import Cluster
+from clusckpt.design.coverage.gaps import coverage_gaps
+from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint
 
 
 def places_of_advice(
@@ -18,7 +20,8 @@ def places_of_advice(
     Args:
         cluster: the design.
         every: the advice to look for.
-        whole: whether the design has every checkpoint that the cluster has.
+        whole: whether the design has every checkpoint that the cluster has. The coverage
+            check ignores it and reads `not_known`, which says this for each group.
 
     >>> from clusckpt.design.advice.kind import design
     >>> service = r"System\CurrentControlSet\Services\Acme"
@@ -34,6 +37,14 @@ def places_of_advice(
         if any_of_them.fullmatch(root := compared_root(entry, cluster.platform))
     ]
     places = {one.id: tuple(_places(one, cluster, concerned)) for one in sought}
+    reported = {place.root for place in places.get(UNCOVERED_KEY.id, ())}
+    gaps: dict[str, dict[tuple[str, str], Place]] = {}
+    for gap, key in coverage_gaps(cluster):
+        path = join_path(key.path)
+        if gap in places and fold(path) not in reported:
+            place = Place(key.resource, RegistryCheckpoint(path), fold(path))
+            gaps.setdefault(gap, {}).setdefault((key.resource.name, place.root), place)
+    places |= {name: tuple(found.values()) for name, found in gaps.items()}
     return {name: found for name, found in places.items() if found}
 
 

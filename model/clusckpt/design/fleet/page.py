@@ -28,7 +28,7 @@ def fleet_page(summary: FleetSummary) -> str:
         scripts=["fleet.js"],
         summary=summary,
         standing=standing(summary),
-        verdict=VERDICTS[summary.status],
+        verdict=VERDICTS[summary.status or (NOT_DECIDED if summary.alerts else HOLDS)],
         parts=[part for part in _parts(summary) if part[2]],
         findings=_by_cluster(summary.findings),
         says=SAYS,

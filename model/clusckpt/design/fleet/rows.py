@@ -6,6 +6,7 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from clusckpt.design.fleet.clusters import ClusterFiles
+from clusckpt.design.review.evidence import alerts
 from clusckpt.design.review.sentences import not_known_names
 from clusckpt_spec.formats.fleet import FLEET_FORMAT, ClusterRow, FindingRow, Graded
 from clusckpt_spec.formats.review import SEVERITIES, Advice, Finding, ReviewDocument
@@ -63,6 +64,7 @@ def rows_of(cluster: ClusterFiles, name: str, review: ReviewDocument, seconds: f
         seconds=round(seconds, 4),
         fingerprint=cluster.fingerprint,
         not_known=len(not_known_names(review)),
+        alerts=alerts(review),
     )
     return Reviewed(row, tuple(_row(cluster.place, one) for one in found[:MOST_FINDINGS]))
 
@@ -106,6 +108,7 @@ def _unreadable(review: ReviewDocument) -> Iterator[str]:
 def _undecided(review: ReviewDocument) -> Iterator[str]:
     yield from (one.reason for one in review.undecided)
     yield from (f"missing: {one.missing}" for one in review.not_known)
+    yield from (reason for move in review.failovers for reason in move.unknown)
 
 
 def _row(place: str, found: Finding | Advice) -> FindingRow:

@@ -70,6 +70,7 @@ def summarised(folder: str, results: Results) -> FleetSummary:
         names=same_names(results.clusters()),
         listed=listed,
         findings=tuple(chain.from_iterable(islice(some, MOST_FINDINGS) for some in told)),
+        alerts=dict(Counter(alert for row in results.clusters() for alert in row.alerts)),
     )
 
 
@@ -145,10 +146,10 @@ def _counts(row: ClusterRow) -> tuple[int, ...]:
 
 
 def _rank(row: ClusterRow) -> tuple[object, ...]:
-    """Findings count before what is open, and that before advice."""
+    """Sort by findings, then headline warnings, then what is open, then other advice."""
     *found, advice, notes = (-number for number in _counts(row))
     left_open = -row.unreadable, -row.undecided, -row.not_known
-    return *found, not row.error, *left_open, advice, notes, row.cluster
+    return *found, -len(row.alerts), not row.error, *left_open, advice, notes, row.cluster
 
 
 MOST_ROWS = 20
@@ -156,7 +157,7 @@ MOST_ROWS = 20
 
 SAYS: Final[dict[Graded, str]] = {
     **{severity: WHEN[severity] for severity in SEVERITIES},
-    "advice": "is like one that went wrong elsewhere",
+    "advice": "has a warning",
     "note": "has something to watch for",
 }
 """What each severity says."""
@@ -168,7 +169,11 @@ def fleet_text(summary: FleetSummary) -> RenderableType:
         (SAYS[one.severity], str(one.clusters), str(one.findings)) for one in summary.severities
     ]
     keys = [(one.key, str(one.clusters), ", ".join(one.examples)) for one in summary.keys]
-    worst = [(one.cluster, one.name, SAYS[one.worst]) for one in summary.listed if one.worst]
+    worst = [
+        (one.cluster, one.name, "; ".join((SAYS[one.worst], *one.alerts)))
+        for one in summary.listed
+        if one.worst
+    ]
     left_open = (told for one in summary.listed for told in open_reasons(one))
     names = (f"{one.name}: {', '.join(one.clusters)}" for one in summary.names)
     return Group(
@@ -193,7 +198,9 @@ def standing(summary: FleetSummary) -> str:
         (summary.open, f"are open{unusable}"),
         (summary.hold, "hold"),
     )
-    return f"{summary.clusters} clusters: {', '.join(f'{n} {told}' for n, told in counts if n)}"
+    totals = ", ".join(f"{number} {text}" for number, text in counts if number)
+    alerts = (f"; in {number}, {alert}" for alert, number in sorted(summary.alerts.items()))
+    return f"{summary.clusters} clusters: {totals}{''.join(alerts)}"
 
 
 def open_reasons(row: ClusterRow) -> Iterator[str]:

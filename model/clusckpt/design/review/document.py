@@ -1,8 +1,4 @@
-"""A review as the document `clusckpt-review/1`, which every form of it is made from.
-
-Neither is a matter of the design. It is told because whoever exported a log or a saved checkpoint
-wants to know.
-"""
+"""A review as the document `clusckpt-review/1`, which every form of it is made from."""
 
 from collections.abc import Iterable, Iterator
 
@@ -20,10 +16,9 @@ from clusckpt.design.review.not_known import deciding_command
 from clusckpt.design.review.report import Review
 from clusckpt.design.review.sentences import event_text, live_when, natural
 from clusckpt.files.trace_file import dump_trace
-from clusckpt.importers.hives.restores import restores, rows
 from clusckpt.importers.logs.findings import log_findings
 from clusckpt_spec.formats import review as written
-from clusckpt_spec.formats.review import Overwritten, Restore, Seen
+from clusckpt_spec.formats.review import Seen
 from clusckpt_spec.register import RuleID, rule
 
 
@@ -34,27 +29,6 @@ def seen_in_logs(given: ReviewInput) -> Iterator[Seen]:
             meaning = one.meaning
             told = one.when, meaning.sentence, meaning.advice, meaning.source
             yield Seen(path, *told, one.line, meaning.rule)
-
-
-def overwritten(given: ReviewInput) -> tuple[tuple[Restore, ...], tuple[Unreadable, ...]]:
-    """What the next online would change, and the saved checkpoints for which something is missing.
-
-    A checkpoint is held against what a live export says of the same key.
-    """
-    found = restores(given.facts)
-    compared = (
-        Restore(
-            resource=one.resource,
-            key=one.key,
-            live=one.live,
-            changes=tuple(Overwritten(*row) for row in rows(one)),
-            assumed=one.assumed,
-            whole=one.whole,
-        )
-        for one in found.compared
-    )
-    missing = (Unreadable(one.text, one.line, "", one.reason) for one in found.uncompared)
-    return tuple(compared), tuple(missing)
 
 
 MOST_CONFLICTS = 100
@@ -78,7 +52,6 @@ def document_of(review: Review, *, with_witnesses: bool = False) -> written.Revi
     fingerprints = {
         conflict: one.fingerprint for one in review.findings for _, conflict in one.conflicts
     }
-    restores, missing = overwritten(review.given)
     return written.ReviewDocument(
         format=written.REVIEW_FORMAT,
         cluster=review.name,
@@ -90,12 +63,13 @@ def document_of(review: Review, *, with_witnesses: bool = False) -> written.Revi
         advice=tuple(map(_advice, review.advice)),
         failures=tuple(_failure(one, fingerprints) for one in review.failures),
         seen=tuple(seen_in_logs(review.given)),
-        restores=restores,
+        restores=review.given.restores,
         undecided=tuple(_undecided(one, review) for one in review.undecided),
-        unreadable=tuple(map(_unread, (*review.given.unreadable, *missing))),
+        unreadable=tuple(map(_unread, (*review.given.unreadable, *review.given.unused))),
         free=review.free,
         assumptions=review.assumptions,
         not_known=review.not_known,
+        failovers=review.failovers,
     )
 
 
@@ -209,7 +183,7 @@ def _new_name(one: RenamedRoot) -> written.NewName:
 
 
 def _advice(found: FoundAdvice) -> written.Advice:
-    advice, places = found.advice, tuple(map(str, found.places))
+    advice, places = found.advice, found.places
     told = advice.id, advice.title, places, advice.reason, advice.advice, advice.source
     return written.Advice(found.fingerprint, *told, found.accepted, advice.level)
 

@@ -5,23 +5,25 @@ One key shared by five instances is one finding, because it is one thing to repa
 
 import hashlib
 import json
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Literal
 
 from clusckpt.core.names import Folded, fold
-from clusckpt.design.advice import EVERY_ADVICE, Advice, Place, places_of_advice
+from clusckpt.design.advice import EVERY_ADVICE, places_of_advice
+from clusckpt.design.advice.kind import AdviceText
 from clusckpt.design.collisions import Analysis, Cause, Conflict
 from clusckpt.design.collisions.conflicts import not_known
 from clusckpt.design.collisions.failures import failures_until_live
 from clusckpt.design.collisions.hosts import owners_of_groups
 from clusckpt.design.collisions.judge import Pair
 from clusckpt.design.repairs import Repair, repair_design
+from clusckpt.design.review.evidence import evidence_warnings
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.design.review.sentences import natural
 from clusckpt.design.review.terms import Terms
 from clusckpt_spec.formats.cluster import Cluster
-from clusckpt_spec.formats.review import SEVERITIES, Acceptance, Severity
+from clusckpt_spec.formats.review import SEVERITIES, Acceptance, Failover, Severity
 from clusckpt_spec.register import RuleID
 
 FINGERPRINT_DIGITS = 12
@@ -56,8 +58,8 @@ class FoundAdvice:
     """Advice that a design has need of, and where."""
 
     fingerprint: str
-    advice: Advice
-    places: tuple[Place, ...]
+    advice: AdviceText
+    places: tuple[str, ...]
     accepted: Acceptance | None = None
 
     @property
@@ -86,11 +88,16 @@ def _place(finding: Finding) -> tuple[int, list[tuple[int, str]]]:
     return SEVERITIES.index(finding.severity), natural(finding.cause.resources[0])
 
 
-def find_advice(given: ReviewInput, terms: Terms) -> tuple[FoundAdvice, ...]:
-    """All advice that a design has need of."""
+def find_advice(
+    given: ReviewInput, terms: Terms, failovers: Sequence[Failover] = ()
+) -> tuple[FoundAdvice, ...]:
+    """Return the warnings from evidence, then the advice about the design."""
     whole = not given.unreadable and not not_known(given.cluster)
-    places = places_of_advice(given.cluster, whole=whole)
+    places = places_of_advice(given.exported(), whole=whole)
     found = []
+    for warning, where in evidence_warnings(given, failovers):
+        fingerprint = fingerprint_of(warning.id, sorted(map(fold, where)))
+        found.append(FoundAdvice(fingerprint, warning, where, terms.accepted.get(fingerprint)))
     for advice in EVERY_ADVICE:
         if advice.id in places:
             named = sorted(
@@ -98,7 +105,8 @@ def find_advice(given: ReviewInput, terms: Terms) -> tuple[FoundAdvice, ...]:
             )
             fingerprint = fingerprint_of(advice.id, named)
             accepted = terms.accepted.get(fingerprint)
-            found.append(FoundAdvice(fingerprint, advice, places[advice.id], accepted))
+            where = tuple(map(str, places[advice.id]))
+            found.append(FoundAdvice(fingerprint, advice, where, accepted))
     return tuple(found)
 
 

@@ -3,7 +3,7 @@
 Every file is recognised by its contents. Whatever cannot be read is listed and never guessed.
 """
 
-from collections.abc import Iterable, Mapping, Sequence
+from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -12,12 +12,16 @@ from msgspec.structs import replace
 from clusckpt.core.names import Folded, fold
 from clusckpt.design.review.merging import ListedKey, Merging, Unreadable
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.stand_ins import StandIns
 from clusckpt.files.wording import listed, quoted
-from clusckpt.importers.facts import EVERY_KIND, Facts
-from clusckpt.importers.product import facts_of_cluster
+from clusckpt.importers.facts import EVERY_KIND, ExportedKey, Facts, NodeRegistry, Unread
+from clusckpt.importers.hives.restores import restores, rows
+from clusckpt.importers.node_registries import exported_registries
 from clusckpt.importers.reading import read_facts
 from clusckpt_spec.formats.cluster import Cluster
+from clusckpt_spec.formats.review import Overwritten, Restore
+
+WITHOUT_FILE = "the design"
+"""The file name of an input with pseudonyms, which no file holds."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,6 +31,9 @@ class ReviewInput:
     `listed` are the checkpoints of which no file shows in which view their keys are; `facts` is
     what each file says, in their order. `unclear_owners` are names of which a file lists owners
     that cannot be used, each with that file and why.
+
+    `registries` are the registry contents per node, and `node_of_file` the nodes of export files.
+    `restores` compare saved checkpoints with exports; `unused` are the files that nothing used.
     """
 
     cluster: Cluster
@@ -35,6 +42,10 @@ class ReviewInput:
     listed: frozenset[ListedKey] = frozenset()
     facts: tuple[Facts, ...] = ()
     unclear_owners: Mapping[Folded, tuple[str, str]] = field(default_factory=dict)
+    registries: tuple[NodeRegistry, ...] = ()
+    node_of_file: Mapping[str, str] = field(default_factory=dict)
+    restores: tuple[Restore, ...] = ()
+    unused: tuple[Unreadable, ...] = ()
 
     def exported(self) -> Cluster:
         """The cluster for others, who know nothing of the files: it says what these leave open."""
@@ -70,11 +81,6 @@ def read_design(paths: Iterable[str | Path]) -> ReviewInput:
     return design_of(files, refused)
 
 
-def with_stand_ins(given: ReviewInput, stand_ins: StandIns) -> ReviewInput:
-    """The same design with stand-ins for its names, and nothing else that the files say."""
-    return design_of({"the design": facts_of_cluster(stand_ins.cluster(given.exported()))})
-
-
 def empty_folder(path: str, advice: str) -> UnusableInput:
     """Give the exception for a folder without files."""
     allowed = "a folder with the files of one cluster"
@@ -99,14 +105,48 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
         raise ValueError(message)
     _refuse_another_cluster(files)
     merging = Merging(files)
+    cluster = merging.design()
+    keys = [key for facts in files.values() for key in facts.keys]
+    exports = dict(exported_registries(keys, cluster.nodes))
+    saved = restores(files.values())
     return ReviewInput(
-        cluster=merging.design(),
+        cluster=cluster,
         files=tuple(files),
         unreadable=(*merging.unreadable, *map(_unread, refused)),
         listed=merging.listed(),
         facts=tuple(files.values()),
         unclear_owners=merging.unclear_owners,
+        registries=(*exports.values(), *(r for facts in files.values() for r in facts.registries)),
+        node_of_file={path: registry.node for path, registry in exports.items()},
+        restores=tuple(
+            Restore(
+                restore.resource,
+                restore.key,
+                restore.live,
+                tuple(Overwritten(*row) for row in rows(restore)),
+                restore.assumed,
+                restore.whole,
+            )
+            for restore in saved.compared
+        ),
+        unused=tuple(_unused(saved.uncompared, keys, exports, cluster.nodes)),
     )
+
+
+def _unused(
+    uncompared: Iterable[Unread],
+    keys: Iterable[ExportedKey],
+    used: Container[str],
+    nodes: Sequence[str],
+) -> Iterator[Unreadable]:
+    """Yield the registry files that match neither a saved checkpoint nor a node."""
+    exports = {key.file for key in keys if key.key is not None}
+    for file in uncompared:
+        reason = file.reason
+        if nodes and file.text in exports:
+            reason += f"; to compare nodes, name the file after exactly one of {listed(nodes)}"
+        if file.text not in used:
+            yield Unreadable(file.text, file.line, "", reason)
 
 
 def _unread(refused: UnusableInput) -> Unreadable:

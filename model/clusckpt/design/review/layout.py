@@ -42,10 +42,10 @@ def is_long(review: ReviewDocument) -> bool:
     resources = [name for one in review.findings for name in one.resources]
     lists = (resources, review.failures, review.free, review.undecided, review.unreadable)
     places = (one.places for one in review.advice)
-    changes = (one.changes for one in review.restores)
-    return any(len(one) > MOST_LINES for one in (*lists, review.seen, *places, *changes)) or any(
-        max(len(one.resources), len(one.nodes)) > MOST_NAMES for one in review.findings
-    )
+    changes = [one.changes for one in review.restores] + [m.changes for m in review.failovers]
+    return any(
+        len(one) > MOST_LINES for one in (*lists, review.seen, review.failovers, *places, *changes)
+    ) or any(max(len(one.resources), len(one.nodes)) > MOST_NAMES for one in review.findings)
 
 
 def command(review: ReviewDocument, options: str) -> str:

@@ -25,6 +25,7 @@ from clusckpt.importers.facts import (
 )
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
+    UNKNOWN_GROUP,
     Cluster,
     Group,
     Resource,
@@ -205,6 +206,7 @@ class Merging:
             registry_checkpoints=one.keys(),
             crypto_checkpoints=one.containers(),
             not_known=tuple(self._not_known_of(one)),
+            required_keys=tuple(one.required_keys),
         )
 
     def _hosts(self, one: GrowingResource) -> tuple[str, ...] | None:
@@ -261,7 +263,7 @@ class Merging:
             self.unreadable.append(Unreadable(path, None, name, reason))
 
     def _new_group(self, resource: str) -> str:
-        group = f"unknown group of {resource}"
+        group = UNKNOWN_GROUP + resource
         while fold(group) in self.groups:
             group = f"{group}'"
         return group

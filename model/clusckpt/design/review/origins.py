@@ -11,7 +11,7 @@ from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from clusckpt.core.names import SEPARATOR, Folded, fold
-from clusckpt.design.review.inputs import ReviewInput
+from clusckpt.design.review.inputs import WITHOUT_FILE, ReviewInput
 from clusckpt.files.documents import is_json
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.json_text import json_steps
@@ -51,7 +51,7 @@ def find_origins(given: ReviewInput) -> Mapping[Name, Origin]:
     found: dict[Name, Origin] = {}
     for path, facts in zip(given.files, given.facts, strict=False):
         told = _told(facts)
-        lines = _lines(path, told) if told else {}
+        lines = _lines(path, told) if told and path != WITHOUT_FILE else {}
         for name in told:
             found.setdefault(name, Origin(path, lines.get(name)))
     return found

@@ -66,6 +66,7 @@ class GrowingResource(Known):
     online: bool = False
     hosts: dict[Folded, str] = field(default_factory=dict)
     unseen: set[Folded] = field(default_factory=set)
+    required_keys: dict[RegistryCheckpoint, None] = field(default_factory=dict)
 
     def add(self, facts: ResourceFacts) -> None:
         """Take what a file says."""
@@ -79,6 +80,7 @@ class GrowingResource(Known):
         self.learn("dependencies", facts.dependencies)
         self.whole |= facts.whole
         self.online |= facts.online
+        self.required_keys |= dict.fromkeys(facts.required_keys)
         if facts.registry_checkpoints or facts.crypto_checkpoints:
             self.listings.append(facts)
 

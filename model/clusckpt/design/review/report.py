@@ -19,6 +19,7 @@ from clusckpt.design.collisions import (
 )
 from clusckpt.design.collisions.failures import Failure, Failures
 from clusckpt.design.collisions.hosts import hosts_of_groups
+from clusckpt.design.coverage.failover import simulate_failovers
 from clusckpt.design.review.findings import Finding, FoundAdvice, find_advice, find_findings
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.design.review.merging import Unreadable
@@ -29,7 +30,7 @@ from clusckpt.files.key_checks import KnownNames
 from clusckpt.files.sources import FileLine
 from clusckpt.files.wording import listed
 from clusckpt_spec.formats.cluster import Cluster
-from clusckpt_spec.formats.review import NotKnown
+from clusckpt_spec.formats.review import Failover, NotKnown
 
 MOST_CONFLICTS = 10_000
 """The most conflicts that are followed through every failure."""
@@ -90,7 +91,7 @@ HOLDS, FOUND, NOT_DECIDED = 0, 1, 3
 class Review:
     """What a review came to.
 
-    `free` are the resources that are proved to keep their data, `not_known` those of which the
+    `free` are the resources proved to have no key collision, `not_known` those of which the
     files do not say enough for that.
     """
 
@@ -103,6 +104,7 @@ class Review:
     free: tuple[str, ...]
     assumptions: tuple[str, ...] = ()
     not_known: tuple[NotKnown, ...] = ()
+    failovers: tuple[Failover, ...] = ()
 
     @property
     def name(self) -> str:
@@ -121,7 +123,8 @@ class Review:
             return FOUND
         every_checkpoint = "resources" not in self.given.cluster.not_known
         unread = any(one.decides or not every_checkpoint for one in self.given.unreadable)
-        return NOT_DECIDED if self.undecided or self.not_known or unread else HOLDS
+        unknown = self.not_known or any(move.unknown for move in self.failovers)
+        return NOT_DECIDED if self.undecided or unknown or unread else HOLDS
 
 
 def review_design(given: ReviewInput, terms: Terms | None = None) -> Review:
@@ -144,16 +147,18 @@ def review_design(given: ReviewInput, terms: Terms | None = None) -> Review:
         raise UnusableInput(given.files[0], None, str(error), "fewer", advice) from error
     undecided = (*analysis.undecided, *unclear)
     touched = dict.fromkeys(name for pair in undecided for name in pair.resources)
+    failovers, assumed = simulate_failovers(given.exported(), given.registries, terms.rules)
     return Review(
         given=replace(given, unreadable=(*given.unreadable, *_unclear_owners(given, touched))),
         terms=terms,
         findings=find_findings(cluster, analysis, terms),
-        advice=find_advice(given, terms),
+        advice=find_advice(given, terms, failovers),
         failures=find_failures(cluster, analysis, terms.failed),
         undecided=undecided,
         free=tuple(name for name in analysis.free if name not in touched),
-        assumptions=tuple(_assumptions(given, analysis)),
+        assumptions=(*_assumptions(given, analysis), *assumed),
         not_known=tuple(find_missing(given, analysis)),
+        failovers=failovers,
     )
 
 

@@ -10,7 +10,13 @@ from clusckpt.core.names import fold
 from clusckpt.design.collisions import Conflict
 from clusckpt.importers.logs.findings import KEEP_THE_KEY
 from clusckpt_spec.formats.events import AnyEvent
-from clusckpt_spec.formats.review import NotKnown, ReviewDocument, Severity
+from clusckpt_spec.formats.review import (
+    Failover,
+    FailoverChange,
+    NotKnown,
+    ReviewDocument,
+    Severity,
+)
 
 WHEN: Final[dict[Severity, str]] = {
     "now": "can lose data now",
@@ -29,6 +35,13 @@ NOT_CAPTURED: Final = (
 """Why a node may have what the saved checkpoint has not, and what to do (A45)."""
 
 
+NO_COLLISION: Final = "No key collision"
+NO_COLLISION_MEANS: Final = (
+    "No other resource checkpoints the same keys on a node that can host these. "
+    "A checkpoint can still be missing, and a restore can fail."
+)
+NEXT_FAILOVER: Final = "What the next failover changes"
+
 MOST_NAMES: Final = 8
 """The most names that are told one by one."""
 
@@ -45,6 +58,31 @@ def counted(number: int, one: str, many: str = "") -> str:
 def not_known_names(review: ReviewDocument) -> tuple[str, ...]:
     """The resources of which nothing is proved, because the files do not say enough."""
     return tuple(dict.fromkeys(name for one in review.not_known for name in one.resources))
+
+
+def failovers_by_urgency(review: ReviewDocument) -> list[Failover]:
+    """Return the simulated moves: those with changes first, then those with unknown results."""
+    return sorted(review.failovers, key=lambda move: (not move.changes, not move.unknown))
+
+
+def failover_text(move: Failover) -> str:
+    """Describe a move and its result.
+
+    >>> failover_text(Failover("SQL", "N1", "N2", unknown=("N2 was not read",)))
+    'SQL moves from N1 to N2: unknown'
+    """
+    result = f"no change in {counted(len(move.compared), 'compared key')}"
+    if move.changes:
+        result = counted(len(move.changes), "change") + (", the rest unknown" * bool(move.unknown))
+    elif move.unknown:
+        result = "unknown"
+    return f"{move.group} moves from {move.source} to {move.target}: {result}"
+
+
+def change_sentence(change: FailoverChange) -> str:
+    """Describe what a resource sees change."""
+    what = f"{change.value} in {change.key}" if change.value else change.key
+    return f"{change.resource} sees {what} change from {change.now} to {change.then}"
 
 
 def missing_text(one: NotKnown) -> str:

@@ -10,6 +10,7 @@ from math import comb
 
 from rich.console import Console, Group, RenderableType
 
+from clusckpt.design.review.evidence import alerts
 from clusckpt.design.review.layout import (
     MOST_LINES,
     MOST_TOGETHER,
@@ -28,11 +29,16 @@ from clusckpt.design.review.layout import (
 )
 from clusckpt.design.review.sentences import (
     MOST_NAMES,
+    NEXT_FAILOVER,
+    NO_COLLISION,
     NOT_CAPTURED,
     WHEN,
     alternatives,
+    change_sentence,
     counted,
     deciding_lines,
+    failover_text,
+    failovers_by_urgency,
     missing_text,
     natural,
     not_known_names,
@@ -113,11 +119,12 @@ def review_text(review: ReviewDocument) -> RenderableType:
     parts += section("More findings", map(_in_a_line, others[:MOST_LINES]))
     parts += map(indented, left_out(len(others) - MOST_LINES))
     parts += _advice(review)
+    parts += _failovers(review)
     parts += _failures(review)
     parts += _beside(review)
     parts += _not_known(review)
     parts += _open(review)
-    parts += section("Proved to keep their data", review.free)
+    parts += section(NO_COLLISION, review.free)
     rules = {one.rule: f'{one.rule}: "{one.sentence}"' for one in new}
     parts += section("Because", rules.values())
     if is_long(review):
@@ -132,12 +139,13 @@ def _counted(review: ReviewDocument) -> str:
         (len(review.advice), "piece of advice", "pieces of advice"),
         (len(review.undecided), "pair undecided", "pairs undecided"),
         (len(not_known_names(review)), "resource not known", "resources not known"),
+        (sum(bool(move.unknown) for move in review.failovers), "move unknown", "moves unknown"),
         (len(review.unreadable), "part unreadable", "parts unreadable"),
-        (len(review.free), "resource proved free", "resources proved free"),
+        (len(review.free), "resource without key collision", "resources without key collision"),
     )
     nothing = "nothing is proved" if review.not_known else "nothing to review"
     told = [f"{number} {one if number == 1 else many}" for number, one, many in counted if number]
-    return f"Review of {review.cluster}: {', '.join(told) or nothing}"
+    return f"Review of {review.cluster}: {'; '.join((*alerts(review), ', '.join(told) or nothing))}"
 
 
 def _few(names: Sequence[str], what: str, word: str = "and", most: int = MOST_TOLD) -> str:
@@ -254,6 +262,18 @@ def _advice(review: ReviewDocument) -> Iterator[RenderableType]:
             yield plain(f"{level}  {one.fingerprint}  {one.title}", "bold blue")
             yield from section("At", one.places, indent=2)
             yield indented(plain(f"{one.reason} {one.advice} ({one.source})"))
+
+
+def _failovers(review: ReviewDocument) -> Iterator[RenderableType]:
+    """List what each simulated move changes."""
+    moves = failovers_by_urgency(review)
+    if moves:
+        yield from ("", plain(NEXT_FAILOVER, "bold"))
+    for move in moves[:MOST_LINES]:
+        lines = [*map(change_sentence, move.changes), *move.unknown]
+        yield indented(plain(failover_text(move)))
+        yield from (indented(line, 4) for line in (*map(plain, first(lines)), *rest(lines)))
+    yield from map(indented, left_out(len(moves) - MOST_LINES))
 
 
 def _failures(review: ReviewDocument) -> Iterator[RenderableType]:

@@ -7,12 +7,14 @@ or text. Source: the reference of Microsoft.PowerShell.Utility, ConvertTo-Json.
 import re
 from collections.abc import Iterator, Mapping
 from contextlib import suppress
+from dataclasses import replace
 from typing import Final
 
 from clusckpt.files.documents import is_json
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.json_text import json_steps, parse_documents
 from clusckpt.importers.facts import Facts
+from clusckpt.importers.node_registries import HASHES, hashed_registries
 from clusckpt.importers.powershell.commands import Asked, asked_by
 from clusckpt.importers.powershell.gathering import gathered
 from clusckpt.importers.powershell.nested import objects_in
@@ -53,13 +55,15 @@ def _read(contents: Contents) -> Facts:
             above = [command for line, command in commands if line < begins]
             yield from _outputs(content, lines, asked_by(above[-1]) if above else None)
 
+    every = [content for _, content in documents]
+    registries = hashed_registries(every, contents.path)
     with suppress(UnusableInput):
         facts = gathered(contents.path, outputs({}))
         if not facts.unread:
-            return facts
+            return replace(facts, registries=registries)
     # Finding lines takes longer than reading, and only messages need them.
-    every = [content for _, content in documents]
-    return gathered(contents.path, outputs(_lines(every, text, contents.path)))
+    facts = gathered(contents.path, outputs(_lines(every, text, contents.path)))
+    return replace(facts, registries=registries)
 
 
 def _without_commands(text: str) -> str:
@@ -80,7 +84,7 @@ def _outputs(
     content: object, lines: Mapping[int, int], asked: tuple[Asked, ...] | None
 ) -> Iterator[Output]:
     """Give what a document holds; the script asks for all there is, and leaves no list out."""
-    if isinstance(content, dict) and content.keys() == _ASKED_BY_SCRIPT.keys():
+    if isinstance(content, dict) and content.keys() - {HASHES} == _ASKED_BY_SCRIPT.keys():
         for name, command in _ASKED_BY_SCRIPT.items():
             yield Output([*objects_in(content[name], lines)], asked_by(command), ended=True)
     else:

@@ -25,7 +25,7 @@ WHOLE = r"""# Checkpoint review of `SQL Server with key management`
 
 - **An instance checkpoints a key that all instances on a node share**: `SQL Server (A): SOFTWARE\Microsoft\SQL Server Cryptographic Provider`, `SQL Server (B): SOFTWARE\Microsoft\SQL Server Cryptographic Provider`. An instance that comes online replaces this key for every other instance on the node, whether or not that one checkpoints it. With a single instance that is harmless, and Microsoft's guide to key management asks for this checkpoint. Keep the contents the same for all instances, or keep the instances on different nodes by their possible owners. (SQL Server documentation, set-up of extensible key management with Azure Key Vault; MsCS "Checkpointing")
 
-## Proved to keep their data
+## No key collision
 
 - `SQL Network Name (A)`
 - `SQL Server Agent (A)`

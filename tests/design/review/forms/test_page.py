@@ -178,9 +178,9 @@ def test_a_design_without_findings_has_no_map() -> None:
     """Where nothing is shared, the page says so and lists what is proved."""
     reader = Reader(html(reviewed(resource("A", "N1", r"Software\X"))))
 
-    assert "No resource can overwrite the data of another" in reader.text
+    assert "No key collision" in reader.text
     assert "Where resources meet" not in reader.text
-    assert "Proved to keep their data" in reader.text
+    assert "No key collision" in reader.text
 
 
 def test_what_is_not_on_the_page_is_counted(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -14,7 +14,7 @@ def test_one_finding() -> None:
         "SOFTWARE\\Microsoft\\SQL Server Cryptographic Provider. Where two of these are on one "
         "node, the one that comes online last overwrites what the other left there."
     )
-    free = "4 other resources are proved to keep all data."
+    free = "4 other resources are proved to have no key collision."
 
     assert summary_of(sql_server().document) == Summary(
         "one-failure",
@@ -42,7 +42,7 @@ def test_several_findings() -> None:
     )
     assert summary.sentences[1:] == (
         "The repair: 2 checkpoints get new names.",
-        "1 other resource is proved to keep all data.",
+        "1 other resource is proved to have no key collision.",
     )
 
 
@@ -62,7 +62,7 @@ def test_nothing_found() -> None:
     document = reviewed(resource("A", "N1", r"Software\X")).document
     unread = msgspec.structs.replace(document, unreadable=(Unread("a.txt", "cut off"),))
 
-    assert summary_of(document).headline == "No resource can overwrite the data of another"
+    assert summary_of(document).headline == "No key collision"
     assert summary_of(unread).verdict == "undecided"
     assert summary_of(unread).sentences[0] == "1 part of the files could not be read."
 
@@ -89,5 +89,5 @@ def test_accepted_findings_do_not_count() -> None:
     accepted = {finding.fingerprint: Acceptance("never written", "2030-01-01")}
 
     assert summary_of(reviewed(*resources, accepted=accepted).document) == Summary(
-        "accepted", "This design can lose data only in ways that are accepted", ()
+        "accepted", "Every key collision is accepted", ()
     )

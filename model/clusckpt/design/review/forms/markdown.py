@@ -10,12 +10,23 @@ from typing import Final
 
 from clusckpt.design.review.forms.summary import SYMBOLS, open_findings, summary_of
 from clusckpt.design.review.layout import command, first, is_long, rest, told_whole
-from clusckpt.design.review.sentences import MOST_NAMES, WHEN, deciding_lines, missing_text
+from clusckpt.design.review.sentences import (
+    MOST_NAMES,
+    NEXT_FAILOVER,
+    NO_COLLISION,
+    WHEN,
+    change_sentence,
+    deciding_lines,
+    failover_text,
+    failovers_by_urgency,
+    missing_text,
+)
 from clusckpt.design.review.since_sentences import since
 from clusckpt.files.wording import escaped
 from clusckpt.pages.sentences import shortened
-from clusckpt_spec.formats.review import Advice, Finding, Repair, ReviewDocument
+from clusckpt_spec.formats.review import Advice, Failover, Finding, Repair, ReviewDocument
 
+MAX_CHANGES: Final = 5
 MOST_FINDINGS: Final = 25
 MOST_LISTED: Final = 20
 """So much is told and the rest counted: GitHub takes at most 65,536 characters in one comment."""
@@ -27,7 +38,7 @@ def markdown(review: ReviewDocument) -> str:
     >>> print(markdown(ReviewDocument("clusckpt-review/1", "C", ("c.yaml",), "mscs-page", 0)))
     # Checkpoint review of `C`
     <BLANKLINE>
-    **✔ No resource can overwrite the data of another**
+    **✔ No key collision**
     <BLANKLINE>
     """
     return "\n".join(_lines(review)).rstrip("\n") + "\n"
@@ -71,6 +82,14 @@ def _lines(review: ReviewDocument) -> Iterator[str]:
         yield from _section(code(title), map(code, told))
     advice = (one for one in review.advice if one.accepted is None)
     yield from _section("Advice from the field", map(_advice, advice))
+    yield from _section(NEXT_FAILOVER, map(_failover, failovers_by_urgency(review)))
+    yield from _section("Seen in logs", (code(seen.sentence) for seen in review.seen))
+    overwrites = (
+        f"{code(change.key)} {code(change.value)}: {code(change.now)} becomes {code(change.then)}"
+        for restore in review.restores
+        for change in restore.changes
+    )
+    yield from _section("What the next online overwrites", overwrites)
     missing = (code(missing_text(one)) for one in review.not_known)
     yield from _section("Not proved: missing", missing)
     yield from _section(
@@ -89,7 +108,7 @@ def _lines(review: ReviewDocument) -> Iterator[str]:
             for one in review.unreadable
         ),
     )
-    yield from _section("Proved to keep their data", map(code, review.free))
+    yield from _section(NO_COLLISION, map(code, review.free))
     if is_long(review):
         yield from ("Every list whole:", "", *block("", [command(review, "--format json")]))
 
@@ -143,6 +162,13 @@ def _repair(repair: Repair) -> Iterator[str]:
 def _advice(one: Advice) -> str:
     places = _names(one.places)
     return f"**{one.title}**: {places}. {one.reason} {one.advice} ({one.source})"
+
+
+def _failover(move: Failover) -> str:
+    """Return a list entry with a few nested entries, so that many moves fit in one comment."""
+    lines = [*map(change_sentence, move.changes), *move.unknown]
+    nested = [f"- {code(line)}" for line in lines[:MAX_CHANGES]]
+    return "\n  ".join((code(failover_text(move)), *nested, *_rest(len(lines) - MAX_CHANGES)))
 
 
 def _names(names: Iterable[str]) -> str:

@@ -14,14 +14,19 @@ import msgspec
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.rules import Rulebook
+from clusckpt.design.review.evidence import ALERTS
 from clusckpt.design.review.forms.design_map import design_map
 from clusckpt.design.review.forms.summary import SYMBOLS, summary_of
 from clusckpt.design.review.forms.svg import STYLE as MAP_STYLE
 from clusckpt.design.review.forms.svg import picture_of
 from clusckpt.design.review.sentences import (
+    NO_COLLISION,
+    NO_COLLISION_MEANS,
     NOT_CAPTURED,
     WHEN,
     deciding_lines,
+    failover_text,
+    failovers_by_urgency,
     not_known_names,
 )
 from clusckpt.files.trace_file import parse_trace
@@ -122,6 +127,9 @@ def page(review: ReviewDocument, cluster: Cluster, rules: Rulebook) -> str:
         deciding=deciding_lines(review),
         not_captured=NOT_CAPTURED,
         rule=rule,
+        alerts=ALERTS,
+        failovers=[(move, failover_text(move)) for move in failovers_by_urgency(review)],
+        no_collision_means=NO_COLLISION_MEANS,
     )
 
 
@@ -131,10 +139,11 @@ def _contents(review: ReviewDocument) -> Iterator[tuple[str, str, int | None]]:
     sections = (
         ("findings", "Findings", len(review.findings)),
         ("advice", "Advice", len(review.advice)),
+        ("failovers", "Next failover", len(review.failovers)),
         ("failures", "If nodes fail", len(review.failures)),
         ("logs", "Logs", len(review.seen)),
         ("restores", "Next online", len(review.restores)),
         ("open", "Left open", left_open),
-        ("free", "Proved free", len(review.free)),
+        ("free", NO_COLLISION, len(review.free)),
     )
     yield from (section for section in sections if section[2])

@@ -16,13 +16,22 @@ from typing import Any, Final
 from urllib.parse import quote
 
 from clusckpt.core.names import fold
+from clusckpt.design.review.evidence import FAILED_RESTORE, FAILOVER_CHANGE, PENDING_OVERWRITE
 from clusckpt.design.review.findings import fingerprint_of
 from clusckpt.design.review.layout import first
 from clusckpt.design.review.origins import Name, Origin
-from clusckpt.design.review.sentences import MOST_NAMES, WHEN, missing_text, some
+from clusckpt.design.review.sentences import (
+    MOST_NAMES,
+    WHEN,
+    change_sentence,
+    failover_text,
+    missing_text,
+    some,
+)
 from clusckpt.pages.sentences import shortened
 from clusckpt_spec.formats.review import (
     Advice,
+    Failover,
     Finding,
     NotKnown,
     ReviewDocument,
@@ -109,6 +118,7 @@ class _Log:
         yield from (self._advice(one) for one in review.advice if one.accepted is None)
         yield from map(self._undecided, review.undecided)
         yield from map(self._missing, review.not_known)
+        yield from (self._unknown_move(move) for move in review.failovers if move.unknown)
         yield from map(self._unreadable, review.unreadable)
 
     def _left_out(self) -> Iterator[Object]:
@@ -148,14 +158,39 @@ class _Log:
         return result | {"codeFlows": [*_run(one, places[0])]}
 
     def _advice(self, one: Advice) -> Object:
-        message = f"{one.title}: {some(one.places)}.", one.advice
-        places = [
+        evidence = [*islice(self._evidence(one), MOST_RELATED)]
+        details = [text for _, text in evidence[:MOST_NAMES]]
+        message = f"{one.title}: {some(one.places)}.", *details, one.advice
+        places = [self._at(origin, text) for origin, text in evidence] or [
             self._at(self.places.get(fold(place), self._somewhere()), place)
             for place in one.places[:MOST_RELATED]
         ]
         result = self._result(one.id, one.level, message, places, one.fingerprint)
         result["partialFingerprints"][FINGERPRINT] = one.fingerprint
         return result
+
+    def _evidence(self, advice: Advice) -> Iterator[tuple[Origin, str]]:
+        """Yield the log lines or changed values on which a warning rests."""
+        if advice.id == FAILED_RESTORE.id:
+            for seen in self.review.seen:
+                if seen.rule in {RuleID.RESTORE_BEFORE_ONLINE, RuleID.CRYPTO_CONTAINERS}:
+                    yield Origin(seen.file, seen.line), seen.sentence
+        elif advice.id == PENDING_OVERWRITE.id:
+            for restore in self.review.restores:
+                for row in restore.changes:
+                    text = f"{row.key} {row.value}: {row.now} becomes {row.then}."
+                    yield Origin(restore.live), text
+        elif advice.id == FAILOVER_CHANGE.id:
+            for move in self.review.failovers:
+                for change in move.changes:
+                    text = f"When {move.group} moves to {move.target}, {change_sentence(change)}."
+                    yield self._somewhere(), text
+
+    def _unknown_move(self, move: Failover) -> Object:
+        known = fingerprint_of(NOT_KNOWN, *map(fold, (move.group, move.source, move.target)))
+        message = f"{failover_text(move)}.", f"{some(move.unknown)}."
+        place = self._at(self._somewhere(), move.group)
+        return self._result(NOT_KNOWN, "note", message, [place], known)
 
     def _undecided(self, one: UndecidedPair) -> Object:
         names = [root.resource for root in one.roots]
@@ -209,7 +244,12 @@ def _artifact(file: str, root: Path) -> Object:
 
 def _text(*sentences: str) -> Object:
     """A message in which nothing from a file is a link."""
-    return {"text": " ".join(map(shortened, sentences)).replace("](", "] (")}
+    return {"text": _literal(" ".join(map(shortened, sentences)).replace("](", "] ("))}
+
+
+def _literal(text: str) -> str:
+    """Double the braces of a message string; single ones are placeholders (SARIF 3.11.5)."""
+    return text.replace("{", "{{").replace("}", "}}")
 
 
 def _rules(review: ReviewDocument) -> Iterator[Object]:
@@ -229,10 +269,11 @@ def _rules(review: ReviewDocument) -> Iterator[Object]:
 
 
 def _rule(level: str, name: str, title: str, sentence: str, more: str, precision: str) -> Object:
+    sentence, more = _literal(sentence), _literal(more)
     return {
         "id": name,
         "name": title,
-        "shortDescription": {"text": title},
+        "shortDescription": {"text": _literal(title)},
         "fullDescription": {"text": sentence},
         "help": {"text": f"{sentence} {more}", "markdown": f"> {sentence}\n\n{more}"},
         "defaultConfiguration": {"level": level},

@@ -5,11 +5,19 @@ from dataclasses import dataclass
 from pathlib import PurePath
 from typing import Final, Literal
 
-from clusckpt.design.review.sentences import WHEN, counted, not_known_names
+from clusckpt.design.review.evidence import alerts
+from clusckpt.design.review.sentences import (
+    NO_COLLISION,
+    WHEN,
+    alternatives,
+    change_sentence,
+    counted,
+    not_known_names,
+)
 from clusckpt.pages.sentences import shortened
 from clusckpt_spec.formats.review import SEVERITIES, Finding, ReviewDocument, Severity
 
-Verdict = Severity | Literal["undecided", "accepted", "holds"]
+Verdict = Severity | Literal["warning", "undecided", "accepted", "holds"]
 """The worst severity of all findings that nobody accepted, or what is so without any."""
 
 SYMBOLS: Final[dict[Verdict, str]] = {
@@ -17,6 +25,7 @@ SYMBOLS: Final[dict[Verdict, str]] = {
     "one-failure": "▲",
     "two-failures": "△",
     "owner-change": "◇",
+    "warning": "!",
     "undecided": "?",
     "accepted": "◐",
     "holds": "✔",
@@ -28,8 +37,8 @@ MOST_NAMES: Final = 4
 
 _WITHOUT_FINDING: Final[dict[Verdict, str]] = {
     "undecided": "Not proved: the files do not say enough",
-    "accepted": "This design can lose data only in ways that are accepted",
-    "holds": "No resource can overwrite the data of another",
+    "accepted": "Every key collision is accepted",
+    "holds": NO_COLLISION,
 }
 
 
@@ -51,11 +60,17 @@ def summary_of(review: ReviewDocument) -> Summary:
     """The summary of a review.
 
     >>> summary_of(ReviewDocument("clusckpt-review/1", "C", ("c.yaml",), "mscs-page", 0)).headline
-    'No resource can overwrite the data of another'
+    'No key collision'
     """
     new = open_findings(review)
     verdict = _verdict(review, new)
     headline = _WITHOUT_FINDING.get(verdict) or f"This design {WHEN[new[0].severity]}"
+    if warnings := alerts(review):
+        joint = ", but" if verdict in {"holds", "accepted"} else ";"
+        headline = f"{headline}{joint} {alternatives(warnings, 'and')}"
+        verdict = verdict if new and verdict != "owner-change" else "warning"
+    elif verdict in {"holds", "accepted"} and any(move.unknown for move in review.failovers):
+        verdict, headline = "undecided", f"{headline}, but the effect of a failover is unknown"
     return Summary(verdict, headline, tuple(_sentences(review, new)))
 
 
@@ -84,11 +99,17 @@ def _sentences(review: ReviewDocument, new: tuple[Finding, ...]) -> Iterator[str
     found = {name for one in new for name in one.resources}
     if free := sum(name not in found for name in review.free):
         told = counted(free, "other resource" if new else "resource")
-        yield f"{told} {'is' if free == 1 else 'are'} proved to keep all data."
+        yield f"{told} {'is' if free == 1 else 'are'} proved to have no key collision."
 
 
 def _beside(review: ReviewDocument) -> Iterator[str]:
     """What exports of a running cluster add, and what is left open."""
+    changing = [move for move in review.failovers if move.changes]
+    for move in changing[:1]:
+        change = shortened(change_sentence(move.changes[0]))
+        yield f"When {shortened(move.group)} moves to {shortened(move.target)}, {change}."
+    if unknown := sum(bool(move.unknown) for move in review.failovers):
+        yield f"The effect of {counted(unknown, 'possible move')} is unknown."
     for restore in review.restores:
         if restore.changes:
             of = f" of {shortened(restore.resource)}" if restore.resource else ""

@@ -58,7 +58,7 @@
     const live = map.shared.filter((one) => one.id in failure.live && !one.accepted).length;
     const moves = groups.length ? `Groups go: ${groups.slice(0, 3).join(", ")}${more}.` : "No group moves.";
     const all = map.shared.length === 1 ? "" : ` over ${live} of ${map.shared.length} keys or containers`;
-    told.textContent = `${moves} Then ${live ? `data can be lost${all}` : "no data can be lost"}.`;
+    told.textContent = `${moves} Then ${live ? `data can be lost${all}` : "no resources with a shared key are on one node"}.`;
   };
   const drawing = clusterMap(section.querySelector(".drawing"), map, choose);
 

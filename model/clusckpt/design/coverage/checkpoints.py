@@ -1,0 +1,101 @@
+"""An index of the registry checkpoints of a design, and how complete their lists are."""
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import Generic, TypeVar
+
+from clusckpt.core.names import Folded, FoldedPath, Path, fold, fold_path, parse_path
+from clusckpt.core.registry import canonical
+from clusckpt_spec.formats.cluster import UNKNOWN_GROUP, Cluster, RegistryCheckpoint, Resource
+
+_T = TypeVar("_T")
+
+
+@dataclass(frozen=True, slots=True)
+class ResourceKey:
+    """A canonical registry key that a resource checkpoints or needs."""
+
+    resource: Resource
+    path: Path
+
+    @property
+    def group(self) -> Folded:
+        """The folded name of the resource's group."""
+        return fold(self.resource.group)
+
+
+class KeyIndex(Generic[_T]):
+    """Items by registry key. A lookup costs the depth of the key plus the size of the result."""
+
+    def __init__(self) -> None:
+        """Create an empty index."""
+        self._at: dict[FoldedPath, list[_T]] = {}
+        self._below: dict[FoldedPath, list[_T]] = {}
+
+    def add(self, path: Path, item: _T) -> None:
+        """Store an item under a key."""
+        folded = fold_path(path)
+        self._at.setdefault(folded, []).append(item)
+        for length in range(len(folded)):
+            self._below.setdefault(folded[:length], []).append(item)
+
+    def covering(self, path: Path) -> list[_T]:
+        """Return the items at or above a key, topmost first."""
+        folded = fold_path(path)
+        return [item for end in range(len(folded) + 1) for item in self._at.get(folded[:end], ())]
+
+    def below(self, path: Path) -> list[_T]:
+        """Return the items strictly below a key."""
+        return self._below.get(fold_path(path), [])
+
+    def overlapping(self, path: Path) -> list[_T]:
+        """Return the items at, above or below a key."""
+        return self.covering(path) + self.below(path)
+
+
+def has_known_group(resource: Resource) -> bool:
+    """Return whether some input names the group of a resource."""
+    return not resource.group.startswith(UNKNOWN_GROUP)
+
+
+class Checkpoints:
+    """The registry checkpoints of a cluster."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        """Index the checkpoints."""
+        self.cluster = cluster
+        self.roots = [
+            root
+            for resource in cluster.resources
+            for root in self.keys(resource, resource.registry_checkpoints)
+        ]
+        self.index = KeyIndex[ResourceKey]()
+        for root in self.roots:
+            self.index.add(root.path, root)
+        partial = [r for r in cluster.resources if "registry_checkpoints" in r.not_known]
+        self._partial_groups = {fold(resource.group) for resource in partial}
+        self._any_may_be_partial = "resources" in cluster.not_known or not all(
+            map(has_known_group, partial)
+        )
+
+    def keys(
+        self, resource: Resource, entries: tuple[RegistryCheckpoint, ...]
+    ) -> Iterator[ResourceKey]:
+        """Convert keys as a design writes them to canonical keys."""
+        for entry in entries:
+            path = canonical(parse_path(entry.key), entry.view, platform=self.cluster.platform)
+            yield ResourceKey(resource, path)
+
+    def is_covered(self, key: ResourceKey) -> bool:
+        """Return whether a checkpoint in the resource's own group covers a key."""
+        return any(root.group == key.group for root in self.index.covering(key.path))
+
+    def is_complete(self, key: ResourceKey) -> bool:
+        """Return whether the input shows every checkpoint of a key in the resource's group."""
+        known = has_known_group(key.resource)
+        if self._any_may_be_partial or key.group in self._partial_groups:
+            return False
+        if self._partial_groups and not known:
+            return False
+        others = (root for root in self.index.overlapping(key.path) if root.group != key.group)
+        return all(known and has_known_group(root.resource) for root in others)

@@ -1,0 +1,100 @@
+"""Warnings from evidence about the running cluster: logs, saved checkpoints, registry contents."""
+
+from collections.abc import Iterator, Sequence
+from typing import Final
+
+from clusckpt.core.names import fold
+from clusckpt.design.advice.kind import AdviceText
+from clusckpt.design.coverage.gaps import Gap
+from clusckpt.design.review.inputs import ReviewInput
+from clusckpt.importers.facts import Sighting, SightingKind
+from clusckpt_spec.formats.review import Failover, ReviewDocument
+
+FAILED_RESTORE = AdviceText(
+    id="failed-restore",
+    title="A log shows that a checkpoint could not be restored",
+    reason=(
+        "The resource may be running with the node's old settings. When it goes offline, they can "
+        "be saved over the good copy."
+    ),
+    advice="Export the key on every node before the resource goes offline or moves.",
+    source="events 1024 and 1121; KB174070; KB310327",
+)
+FAILED_SAVE = AdviceText(
+    id="failed-save",
+    title="A log shows that a checkpoint could not be saved",
+    reason="The stored copy may be out of date, and the next online restores it.",
+    advice="Export the key on the owner before the resource goes offline or moves.",
+    source="event 1080; KB897666; KB251284",
+)
+PENDING_OVERWRITE = AdviceText(
+    id="pending-overwrite",
+    title="The next online will overwrite settings on a node",
+    reason="The exported key differs from the saved checkpoint, which replaces the whole key.",
+    advice="Keep the export, and decide which version is correct before the next online.",
+    source='MsCS "Checkpointing"; KB174070',
+)
+FAILOVER_CHANGE = AdviceText(
+    id="failover-change",
+    title="The next failover changes values that an application reads",
+    reason=(
+        "The values differ between nodes. Either no checkpoint of the application's group covers "
+        "them, or another group restores its own copy over them."
+    ),
+    advice="Export the key on every node, and decide which values are correct before a move.",
+    source='MsCS "Checkpointing"; field report, CSS SQL Server engineers',
+)
+
+ALERTS: Final[dict[str, str]] = {
+    FAILED_RESTORE.id: "a restore failed",
+    FAILED_SAVE.id: "a checkpoint could not be saved",
+    PENDING_OVERWRITE.id: "the next online overwrites settings",
+    FAILOVER_CHANGE.id: "the next failover changes settings",
+    Gap.MISSING: "a checkpoint is missing",
+    Gap.SIBLING: "a checkpoint is missing",
+    "uncovered-key": "a checkpoint is missing",
+    Gap.OTHER_GROUP: "a checkpoint is in the wrong group",
+    Gap.VERSIONS: "keys of two versions are checkpointed",
+}
+"""The warnings that belong in the headline, by advice ID, most urgent first."""
+
+
+def alerts(review: ReviewDocument) -> tuple[str, ...]:
+    """Return the headline phrases for the warnings that no baseline accepts."""
+    found = {advice.id for advice in review.advice if advice.accepted is None}
+    return tuple(dict.fromkeys(phrase for name, phrase in ALERTS.items() if name in found))
+
+
+def evidence_warnings(
+    given: ReviewInput, failovers: Sequence[Failover]
+) -> Iterator[tuple[AdviceText, tuple[str, ...]]]:
+    """Yield each warning with its places. Places contain no times or file names."""
+    sightings = [sighting for facts in given.facts for sighting in facts.sightings]
+    places = {
+        FAILED_RESTORE: [_place(s) for s in sightings if s.kind is SightingKind.NOT_RESTORED],
+        FAILED_SAVE: [_place(s) for s in sightings if s.kind is SightingKind.NOT_SAVED],
+        PENDING_OVERWRITE: [*_pending_overwrites(given)],
+        FAILOVER_CHANGE: [
+            f"{change.resource}: {change.key}{change.value and ', value '}{change.value}"
+            for move in failovers
+            for change in move.changes
+        ],
+    }
+    for advice, found in places.items():
+        if found:
+            yield advice, tuple(dict.fromkeys(found))
+
+
+def _place(sighting: Sighting) -> str:
+    node = f" on {sighting.node}" if sighting.node else ""
+    return f"{sighting.resource or 'a resource'}: {sighting.about or 'a checkpoint'}{node}"
+
+
+def _pending_overwrites(given: ReviewInput) -> Iterator[str]:
+    """Yield the restores that change something, except on passive nodes, which are often stale."""
+    owners = {fold(group.name): group.owner for group in given.cluster.groups}
+    hosts = {fold(r.name): owners.get(fold(r.group)) for r in given.cluster.resources}
+    for restore in given.restores:
+        owner, node = hosts.get(fold(restore.resource)), given.node_of_file.get(restore.live)
+        if restore.changes and not (owner and node and fold(owner) != fold(node)):
+            yield f"{restore.resource or 'a resource'}: {restore.key or 'a saved checkpoint'}"

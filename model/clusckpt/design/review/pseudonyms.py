@@ -1,0 +1,121 @@
+"""A review input with pseudonyms for all names, and without the contents of registry values."""
+
+from dataclasses import replace
+from typing import Final
+
+from msgspec import structs
+
+from clusckpt.core.names import SEPARATOR, Path, fold, fold_path, join_path, parse_path
+from clusckpt.core.registry import ALTERNATE, RegistryKey, Value, canonical
+from clusckpt.core.registry.views import CURRENT_CONTROL_SET
+from clusckpt.design.coverage.sql_server import PRODUCT_KEY, SETTINGS, instance_key
+from clusckpt.design.review.inputs import WITHOUT_FILE, ReviewInput, design_of
+from clusckpt.files.stand_ins import StandIns
+from clusckpt.importers.facts import NodeRegistry, Sighting
+from clusckpt.importers.hives.contents import GrowingKey, grown
+from clusckpt.importers.product import facts_of_cluster
+from clusckpt_spec.formats.cluster import Cluster
+from clusckpt_spec.formats.review import Overwritten, Restore
+
+_NO_CONTENT: Final = frozenset({"no such key", "no such value", "there", "created", "deleted"})
+
+
+def with_stand_ins(given: ReviewInput, stand_ins: StandIns) -> ReviewInput:
+    """Return the same design and evidence with pseudonyms. File names and texts are left out."""
+    facts = facts_of_cluster(stand_ins.cluster(given.exported()))
+    hide = _Pseudonyms(stand_ins, given.cluster)
+    sightings = tuple(hide.sighting(seen) for each in given.facts for seen in each.sightings)
+    return replace(
+        design_of({WITHOUT_FILE: replace(facts, sightings=sightings)}),
+        registries=tuple(map(hide.registry, given.registries)),
+        restores=tuple(map(hide.restore, given.restores)),
+        node_of_file={
+            hide.file(restore.live): stand_ins.node(given.node_of_file[restore.live])
+            for restore in given.restores
+            if restore.live in given.node_of_file
+        },
+    )
+
+
+class _Pseudonyms:
+    """Replaces names with pseudonyms, and contents with numbers that preserve equality."""
+
+    def __init__(self, stand_ins: StandIns, cluster: Cluster) -> None:
+        self.stand_ins = stand_ins
+        self.design_levels = {
+            *fold_path((*PRODUCT_KEY, SETTINGS, ALTERNATE, CURRENT_CONTROL_SET))
+        } | {
+            fold(level)
+            for resource in cluster.resources
+            for entry in (*resource.registry_checkpoints, *resource.required_keys)
+            for level in parse_path(entry.key)
+        }
+        self.files: dict[str, str] = {}
+        self.numbers: dict[bytes, int] = {}
+
+    def file(self, path: str) -> str:
+        return self.files.setdefault(path, f"export {len(self.files) + 1}")
+
+    def sighting(self, seen: Sighting) -> Sighting:
+        return replace(
+            seen,
+            line=None,
+            node=self.stand_ins.node(seen.node),
+            resource=self.stand_ins.of("resources", seen.resource),
+            about=self.stand_ins.checkpoint(seen.about),
+        )
+
+    def restore(self, restore: Restore) -> Restore:
+        changes = tuple(
+            Overwritten(
+                join_path(self._path(tuple(change.key.split(SEPARATOR)))),
+                self.stand_ins.of("values", change.value),
+                *(t if t in _NO_CONTENT else "hidden value" for t in (change.now, change.then)),
+            )
+            for change in restore.changes
+        )
+        return structs.replace(
+            restore,
+            resource=self.stand_ins.of("resources", restore.resource),
+            key=self.stand_ins.key(restore.key),
+            live=self.file(restore.live),
+            changes=changes,
+        )
+
+    def registry(self, registry: NodeRegistry) -> NodeRegistry:
+        return NodeRegistry(
+            self.stand_ins.node(registry.node),
+            tuple((self._path(key), tree and self._tree(key, tree)) for key, tree in registry.keys),
+            tuple(map(self._path, registry.unreadable)),
+            hash_run=f"hidden {registry.hash_run}",
+            error=registry.error and "the collector reported an error",
+        )
+
+    def _path(self, path: Path) -> Path:
+        """Hide a key. Subkeys of Microsoft's keys can be named after servers or databases."""
+        path = canonical(path)
+        instance = instance_key(path)
+        levels = self.stand_ins.key(join_path(path)).split(SEPARATOR)
+        return tuple(
+            level
+            if level != name
+            or fold(name) in self.design_levels
+            or (instance and depth <= len(instance.path))
+            else self.stand_ins.of("keys", name)
+            for depth, (name, level) in enumerate(zip(path, levels, strict=False), 1)
+        )
+
+    def _tree(self, path: Path, tree: RegistryKey) -> RegistryKey:
+        top = GrowingKey("")
+        pending = [(path, tree, top)]
+        for where, key, copy in pending:
+            for _, value in sorted(key.values.items()):
+                name = self.stand_ins.of("values", value.name)
+                number = self.numbers.setdefault(value.content, len(self.numbers) + 1)
+                copy.values[fold(name)] = Value(name, value.type, number.to_bytes(4, "big"))
+            for folded in sorted(key.subkeys):
+                name, subkey = key.subkeys[folded]
+                hidden = GrowingKey(self._path((*where, name))[-1])
+                copy.subkeys[fold(hidden.name)] = hidden
+                pending.append(((*where, name), subkey, hidden))
+        return grown(top)
