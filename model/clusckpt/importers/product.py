@@ -46,7 +46,9 @@ def facts_of_cluster(cluster: Cluster) -> Facts:
 
 
 def _group(group: Group) -> GroupFacts:
-    return GroupFacts(group.name, owner=group.owner, preferred_owners=group.preferred_owners)
+    return GroupFacts(
+        group.name, owner=group.owner, preferred_owners=group.preferred_owners or None
+    )
 
 
 def _resource(resource: Resource) -> ResourceFacts:
@@ -57,7 +59,8 @@ def _resource(resource: Resource) -> ResourceFacts:
         group=resource.group,
         possible_owners=resource.possible_owners,
         owners_known="possible_owners" not in resource.not_known,
-        dependencies=resource.dependencies,
+        # Left out, they must not contradict an export that is reviewed beside the design.
+        dependencies=resource.dependencies or None,
         registry_checkpoints=resource.registry_checkpoints,
         crypto_checkpoints=resource.crypto_checkpoints,
         views_known="view" not in resource.not_known,

@@ -148,7 +148,8 @@ def test_a_key_that_nobody_needs_is_mentioned(files):
     )
 
     assert (review.advice, review.failovers) == ((), ())
-    assert f"No resource is known to need {ACME}" in review.assumptions[0]
+    assert f"No resource is known to need {ACME}" in review.assumptions[1]
+    assert "N1.reg is from N1, N2.reg is from N2" in review.assumptions[0]
 
 
 def test_a_file_without_a_node_name_is_reported(files):

@@ -199,3 +199,14 @@ def test_an_invalid_declared_key_is_refused():
     """Declared keys are validated like checkpoints."""
     with pytest.raises(UnusableInput, match="leading backslash"):
         clusckpt.review(cluster(resource("App", "G", needs=[rf"\{ACME}"])))
+
+
+def test_declared_keys_beside_an_export(tmp_path):
+    """A small design adds required keys to a resource of the collector's export."""
+    design = tmp_path / "required.json"
+    agent = resource("SQL Server Agent (A)", "SQL Server (A)", needs=[ACME])
+    design.write_text(dump_cluster(cluster(agent, nodes=("NODE1", "NODE2"))), encoding="utf-8")
+    review = clusckpt.review(cases.HEALTHY, design)
+
+    assert review.unreadable == ()
+    assert [advice.places for advice in review.advice] == [(f"SQL Server Agent (A): {ACME}",)]

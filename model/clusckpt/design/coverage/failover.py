@@ -106,6 +106,9 @@ class _Simulation:
         self.keys_of: dict[Folded, list[ResourceKey]] = defaultdict(list)
         for key in (*needed, *checkpoints.roots):
             self.keys_of[key.group].append(key)
+        self.roots_of: dict[Folded, KeyIndex[ResourceKey]] = defaultdict(KeyIndex)
+        for root in checkpoints.roots:
+            self.roots_of[root.group].add(root.path, root)
         self.readers = KeyIndex[ResourceKey]()
         for group, keys in self.keys_of.items():
             self.keys_of[group] = _topmost_keys(keys)
@@ -182,8 +185,7 @@ class _Simulation:
 
     def _roots(self, group: Folded, path: Path) -> list[Path]:
         """Return the group's roots that overlap a key. Copies of nested roots agree."""
-        roots = [root for root in self.checkpoints.index.overlapping(path) if root.group == group]
-        return [root.path for root in _topmost_keys(roots)]
+        return [root.path for root in _topmost_keys(self.roots_of[group].overlapping(path))]
 
     def _scopes(self, key: ResourceKey, *nodes: str) -> tuple[list[Path], list[str]]:
         """Return the parts of a key that both nodes show, and why other parts are unknown."""

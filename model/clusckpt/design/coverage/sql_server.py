@@ -73,7 +73,10 @@ def may_be_instance(resource: Resource) -> bool:
 
 @dataclass(frozen=True, slots=True)
 class Instance:
-    """An instance with the checkpoints of its keys, in whichever group they are."""
+    """An instance with the checkpoints of its keys, in whichever group they are.
+
+    `has_agent` is false if the design has SQL Server Agent resources, but none in this group.
+    """
 
     resource: Resource
     id: str
@@ -110,7 +113,11 @@ class SqlServer:
         self.instances = [
             instance
             for resource in found
-            if (instance := self._instance(resource, has_agent=fold(resource.group) in agents))
+            if (
+                instance := self._instance(
+                    resource, has_agent=not agents or fold(resource.group) in agents
+                )
+            )
         ]
         self._subkeys: dict[tuple[int, ...], dict[FoldedPath, Path]] = defaultdict(dict)
         for instance in self.instances:

@@ -24,6 +24,7 @@ from clusckpt.design.review.findings import Finding, FoundAdvice, find_advice, f
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.design.review.merging import Unreadable
 from clusckpt.design.review.not_known import ASSUMPTION, find_missing, perhaps_in_32bit_view
+from clusckpt.design.review.sentences import some
 from clusckpt.design.review.terms import Terms
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.key_checks import KnownNames
@@ -186,6 +187,11 @@ def _assumptions(given: ReviewInput, analysis: Analysis) -> Iterator[str]:
         yield from facts.assumed
     if given.listed:
         yield ASSUMPTION
+    if given.node_of_file:
+        files = [
+            f"{PurePath(path).name} is from {node}" for path, node in given.node_of_file.items()
+        ]
+        yield f"By the names of the files and their folders, {some(files)}."
     if groups := unknown_ways(given.cluster, analysis):
         yield f"No file says where {listed(groups)} can go: failures are not told."
     concerned = {
