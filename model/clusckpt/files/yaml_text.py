@@ -27,6 +27,8 @@ VALUE_LIMIT = 1_000_000
 
 _BACKSLASHES = "write each backslash in double quotes twice, or leave the quotes out"
 _QUOTES = "correct the text at that place; put text with special characters in quotes"
+_SPACES = "replace the tabs at the start of the line with spaces"
+_TAB = re.compile(r"[ -]*\t")
 _LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
 _IMPLICIT: dict[str, list[tuple[str, re.Pattern[str]]]] = yaml.SafeLoader.yaml_implicit_resolvers
 _CONSTRUCTOR = yaml.constructor.SafeConstructor()
@@ -60,7 +62,7 @@ def yaml_steps(text: str, path: str) -> Iterator[Step]:
                 raise _too_many(path, line)
             yield from _step(event, path, line)
     except yaml.YAMLError as error:
-        raise _not_yaml(error, path) from error
+        raise _not_yaml(error, text, path) from error
 
 
 def _step(event: yaml.Event, path: str, line: int) -> Iterator[Step]:
@@ -147,11 +149,20 @@ def _too_many(path: str, line: int) -> UnusableInput:
     )
 
 
-def _not_yaml(error: yaml.YAMLError, path: str) -> UnusableInput:
+def _indented_with_tab(text: str, index: int) -> int | None:
+    """Return the number of the line at an index if a tab indents it."""
+    lines = text.split("\n", index + 1)
+    return index + 1 if index < len(lines) and _TAB.match(lines[index]) else None
+
+
+def _not_yaml(error: yaml.YAMLError, text: str, path: str) -> UnusableInput:
     mark = getattr(error, "problem_mark", None)
     reason = getattr(error, "problem", None) or getattr(error, "reason", None) or "unknown reason"
     if "nesting depth" in reason:  # newer releases of PyYAML count as well
         return too_deep(path, 1 if mark is None else mark.line + 1)
+    if mark is not None and (line := _indented_with_tab(text, mark.line)):
+        allowed = "spaces as indentation in YAML"
+        return UnusableInput(path, line, "a tab in the indentation", allowed, _SPACES)
     return UnusableInput(
         path,
         None if mark is None else mark.line + 1,

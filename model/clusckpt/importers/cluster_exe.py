@@ -13,20 +13,18 @@ over.
 
 import re
 from collections.abc import Iterator
-from contextlib import suppress
 from dataclasses import replace
 from typing import NamedTuple
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import CheckpointKind
-from clusckpt.files.errors import UnusableInput
 from clusckpt.files.key_checks import CONTROL_CHARACTER
 from clusckpt.files.wording import quoted
 from clusckpt.importers.facts import Facts, Unread
 from clusckpt.importers.listed import Listed, checkpoint
 from clusckpt.importers.pasted import typed
 from clusckpt.importers.powershell.printed import PRINTED
-from clusckpt.importers.reader import Contents, Reader, Unclear, refuse_if
+from clusckpt.importers.reader import Contents, NothingUsable, Reader, Unclear, refuse_if
 
 _PROMPT = re.compile(r"\s*+(?:PS\b[^>]*+>|[A-Za-z]:\\[^>]*+>|@)?+\s*+")
 _PROGRAM = re.compile(r'(?:"[^"]*\\|[^\s"]*\\)?cluster(?:\.exe)?"?\s', re.IGNORECASE)
@@ -88,10 +86,16 @@ def _read(contents: Contents) -> Facts:
     unread: list[Unread] = []
     cluster = ""
     beside = Facts()
-    with suppress(UnusableInput):  # then no table in it says anything of the cluster
+    try:
         beside = PRINTED.read(contents) if PRINTED.recognises(contents) else beside
+    except NothingUsable as refusal:  # then no table in it says anything of the cluster
+        beside = Facts(unread=refusal.unread)
     shown = any(one.registry_checkpoints or one.crypto_checkpoints for one in beside.resources)
     for command in _commands(contents.text):
+        if len(_ABOUT_CHECKPOINTS.findall(command.text)) == 1:
+            contents.understood.add(command.line)
+        else:
+            contents.understood.discard(command.line)
         if shown and not command.option["change"]:
             continue
         cluster = cluster or command.cluster
@@ -105,7 +109,9 @@ def _read(contents: Contents) -> Facts:
         first = unread[0] if unread else Unread(None, "", "there is no command about checkpoints")
         came = f"nothing that can be used: {first.reason}"
         allowed = "commands of cluster.exe that add checkpoints"
-        raise UnusableInput(contents.path, first.line, came, allowed, _INSTEAD)
+        nothing = NothingUsable(contents.path, first.line, came, allowed, _INSTEAD)
+        nothing.unread = (*beside.unread, *unread)
+        raise nothing
     listed = tuple(one.facts() for one in resources.values())
     return replace(
         beside,
@@ -140,4 +146,4 @@ def _carry_out(command: _Command, resources: dict[Folded, Listed]) -> None:
         change(one)
 
 
-CLUSTER_EXE = Reader("commands of cluster.exe", _recognises, _read)
+CLUSTER_EXE = Reader("commands of cluster.exe", _recognises, _read, by_line=True)

@@ -45,9 +45,9 @@ class Listed:
         """Add a checkpoint unless it is there."""
         self._checkpoints.setdefault(_identity(checkpoint), checkpoint)
 
-    def remove(self, checkpoint: Checkpoint) -> None:
-        """Remove a checkpoint if it is there."""
-        self._checkpoints.pop(_identity(checkpoint), None)
+    def remove(self, checkpoint: Checkpoint) -> bool:
+        """Remove a checkpoint, and return whether it was there."""
+        return self._checkpoints.pop(_identity(checkpoint), None) is not None
 
     def keep(self, checkpoints: Iterable[Checkpoint], kinds: Kinds) -> None:
         """Of these kinds of checkpoints, keep only some."""

@@ -18,6 +18,11 @@ _QUOTES = dict.fromkeys(range(0x2018, 0x201C), "'") | dict.fromkeys(range(0x201C
 _DASH = re.compile(r"(?<!\S)[\u2013-\u2015]")
 """A dash before an option; one inside a name belongs to it."""
 
+PROMPT = re.compile(
+    r"(?:(?:\[[^\]]*\]: ?)?PS(?: [A-Za-z][\w.\\]*:[^>]*)?|[A-Za-z]:\\[^<>|\"]*)>++(?P<command>.*)"
+)
+"""What stands before a command in a console."""
+
 _STRUCTURED = ("{", "[", "<")
 """What JSON and XML begin with; nothing in them is a mark of mail or Markdown."""
 _PROMPT = re.compile(r"(?:\[[^\]]*\]: ?)?PS\b[^>]*>")

@@ -1,22 +1,27 @@
 """What a reader is, and how it says what it does not take."""
 
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cached_property
 from typing import BinaryIO
 
+from clusckpt.files.errors import UnusableInput
 from clusckpt.files.source_text import decoded_text
 from clusckpt.files.sources import Fault
-from clusckpt.importers.facts import Facts
+from clusckpt.importers.facts import Facts, Unread
 from clusckpt.importers.pasted import plain, unwrapped
 
 
 @dataclass(frozen=True)
 class Contents:
-    """What stands in a file, named by `path` in messages."""
+    """What stands in a file, named by `path` in messages.
+
+    A reader that works `by_line` adds the number of each line that it uses to `understood`.
+    """
 
     path: str
     raw: bytes
+    understood: set[int] = field(default_factory=set, compare=False, repr=False)
 
     @cached_property
     def written(self) -> str:
@@ -47,6 +52,9 @@ class Reader:
 
     `stream` is there for formats whose files may be larger than memory: it reads an open file, of
     the path that messages name. Such a reader recognises its format by the beginning alone.
+
+    A reader works `by_line` if it skips text. The backstop then checks every line that is not in
+    `Contents.understood`.
     """
 
     name: str
@@ -54,6 +62,13 @@ class Reader:
     read: Callable[[Contents], Facts]
     binary: bool = False
     stream: Callable[[BinaryIO, str], Facts] | None = None
+    by_line: bool = False
+
+
+class NothingUsable(UnusableInput):
+    """A text has no usable object; `unread` is what could not be read in it."""
+
+    unread: tuple[Unread, ...] = ()
 
 
 class Unclear(Exception):

@@ -1,6 +1,7 @@
 """Reading any file that people have of a cluster: the first reader that recognises its contents."""
 
 from collections.abc import Iterable
+from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
@@ -8,7 +9,9 @@ from clusckpt.files.conversion import DESCRIPTION
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.source_text import opened, read_source
 from clusckpt.importers import hives, logs, powershell
+from clusckpt.importers.backstop import with_overlooked_lines
 from clusckpt.importers.cluster_exe import CLUSTER_EXE
+from clusckpt.importers.console import CONSOLE
 from clusckpt.importers.facts import Facts
 from clusckpt.importers.product import CLUSTER
 from clusckpt.importers.reader import Contents, Reader
@@ -17,8 +20,12 @@ EVERY_READER: Final[tuple[Reader, ...]] = (
     CLUSTER,
     *hives.READERS,
     *logs.READERS,
+    powershell.JSON,
+    CONSOLE,
     CLUSTER_EXE,
-    *powershell.READERS,
+    powershell.CLIXML,
+    powershell.CSV,
+    powershell.PRINTED,
 )
 
 
@@ -55,6 +62,21 @@ def facts_of(contents: Contents, readers: Iterable[Reader] = EVERY_READER) -> Fa
     reader = _by_beginning(contents.path, contents.raw[:HEAD], readers)
     reader = reader or _recognising(contents, readers)
     if reader is None:
+        return _only_mentions(contents, readers)
+    facts = reader.read(contents)
+    if reader.by_line:
+        return with_overlooked_lines(facts, contents.text, contents.understood)
+    return facts
+
+
+def _only_mentions(contents: Contents, readers: Iterable[Reader]) -> Facts:
+    """Report the lines of a text in no known format that mention checkpoints, or refuse it.
+
+    Each of them blocks a clean verdict: the file was given for something that was not read.
+    """
+    structured = contents.text.lstrip().startswith(("{", "<"))
+    unread = () if structured else with_overlooked_lines(Facts(), contents.text, ()).unread
+    if not unread:
         raise UnusableInput(
             contents.path,
             None,
@@ -62,7 +84,7 @@ def facts_of(contents: Contents, readers: Iterable[Reader] = EVERY_READER) -> Fa
             readable(readers),
             f"name a file in one of these formats; {DESCRIPTION}",
         )
-    return reader.read(contents)
+    return Facts(unread=tuple(replace(line, decides=True) for line in unread))
 
 
 def readable(readers: Iterable[Reader] = EVERY_READER) -> str:

@@ -13,6 +13,8 @@ from clusckpt.importers.reader import Unclear
         ("([Cluster IP Address])", ("Cluster IP Address",)),
         ("[A] and [B (1)]", ("A", "B (1)")),
         ("(([A]) or ([B])) AND ([A])", ("A", "B")),
+        ("([Billing service [2]])", ("Billing service [2]",)),
+        ("([[x] and y]) or ([Disk (1]) and [A [b [c]]]", ("[x] and y", "Disk (1", "A [b [c]]")),
     ],
 )
 def test_names(expression: str, names: tuple[str, ...]) -> None:
@@ -22,9 +24,9 @@ def test_names(expression: str, names: tuple[str, ...]) -> None:
 
 @pytest.mark.parametrize(
     "expression",
-    ["A", "[A", "[A] [B]", "[A] and", "([A]", "[A[1]]", "[]", "[A] xor [B]", "([A] and " * 10_000],
+    ["A", "[A", "[A] [B]", "[A] and", "([A]", "[A[1]", "[]", "[A] xor [B]", "([A] and " * 10_000],
 )
 def test_no_expression(expression: str) -> None:
-    """A name with brackets, a cut expression and other text are refused."""
+    """A bracket without its pair, a cut expression and other text are refused."""
     with pytest.raises(Unclear, match="the DependencyExpression cannot be read: "):
         named_in(expression)

@@ -425,7 +425,8 @@ def test_nothing_to_use() -> None:
         '"ressource", "name"; allowed: the output of Get-ClusterNode, Get-ClusterGroup, '
         "Get-ClusterResource, Get-ClusterOwnerNode, Get-ClusterResourceDependency or "
         "Get-ClusterCheckpoint; next: save what the cmdlets give with ConvertTo-Json, or print it "
-        "like this: Get-ClusterCheckpoint | Format-Table -AutoSize | Out-String -Width 4096"
+        "like this: Get-ClusterCheckpoint | Format-Table Resource, Name, Type, Key -AutoSize "
+        "| Out-String -Width 4096"
     )
 
 

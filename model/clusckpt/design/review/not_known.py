@@ -19,6 +19,7 @@ from clusckpt.design.collisions.conflicts import has_whole_lists
 from clusckpt.design.collisions.judge import PROVIDER_LEFT_OUT
 from clusckpt.design.collisions.meetings import compared_root
 from clusckpt.design.review.inputs import ReviewInput
+from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS, PRINT_WHOLE
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
 from clusckpt_spec.formats.review import NotKnown
 
@@ -81,10 +82,8 @@ def _resource_in_32bit_view(resource: Resource, given: ReviewInput) -> Resource:
     return msgspec.structs.replace(resource, registry_checkpoints=entries)
 
 
-_PRINTED: Final = "Format-Table -AutoSize | Out-String -Width 4096"
-LIST_CHECKPOINTS: Final = f"Get-ClusterCheckpoint | {_PRINTED}"
 LIST_OWNERS: Final = (
-    f"$FormatEnumerationLimit = -1; Get-ClusterResource | Get-ClusterOwnerNode | {_PRINTED}"
+    f"$FormatEnumerationLimit = -1; Get-ClusterResource | Get-ClusterOwnerNode | {PRINT_WHOLE}"
 )
 EXPORT_DATABASE: Final = r"reg.exe export HKLM\Cluster cluster.reg"
 
@@ -111,4 +110,9 @@ def deciding_command(given: ReviewInput, pair: Undecided) -> str:
 def _command(given: ReviewInput, cmdlet: str) -> str:
     """A cmdlet; what does the same on an older Windows if no file shows that there are cmdlets."""
     older = given.facts and all(facts.platform is None for facts in given.facts)
-    return EXPORT_DATABASE if older else cmdlet
+    # An export of the database that is already there did not help.
+    exported = any(
+        facts.every_resource and any(resource.id for resource in facts.resources)
+        for facts in given.facts
+    )
+    return EXPORT_DATABASE if older and not exported else cmdlet

@@ -8,9 +8,10 @@ only be seen from where it lies: `{GUID}\00000001.CPT` in the quorum folder and 
 """
 
 import re
+from collections.abc import Collection, Container
 from dataclasses import replace
 
-from clusckpt.core.names import Path, fold, fold_path, join_path, lies_under
+from clusckpt.core.names import Folded, Path, fold, fold_path, join_path, lies_under
 from clusckpt.core.registry import EMPTY_KEY, RegistryKey, find
 from clusckpt.importers.facts import ExportedKey, Facts, Unread
 from clusckpt.importers.hives.database import database_facts, is_database
@@ -19,7 +20,7 @@ from clusckpt.importers.hives.hive_file import SIGNATURE
 from clusckpt.importers.hives.reg_text import RegText, begins_as_reg, read_reg
 from clusckpt.importers.reader import Contents, Reader
 
-__all__ = ["READERS"]
+__all__ = ["READERS", "registry_facts"]
 
 
 _MACHINE = "HKEY_LOCAL_MACHINE"
@@ -50,18 +51,24 @@ def _begins_as_reg(contents: Contents) -> bool:
 
 def _read_reg(contents: Contents) -> Facts:
     found = read_reg(contents.raw, contents.path)
+    return registry_facts(found, contents.path, found.exported)
+
+
+def registry_facts(found: RegText, file: str, complete: Collection[Path]) -> Facts:
+    """Return what the keys in a file say; it has everything below those that are `complete`."""
+    roots = set() if found.unread else set(map(fold_path, complete))
     database = _database_in(found)
     facts = Facts()
     if database is not None:
         tree = _key(found, database)
-        facts = database_facts(tree, whole=is_database(tree) and _has_all(found, database))
+        facts = database_facts(tree, whole=is_database(tree) and _is_below(database, roots))
     keys, unread = [], [*found.unread, *facts.unread]
     for path in found.exported:
         if database is not None and lies_under(fold_path(database), fold_path(path)):
             continue
         if fold(path[0]) == _MACHINE:
-            key = ExportedKey(_key(found, path), path[1:], file=contents.path)
-            keys.append(replace(key, whole=not found.unread))
+            whole = _is_below(path, roots)
+            keys.append(ExportedKey(_key(found, path), path[1:], whole=whole, file=file))
         else:
             reason = f"only keys of {_MACHINE} are checkpointed"
             unread.append(Unread(None, join_path(path), reason))
@@ -75,10 +82,9 @@ def _database_in(found: RegText) -> Path | None:
     return next((path for path in found.exported if is_database(_key(found, path))), None)
 
 
-def _has_all(found: RegText, key: Path) -> bool:
-    """Whether a file has everything below a key, and all of it could be read."""
-    above = (lies_under(fold_path(one), fold_path(key)) for one in found.exported)
-    return any(above) and not found.unread
+def _is_below(key: Path, roots: Container[tuple[Folded, ...]]) -> bool:
+    folded = fold_path(key)
+    return any(folded[:length] in roots for length in range(1, len(folded) + 1))
 
 
 def _key(found: RegText, path: Path) -> RegistryKey:

@@ -2,13 +2,14 @@
 
 from __future__ import annotations
 
+from collections.abc import Container, Iterable
 from dataclasses import dataclass, field
 from typing import Literal
 
 from rpds import HashTrieMap
 
 from clusckpt.core.buffers import MalformedList, decoded
-from clusckpt.core.names import Folded
+from clusckpt.core.names import Folded, Path, fold
 from clusckpt.core.registry import EMPTY_KEY, RegistryKey, Value
 from clusckpt.files.wording import listed, quoted
 from clusckpt_spec.formats.values import RegistryType
@@ -118,11 +119,32 @@ class GrowingKey:
     subkeys: dict[Folded, GrowingKey] = field(default_factory=dict)
     finished: RegistryKey = EMPTY_KEY
 
+    def opened(self, path: Iterable[str]) -> GrowingKey:
+        """Return the key at a path below this one, creating what is missing."""
+        key = self
+        for component in path:
+            folded = fold(component)
+            if folded not in key.subkeys:
+                key.subkeys[folded] = GrowingKey(component)
+            key = key.subkeys[folded]
+        return key
+
+    def topmost(self, listed: Container[GrowingKey]) -> tuple[Path, ...]:
+        """Return the paths of the listed keys that have no listed key above them."""
+        found = []
+        pending: list[tuple[Path, GrowingKey]] = [((), self)]
+        while pending:
+            path, key = pending.pop()
+            if key in listed:
+                found.append(path)
+            else:
+                pending.extend(((*path, below.name), below) for below in key.subkeys.values())
+        return tuple(found)
+
 
 def grown(top: GrowingKey) -> RegistryKey:
     """The finished tree of a key with all below it.
 
-    >>> from clusckpt.core.names import fold
     >>> top = GrowingKey("", subkeys={fold("Software"): GrowingKey("Software")})
     >>> grown(top).subkeys[fold("software")]
     ('Software', RegistryKey(values=HashTrieMap({}), subkeys=HashTrieMap({})))

@@ -13,19 +13,30 @@ from collections.abc import Callable, Iterator
 from dataclasses import dataclass, field
 
 from clusckpt.core.names import Folded, Path, fold, join_path
-from clusckpt.core.registry import EMPTY_KEY, RegistryKey, find
+from clusckpt.core.registry import EMPTY_KEY, RegistryKey, Value, find
 from clusckpt.core.state import CheckpointKind
 from clusckpt.files.key_checks import crypto_fault, key_fault
 from clusckpt.files.sources import Fault
 from clusckpt.files.wording import cut, quoted
+from clusckpt.importers.backstop import (
+    mentions_checkpoint,
+    names_checkpoint_subject,
+    without_complete_lists,
+)
 from clusckpt.importers.facts import EVERY_KIND, NO_KIND, Facts, GroupFacts, ResourceFacts, Unread
 from clusckpt.importers.hives.contents import list_of, text_of
 from clusckpt.importers.reader import told
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
+from clusckpt_spec.formats.values import RegistryType
 
 _NODES, _GROUPS, _RESOURCES = "Nodes", "Groups", "Resources"
 _NUMBER = re.compile("[0-9A-Fa-f]{8}")
 """What checkpoints are listed under; whether 10 follows 9 or 0000000A does is not published."""
+_LISTS = frozenset(map(fold, ("RegSync", "CryptoSync")))
+_UNKNOWN_LAYOUT = (
+    "this part of the cluster database may list checkpoints, in a layout that is not published; "
+    "Get-ClusterCheckpoint lists them"
+)
 
 
 def is_database(tree: RegistryKey) -> bool:
@@ -48,15 +59,47 @@ def database_facts(tree: RegistryKey, *, whole: bool) -> Facts:
     nodes = reading.nodes()
     groups = reading.groups()
     resources = tuple(reading.resource(name, key) for name, key in _subkeys(tree, _RESOURCES))
-    return Facts(
+    unknown = [*_unknown_checkpoint_data(tree)]
+    facts = Facts(
         nodes=nodes if whole else None,
         groups=groups,
         resources=resources,
-        unread=tuple(reading.unread),
+        unread=(*reading.unread, *unknown),
         every_group=whole,
         every_resource=whole,
         whole=EVERY_KIND.intersection(*(one.whole for one in resources)) if whole else NO_KIND,
     )
+    return without_complete_lists(facts) if unknown else facts
+
+
+def _unknown_checkpoint_data(tree: RegistryKey) -> Iterator[Unread]:
+    """Report keys and values that are named after checkpoints, and whose layout is not published.
+
+    They leave the lists of this file incomplete; a complete list in another file makes up for it.
+    """
+    pending: list[tuple[Path, RegistryKey]] = [((), tree)]
+    while pending:
+        path, key = pending.pop()
+        if path[:1] and fold(path[0]) == fold("ResourceTypes"):
+            continue
+        if path[2:] and fold(path[0]) == fold(_RESOURCES) and fold(path[2]) in _LISTS:
+            continue
+        if path and mentions_checkpoint(path[-1]) and (key.values or key.subkeys):
+            yield Unread(None, cut(join_path(("Cluster", *path))), _UNKNOWN_LAYOUT, decides=False)
+            continue
+        for value in (key.values[name] for name in sorted(key.values)):
+            if mentions_checkpoint(value.name) and _may_list_checkpoints(value):
+                place = cut(join_path(("Cluster", *path, value.name)))
+                yield Unread(None, place, _UNKNOWN_LAYOUT, decides=False)
+        below = (key.subkeys[name] for name in sorted(key.subkeys, reverse=True))
+        pending += (((*path, name), subkey) for name, subkey in below)
+
+
+def _may_list_checkpoints(value: Value) -> bool:
+    """Whether a value holds more than a number or a folder, as settings of other features do."""
+    texts = list_of(value) or (text_of(value) or "",)
+    is_data = value.type == RegistryType.REG_BINARY and bool(value.content)
+    return is_data or any(map(names_checkpoint_subject, texts))
 
 
 def _subkeys(tree: RegistryKey, name: str) -> Iterator[tuple[str, RegistryKey]]:

@@ -10,7 +10,6 @@ the bytes of text types with one byte a letter: that is held against `net regist
 """
 
 import re
-from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from clusckpt.core.buffers import written_string
@@ -170,7 +169,7 @@ def read_reg(raw: bytes, path: str) -> RegText:
             raise _unusable(path, reading.line, f"more than {MOST_LINES} lines")
         if len(reading.unread) > MOST_UNREAD:
             raise _unusable(path, reading.line, f"more than {MOST_UNREAD} lines that say nothing")
-    exported = tuple(reading.exported())
+    exported = reading.top.topmost(reading.listed)
     if not exported:
         raise _unusable(path, None, "no key that can be read")
     return RegText(grown(reading.top), exported, tuple(reading.unread))
@@ -218,16 +217,6 @@ class _Reading:
                 self.key = None
         self.line += line[0].count("\n")
 
-    def exported(self) -> Iterator[Path]:
-        """The keys that are listed while none above them is."""
-        pending: list[tuple[Path, GrowingKey]] = [((), self.top)]
-        while pending:
-            path, key = pending.pop()
-            if key in self.listed:
-                yield path
-            else:
-                pending.extend(((*path, one.name), one) for one in key.subkeys.values())
-
     def _read(self, line: re.Match[str]) -> None:
         if line["other"] is not None:
             if line["other"].strip() and not line["other"].startswith(";"):
@@ -258,12 +247,7 @@ class _Reading:
         if not bracket or rest.strip() or not all(path) or len(path) > MOST_LEVELS:
             message = f"it is not a key of at most {MOST_LEVELS} levels in brackets"
             raise UnclearValue(message)
-        key = self.top
-        for component in path:
-            folded = fold(component)
-            if folded not in key.subkeys:
-                key.subkeys[folded] = GrowingKey(component)
-            key = key.subkeys[folded]
+        key = self.top.opened(path)
         self.listed.add(key)
         return key
 

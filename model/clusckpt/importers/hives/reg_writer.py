@@ -1,5 +1,6 @@
 """Writes registry trees as `.reg` files of version 5, with lines as long as regedit's."""
 
+import re
 from collections.abc import Iterator
 
 from clusckpt.core.names import SEPARATOR, Path
@@ -9,6 +10,7 @@ from clusckpt_spec.formats.values import RegistryType
 LINE = 80
 CONTINUED = ",\\\r\n  "
 _DWORD_BYTES = 4
+_NOT_IN_QUOTES = re.compile("[\0-\x08\n-\x1f\x85\u2028\u2029\ud800-\udfff]")
 
 
 def reg_file(tree: RegistryKey, path: Path) -> bytes:
@@ -45,11 +47,14 @@ def _wrapped(begun: str, digits: list[str]) -> str:
 
 
 def _text(content: bytes) -> str | None:
-    """The text of a well-formed REG_SZ; None for any other content."""
+    """The text of a REG_SZ that can be written in quotes; None if it must be written as bytes.
+
+    `reg import` reads line by line, and silently drops a value with a line break in its text.
+    """
     if len(content) % 2 or not content.endswith(b"\0\0"):
         return None
     text = content.decode("utf-16-le", "surrogatepass")[:-1]
-    return None if "\0" in text else text
+    return None if _NOT_IN_QUOTES.search(text) else text
 
 
 def _quoted(text: str) -> str:

@@ -15,6 +15,10 @@ succeeded is published: it did if the key was written with status 0 and nothing 
 wrote the log asked Get-ClusterLog for local time. Windows 2000 has no level, and some lines have no
 component. Published excerpts leave out what stands before the level. Sources: Windows 2000 Resource
 Kit, "Interpreting the Cluster Log"; KB897666; KB813554.
+
+Since Windows Server 2016 a log has sections, such as `[=== Resources ===]`, whose layout is not
+published, and entries of event channels, with `[System]` or `[Operational]` before the process.
+Source: the sample logs of zeroch/FailoverDetector.
 """
 
 import re
@@ -25,16 +29,28 @@ from typing import BinaryIO, Final
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.key_checks import spelling_fault
+from clusckpt.importers.backstop import is_title, mentions_checkpoint, names_checkpoint_subject
 from clusckpt.importers.facts import Facts, GroupFacts, ResourceFacts, Sighting, SightingKind
 from clusckpt.importers.logs.damaged_text import LINE_LIMIT, NO_LETTER, as_text, lines_of
-from clusckpt.importers.logs.events import EventFields, begins_entry
+from clusckpt.importers.logs.event_text import (
+    EventFields,
+    begins_entry,
+    is_win_event_output,
+    take_text,
+)
+from clusckpt.importers.logs.messages import messages_in
 from clusckpt.importers.logs.seen import Seen, utc
+from clusckpt.importers.pasted import PROMPT
 from clusckpt.importers.reader import Contents, Reader
 
 _LINE = re.compile(
+    r"[ \t]{0,16}+(?:\[[^\][]{1,100}\] *+(?=[0-9a-fA-F]{1,8}\.))?+"
     r"(?:([0-9a-fA-F]{1,8}\.[0-9a-fA-F]{1,8})::(\d{4}/\d\d/\d\d-\d\d:\d\d:\d\d\.\d{3})(?:\s+|$))?"
     r"(?:(INFO|WARN|ERR|[A-Z]{3,5}(?=\s{1,8}\[))\s+)?(?:\[([^\][]{1,64})\]\s*)?"
 )
+_SECTION = re.compile(r"\s*+\[=== .{1,200} ===\]\s*")
+_CONSOLE = re.compile(r"\s*+(?:-{2,}+ ++--|HKEY_|Resource ++:|(?:Get|Add|Remove)-Cluster)")
+"""Output of other programs, which a transcript or a pasted text may have beside a log."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,8 +103,8 @@ _NO_KEY = re.compile(
 _FILE_NOT_FOUND = 2
 
 
-def take_names(seen: Seen, line: LogLine) -> None:
-    """Take what the failover manager says of a group or a resource."""
+def take_names(seen: Seen, line: LogLine) -> bool:
+    """Take what the failover manager says of a group or a resource; return whether it names one."""
     if named := _NAME.match(line.text):
         what, identifier, name = named.groups()
         if NO_LETTER in name:
@@ -100,6 +116,7 @@ def take_names(seen: Seen, line: LogLine) -> None:
     elif contained := _CONTAINS.match(line.text):
         group, resource = contained.groups()
         seen.name_resource(line.number, ResourceFacts(id=resource, group=group))
+    return named is not None
 
 
 def take_cluster(seen: Seen, line: LogLine) -> None:
@@ -108,12 +125,14 @@ def take_cluster(seen: Seen, line: LogLine) -> None:
         seen.cluster = formed[1]
 
 
-def take_missing_key(seen: Seen, line: LogLine) -> None:
-    """Take a key that the resource of an instance of SQL Server did not find."""
+def take_missing_key(seen: Seen, line: LogLine) -> bool:
+    """Take a key that the resource of SQL Server did not find; return whether there is one."""
     found = _NO_KEY.search(line.text)
     if found and int(found[2]) == _FILE_NOT_FOUND and not spelling_fault(found[1]):
         kind, status = SightingKind.NOT_FOUND, _FILE_NOT_FOUND
         seen.see(Sighting(kind, line.number, line.at, about=found[1], status=status))
+        return True
+    return False
 
 
 MOST_OPEN: Final = 1_000
@@ -148,19 +167,23 @@ class Saves:
     seen: Seen
     _open: dict[str, _Save] = field(default_factory=dict)
 
-    def take(self, line: LogLine) -> None:
-        """Take one line of the components CP and Qfs."""
+    def take(self, line: LogLine) -> bool:
+        """Take one line of the components CP and Qfs, and return whether it is part of a save."""
         if begun := _BEGUN.match(line.text):
             self._end(line.thread)
             if len(self._open) >= MOST_OPEN:
                 self._end(next(iter(self._open)))
             short = replace(line, text=line.text[:_LONGEST_TEXT])
             self._open[line.thread] = _Save(short, begun[1], int(begun[2]))
-        elif line.thread in self._open:
-            if written := _WRITTEN.match(line.text):
-                self._open[line.thread].status = int(written[1])
-            elif line.text.startswith(_FAILED):
-                self._end(line.thread, failed=True)
+        elif line.thread not in self._open:
+            return False
+        elif written := _WRITTEN.match(line.text):
+            self._open[line.thread].status = int(written[1])
+        elif line.text.startswith(_FAILED):
+            self._end(line.thread, failed=True)
+        else:
+            return False
+        return True
 
     def end(self) -> None:
         """Tell what became of every save that is still open at the end of the log."""
@@ -211,7 +234,7 @@ def read_log(stream: BinaryIO, path: str) -> Facts:
         for number, line in lines_of(text):
             reading.take(number, line)
     reading.end()
-    if not reading.entries:
+    if not reading.is_log():
         raise UnusableInput(
             path,
             None,
@@ -222,72 +245,132 @@ def read_log(stream: BinaryIO, path: str) -> Facts:
     return reading.seen.facts()
 
 
+def has_log_lines(text: str) -> bool:
+    """Return whether a text has a line of a cluster log or an event anywhere."""
+    marked = (line for line in text.split("\n") if ":" in line or "===" in line)
+    return any(_is_of_log(line) or is_win_event_output(line) for line in marked) or any(
+        messages_in(text)
+    )
+
+
+def read_log_lines(lines: list[str]) -> tuple[Facts, set[int]]:
+    """Read the log lines and events among other text; return their facts and line numbers."""
+    passed: set[int] = set()
+    reading = _Reading(Seen(passed=passed))
+    for number, line in enumerate(lines, 1):
+        reading.take(number, line)
+    reading.end()
+    return reading.seen.facts(), set(range(1, len(lines) + 1)) - passed
+
+
 @dataclass(slots=True)
 class _Reading:
-    """The entry that is being read, and who listens to entries."""
+    """The lines that are being read: of `_entry` or, if there is none, of text between entries."""
 
     seen: Seen = field(default_factory=Seen)
-    entries: int = 0
+    _entries: int = 0
+    _in_section: bool = False
     _entry: LogLine | None = None
-    _continued: list[str] = field(default_factory=list)
+    _first: int = 0
+    _lines: list[str] = field(default_factory=list)
     _saves: Saves = field(init=False)
     _fields: EventFields = field(init=False)
 
     def __post_init__(self) -> None:
         self._saves, self._fields = Saves(self.seen), EventFields(self.seen)
 
+    def is_log(self) -> bool:
+        """Whether there was an entry or a section."""
+        return self._in_section or self._entries + self._fields.entries > 0
+
     def take(self, number: int, line: str) -> None:
         entry = log_line(number, line)
         if entry is not None:
-            self._end_entry()
-            self._fields.end()
-            self._entry = entry
-            self.entries += 1
+            self._end_all()
+            self._entries += 1
             if len(line) >= LINE_LIMIT:
-                self._refuse_long(number, line)
+                self.seen.refuse(number, line, f"a line of {LINE_LIMIT} characters or more")
+            else:
+                self._entry, self._first, self._lines = entry, number, [line]
+        elif _SECTION.fullmatch(line) or PROMPT.match(line):
+            self._end_all()
+            self._in_section |= _SECTION.fullmatch(line) is not None
+            self.seen.pass_over(number, line)
         elif self._fields.take(number, line):
-            self._end_entry()
-            self.entries += 1
-        elif self._entry is not None and len(self._continued) < MOST_CONTINUED:
-            self._continued.append(line)
-        elif line.strip():
-            self.seen.refuse(number, line, "a line that belongs to no entry of a log")
+            self._end_lines()
+        else:
+            if self._is_full():
+                self._end_lines()
+            self._first = self._first if self._lines else number
+            self._lines.append(line)
 
     def end(self) -> None:
         """Tell what the last entries say."""
-        self._end_entry()
-        self._fields.end()
+        self._end_all()
         self._saves.end()
 
-    def _refuse_long(self, number: int, line: str) -> None:
-        self._entry = None
-        self.seen.refuse(number, line, f"a line of {LINE_LIMIT} characters or more")
+    def _is_full(self) -> bool:
+        """Whether the lines so far must be read; a long text is not cut within a message."""
+        if len(self._lines) <= MOST_CONTINUED:
+            return False
+        at_a_gap = not self._lines[-1].strip() or self._lines[-1].rstrip().endswith("subtree.")
+        return self._entry is not None or at_a_gap or len(self._lines) > 2 * MOST_CONTINUED
 
-    def _end_entry(self) -> None:
-        entry, self._entry = self._entry, None
-        if entry is None:
+    def _end_all(self) -> None:
+        self._end_lines()
+        self._fields.end()
+
+    def _end_lines(self) -> None:
+        entry, lines = self._entry, self._lines
+        if not lines:
             return
-        if self._continued:
-            entry = replace(entry, text="\n".join((entry.text, *self._continued)))
-            self._continued.clear()
+        self._entry, self._lines = None, []
+        if entry is not None and self._take_entry(entry, lines[1:]):
+            self.seen.pass_over_lines(self._first + 1, lines[1:], ())
+            return
+        used = take_text(self.seen, self._first, lines)
+        if entry is not None or self._in_section or self.seen.passed is not None:
+            self.seen.pass_over_lines(self._first, lines, used)
+            return
+        for number, line in enumerate(lines, self._first):
+            if number not in used and line.strip():
+                self._refuse_stray(number, line)
+
+    def _refuse_stray(self, number: int, line: str) -> None:
+        if mentions_checkpoint(line) and not is_title(line):
+            self.seen.pass_over(number, line)
+        else:
+            reason = "a line that belongs to no entry of a log"
+            self.seen.refuse(number, line, reason, decides=names_checkpoint_subject(line))
+
+    def _take_entry(self, entry: LogLine, continued: list[str]) -> bool:
+        """Take an entry of the cluster service, and return whether its first line is understood."""
+        if continued:
+            entry = replace(entry, text="\n".join((entry.text, *continued)))
         if entry.component in {"CP", "Qfs"}:
-            self._saves.take(entry)
-        elif entry.component == "FM":
-            take_names(self.seen, entry)
-        elif entry.component == "INIT":
+            return self._saves.take(entry)
+        if entry.component == "FM":
+            return take_names(self.seen, entry)
+        if entry.component == "INIT":
             take_cluster(self.seen, entry)
         elif "GetRegKeyAccessMask" in entry.text:
-            take_missing_key(self.seen, entry)
+            return take_missing_key(self.seen, entry)
+        return False
+
+
+def _is_of_log(line: str) -> bool:
+    """Whether a line has a time, a section or a label as only logs write them."""
+    entry = log_line(0, line)
+    return begins_entry(line) or bool(_SECTION.fullmatch(line) or (entry and entry.stamp))
 
 
 def _recognises(contents: Contents) -> bool:
-    """Whether a line near the beginning has the time as only cluster logs write it, or a field."""
+    """Whether the beginning is that of a log, without the output of other programs."""
     with as_text(BytesIO(contents.raw[:_HEAD])) as text:
-        for number, line in lines_of(text):
-            entry = log_line(number, line)
-            if begins_entry(line) or (entry is not None and entry.stamp):
-                return True
-    return False
+        lines = [line for _, line in lines_of(text)]
+    is_long = len(contents.raw) >= _HEAD and sum(map(_is_of_log, lines)) > len(lines) // 2
+    mixed = any(PROMPT.match(line) or _CONSOLE.match(line) for line in lines)
+    return any(map(_is_of_log, lines)) and (is_long or not mixed)
 
 
 def _read(contents: Contents) -> Facts:

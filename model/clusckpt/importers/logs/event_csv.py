@@ -87,7 +87,8 @@ def read_event_csv(stream: BinaryIO, path: str) -> Facts:
             entry = None if columns is None else _entry(columns, line, cells)
             if entry is not None:
                 events += 1
-                take_entry(seen, entry)
+                if not take_entry(seen, entry):
+                    seen.pass_over(line, entry.text)
             elif cells:
                 seen.refuse(line, "  ".join(cells), "a row that is no event")
     if not events:

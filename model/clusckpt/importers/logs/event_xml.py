@@ -13,6 +13,7 @@ from typing import BinaryIO, Final, TextIO
 from xml.parsers import expat
 
 from clusckpt.files.errors import UnusableInput
+from clusckpt.importers.backstop import mentions_checkpoint
 from clusckpt.importers.facts import Facts
 from clusckpt.importers.logs.damaged_text import as_text
 from clusckpt.importers.logs.events import ABOUT_CHECKPOINTS, LoggedEntry, take_entry
@@ -47,7 +48,7 @@ def read_event_xml(stream: BinaryIO, path: str) -> Facts:
             number = _NUMBER.search(event)
             if number is None:
                 seen.refuse(line, event, "an event without a number")
-            elif int(number[1]) in ABOUT_CHECKPOINTS:
+            elif int(number[1]) in ABOUT_CHECKPOINTS or mentions_checkpoint(event):
                 _take(seen, line, int(number[1]), event)
     if not events:
         allowed = "what wevtutil qe System /f:xml writes, or the Event Viewer as XML"
@@ -85,7 +86,7 @@ def _take(seen: Seen, line: int, number: int, event: str) -> None:
         return
     text = "".join(parts.texts.get("Message", ()))
     computer, data = (parts.texts.get(name, [""])[0] for name in ("Computer", "Binary"))
-    take_entry(
+    taken = take_entry(
         seen,
         LoggedEntry(
             line,
@@ -98,6 +99,8 @@ def _take(seen: Seen, line: int, number: int, event: str) -> None:
             bytes.fromhex(data) if re.fullmatch("(?:[0-9a-fA-F]{2})*", data) else b"",
         ),
     )
+    if not taken:
+        seen.pass_over(line, text or " ".join(parts.texts.get("Data", ())))
 
 
 @dataclass(slots=True)

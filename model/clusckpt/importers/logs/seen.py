@@ -10,12 +10,14 @@ knows whether it was in April or in May. Such a moment is left out.
 
 import re
 from collections import defaultdict
+from collections.abc import Container, Iterable
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from typing import Final
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.steps.restoring import REGISTRY_RESTORE_FAILED
+from clusckpt.importers.backstop import Backstop, repeated
 from clusckpt.importers.facts import Facts, GroupFacts, ResourceFacts, Sighting, Unread
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
@@ -32,14 +34,21 @@ class _Refused:
 
     line: int
     text: str
+    decides: bool
     times: int = 1
 
 
 @dataclass(slots=True)
 class Seen:
-    """Sightings and names as a reader meets them, and what it could not read."""
+    """Sightings and names as a reader meets them, and what it could not read.
+
+    Text that the reader does not use goes to the backstop. If other readers follow, the numbers of
+    its lines are collected in `passed` instead.
+    """
 
     cluster: str = ""
+    passed: set[int] | None = None
+    _backstop: Backstop = field(default_factory=Backstop)
     _sightings: list[Sighting] = field(default_factory=list)
     _latest: dict[tuple[Folded, ...], int] = field(default_factory=dict)
     _groups: dict[Folded, GroupFacts] = field(default_factory=dict)
@@ -73,12 +82,26 @@ class Seen:
             resource = replace(known, name=name, group=group)
         self._resources[key] = resource
 
-    def refuse(self, line: int, text: str, reason: str) -> None:
+    def pass_over(self, line: int, text: str) -> None:
+        """Take text that was not understood."""
+        if self.passed is None:
+            self._backstop.take(line, text)
+        else:
+            self.passed.add(line)
+
+    def pass_over_lines(self, first: int, lines: Iterable[str], used: Container[int]) -> None:
+        """Take those of some consecutive lines that were not used."""
+        for number, line in enumerate(lines, first):
+            if number not in used:
+                self.pass_over(number, line)
+
+    def refuse(self, line: int, text: str, reason: str, *, decides: bool = True) -> None:
         """Count a line that could not be read; the first for each reason is shown."""
         if reason in self._refused:
             self._refused[reason].times += 1
+            self._refused[reason].decides |= decides
         elif len(self._refused) < _MOST_REASONS:
-            self._refused[reason] = _Refused(line, text[:_LONGEST_TEXT])
+            self._refused[reason] = _Refused(line, text[:_LONGEST_TEXT], decides)
 
     def facts(self) -> Facts:
         """Everything that was said, in the order of the lines.
@@ -87,19 +110,20 @@ class Seen:
         """
         keys: defaultdict[str, dict[Folded, RegistryCheckpoint]] = defaultdict(dict)
         for one in self._sightings:
-            if one.event == REGISTRY_RESTORE_FAILED and one.resource:
+            if one.event == REGISTRY_RESTORE_FAILED and one.resource and one.about:
                 keys[one.resource].setdefault(fold(one.about), RegistryCheckpoint(one.about))
         named = (
             ResourceFacts(name, registry_checkpoints=tuple(known.values()), views_known=False)
             for name, known in keys.items()
         )
-        return Facts(
+        facts = Facts(
             cluster=self.cluster,
             groups=tuple(self._groups.values()),
             resources=(*self._resources.values(), *named),
             unread=tuple(_unread(reason, one) for reason, one in self._refused.items()),
             sightings=tuple(sorted(self._sightings, key=lambda one: one.line or 0)),
         )
+        return self._backstop.added_to(facts)
 
     def _has_room(self, kept: int, line: int | None, *names: str) -> bool:
         """Whether one more entry with these names can be kept; if not, it is told."""
@@ -130,14 +154,13 @@ def _told_of(sighting: Sighting) -> tuple[object, ...]:
 
 
 def _unread(reason: str, refused: _Refused) -> Unread:
-    more = refused.times - 1
-    rest = f", and {more} more {'line' if more == 1 else 'lines'} like it" if more else ""
-    return Unread(refused.line, refused.text, f"{reason}{rest}")
+    return repeated(Unread(refused.line, refused.text, reason, refused.decides), refused.times - 1)
 
 
 _NUMBERS = re.compile(
     r"(\d{1,4})([./-])(\d{1,2})\2(\d{1,4}),? +(\d{1,2}):(\d\d)(?::(\d\d))?(?: ?([AaPp])\.?[Mm]\.?)?"
 )
+_STAMP = re.compile(r"::(\d{4}/\d\d/\d\d-\d\d:\d\d:\d\d\.\d{3})")
 _MONTHS = 12
 _SHORTEST_YEAR = 4
 
@@ -170,6 +193,18 @@ def exported(text: str) -> datetime | None:
         return None if written is None else _local(written)
     except ValueError:
         return None
+
+
+def first_time_in(line: str) -> datetime | None:
+    """Read the first date and time in a line of a log or of an event export.
+
+    >>> print(first_time_in("Error  1/24/2018 11:33:00 PM  1024"))
+    2018-01-24 23:33:00
+    """
+    if stamp := _STAMP.search(line[:_LONGEST_TEXT]):
+        return utc(stamp[1])
+    found = _NUMBERS.search(line[:_LONGEST_TEXT])
+    return exported(found[0]) if found else None
 
 
 def _local(written: re.Match[str]) -> datetime | None:

@@ -11,5 +11,7 @@ from clusckpt.importers.powershell.json_objects import JSON
 from clusckpt.importers.powershell.printed import PRINTED
 from clusckpt.importers.reader import Reader
 
+__all__ = ["CLIXML", "CSV", "JSON", "PRINTED", "READERS"]
+
 READERS: tuple[Reader, ...] = (JSON, CLIXML, CSV, PRINTED)
 """The readers of all forms; `PRINTED` takes any text with a table in it, so it stands last."""

@@ -157,10 +157,10 @@ class Listings:
         for one in checkpoints:
             resource.add(one)
 
-    def remove(self, name: str, checkpoint: Checkpoint) -> None:
-        """Take a checkpoint away that a command removed."""
-        if resource := self._listed.get(fold(name)):
-            resource.remove(checkpoint)
+    def remove(self, name: str, checkpoint: Checkpoint) -> bool:
+        """Take a checkpoint away that a command removed, and return whether it was listed."""
+        resource = self._listed.get(fold(name))
+        return resource is not None and resource.remove(checkpoint)
 
     def lose(self, name: str, kinds: Kinds) -> None:
         """Remember that a checkpoint of one of these kinds could not be read."""

@@ -34,7 +34,9 @@ _BY_WIDTH: Final = {
 widths are the same there is taken for granted: no such output was at hand.
 """
 LISTED: Final = ("resource", "name")
-_CHECKPOINTS = re.compile(r"(?:\w+ )*+(?:check ?points?|registry keys?)")
+_CHECKPOINTS = re.compile(r"[\w ]{0,40}?(?:check ?points?(?: ?names?)?|registry ?keys?)")
+
+_RESOURCE = {"resource", "resourcename", "resource name"}
 
 _END_OF_WORD = re.compile(r"(?<=\S) ")
 _MOST_WAYS = 100
@@ -47,7 +49,7 @@ def properties_of(header: tuple[str, ...], *widths: int) -> tuple[str, ...] | No
     >>> properties_of(("resource", "registry checkpoint")), properties_of(("resource", "name"))
     (('resource', 'name'), None)
     """
-    if len(header) == len(LISTED) and header[0] == LISTED[0] and _CHECKPOINTS.fullmatch(header[1]):
+    if len(header) == len(LISTED) and header[0] in _RESOURCE and _CHECKPOINTS.fullmatch(header[1]):
         return LISTED
     return _PROPERTIES.get(header) or _BY_WIDTH.get(widths[:-1])
 
@@ -112,6 +114,11 @@ _NEVER_EMPTY = {
 }
 PRINT_WHOLE = "Format-Table -AutoSize | Out-String -Width 4096"
 """What a cmdlet is printed with so that no cell is cut off."""
+LIST_CHECKPOINTS: Final = (
+    "Get-ClusterCheckpoint | Format-Table Resource, Name, Type, Key -AutoSize "
+    "| Out-String -Width 4096"
+)
+"""The columns are named because a table otherwise has only those of its first row."""
 _ELLIPSES = ("...", "\N{HORIZONTAL ELLIPSIS}")
 
 

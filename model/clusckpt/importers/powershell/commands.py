@@ -9,11 +9,12 @@ import re
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from functools import lru_cache
-from itertools import pairwise
 
 from clusckpt.core.state import CheckpointKind
+from clusckpt.importers.backstop import mentions_checkpoint
 from clusckpt.importers.facts import EVERY_KIND, NO_KIND, Kinds
 from clusckpt.importers.pasted import typed
+from clusckpt.importers.powershell.edits import ADD, REMOVE, Edit, edit_of
 from clusckpt.importers.powershell.given import Kind
 
 _PART = re.compile(
@@ -33,6 +34,11 @@ _GETS: dict[str, Kind | None] = {
     "get-clustercheckpoint": "checkpoint",
 }
 _CHANGES = re.compile(r"(?!get-|test-)[a-z]+-cluster\w*")
+_EDITS = re.compile(f"{ADD}|{REMOVE}", re.IGNORECASE)
+_DISCARDED = re.compile(
+    r"\A\s*+\$\w++ *+= *+(?=(?:add|remove)-)|[12*]?> *+\$null\b|(?<=-confirm):\$\w+", re.IGNORECASE
+)
+"""What changes nothing of an edit: where its output goes, and whether it asks."""
 _CHANGES_BY_CLUSTER_EXE = re.compile("/(?:add|remove|set|move|on|off|create|delete|fail).*")
 _QUERIES = {"get-wmiobject", "gwmi", "get-ciminstance", "gcim"}
 _CLASSES: dict[str, Kind] = {
@@ -67,6 +73,7 @@ _SHAPES = re.compile(r"format-(?:table|list)|f[tl]|out-(?:string|host|default)|c
 _SAVES = re.compile(r"export-\w+|epcsv|out-file|set-content|tee-object|tee")
 _CHOOSES = re.compile(r"select(?:-object)?|sort(?:-object)?")
 _CHOOSES_ALL = re.compile("-(?:p|prop|property|d|desc|descending)")
+_EXPANDS_NAME = re.compile("-exp[a-z]* name", re.IGNORECASE)
 _FILTERS = re.compile(r"where(?:-object)?|\?")
 
 
@@ -78,7 +85,8 @@ class Asked:
     are called so; nothing that fits is left out if `whole`. `owned` is what the owners own, and
     `checkpoints` are the kinds that are listed. What `prints` leaves nothing out of a console.
     `cluster` is the name of the cluster, if the command says which. One that `changes` the cluster
-    gives at most what it changed, and `removed` is the checkpoint of `names` that it took away.
+    gives at most what it changed, and `edit` is what it does to a list of checkpoints, unless that
+    is only `simulated`.
     Where there is a `cmdlet` there are all of them.
     """
 
@@ -91,7 +99,8 @@ class Asked:
     prints: bool = True
     cluster: str = ""
     changes: bool = False
-    removed: str = ""
+    edit: Edit | None = None
+    simulated: bool = False
     cmdlet: bool = True
 
 
@@ -107,12 +116,35 @@ def asked_by(command: str) -> tuple[Asked, ...]:
     """
     asked = Asked(whole=len(command) <= _LONGEST_COMMAND)
     every = []
-    for ended_by, words in _stages(typed(command[:_LONGEST_COMMAND])):
+    command = typed(command[:_LONGEST_COMMAND])
+    if _EDITS.search(command):
+        command = _DISCARDED.sub("", command)
+    for ended_by, words in _stages(command):
         asked = _after(asked, words)
         if ended_by == ";":
             every.append(asked)
             asked = Asked(whole=True)
+    # A cmdlet may also be in a loop, in parentheses or behind an assignment.
+    hidden = len(_EDITS.findall(command)) > sum(bool(one.edit or one.simulated) for one in every)
+    if hidden:
+        every.append(Asked(changes=True, edit=Edit(adds=ADD in command.lower())))
     return tuple(one for one in every if one.kind or not one.whole)
+
+
+def only_lists(command: str) -> bool:
+    """Return whether a command is understood and edits no list of checkpoints."""
+    return is_understood(command) and not any(one.edit for one in asked_by(command))
+
+
+def is_understood(command: str) -> bool:
+    """Return whether a command is known to list or to edit, or does not mention checkpoints.
+
+    >>> is_understood("Get-ClusterCheckpoint"), is_understood("$r.AddRegistryCheckpoint($key)")
+    (True, False)
+    """
+    mentioning = filter(mentions_checkpoint, command.split(";"))
+    every = (asked_by(statement) or (Asked(),) for statement in mentioning)
+    return all(one.kind or one.edit or one.simulated for asked in every for one in asked)
 
 
 @dataclass(slots=True)
@@ -141,9 +173,13 @@ def _stages(command: str) -> Iterator[tuple[str, _Words]]:
             continue
         elif mark:
             stage.clear = False
+        elif part[0].startswith("#"):
+            yield ";", stage
+            return
         else:
             word = part[0] if part["bare"] else part[0][1:-1]
-            stage.clear &= word == "*" or not _NOT_A_NAME.search(word)
+            literal = word.replace("$", "") if part[0].startswith("'") else word
+            stage.clear &= word == "*" or not _NOT_A_NAME.search(literal)
             if joined and stage.words:
                 stage.words[-1] += (word,)
             else:
@@ -160,18 +196,21 @@ def _after(before: Asked, stage: _Words) -> Asked:
     name, options = stage.words[0][0].lower(), stage.words[1:]
     if name in _GETS:
         return _listed(before, name, stage)
-    if asked := _asked_otherwise(name, stage):
+    if asked := _asked_otherwise(before, name, stage):
         return asked
     whole, prints = before.whole and stage.clear, before.prints
     if _CHOOSES.fullmatch(name):
         given = (word[0].lower() for word in options if word[0].startswith("-"))
-        whole &= all(map(_CHOOSES_ALL.fullmatch, given))
+        names = _EXPANDS_NAME.fullmatch(" ".join(map(",".join, options))) is not None
+        whole &= all(map(_CHOOSES_ALL.fullmatch, given)) or (names and before.kind == "checkpoint")
     elif _FILTERS.fullmatch(name):
         whole = False
     elif _SAVES.fullmatch(name):
         prints = False
     elif not _SHAPES.fullmatch(name):
-        return Asked(changes=before.changes)
+        return Asked(
+            cluster=before.cluster if before.edit else "", changes=before.changes, edit=before.edit
+        )
     return replace(before, whole=whole, prints=prints)
 
 
@@ -203,27 +242,25 @@ def _listed(before: Asked, name: str, stage: _Words) -> Asked:
     return Asked(kind, of, names, owned, whole, checkpoints or EVERY_KIND, before.prints, cluster)
 
 
-def _asked_otherwise(name: str, stage: _Words) -> Asked | None:
+def _asked_otherwise(before: Asked, name: str, stage: _Words) -> Asked | None:
     """Tell what is asked for by a command that is none of the cmdlets; None if it is unknown."""
     if name in _QUERIES:
         return _queried(stage)
     if _CLUSTER_EXE.fullmatch(name):
         return _asked_of_cluster_exe(stage)
-    return _changed(name, stage) if _CHANGES.fullmatch(name) else None
+    return _changed(before, name, stage) if _CHANGES.fullmatch(name) else None
 
 
-def _changed(name: str, stage: _Words) -> Asked:
-    """Tell what a cmdlet changes: a checkpoint that it adds, or that it removes by its name."""
-    if name == "add-clustercheckpoint":
-        return Asked("checkpoint", changes=True)
-    options = dict(pairwise(word[0] for word in stage.words))
-    given = {option.lower(): value for option, value in options.items()}
-    resource = given.get("-resourcename", "")
-    clear = stage.clear and ("-whatif",) not in stage.words
-    if name != "remove-clustercheckpoint" or not resource or not clear:
-        return Asked(changes=True)
-    removed = given.get("-checkpointname", "")
-    return Asked(None, "resource", (resource,), changes=True, removed=removed)
+def _changed(before: Asked, name: str, stage: _Words) -> Asked:
+    """Tell what a cmdlet changes; Add-ClusterCheckpoint also prints what it adds."""
+    if name not in {ADD, REMOVE}:
+        return Asked(changes=True, edit=before.edit)
+    one_resource = before.kind == before.of == "resource" and len(before.names) == 1
+    piped = before.names[0] if one_resource and before.whole else ""
+    edit = edit_of(name, stage.words[1:], piped) if stage.clear else Edit(name == ADD)
+    cluster = _short(edit.cluster) if edit and edit.cluster else before.cluster
+    kind: Kind | None = "checkpoint" if name == ADD else None
+    return Asked(kind, cluster=cluster, changes=True, edit=edit, simulated=edit is None)
 
 
 def _queried(stage: _Words) -> Asked:

@@ -13,12 +13,13 @@ from typing import NamedTuple
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.wording import escaped, quoted
+from clusckpt.importers.backstop import is_title
 from clusckpt.importers.facts import Facts, Unread
-from clusckpt.importers.powershell.commands import asked_by
+from clusckpt.importers.pasted import PROMPT
+from clusckpt.importers.powershell.commands import asked_by, is_understood, only_lists
 from clusckpt.importers.powershell.gathering import gathered
-from clusckpt.importers.powershell.given import Given, Lost, kind_of
+from clusckpt.importers.powershell.given import Given, Lost, kind_of, missing_column
 from clusckpt.importers.powershell.outputs import Output
-from clusckpt.importers.powershell.printed import PROMPT
 from clusckpt.importers.reader import Contents, Reader
 
 _DELIMITERS = (",", ";", "\t")
@@ -30,7 +31,7 @@ _LONGEST_HEADER = 10_000
 """Characters; nodes, which have the most properties, need less than a tenth of them."""
 
 
-_SIGNS = {"clusterobject", "name", "resource"}
+_SIGNS = {"clusterobject", "name", "ownergroup", "ownernodes", "resource", "resourcetype"}
 """Every header of properties has one of these names, in small letters."""
 
 
@@ -53,8 +54,15 @@ def _recognises(contents: Contents) -> bool:
 def _read(contents: Contents) -> Facts:
     header = _header(contents.text) or _Header([], 0, 0, 0, ",")
     tables = _Tables(contents.text, header)
+    for number, above in enumerate(contents.text[: header.start].split("\n"), 1):
+        command = _command(above)
+        if above.startswith("#TYPE ") or (only_lists(command) if command else is_title(above)):
+            contents.understood.add(number)
+    contents.understood.add(header.line)
     for line, cells in _rows(contents, header):
         tables.take(line, cells)
+        if is_understood(_command(header.delimiter.join(cells))):
+            contents.understood.add(line)
     return gathered(contents.path, tables.outputs, tables.unread)
 
 
@@ -73,7 +81,7 @@ class _Tables:
     def take(self, line: int, cells: list[str]) -> None:
         """Take a row, which may begin another table."""
         if command := _command(self._delimiter.join(cells)):
-            self.outputs.append(Output(asked=asked_by(command)))
+            self.outputs.append(Output(asked=asked_by(command), command=command, line=line))
         elif names := _properties(cells):
             self._names = names
             if self.outputs[-1].objects:
@@ -141,7 +149,7 @@ def _properties(cells: Iterable[str]) -> list[str]:
     if _SIGNS.isdisjoint(names):
         return []
     once = dict.fromkeys(names, "Up")
-    return names if len(once) == len(names) and kind_of(once) is not None else []
+    return names if len(once) == len(names) and (kind_of(once) or missing_column(once)) else []
 
 
 def _encoded(cell: str) -> str | Lost:
@@ -151,4 +159,4 @@ def _encoded(cell: str) -> str | Lost:
     return Lost(f'holds "?", which may be any letter beyond ASCII: {quoted(cell)}')
 
 
-CSV = Reader("what Export-Csv wrote", _recognises, _read)
+CSV = Reader("what Export-Csv wrote", _recognises, _read, by_line=True)

@@ -4,15 +4,17 @@ What an object says completely is kept, and what it does not is reported with th
 whose group is cut off is still a resource. Objects that say nothing of checkpoints are passed over.
 """
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from dataclasses import replace
+from functools import lru_cache
 from typing import Any, Final, TypeVar
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import CheckpointKind
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.wording import listed, quoted
+from clusckpt.importers.backstop import Backstop, mentions_checkpoint
 from clusckpt.importers.facts import (
     EVERY_KIND,
     NO_KIND,
@@ -23,10 +25,10 @@ from clusckpt.importers.facts import (
     ResourceFacts,
     Unread,
 )
-from clusckpt.importers.listed import checkpoint
 from clusckpt.importers.powershell.checkpoints import LISTS, Listings, checkpoint_of, checkpoints_in
-from clusckpt.importers.powershell.columns import PRINT_WHOLE
+from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS
 from clusckpt.importers.powershell.commands import Asked
+from clusckpt.importers.powershell.edits import Edit
 from clusckpt.importers.powershell.given import (
     CMDLETS,
     SETTING,
@@ -34,6 +36,7 @@ from clusckpt.importers.powershell.given import (
     Kind,
     given_of,
     kind_of,
+    missing_column,
     named_in,
     names_of,
     text_of,
@@ -47,7 +50,7 @@ from clusckpt.importers.powershell.outputs import (
     owned_kind,
     whole_lists,
 )
-from clusckpt.importers.reader import Unclear, refuse_if
+from clusckpt.importers.reader import NothingUsable, Unclear, refuse_if
 from clusckpt_spec.formats.cluster import Platform
 
 _NAMED_BY: Final[dict[Kind, str]] = {
@@ -92,10 +95,11 @@ def gathered(path: str, outputs: Iterable[Output], unread: Iterable[Unread] = ()
     first = gathering.first_unread()
     came = f"nothing that can be used: {first.reason}"
     advice = (
-        "save what the cmdlets give with ConvertTo-Json, or print it like this: "
-        f"Get-ClusterCheckpoint | {PRINT_WHOLE}"
+        f"save what the cmdlets give with ConvertTo-Json, or print it like this: {LIST_CHECKPOINTS}"
     )
-    raise UnusableInput(path, first.line, came, f"the output of {CMDLETS}", advice)
+    refusal = NothingUsable(path, first.line, came, f"the output of {CMDLETS}", advice)
+    refusal.unread = gathering.facts().unread
+    raise refusal
 
 
 class _Gathering:
@@ -120,6 +124,8 @@ class _Gathering:
         self._asked_cluster = ""
         self._here = _HERE
         self._changed = False
+        self._doubts: dict[tuple[str, str], Unread] = {}
+        self._backstop = Backstop()
 
     def take(self, output: Output) -> None:
         """Take what a command gave."""
@@ -128,22 +134,25 @@ class _Gathering:
         self._asked_cluster = next((one.cluster for one in self._commands if one.cluster), "")
         self._checkpoints.begin(adding=any(one.changes for one in self._commands))
         shown: dict[Kind, Shown] = {}
-        for given in output.objects:
+        for given in map(self._with_asked_resource, output.objects):
             kind = kind_of(given.properties) or self._asked_kind(given)
             if kind is None:
                 self._pass_over(given)
                 output.ended = False  # it may be what was asked for, under names that are not known
             else:
                 self._take(kind, given, shown.setdefault(kind, Shown(given.line)))
+                self._check_other_properties(given)
         output.failed |= self._another_cluster(Given({})) != ""
-        if not output.failed:
-            self._change(told="checkpoint" in shown)
+        if not output.refused:
+            self._change(shown="checkpoint" in shown)
         lists = [*whole_lists(output, shown)]
         if lists and output.asked is None:
             self._assumed.append(assumption(self._path, lists))
         for asked, found in lists:
             if asked.kind == "checkpoint":
                 self._checkpoints.complete(asked, found)
+                if not asked.names and asked.checkpoints == EVERY_KIND:
+                    self._doubts.clear()
             elif asked.kind is not None:
                 self._every.add(asked.kind)
             if asked.kind == "node":
@@ -158,18 +167,32 @@ class _Gathering:
             advice = "save what is of the other cluster in a file of its own"
             raise UnusableInput(self._path, shown.line, came, allowed, advice)
 
-    def _change(self, *, told: bool) -> None:
-        """Take what a command changed, unless its output has told of it."""
-        for one in self._commands:
-            self._changed |= one.changes
-            if one.removed:
-                with suppress(Unclear):
-                    removed = checkpoint(one.removed, CheckpointKind.REGISTRY)
-                    self._checkpoints.remove(one.names[0], removed)
-            elif one.changes and one.kind == "checkpoint" and not told:
-                self._checkpoints.lose("", EVERY_KIND)
-                told_by = "a command adds a checkpoint, and nothing shows which"
-                self._unread.append(Unread(None, "", told_by, kinds=EVERY_KIND))
+    def _change(self, *, shown: bool) -> None:
+        """Take what commands changed; what they added may be `shown` in their output."""
+        for command in self._commands:
+            self._changed |= command.changes
+            edit = command.edit
+            if edit is None or (edit.adds and shown):
+                continue
+            if edit.checkpoint is None:
+                self._doubt(edit, "and nothing shows which")
+            elif self._output.failed:
+                self._doubt(edit, "and its output does not show that it succeeded")
+            elif edit.adds:
+                self._platform = "x64"
+                self._checkpoints.add(edit.resource, edit.checkpoint)
+                self._doubts.pop(_subject(edit), None)
+            elif not self._checkpoints.remove(edit.resource, edit.checkpoint):
+                self._doubt(edit, "which this file does not list before")
+
+    def _doubt(self, edit: Edit, why: str) -> None:
+        """Report a command whose effect is not known, unless a complete list follows."""
+        if edit.adds:
+            self._checkpoints.lose("", EVERY_KIND)
+        reason = f"a command {'adds' if edit.adds else 'removes'} a checkpoint, {why}"
+        unread = Unread(self._output.line, self._output.command.strip(), reason)
+        subject = _subject(edit) if edit.checkpoint else (str(unread.line), unread.text)
+        self._doubts[subject] = unread
 
     def facts(self) -> Facts:
         """Say what all outputs come to."""
@@ -177,23 +200,28 @@ class _Gathering:
             self._groups = _latest(self._groups, "owner", "preferred_owners")
             self._resources = _latest(self._resources, "possible_owners", "group")
         whole = self._checkpoints.settle(self._resources)
-        return Facts(
+        facts = Facts(
             cluster="" if self._cluster == _HERE else self._cluster,
             platform=self._platform,
             nodes=tuple(self._nodes.values()) if "node" in self._every else None,
             groups=tuple(dict.fromkeys(self._groups)),
             resources=(*self._resources, *self._checkpoints.facts()),
-            unread=tuple(sorted(self._unread, key=lambda one: one.line or 0)),
+            unread=tuple(sorted(self.unread(), key=lambda one: one.line or 0)),
             owner_lists=tuple(self._owner_lists),
             every_group="group" in self._every,
             every_resource="resource" in self._every,
             whole=whole,
             assumed=tuple(self._assumed),
         )
+        return self._backstop.added_to(facts)
+
+    def unread(self) -> tuple[Unread, ...]:
+        """What could not be read, apart from what the backstop holds."""
+        return (*self._unread, *self._doubts.values())
 
     def is_empty(self) -> bool:
         """Whether nothing was read that says anything."""
-        said = (self._nodes, self._groups, self._resources, self._owner_lists)
+        said = (self._nodes, self._groups, self._resources, self._owner_lists, self._doubts)
         return not any(said) and not self._checkpoints.facts()
 
     def first_unread(self) -> Unread:
@@ -232,11 +260,31 @@ class _Gathering:
     def _pass_over(self, given: Given) -> None:
         """Leave out what other cmdlets gave, and report what may be a checkpoint all the same."""
         reason = f"its properties do not tell what it is: {listed(given.properties)}"
+        if column := missing_column(given.properties):
+            reason = f"the column {column} is missing beside {listed(given.properties)}"
         unread = Unread(given.line, given.told(), reason)
         doubtful = SETTING not in given.properties and any(
             names_a_key(str(value)) for value in (given.told(), *given.properties.values())
         )
-        (self._unread if doubtful else self._passed).append(unread)
+        if doubtful or (column and "key" in given.properties):
+            self._unread.append(unread)
+            self._output.failed |= bool(column)
+        else:
+            self._passed.append(unread)
+            self._backstop.take(given.line, _described(given.properties) or given.text)
+
+    def _check_other_properties(self, given: Given) -> None:
+        """Pass properties to the backstop that are named after checkpoints and are not read."""
+        for name in _unknown_lists(tuple(given.properties)):
+            self._backstop.take(given.line, _described({name: given.properties[name]}))
+
+    def _with_asked_resource(self, given: Given) -> Given:
+        """Add the column Resource to a checkpoint that lacks it, if its command names just one."""
+        if "name" in given.properties and given.properties.keys() <= {"name", "type", "key"}:
+            match self._commands:
+                case (Asked(kind="checkpoint", of="resource", names=[resource], whole=True),):
+                    return replace(given, properties={"resource": resource, **given.properties})
+        return given
 
     def _another_cluster(self, given: Given) -> str:
         """Tell an object of a second cluster: names are unique inside one cluster only.
@@ -358,6 +406,22 @@ class _Gathering:
         lists = not given.properties.keys().isdisjoint(map(str.lower, LISTS.values()))
         decides |= bool(kinds) or lists
         self._unread.append(Unread(given.line, given.told(), reason, decides, resource, kinds))
+
+
+def _subject(edit: Edit) -> tuple[str, str]:
+    return fold(edit.resource), fold(str(edit.checkpoint))
+
+
+@lru_cache(maxsize=100)
+def _unknown_lists(names: tuple[str, ...]) -> tuple[str, ...]:
+    known = set(map(str.lower, LISTS.values()))
+    return tuple(name for name in names if mentions_checkpoint(name) and name not in known)
+
+
+def _described(properties: Mapping[str, object]) -> str:
+    """Write the properties that have a value on one line."""
+    shown = ((name, value) for name, value in properties.items() if value and value != "{}")
+    return ", ".join(f"{name}: {value}" for name, value in shown)
 
 
 def _latest(said: list[_Said], *what: str) -> list[_Said]:

@@ -14,8 +14,9 @@ module reference, Set-ClusterResourceDependency.
 """
 
 import re
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass
+from itertools import accumulate
 from typing import Literal
 
 from clusckpt.files.key_checks import CONTROL_CHARACTER
@@ -171,6 +172,41 @@ _WHERE_FROM = {"cluster", "pscomputername", "psshowcomputername", "runspaceid"}
 """What may stand beside them: the cluster, and what a remote session adds to every object."""
 
 
+_COLUMNS = {"group", "id", "key", "ownernode", "state", "type"}.union(
+    _WHERE_FROM, *(signs for _, signs in _SIGNS)
+)
+_NEEDS = {
+    "ownernodes": "ClusterObject",
+    "dependencyexpression": "Resource",
+    "resource": "Name",
+    "key": "Resource",
+    "ownergroup": "Name",
+    "resourcetype": "Name",
+}
+"""The column that must be there beside another one."""
+
+
+def missing_column(names: Collection[str]) -> str:
+    """Name the column that a table of a cmdlet lacks; empty if it is complete, or of no cmdlet.
+
+    >>> missing_column(["resource", "type", "key"]), missing_column(["resource", "size"])
+    ('Name', '')
+    """
+    if not _COLUMNS.issuperset(names) or kind_of(dict.fromkeys(names)):
+        return ""
+    needed = (column for name, column in _NEEDS.items() if name in names)
+    return next((column for column in needed if column.lower() not in names), "")
+
+
+def is_header(names: Collection[str]) -> bool:
+    """Return whether some words, in small letters, are the columns of a table of a cmdlet.
+
+    >>> is_header(["resource", "name"]), is_header(["resource", "name", "unknown"])
+    (True, False)
+    """
+    return _COLUMNS.issuperset(names) and kind_of(dict.fromkeys(names)) is not None
+
+
 def kind_of(properties: Mapping[str, object]) -> Kind | None:
     """Tell what has these properties, with their names in small letters; None if unclear.
 
@@ -192,24 +228,33 @@ def kind_of(properties: Mapping[str, object]) -> Kind | None:
     return "node" if is_node else None
 
 
-_NAME = re.compile(r"\[([^\[\]]++)\]")
-_EXPRESSION = re.compile(
-    r"[(\s]*+\[[^\[\]]++\][)\s]*+(?:(?:and|or)[(\s]*+\[[^\[\]]++\][)\s]*+)*+", re.IGNORECASE
-)
+_NAME = re.compile(r"\[(.{1,1000}?)\](?=[)\s]*+(?:\Z|(?:and|or)[(\s]*+\[))", re.IGNORECASE)
+"""A name may have brackets itself, so it ends at the one before an operator or the end."""
+_EXPRESSION = re.compile(r"[(\s]*+\[\][)\s]*+(?:(?:and|or)[(\s]*+\[\][)\s]*+)*+", re.IGNORECASE)
+"""An expression with its names left out."""
+
+
+def _has_paired_brackets(name: str) -> bool:
+    depths = [*accumulate((letter == "[") - (letter == "]") for letter in name)]
+    return min(depths) >= 0 == depths[-1]
 
 
 def named_in(expression: str) -> tuple[str, ...]:
     """Give the names in an expression, each once; none for an empty one.
 
     Raises:
-        Unclear: It is not such an expression, or a name in it has brackets of its own.
+        Unclear: It is not such an expression, or a name in it has a bracket without its pair.
 
     >>> named_in("([Cluster Disk 1]) and ([IP] or [IPv6])")
     ('Cluster Disk 1', 'IP', 'IPv6')
     """
     if not expression:
         return ()
-    if not _EXPRESSION.fullmatch(expression) or expression.count("(") != expression.count(")"):
+    names = _NAME.findall(expression)
+    shape = _NAME.sub("[]", expression)
+    named = shape.count("[") == len(names) and all(map(_has_paired_brackets, names))
+    paired = named and shape.count("(") == shape.count(")")
+    if not paired or not _EXPRESSION.fullmatch(shape):
         reason = f"the DependencyExpression cannot be read: {quoted(expression)}"
         raise Unclear(reason)
-    return tuple(dict.fromkeys(_NAME.findall(expression)))
+    return tuple(dict.fromkeys(names))

@@ -13,13 +13,14 @@ from typing import Final
 from clusckpt.files.documents import is_json
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.json_text import json_steps, parse_documents
+from clusckpt.importers.backstop import Backstop
 from clusckpt.importers.facts import Facts
 from clusckpt.importers.node_registries import HASHES, hashed_registries
-from clusckpt.importers.powershell.commands import Asked, asked_by
+from clusckpt.importers.pasted import PROMPT
+from clusckpt.importers.powershell.commands import Asked, asked_by, only_lists
 from clusckpt.importers.powershell.gathering import gathered
 from clusckpt.importers.powershell.nested import objects_in
 from clusckpt.importers.powershell.outputs import Output
-from clusckpt.importers.powershell.printed import PROMPT
 from clusckpt.importers.reader import Contents, Reader
 
 _PROPERTY = re.compile(
@@ -106,4 +107,14 @@ def _mappings(content: object) -> Iterator[Mapping[str, object]]:
             yield from _mappings(entry)
 
 
-JSON = Reader("what ConvertTo-Json wrote", _recognises, _read)
+def _read_with_commands(contents: Contents) -> Facts:
+    """Read JSON; commands around it that may edit checkpoints go to the backstop."""
+    backstop = Backstop()
+    if PROMPT.match(contents.text.lstrip()):
+        for line, command in _commands(contents.text):
+            if not only_lists(command):
+                backstop.take(line, command)
+    return backstop.added_to(_read(contents))
+
+
+JSON = Reader("what ConvertTo-Json wrote", _recognises, _read_with_commands)

@@ -35,7 +35,8 @@ class Output:
     """What one command gave: `objects`, and what it was asked for, None if the file has no command.
 
     It `ended` if the file shows that nothing else came, and `failed` if something is missing.
-    `tables` are the lines on which its tables begin, if it was printed.
+    `tables` are the lines on which its tables begin, if it was printed. `command` is the text of
+    its command, which begins at `line`; it was `refused` if an error follows.
     """
 
     objects: list[Given] = field(default_factory=list)
@@ -43,6 +44,9 @@ class Output:
     ended: bool = False
     failed: bool = False
     tables: list[int] = field(default_factory=list)
+    command: str = ""
+    line: int | None = None
+    refused: bool = False
 
     def table_of(self, given: Given) -> int:
         """The line on which the table of an object begins; 0 if it stands in none."""

@@ -6,10 +6,13 @@ the examples of the FailoverClusters module reference, and about_Format.ps1xml.
 """
 
 import re
+from contextlib import suppress
 from itertools import pairwise, takewhile
 
 from clusckpt.core.names import fold
+from clusckpt.importers.backstop import is_title, mentions_checkpoint
 from clusckpt.importers.facts import Facts, Unread
+from clusckpt.importers.pasted import PROMPT
 from clusckpt.importers.powershell.checkpoints import is_checkpoint
 from clusckpt.importers.powershell.columns import (
     LISTED,
@@ -19,20 +22,18 @@ from clusckpt.importers.powershell.columns import (
     shown,
     ways_to_cut,
 )
-from clusckpt.importers.powershell.commands import Asked, asked_by
+from clusckpt.importers.powershell.commands import Asked, asked_by, is_understood
 from clusckpt.importers.powershell.entries import Entry, is_property
 from clusckpt.importers.powershell.gathering import gathered
-from clusckpt.importers.powershell.given import Given
+from clusckpt.importers.powershell.given import Given, is_header
 from clusckpt.importers.powershell.outputs import Output, before_a_key, names_a_key
+from clusckpt.importers.powershell.trimmed import checkpoint_row, with_plain_dashes
 from clusckpt.importers.reader import Contents, Reader, Unclear
 
-PROMPT = re.compile(
-    r"(?:(?:\[[^\]]*\]: ?)?PS(?: [A-Za-z][\w.\\]*:[^>]*)?|[A-Za-z]:\\[^<>|\"]*)>++(?P<command>.*)"
-)
-"""What stands before a command in a console."""
 _CONTINUED = re.compile(r">>(?P<command>.*)")
 _COMMAND = re.compile(
-    r"\s*+(?P<command>(?:\$[\w.]++ *+[=|] *+)?+Get-Cluster\w*+(?! ?:).*"
+    r"\s*+(?P<command>(?:\$[\w.]++ *+[=|] *+)?+"
+    r"(?:Get-Cluster\w*+|(?:Add|Remove)-ClusterCheckpoint(?= ++[-\u2013'\"$@`]))(?! ?:).*"
     r"|cluster(?:\.exe)? .* ?/(?:(?:crypto)?check|listowners).*)",
     re.IGNORECASE,
 )
@@ -67,6 +68,18 @@ _LISTED = re.compile(
     r"|/listowners",
     re.MULTILINE,
 )
+_TRIMMED = re.compile(
+    r"(?:Add|Remove|Get)-ClusterCheckpoint|^ *+Resource ++Name(?: ++Type)?(?: ++Key)?[ \r]*+\n\S",
+    re.MULTILINE | re.IGNORECASE,
+)
+_CHECKPOINT_COLUMNS = {("resource", "name", "type", "key")[:count] for count in (2, 3, 4)}
+_TITLE_LINES = 3
+"""The most lines from a title to its table."""
+_DOUBLE_SPACED = 2
+_RULE = re.compile(r" *+[-=]{2}[-= ]*+")
+_DECLINED = re.compile(r".*\[Y\] .*\[N\] .*: *[NL] *", re.IGNORECASE)
+"""The answer No to a request for confirmation."""
+_ERROR = re.compile(r"\s*+(?:\+ (?:CategoryInfo|FullyQualifiedErrorId)\b|[A-Za-z]++-\w++ ?: ?\S)")
 _TRANSCRIPT = re.compile(
     r"\*{10,}+|(?:Windows )?PowerShell transcript (?:start|end)"
     r"|Transcript (?:started|stopped), output file is .*"
@@ -90,18 +103,23 @@ def _recognises(contents: Contents) -> bool:
     text = _without_tabs(contents.text)
     tables = (found[0].rstrip("\r") for found in _DASHED.finditer(text))
     return text.lstrip()[:1] not in {"{", "<"} and bool(
-        any(map(is_dashed, tables)) or _LISTED.search(text)
+        any(map(is_dashed, tables)) or _LISTED.search(text) or _TRIMMED.search(text)
     )
 
 
 def _read(contents: Contents) -> Facts:
     reading, text = _Reading(), _without_tabs(contents.text)
-    lines = [line.removesuffix("\r") for line in _COLOUR.sub("", text).split("\n")]
+    lines = [
+        with_plain_dashes(line.removesuffix("\r")) for line in _COLOUR.sub("", text).split("\n")
+    ]
     if _ends_in_a_row(lines):
         lines[-1] += "..."
     for number, (line, below) in enumerate(pairwise([*lines, "", ""]), 1):
         reading.take(number, line, below)
     reading.settle()
+    contents.understood.update(
+        number for number in range(1, len(lines) + 1) if number not in reading.skipped
+    )
     return gathered(contents.path, reading.outputs, reading.unread)
 
 
@@ -129,6 +147,10 @@ class _Reading:
     def __init__(self) -> None:
         self.outputs = [Output()]
         self.unread: list[Unread] = []
+        self.skipped: set[int] = set()
+        self._prose = (0, "")
+        self._by_contents = False
+        self._double_spaced = False
         self._doubtful: list[tuple[list[Given], int, list[Given]]] = []
         self._passed: list[tuple[int, str, Output]] = []
         self._columns: Columns | None = None
@@ -150,19 +172,52 @@ class _Reading:
         if not line.strip():
             self._apart, self._owners = True, None
             return
-        if self._is_command(line) or self._is_owner(number, line):
+        if self._is_command(number, line) or self._is_owner(number, line):
+            return
+        if self._is_rule_of_trimmed_table(number, line):
             return
         if is_dashed(line):
             if not awaited:
                 self._refuse(number, line, "it is a dashed line without a header above it")
         elif is_dashed(below):
-            self._columns, self._dashed_next = Columns.of(line, below), True
-            self._apart = False
-            self.outputs[-1].tables.append(number)
+            self._begin_table(number, line, below)
+            self._dashed_next = True
+        elif is_header(line.lower().split()):
+            self._begin_table(number, line, re.sub(r"\S", "-", line))
         elif self._columns is not None and not self._apart:
             self._take_row(self._columns, number, line)
         else:
             self._take_apart(number, line)
+
+    def _begin_table(self, number: int, header: str, dashed: str) -> None:
+        self._columns, self._apart = Columns.of(header, dashed), False
+        self.outputs[-1].tables.append(number)
+        squeezed = "  " not in header.strip() and bool(self._columns.starts)
+        self._by_contents = squeezed and self._columns.names in _CHECKPOINT_COLUMNS
+        self._double_spaced = False
+        above, text = self._prose
+        if number - above <= _TITLE_LINES and is_title(text):
+            self.skipped.discard(above)
+
+    def _is_rule_of_trimmed_table(self, number: int, line: str) -> bool:
+        """Whether a line only underlines a header that is apart from it, or that was cut."""
+        output = self.outputs[-1]
+        if not _RULE.fullmatch(line):
+            return False
+        if self._columns is None:
+            return self._expects_rows() and not output.objects
+        gap = number - output.tables[-1]
+        has_rows = output.objects and (output.objects[-1].line or 0) > output.tables[-1]
+        if gap > _DOUBLE_SPACED or has_rows:
+            return False
+        self._double_spaced, self._apart = gap == _DOUBLE_SPACED, False
+        return True
+
+    def _expects_rows(self) -> bool:
+        """Whether a command has listed checkpoints, and neither a table nor prose has followed."""
+        output = self.outputs[-1]
+        listed = any(one.kind == "checkpoint" for one in output.asked or ())
+        return listed and self._columns is None and self._prose[0] < (output.line or 0)
 
     def _is_owner(self, number: int, line: str) -> bool:
         """Whether a line is in the one column of nodes that /listowners prints, or above them."""
@@ -182,36 +237,55 @@ class _Reading:
         if is_property(line):
             self._columns, self._entry = None, Entry(number, line)
             self._entry.accepts(line)
-        elif self._columns is not None and self._columns.fit_apart(line):
+        elif self._columns is not None and (
+            self._columns.fit_apart(line) or (self._double_spaced and checkpoint_row(line))
+        ):
             self._apart = False
             self._take_row(self._columns, number, line)
-        elif not _TRANSCRIPT.fullmatch(line):
+        elif not _TRANSCRIPT.fullmatch(line) and not self._is_row_without_header(number, line):
             self._pass_over(number, line)
 
-    def _is_command(self, line: str) -> bool:
+    def _is_row_without_header(self, number: int, line: str) -> bool:
+        """Take a checkpoint directly below its command, or below another such row."""
+        output = self.outputs[-1]
+        follows = self._expects_rows()
+        if follows and line.strip().lower() == "name":
+            return True
+        row = checkpoint_row(line) if follows else None
+        if row is None:
+            return False
+        output.objects.append(Given(row, number, line))
+        output.failed = True  # whoever cut the header may have cut rows too
+        return True
+
+    def _is_command(self, number: int, line: str) -> bool:
         """Whether a line is a command or continues one; it tells where the next output is from."""
         prompt = PROMPT.match(line)
         if prompt and _LOGGED.match(prompt["command"]):
             self.outputs[-1].failed = True
+            self.outputs[-1].refused |= "Error(" in line
         elif prompt:
-            self._begin(prompt["command"], prompted=True)
+            self._begin(number, prompt["command"], prompted=True)
         elif self._continues or _CONTINUED.match(line):
-            self._command += f" {line.removeprefix('>>')}"
+            self._command = f"{self._command.rstrip().removesuffix('`')} {line.removeprefix('>>')}"
             self.outputs[-1].asked = asked_by(self._command)
+            self.outputs[-1].command = self._command
         elif bare := _COMMAND.fullmatch(line):
-            self._begin(bare["command"], prompted=False)
+            self._begin(number, bare["command"], prompted=False)
         elif listed := _ALL.match(line):
             cluster = next((one.cluster for one in self.outputs[-1].asked or ()), "") or "."
-            self._begin(f"{_SAME_AS[listed[1]]} -Cluster {cluster}", prompted=False)
+            self._begin(number, f"{_SAME_AS[listed[1]]} -Cluster {cluster}", prompted=False)
         else:
             return False
-        self._continues = self._command.rstrip().endswith("|")
+        self._continues = self._command.rstrip().endswith(("|", "`"))
+        if not is_understood(self._command):
+            self.skipped.add(number)
         return True
 
-    def _begin(self, command: str, *, prompted: bool) -> None:
+    def _begin(self, number: int, command: str, *, prompted: bool) -> None:
         """End the output above: if nothing was in it but what was read, nothing else came."""
         self.outputs[-1].ended = prompted and self._prompted
-        self.outputs.append(Output(asked=asked_by(command)))
+        self.outputs.append(Output(asked=asked_by(command), command=command, line=number))
         self._command, self._prompted, self._columns = command, prompted, None
         self._owners = None
 
@@ -237,6 +311,14 @@ class _Reading:
             self._take_pushed(columns, number, line)
             return
         rows = self.outputs[-1].objects
+        if line.strip() in {"...", "\N{HORIZONTAL ELLIPSIS}"}:
+            self._refuse(number, line, "it marks rows that were left out")
+            return
+        if row := self._row_by_contents(columns, line):
+            rows.append(Given(row, number, line))
+            return
+        if _is_comment(line):
+            self.skipped.add(number)
         try:
             cells = columns.cells(line)
         except Unclear as unclear:
@@ -255,6 +337,17 @@ class _Reading:
             self._doubt_above(columns, number)
             reason = f"it has no {missing}; it may continue the line above"
             rows.append(columns.unclear(number, line, reason))
+
+    def _row_by_contents(self, columns: Columns, line: str) -> dict[str, object] | None:
+        """Split a row of checkpoints whose columns no longer line up."""
+        if not self._by_contents:
+            if columns.names not in _CHECKPOINT_COLUMNS or not _CELLS.search(line):
+                return None
+            with suppress(Unclear):
+                columns.cells(line)
+                return None
+        row = checkpoint_row(line)
+        return row if row and "resource" in row else None
 
     def _take_pushed(self, columns: Columns, number: int, line: str) -> None:
         """Take a row of cluster.exe, in which a long name pushes the cells behind it."""
@@ -281,14 +374,32 @@ class _Reading:
     def _pass_over(self, number: int, line: str) -> None:
         """Leave out prose, but report what may be a row."""
         self._prompted = False
+        output = self.outputs[-1]
+        if _ERROR.match(line) or _DECLINED.fullmatch(line):
+            output.failed = output.refused = True
+            return
+        if output.refused and _TRACE.match(line):
+            return
+        self.skipped.add(number)
+        self._prose = number, line
         if _INCOMPLETE.fullmatch(line):
-            self.outputs[-1].failed = True
+            output.failed = True
         elif command := _named_in(line):
-            self._begin(command, prompted=False)
+            self._begin_in_prose(number, line, command)
         elif "  " in line.strip() and names_a_key(line):
             self._refuse(number, line, _NO_TABLE)
         elif names_a_key(line):
             self._passed.append((number, line, self.outputs[-1]))
+
+    def _begin_in_prose(self, number: int, line: str, command: str) -> None:
+        """Take a command that prose names; whether an edit in it was carried out is not known."""
+        self._begin(number, command, prompted=False)
+        asked = self.outputs[-1].asked or ()
+        if any(one.edit for one in asked):
+            self.outputs[-1].failed = True
+        if is_understood(command) and not mentions_checkpoint(line.replace(command, "")):
+            self.skipped.discard(number)
+            self._prose = 0, ""
 
     def _refuse(self, number: int, line: str, reason: str) -> None:
         self.outputs[-1].failed = True
@@ -314,4 +425,6 @@ def _is_comment(line: str) -> bool:
     return line.lstrip().startswith("#")
 
 
-PRINTED = Reader("the output of PowerShell, printed as tables or lists", _recognises, _read)
+PRINTED = Reader(
+    "the output of PowerShell, printed as tables or lists", _recognises, _read, by_line=True
+)

@@ -1,17 +1,22 @@
 r"""What `reg query` prints, read as an answer: keys below HKEY_LOCAL_MACHINE with their values.
 
-Source: Microsoft Learn, `reg query`. A key stands on a line of its own, and each value below it,
-with four spaces (older versions: tabs) before its name, its type and its data.
+The format of the lines is in `clusckpt.importers.hives.reg_query`.
 """
 
 import re
-from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Final
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.files.key_checks import value_fault
 from clusckpt.files.wording import quoted
+from clusckpt.importers.hives.reg_query import (
+    DEFAULT_NAMES,
+    NOT_FOUND,
+    NOT_SET,
+    VALUE_LINE,
+    printed_bytes,
+)
 from clusckpt_spec.formats.values import RawValue, WrittenValue
 
 FIRST_WORD: Final = "HKEY_"
@@ -19,13 +24,7 @@ FIRST_WORD: Final = "HKEY_"
 
 _HIVE: Final = "HKEY_LOCAL_MACHINE\\"
 _INDENT: Final = "    "
-_VALUE: Final = re.compile(
-    r"(?: {4}|\t)(?P<name>.*?)(?: {4}|\t)(?P<type>REG_\w+)(?:(?: {4}|\t)(?P<data>.*)| *)"
-)
 _NO_CONTENT: Final = re.compile(r"\s*|End of search: .*")
-_NOT_FOUND: Final = "ERROR: The system was unable to find the specified registry key or value."
-_DEFAULT_NAMES: Final = ("(Default)", "<NO NAME>")
-_NOT_SET: Final = "(value not set)"
 
 
 class NotPrinted(ValueError):
@@ -49,7 +48,7 @@ class PrintedKey:
 
 def says_not_found(answer: str) -> bool:
     """Whether an answer is what `reg query` prints for a key that is not there."""
-    return answer.casefold() == _NOT_FOUND.casefold()
+    return answer.casefold() == NOT_FOUND.casefold()
 
 
 def is_printed(answer: str) -> bool:
@@ -62,7 +61,7 @@ def is_printed(answer: str) -> bool:
 
 
 def _is_value(answer: str) -> bool:
-    return answer[:1] not in {'"', "{"} and _VALUE.fullmatch(f"{_INDENT}{answer}") is not None
+    return answer[:1] not in {'"', "{"} and VALUE_LINE.fullmatch(f"{_INDENT}{answer}") is not None
 
 
 def printed_keys(answer: str, key: str, name: str | None = None) -> dict[Folded, PrintedKey]:
@@ -100,9 +99,9 @@ def _parsed(text: str) -> dict[Folded, PrintedKey]:
         if line.startswith(_HIVE):
             values = {}
             keys[fold(line.removeprefix(_HIVE).rstrip())] = PrintedKey(values)
-        elif found := _VALUE.fullmatch(line):
-            name = "" if found["name"] in _DEFAULT_NAMES else found["name"]
-            if name or found["data"] != _NOT_SET:
+        elif found := VALUE_LINE.fullmatch(line):
+            name = "" if found["name"] in DEFAULT_NAMES else found["name"]
+            if name or found["data"] != NOT_SET:
                 values[fold(name)] = _written(found["type"], found["data"] or "", line)
         elif not _NO_CONTENT.fullmatch(line):
             message = f"lines as reg query prints them, and not {quoted(line)}"
@@ -112,31 +111,12 @@ def _parsed(text: str) -> dict[Folded, PrintedKey]:
 
 def _written(kind: str, data: str, line: str) -> WrittenValue:
     """A value as the formats write it."""
-    try:
-        value = _WRITTEN[kind](data)
-    except (KeyError, ValueError, OverflowError):
-        value = None
-    if value is None or value_fault(value) is not None:
-        message = f"a value whose type and data fit, and not {quoted(line)}"
-        raise NotPrinted(message)
-    return value
-
-
-def _text(data: str) -> str:
-    return f"{data}\0".encode("utf-16-le", "surrogatepass").hex()
-
-
-def _texts(data: str) -> str:
-    """The texts of a REG_MULTI_SZ, which are printed with a backslash and a zero between them."""
-    return _text("".join(f"{one}\0" for one in data.split("\\0") if one))
-
-
-_WRITTEN: Final[dict[str, Callable[[str], WrittenValue]]] = {
-    "REG_SZ": str,
-    "REG_DWORD": lambda data: int(data, 16),
-    "REG_QWORD": lambda data: RawValue("REG_QWORD", int(data, 16).to_bytes(8, "little").hex()),
-    "REG_EXPAND_SZ": lambda data: RawValue("REG_EXPAND_SZ", _text(data)),
-    "REG_MULTI_SZ": lambda data: RawValue("REG_MULTI_SZ", _texts(data)),
-    "REG_BINARY": lambda data: RawValue("REG_BINARY", data.strip()),
-    "REG_NONE": lambda data: RawValue("REG_NONE", data.strip()),
-}
+    content = printed_bytes(kind, data)
+    if content is not None:
+        value: WrittenValue = RawValue(kind, content.hex())
+        if kind in {"REG_SZ", "REG_DWORD"}:
+            value = data if kind == "REG_SZ" else int.from_bytes(content, "little")
+        if value_fault(value) is None:
+            return value
+    message = f"a value whose type and data fit, and not {quoted(line)}"
+    raise NotPrinted(message)

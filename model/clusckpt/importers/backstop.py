@@ -1,0 +1,124 @@
+"""The backstop: text that mentions a checkpoint and that no reader understood is reported.
+
+Such text blocks a clean verdict if it could change the list of checkpoints, that is, if it names a
+registry key or an action that adds or removes. Other mentions are only reported. This module alone
+decides both; readers pass it what they did not use.
+"""
+
+import re
+from collections.abc import Container
+from dataclasses import dataclass, field, replace
+from typing import Final
+
+from clusckpt.importers.facts import NO_KIND, Facts, Unread
+
+MAX_REPORTED: Final = 10
+"""The most lines of a file that are reported one by one, for blocking lines and for others."""
+_MAX_TEXT: Final = 1_000
+
+_MENTION = re.compile(
+    r"check[ -]?point|ckpt(?<!clusckpt)|regsync|cryptosync|/(?:add|remove)(?:crypto)?check"
+    r"|prüf ?punkt|points? de contrôle|puntos? de control"
+)
+"""In lower case, which is faster to search in a large log than a case-insensitive pattern."""
+_KEY = re.compile(r"\b(?:software|system|hklm:?|hkey_local_machine)\\|cryptographic provider")
+_CHANGE = re.compile(
+    r"(?<![a-z])(?:add(?!ress|ition)|remov|delet|creat|regist(?:er|ered|ering)\b|set-|new-)"
+    r"|checkpointed|regsync|cryptosync"
+)
+_OTHER_MEANING = re.compile(r"\[(?:dm|lm)\]|chk\w+\.tmp|quolog|\bvm|virtual machine|hyper-v")
+"""Snapshots of the cluster database and of virtual machines are also called checkpoints."""
+_PROBLEM = re.compile(r"fail|error|\bnot\b|n't|unable|missing|lost|corrupt")
+
+_COULD_CHANGE: Final = (
+    "it mentions a checkpoint, was not understood, and could change the list of checkpoints"
+)
+_MENTIONS: Final = "it mentions a checkpoint and was not understood"
+
+
+def mentions_checkpoint(text: str) -> bool:
+    """Return whether text mentions a checkpoint.
+
+    >>> mentions_checkpoint("Add-ClusterCheckpoint"), mentions_checkpoint("clusckpt review")
+    (True, False)
+    """
+    return _MENTION.search(text.lower()) is not None
+
+
+def names_checkpoint_subject(text: str) -> bool:
+    r"""Return whether text names a registry key or a cryptographic provider.
+
+    >>> names_checkpoint_subject(r"SQL  Software\A"), names_checkpoint_subject("Network 1  Up")
+    (True, False)
+    """
+    return _KEY.search(text.lower()) is not None
+
+
+def could_change_list(text: str) -> bool:
+    """Return whether text that mentions a checkpoint could be about one that is not listed.
+
+    >>> could_change_list("We added a checkpoint"), could_change_list("VM checkpoint created")
+    (True, False)
+    """
+    lower = text.lower()
+    return bool(_KEY.search(lower) or (_CHANGE.search(lower) and not _OTHER_MEANING.search(lower)))
+
+
+def is_title(line: str) -> bool:
+    """Return whether a line above a table can be no more than its title.
+
+    >>> is_title("Checkpoints of CLU1"), is_title("The checkpoint could not be restored")
+    (True, False)
+    """
+    return not could_change_list(line) and not _PROBLEM.search(line.lower())
+
+
+@dataclass(slots=True)
+class Backstop:
+    """Collects the mentions in text that readers did not use, in bounded memory."""
+
+    _reported: dict[bool, list[Unread]] = field(default_factory=lambda: {True: [], False: []})
+    _omitted: dict[bool, int] = field(default_factory=lambda: {True: 0, False: 0})
+
+    def take(self, line: int | None, text: str) -> None:
+        """Take text that no reader understood."""
+        if not mentions_checkpoint(text):
+            return
+        blocks = could_change_list(text)
+        if len(self._reported[blocks]) < MAX_REPORTED:
+            reason = _COULD_CHANGE if blocks else _MENTIONS
+            self._reported[blocks].append(Unread(line, text.strip()[:_MAX_TEXT], reason, blocks))
+        else:
+            self._omitted[blocks] += 1
+
+    def added_to(self, facts: Facts) -> Facts:
+        """Return the facts with the mentions; a blocking one leaves no list known as complete."""
+        unread = [*facts.unread]
+        for blocks, reported in self._reported.items():
+            unread += reported
+            if omitted := self._omitted[blocks]:
+                unread[-1] = repeated(unread[-1], omitted)
+        facts = replace(facts, unread=tuple(unread))
+        return without_complete_lists(facts) if self._reported[True] else facts
+
+
+def with_overlooked_lines(facts: Facts, text: str, understood: Container[int]) -> Facts:
+    """Return the facts of a text with every mention that is neither understood nor reported."""
+    backstop, reported = Backstop(), {unread.line for unread in facts.unread}
+    if mentions_checkpoint(text):
+        for number, line in enumerate(text.split("\n"), 1):
+            if number not in understood and number not in reported:
+                backstop.take(number, line)
+    return backstop.added_to(facts)
+
+
+def repeated(unread: Unread, more: int) -> Unread:
+    """Return the report of a line, extended to cover `more` lines of the same kind."""
+    rest = f", and {more} more {'line' if more == 1 else 'lines'} like it" if more else ""
+    return replace(unread, reason=f"{unread.reason}{rest}")
+
+
+def without_complete_lists(facts: Facts) -> Facts:
+    """Return the facts without the claim that any list of checkpoints is complete."""
+    resources = tuple(replace(resource, whole=NO_KIND) for resource in facts.resources)
+    return replace(facts, resources=resources, whole=NO_KIND)

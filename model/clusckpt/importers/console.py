@@ -1,0 +1,69 @@
+"""Reading a console transcript or a pasted text, which may mix the output of several programs.
+
+Events, log lines and `reg query` output are read first and taken out. The rest is read as
+PowerShell output and commands. Line numbers stay as they are in the file.
+"""
+
+from dataclasses import replace
+
+from clusckpt.importers.cluster_exe import CLUSTER_EXE
+from clusckpt.importers.facts import Facts
+from clusckpt.importers.hives import registry_facts
+from clusckpt.importers.hives.reg_query import has_reg_query, read_reg_query
+from clusckpt.importers.logs.cluster_log import has_log_lines, read_log_lines
+from clusckpt.importers.powershell import CSV, PRINTED
+from clusckpt.importers.reader import Contents, NothingUsable, Reader
+
+_LISTS = ("groups", "resources", "keys", "unread", "sightings", "owner_lists", "assumed")
+
+
+def _recognises(contents: Contents) -> bool:
+    return has_log_lines(contents.text) or has_reg_query(contents.written)
+
+
+def _read(contents: Contents) -> Facts:
+    lines = _lines(contents.text)
+    logged, taken = read_log_lines(lines)
+    queried = read_reg_query(_without(_lines(contents.written), taken))
+    parts = [logged, registry_facts(queried.found, contents.path, queried.complete)]
+    taken |= queried.output
+    contents.understood.update(taken, queried.commands)
+    text = "\n".join(_without(lines, taken))
+    rest = Contents(contents.path, text.encode("utf-8", "replace"), contents.understood)
+    readers = (CLUSTER_EXE, CSV, PRINTED) if text.strip() else ()
+    if reader := next((reader for reader in readers if reader.recognises(rest)), None):
+        parts.insert(0, _read_rest(reader, rest))
+    return _combined(parts)
+
+
+def _lines(text: str) -> list[str]:
+    return text.replace("\r\n", "\n").split("\n")
+
+
+def _read_rest(reader: Reader, rest: Contents) -> Facts:
+    try:
+        return reader.read(rest)
+    except NothingUsable as refusal:  # such as the labels of events
+        return Facts(unread=refusal.unread)
+
+
+def _without(lines: list[str], taken: set[int]) -> list[str]:
+    return ["" if number in taken else line for number, line in enumerate(lines, 1)]
+
+
+def _combined(parts: list[Facts]) -> Facts:
+    facts, *others = parts
+    for other in others:
+        facts = replace(
+            facts,
+            cluster=facts.cluster or other.cluster,
+            nodes=facts.nodes or other.nodes,
+            every_group=facts.every_group or other.every_group,
+            every_resource=facts.every_resource or other.every_resource,
+            whole=facts.whole | other.whole,
+            **{name: getattr(facts, name) + getattr(other, name) for name in _LISTS},
+        )
+    return facts
+
+
+CONSOLE = Reader("the output of Get-WinEvent or reg query", _recognises, _read, by_line=True)

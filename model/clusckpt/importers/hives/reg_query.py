@@ -1,0 +1,184 @@
+"""Reading what `reg query` prints, alone or within a console transcript.
+
+Source: Microsoft Learn, `reg query`. A key is on a line of its own, and each value below it, with
+four spaces (older versions: tabs) before its name, its type and its data. The output is complete
+only if its command is shown with `/s` and no filter.
+"""
+
+import re
+from collections.abc import Callable
+from dataclasses import dataclass, field
+from typing import Final
+
+from clusckpt.core.buffers import written_string
+from clusckpt.core.names import MOST_LEVELS, SEPARATOR, Path, fold
+from clusckpt.core.registry import Value
+from clusckpt.files.wording import cut
+from clusckpt.importers.backstop import mentions_checkpoint
+from clusckpt.importers.facts import Unread
+from clusckpt.importers.hives.contents import GrowingKey, grown
+from clusckpt.importers.hives.reg_text import RegText
+from clusckpt.importers.pasted import PROMPT
+from clusckpt_spec.formats.values import RegistryType
+
+VALUE_LINE: Final = re.compile(
+    r"(?: {4}|\t)(?P<name>.*?)(?: {4}|\t)(?P<type>REG_\w+)(?:(?: {4}|\t)(?P<data>.*)| *)"
+)
+DEFAULT_NAMES: Final = ("(Default)", "<NO NAME>")
+NOT_SET: Final = "(value not set)"
+NOT_FOUND: Final = "ERROR: The system was unable to find the specified registry key or value."
+
+_SQUEEZED = re.compile(r"\s*+(?P<name>\S.*?)\s(?P<type>REG_[A-Z_]++)(?:\s++(?P<data>.*))?")
+"""A value after a web page or a mail program has changed the blanks."""
+_KEY = re.compile(r"\s*+(HKEY_[A-Z_]++(?:\\.*)?)")
+_COMMAND = re.compile(r"\s*+reg(?:\.exe)?\s++query\s(?P<arguments>.*)", re.IGNORECASE)
+_RECURSIVE = re.compile(
+    r"""\s*+(?P<key>"[^"]++"|'[^']++'|\S++)(?:\s++/reg:64)?\s++/s(?:\s++/reg:64)?\s*+""",
+    re.IGNORECASE,
+)
+_END = re.compile(r"End of search: .*|! REG\.EXE VERSION .*")
+_TRANSCRIPT_END = re.compile(r"\*{10,}\s*")
+
+
+def _multi_string(data: str) -> bytes:
+    """Encode the texts of a REG_MULTI_SZ, which are printed with a backslash and a zero between."""
+    return written_string("".join(f"{text}\0" for text in data.split("\\0") if text))
+
+
+_ENCODERS: Final[dict[str, Callable[[str], bytes]]] = {
+    "REG_SZ": written_string,
+    "REG_EXPAND_SZ": written_string,
+    "REG_MULTI_SZ": _multi_string,
+    "REG_DWORD": lambda data: int(data, 16).to_bytes(4, "little"),
+    # Not documented. Wine's reg.exe prints it like a REG_DWORD, without swapping the bytes.
+    "REG_DWORD_BIG_ENDIAN": lambda data: int(data, 16).to_bytes(4, "little"),
+    "REG_QWORD": lambda data: int(data, 16).to_bytes(8, "little"),
+}
+
+
+def printed_bytes(kind: str, data: str) -> bytes | None:
+    r"""Return the bytes of a printed value; None if its type and data do not fit.
+
+    >>> printed_bytes("REG_DWORD", "0x50"), printed_bytes("REG_DWORD", "many")
+    (b'P\x00\x00\x00', None)
+    """
+    if kind not in RegistryType.__members__:
+        return None
+    try:
+        return _ENCODERS.get(kind, bytes.fromhex)(data)
+    except (ValueError, OverflowError):
+        return None
+
+
+@dataclass(frozen=True, slots=True)
+class Queried:
+    """The keys in a text, those of them that are `complete`, and the lines that were used.
+
+    `output` are the lines that `reg query` printed, and `commands` the lines that ran it.
+    """
+
+    found: RegText
+    complete: tuple[Path, ...]
+    output: set[int]
+    commands: set[int]
+
+
+def has_reg_query(text: str) -> bool:
+    """Return whether a text holds output of `reg query`."""
+    marked = "HKEY_" in text or NOT_FOUND in text
+    return marked and bool(read_reg_query(text.replace("\r\n", "\n").split("\n")).output)
+
+
+def read_reg_query(lines: list[str]) -> Queried:
+    r"""Read all output of `reg query` in some lines.
+
+    >>> read_reg_query([r"HKEY_LOCAL_MACHINE\Software\A", "    B    REG_SZ    c"]).found.exported
+    (('HKEY_LOCAL_MACHINE', 'Software', 'A'),)
+    """
+    reading = _Reading()
+    for number, (line, below) in enumerate(zip(lines, [*lines[1:], ""], strict=True), 1):
+        reading.take(number, line, below)
+    found = RegText(grown(reading.top), reading.top.topmost(reading.listed), (*reading.unread,))
+    return Queried(found, (*reading.complete,), reading.output, reading.commands)
+
+
+def _value_line(line: str) -> re.Match[str] | None:
+    return (VALUE_LINE.fullmatch(line) or _SQUEEZED.fullmatch(line)) if "REG_" in line else None
+
+
+@dataclass(slots=True)
+class _Reading:
+    """The keys so far, and the command and key that the next line belongs to."""
+
+    top: GrowingKey = field(default_factory=lambda: GrowingKey(""))
+    listed: set[GrowingKey] = field(default_factory=set)
+    complete: list[Path] = field(default_factory=list)
+    output: set[int] = field(default_factory=set)
+    commands: set[int] = field(default_factory=set)
+    unread: list[Unread] = field(default_factory=list)
+    _in_query: bool = False
+    _recursive: str = ""
+    _key: GrowingKey | None = None
+    _above: Value | None = None
+
+    def take(self, number: int, line: str, below: str) -> None:
+        prompt = PROMPT.match(line)
+        command = _COMMAND.fullmatch(prompt["command"] if prompt else line)
+        above, self._above = self._above, None
+        if prompt or command or _TRANSCRIPT_END.fullmatch(line):
+            self._begin(number, command)
+        elif not line.strip():
+            return
+        elif (key := _KEY.fullmatch(line)) and (self._in_query or self._key or _value_line(below)):
+            self._open(number, key[1].rstrip())
+        elif self._key is not None and (value := _value_line(line)):
+            self._add(self._key, number, value)
+        elif _END.fullmatch(line.strip()) or line.strip() == NOT_FOUND:
+            self.output.add(number)
+        elif self._key is not None and (above or self._in_query or number - 1 in self.output):
+            self._refuse(number, line, "it is neither a key nor a value, and may continue a line")
+            if above is not None:
+                del self._key.values[fold(above.name)]
+        else:
+            self._key = None
+
+    def _begin(self, number: int, command: re.Match[str] | None) -> None:
+        recursive = _RECURSIVE.fullmatch(command["arguments"]) if command else None
+        self._recursive = recursive["key"].strip("\"'").rstrip(SEPARATOR) if recursive else ""
+        self._in_query, self._key = command is not None, None
+        if command:
+            self.commands.add(number)
+
+    def _open(self, number: int, written: str) -> None:
+        path = tuple(written.rstrip(SEPARATOR).split(SEPARATOR))
+        self._key = None
+        if not all(path) or len(path) > MOST_LEVELS:
+            self._refuse(number, written, f"it is not a key of at most {MOST_LEVELS} levels")
+            return
+        self.output.add(number)
+        self._key = self.top.opened(path)
+        self.listed.add(self._key)
+        asked = tuple(self._recursive.split(SEPARATOR))
+        if self._recursive and [*map(fold, asked[1:])] == [*map(fold, path[1 : len(asked)])]:
+            # With /s, the key that was asked for is printed only if it has values.
+            self.complete.append(path[: len(asked)])
+            self.listed.add(self.top.opened(path[: len(asked)]))
+        self._recursive = ""
+
+    def _add(self, key: GrowingKey, number: int, printed: re.Match[str]) -> None:
+        self.output.add(number)
+        name, data = printed["name"].strip(), printed["data"] or ""
+        name = "" if name in DEFAULT_NAMES else name
+        if not name and data == NOT_SET:
+            return
+        content = printed_bytes(printed["type"], data)
+        if content is None:
+            self._refuse(number, printed[0], "its type and its data do not fit")
+        elif mentions_checkpoint(key.name) and data.endswith(("...", "\N{HORIZONTAL ELLIPSIS}")):
+            self._refuse(number, printed[0], "it is cut off")
+        else:
+            self._above = Value(name, RegistryType[printed["type"]].value, content)
+            key.values[fold(name)] = self._above
+
+    def _refuse(self, number: int, line: str, reason: str) -> None:
+        self.unread.append(Unread(number, cut(line.strip()), reason))

@@ -1,0 +1,160 @@
+"""Events as text: copied from the Event Viewer or an article, or printed by Get-WinEvent.
+
+An event is recognised by its message, whatever labels surround it. English labels add the time and
+the node, and identify an event whose message is localised or cut off. A label begins each line,
+such as "Event ID: 1080"; the description and the data continue below. Source: KB897666; KB192493;
+the reference of Get-WinEvent.
+"""
+
+import re
+from dataclasses import dataclass, field, replace
+from typing import Final
+
+from clusckpt.importers.logs.events import (
+    ABOUT_CHECKPOINTS,
+    SOURCES,
+    LoggedEntry,
+    take_entry,
+    take_message,
+)
+from clusckpt.importers.logs.messages import messages_in, opens_message
+from clusckpt.importers.logs.seen import Seen, exported, first_time_in
+
+MOST_LINES: Final = 200
+"""An entry has at most so many lines; what stands behind them does not belong to it."""
+
+_LABELS: Final = {
+    "number": ("event id", "eventid", "event", "id"),
+    "source": ("event source", "source", "providername"),
+    "date": ("date", "date and time", "logged", "timecreated", "timegenerated"),
+    "time": ("time",),
+    "computer": ("computer", "machinename"),
+    "text": ("description", "message"),
+    "data": ("data",),
+    "log": ("log name", "logname"),
+    "level": ("event type", "type", "level", "leveldisplayname", "entrytype"),
+    "category": ("event category", "task category", "category"),
+    "keywords": ("keywords",),
+    "user": ("user",),
+}
+_FIELD_OF: Final = {label: name for name, labels in _LABELS.items() for label in labels}
+_FIELD = re.compile(rf"\s*+({'|'.join(_FIELD_OF)})\s*+:\s*+(.*)", re.IGNORECASE)
+_ONLY_OF_EVENTS: Final = {"event type", "event source", "event id", "log name"}
+_BYTES = re.compile(r"[0-9a-fA-F]{4}:((?:\s+[0-9a-fA-F]{2}){1,16})\b")
+_ROW = re.compile(r"\s*+[0-9][0-9./: APM-]{10,40}? ++(1024|1121|1080) ++\S++ ++(\S.*)")
+"""A row of the table that Get-WinEvent prints: TimeCreated, Id, LevelDisplayName, Message."""
+_NO_LABELS: Final = LoggedEntry(0, 0)
+_WIN_EVENT = re.compile(r"\s*+ProviderName\s*+:|Get-WinEvent ?: No events were found")
+
+
+def begins_entry(line: str) -> bool:
+    """Whether a line has a label that only events have.
+
+    >>> begins_entry("Event Type: Error"), begins_entry("Date: 4/27/2005")
+    (True, False)
+    """
+    found = _FIELD.match(line)
+    return found is not None and found[1].lower() in _ONLY_OF_EVENTS
+
+
+def is_win_event_output(line: str) -> bool:
+    """Whether Get-WinEvent printed a line: above its events, or because there are none."""
+    return _WIN_EVENT.match(line) is not None
+
+
+def take_text(
+    seen: Seen, first: int, lines: list[str], labels: LoggedEntry = _NO_LABELS
+) -> set[int]:
+    """Take the events in consecutive lines, and return the numbers of the lines that were used.
+
+    Args:
+        seen: receives the events.
+        first: the number of the first line.
+        lines: the text.
+        labels: what surrounds the text; it describes the first event only.
+    """
+    used: set[int] = set()
+    for message in messages_in("\n".join(lines)):
+        start = message.lines.start
+        entry = LoggedEntry(first + start, 0) if used or not labels.line else labels
+        at = entry.at or first_time_in(lines[start])
+        take_message(seen, replace(entry, at=at, text=lines[start].strip()), message)
+        used.update(first + offset for offset in message.lines)
+    for number, line in enumerate(lines, first):
+        row = None if number in used else _ROW.match(line)
+        if row and (labels.source.lower() in SOURCES or opens_message(int(row[1]), row[2])):
+            at = first_time_in(line)
+            take_entry(seen, LoggedEntry(number, int(row[1]), "ClusSvc", at, text=row[2]))
+            used.add(number)
+    return used
+
+
+@dataclass(slots=True)
+class EventFields:
+    """The labelled entry that is being read, if there is one; `entries` counts the events."""
+
+    seen: Seen
+    entries: int = 0
+    _first: int = 0
+    _lines: list[str] = field(default_factory=list)
+    _last: str = ""
+    _is_event: bool = False
+    _fields: dict[str, dict[int, str]] = field(default_factory=dict)
+
+    def take(self, number: int, line: str) -> bool:
+        """Take a line if it belongs to an entry, and say whether it does."""
+        found = _FIELD.match(line)
+        name = _FIELD_OF.get(found[1].lower(), "") if found else ""
+        if name in self._fields or len(self._lines) >= MOST_LINES:
+            self.end()
+        if not self._lines:
+            if not name:
+                return False
+            self._first = number
+        self._lines.append(line)
+        self._last = name or self._last
+        self._is_event |= begins_entry(line)
+        self._fields.setdefault(self._last, {})[number] = found[2] if found else line
+        return True
+
+    def end(self) -> None:
+        """Take the entry as it is now, if there is one."""
+        if not self._lines:
+            return
+        entry = self._entry()
+        used = take_text(self.seen, self._first, self._lines, entry)
+        if not used and entry.id in ABOUT_CHECKPOINTS and (self._is_event or entry.source):
+            used = set(self._paragraph("text")) if take_entry(self.seen, entry) else used
+        elif not used and self._is_event and not entry.id:
+            reason = "an entry of the event log without a number"
+            self.seen.refuse(self._first, self._lines[0], reason)
+        self.entries += bool(used or self._is_event)
+        self.seen.pass_over_lines(self._first, self._lines, used)
+        self._fields, self._lines, self._last, self._is_event = {}, [], "", False
+
+    def _entry(self) -> LoggedEntry:
+        number = self._value("number")
+        found = _BYTES.search("\n".join(self._fields.get("data", {}).values()))
+        return LoggedEntry(
+            self._first if number or "text" in self._fields else 0,
+            int(number) if re.fullmatch("[0-9]{1,5}", number) else 0,
+            self._value("source"),
+            exported(f"{self._value('date')} {self._value('time')}"),
+            self._value("computer"),
+            text="\n".join(self._paragraph("text").values()),
+            data=bytes.fromhex("".join(found[1].split())) if found else b"",
+        )
+
+    def _value(self, name: str) -> str:
+        """Return the first line of a field; labels that are not known may follow it."""
+        return next(iter(self._paragraph(name).values()), "").strip()
+
+    def _paragraph(self, name: str) -> dict[int, str]:
+        """Return the lines of a field, by number, up to the first blank line after its text."""
+        lines: dict[int, str] = {}
+        for number, line in self._fields.get(name, {}).items():
+            if line.strip():
+                lines[number] = line
+            elif lines:
+                break
+        return lines

@@ -1,0 +1,127 @@
+"""A mention of a checkpoint that no reader understood is reported, and may block the verdict."""
+
+import json
+from pathlib import Path
+
+import pytest
+
+from clusckpt.importers.backstop import MAX_REPORTED
+from clusckpt.importers.reading import read_facts
+from tests.importers.reviews import DESIGN, EVIDENCE, HEALTHY, review, saved
+
+COLLECTED = Path(__file__).parents[1] / "data" / "exports" / "powershell" / "script" / "design.json"
+STAMP = "00000844.00001278::2017/10/23-21:01:11.623"
+HOSTS = {
+    "after a transcript": f"{HEALTHY}PS C:\\> hostname\nNODE1\n\n{{}}\n",
+    "before a transcript": f"{{}}\n\n{HEALTHY}",
+    "command": f"{HEALTHY}PS C:\\> {{}}\n",
+    "log entry": f"{STAMP} INFO  [RCM] {{}}\n",
+    "continued log entry": f"{STAMP} INFO  [RCM] Online.\n{{}}\n",
+    "log section": "[=== Resources ===]\n{}\n",
+    "another event": "Event ID: 1069\nSource: ClusSvc\nDescription: {}\n",
+    "event as CSV": "Id,Message\n1069,{}\n",
+    "event as XML": "<Event><EventID>1069</EventID><Message>{}</Message></Event>",
+    "batch file": "cluster res A /addcheck:Software\\A\n{}\n",
+    "reg query": "HKEY_LOCAL_MACHINE\\Software\\A\n    B    REG_SZ    c\n\n{}\n",
+}
+BLOCKING = [
+    "We added a checkpoint to Stock Service yesterday",
+    "checkpoint of Stock Service is Software\\Acme\\App",
+    "$resource.AddRegistryCheckpoint($key)",
+    "Invoke-CimMethod -MethodName RemoveRegistryCheckpoint",
+    "# Add-ClusterCheckpoint -ResourceName A -RegistryCheckpoint Software\\B",
+]
+
+
+def review_beside_complete_lists(folder, text):
+    """Review a text together with a file that alone gives a clean verdict."""
+    return review(saved(folder, HEALTHY, name="complete.txt"), saved(folder, text))
+
+
+def filled(host, line):
+    """Put a line into a host text."""
+    return HOSTS[host].replace("{}", line)
+
+
+@pytest.mark.parametrize("host", HOSTS)
+@pytest.mark.parametrize("line", BLOCKING)
+def test_line_that_could_change_the_list(tmp_path, host, line):
+    """It is reported, and not even a complete file gives a clean verdict."""
+    text = filled(host, line).replace("PS C:\\> #", "#")
+
+    status, _, unreadable = review_beside_complete_lists(tmp_path, text)
+
+    assert status == 3
+    assert any(line in part["text"] for part in unreadable)
+
+
+@pytest.mark.parametrize("host", HOSTS)
+@pytest.mark.parametrize("line", ["The checkpoint did not help", "VM checkpoint created"])
+def test_other_mention(tmp_path, host, line):
+    """It is reported and leaves the verdict as it is."""
+    status, _, unreadable = review_beside_complete_lists(tmp_path, filled(host, line))
+
+    assert status == 0
+    assert [line in part["text"] for part in unreadable] == [True]
+
+
+def test_text_in_no_format(tmp_path):
+    """A file of which only a mention is known never passes."""
+    status, _, unreadable = review(DESIGN, saved(tmp_path, "Hello,\nour checkpoint is odd.\n"))
+
+    assert (status, [part["line"] for part in unreadable]) == (3, [2])
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        HEALTHY,
+        HEALTHY.replace("Stock Service", "Checkpoint FW"),
+        HEALTHY.replace("PS C:\\>", "PS C:\\checkpoints>"),
+        HEALTHY.replace("Resource      Name", "Registry checkpoints\n\nResource      Name"),
+        f"Transcript started, output file is C:\\add-checkpoints.txt\n{HEALTHY}",
+        f"# Add a checkpoint on Software\\B later\n{DESIGN.read_text()}",
+        COLLECTED.read_text(encoding="utf-8"),
+        f"[=== System ===]\n[System] {STAMP} INFO  The role is online.\n",
+    ],
+)
+def test_healthy_input(tmp_path, text):
+    """Names, titles, comments of a design and the collector's output are understood."""
+    assert read_facts(saved(tmp_path, text)).unread == ()
+
+
+def test_unknown_property_of_an_object(tmp_path):
+    """A property that may list checkpoints is not dropped with the other unknown ones."""
+    resource = {"Name": "App Service", "OwnerGroup": "App", "Checkpoints": ["Software\\B"]}
+
+    status, _, unreadable = review(DESIGN, saved(tmp_path, json.dumps([resource])))
+
+    assert (status, len(unreadable)) == (3, 1)
+
+
+@pytest.mark.parametrize(
+    ("data", "status"),
+    [
+        ('\\Resources\\1{}\\Checkpoints]\n"1"="Software\\\\A"', 3),
+        ('\\Resources\\1{}]\n"RegistryCheckpoints"="Software\\\\A"', 3),
+        ('\\Resources\\1{}\\Parameters]\n"CheckpointType"=dword:00000001', 0),
+        ("\\Checkpoints]", 0),
+    ],
+)
+def test_cluster_database(tmp_path, data, status):
+    """Only data that may list checkpoints leaves the lists unknown."""
+    blocks = (EVIDENCE / "27-checkpoints-key.reg").read_text().split("\n\n")
+    text = "\n\n".join(block for block in blocks if "Checkpoints" not in block)
+    text += f"\n[HKEY_LOCAL_MACHINE\\Cluster{data.format('1111111-1111-1111-1111-111111111111')}\n"
+
+    assert review(saved(tmp_path, text))[0] == status
+
+
+def test_many_mentions_are_counted(tmp_path):
+    """Harmless mentions do not crowd out a blocking one."""
+    text = filled("log entry", "checkpoint") * 1000 + filled("log entry", BLOCKING[0])
+
+    blocking, *others = read_facts(saved(tmp_path, text)).unread
+
+    assert (blocking.line, blocking.decides, len(others)) == (1001, True, MAX_REPORTED)
+    assert others[-1].reason.endswith("and 990 more lines like it")
