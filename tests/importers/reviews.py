@@ -5,7 +5,7 @@ from pathlib import Path
 
 from tests.commands import run
 
-EVIDENCE = Path(__file__).parents[1] / "data" / "exports" / "evidence"
+EVIDENCE = Path(__file__).parents[1] / "data" / "evidence"
 DESIGN = EVIDENCE / "design.yaml"
 FAILED_RESTORE = 'The key "SOFTWARE\\Acme" of "App Service" could not be restored'
 MESSAGE = (

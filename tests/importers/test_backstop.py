@@ -22,7 +22,7 @@ HOSTS = {
     "event as CSV": "Id,Message\n1069,{}\n",
     "event as XML": "<Event><EventID>1069</EventID><Message>{}</Message></Event>",
     "batch file": "cluster res A /addcheck:Software\\A\n{}\n",
-    "reg query": "HKEY_LOCAL_MACHINE\\Software\\A\n    B    REG_SZ    c\n\n{}\n",
+    "reg query": "HKEY_LOCAL_MACHINE\\Cluster\\Quorum\n    B    REG_SZ    c\n\n{}\n",
 }
 BLOCKING = [
     "We added a checkpoint to Stock Service yesterday",
@@ -81,6 +81,7 @@ def test_text_in_no_format(tmp_path):
         HEALTHY.replace("Resource      Name", "Registry checkpoints\n\nResource      Name"),
         f"Transcript started, output file is C:\\add-checkpoints.txt\n{HEALTHY}",
         f"# Add a checkpoint on Software\\B later\n{DESIGN.read_text()}",
+        "Adding the checkpoint\n\ncluster res A /addcheck:Software\\A\n",
         COLLECTED.read_text(encoding="utf-8"),
         f"[=== System ===]\n[System] {STAMP} INFO  The role is online.\n",
     ],

@@ -1,4 +1,4 @@
-"""The files in tests/data/exports/evidence, each through the command."""
+"""The files in tests/data/evidence, each through the command."""
 
 import pytest
 
@@ -63,7 +63,7 @@ def test_table_without_the_columns_of_crypto_checkpoints():
     ("number", "cause"),
     [
         ("41", ".csv:2: got nothing that can be used: the column Name is missing"),
-        ("42", ".yaml:4: got a tab in the indentation"),
+        ("42", ".yaml:4: got text that is neither JSON nor YAML (a tab in the indentation)"),
     ],
 )
 def test_refusal_names_the_cause(number, cause):

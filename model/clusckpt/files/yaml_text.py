@@ -161,8 +161,8 @@ def _not_yaml(error: yaml.YAMLError, text: str, path: str) -> UnusableInput:
     if "nesting depth" in reason:  # newer releases of PyYAML count as well
         return too_deep(path, 1 if mark is None else mark.line + 1)
     if mark is not None and (line := _indented_with_tab(text, mark.line)):
-        allowed = "spaces as indentation in YAML"
-        return UnusableInput(path, line, "a tab in the indentation", allowed, _SPACES)
+        came = "text that is neither JSON nor YAML (a tab in the indentation)"
+        return UnusableInput(path, line, came, "spaces as indentation", _SPACES)
     return UnusableInput(
         path,
         None if mark is None else mark.line + 1,

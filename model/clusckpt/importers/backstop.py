@@ -8,6 +8,7 @@ decides both; readers pass it what they did not use.
 import re
 from collections.abc import Container
 from dataclasses import dataclass, field, replace
+from itertools import takewhile
 from typing import Final
 
 from clusckpt.importers.facts import NO_KIND, Facts, Unread
@@ -15,6 +16,7 @@ from clusckpt.importers.facts import NO_KIND, Facts, Unread
 MAX_REPORTED: Final = 10
 """The most lines of a file that are reported one by one, for blocking lines and for others."""
 _MAX_TEXT: Final = 1_000
+_MAX_CAPTION_WORDS: Final = 6
 
 _MENTION = re.compile(
     r"check[ -]?point|ckpt(?<!clusckpt)|regsync|cryptosync|/(?:add|remove)(?:crypto)?check"
@@ -28,6 +30,7 @@ _CHANGE = re.compile(
 )
 _OTHER_MEANING = re.compile(r"\[(?:dm|lm)\]|chk\w+\.tmp|quolog|\bvm|virtual machine|hyper-v")
 """Snapshots of the cluster database and of virtual machines are also called checkpoints."""
+_CODE = re.compile(r"[$(|/]|\w-\w|[a-z]Checkpoint")
 _PROBLEM = re.compile(r"fail|error|\bnot\b|n't|unable|missing|lost|corrupt")
 
 _COULD_CHANGE: Final = (
@@ -103,12 +106,20 @@ class Backstop:
 
 
 def with_overlooked_lines(facts: Facts, text: str, understood: Container[int]) -> Facts:
-    """Return the facts of a text with every mention that is neither understood nor reported."""
+    """Return the facts of a text with every mention that is neither understood nor reported.
+
+    The comment at the top of a file and the caption of a command only describe what follows,
+    unless they name a key.
+    """
     backstop, reported = Backstop(), {unread.line for unread in facts.unread}
-    if mentions_checkpoint(text):
-        for number, line in enumerate(text.split("\n"), 1):
-            if number not in understood and number not in reported:
-                backstop.take(number, line)
+    lines = text.split("\n") if mentions_checkpoint(text) else []
+    header = sum(1 for _ in takewhile(lambda line: line.startswith("#"), lines))
+    for number, line in enumerate(lines, 1):
+        if number in understood or number in reported or not mentions_checkpoint(line):
+            continue
+        explains = number <= header or _is_caption(lines, number, understood)
+        if not explains or names_checkpoint_subject(line):
+            backstop.take(number, line)
     return backstop.added_to(facts)
 
 
@@ -116,6 +127,16 @@ def repeated(unread: Unread, more: int) -> Unread:
     """Return the report of a line, extended to cover `more` lines of the same kind."""
     rest = f", and {more} more {'line' if more == 1 else 'lines'} like it" if more else ""
     return replace(unread, reason=f"{unread.reason}{rest}")
+
+
+def _is_caption(lines: list[str], number: int, understood: Container[int]) -> bool:
+    """Whether a line is a few words above an edit that was read, such as "Adding a checkpoint"."""
+    caption = lines[number - 1]
+    below = enumerate(lines[number : number + 2], number + 1)
+    at, command = next(((at, line) for at, line in below if line.strip()), (0, ""))
+    is_short = len(caption.split()) <= _MAX_CAPTION_WORDS and not _PROBLEM.search(caption.lower())
+    is_edit = at in understood and mentions_checkpoint(command) and could_change_list(command)
+    return is_short and is_edit and not _CODE.search(caption)
 
 
 def without_complete_lists(facts: Facts) -> Facts:

@@ -143,8 +143,10 @@ def is_understood(command: str) -> bool:
     (True, False)
     """
     mentioning = filter(mentions_checkpoint, command.split(";"))
-    every = (asked_by(statement) or (Asked(),) for statement in mentioning)
-    return all(one.kind or one.edit or one.simulated for asked in every for one in asked)
+    return all(
+        any(asked.kind or asked.edit or asked.simulated for asked in asked_by(statement))
+        for statement in mentioning
+    )
 
 
 @dataclass(slots=True)

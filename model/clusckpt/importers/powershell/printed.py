@@ -172,9 +172,8 @@ class _Reading:
         if not line.strip():
             self._apart, self._owners = True, None
             return
-        if self._is_command(number, line) or self._is_owner(number, line):
-            return
-        if self._is_rule_of_trimmed_table(number, line):
+        special = (self._is_command, self._is_owner, self._is_rule_of_trimmed_table)
+        if any(takes(number, line) for takes in special):
             return
         if is_dashed(line):
             if not awaited:
@@ -309,14 +308,15 @@ class _Reading:
     def _take_row(self, columns: Columns, number: int, line: str) -> None:
         if columns.pushes:
             self._take_pushed(columns, number, line)
-            return
-        rows = self.outputs[-1].objects
-        if line.strip() in {"...", "\N{HORIZONTAL ELLIPSIS}"}:
+        elif line.strip() in {"...", "\N{HORIZONTAL ELLIPSIS}"}:
             self._refuse(number, line, "it marks rows that were left out")
-            return
-        if row := self._row_by_contents(columns, line):
-            rows.append(Given(row, number, line))
-            return
+        elif row := self._row_by_contents(columns, line):
+            self.outputs[-1].objects.append(Given(row, number, line))
+        else:
+            self._take_cells(columns, number, line)
+
+    def _take_cells(self, columns: Columns, number: int, line: str) -> None:
+        rows = self.outputs[-1].objects
         if _is_comment(line):
             self.skipped.add(number)
         try:
@@ -396,8 +396,8 @@ class _Reading:
         self._begin(number, command, prompted=False)
         asked = self.outputs[-1].asked or ()
         if any(one.edit for one in asked):
-            self.outputs[-1].failed = True
-        if is_understood(command) and not mentions_checkpoint(line.replace(command, "")):
+            self.outputs[-1].failed, self.outputs[-1].command = True, line
+        elif is_understood(command) and not mentions_checkpoint(line.replace(command, "")):
             self.skipped.discard(number)
             self._prose = 0, ""
 

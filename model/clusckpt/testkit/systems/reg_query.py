@@ -113,9 +113,12 @@ def _written(kind: str, data: str, line: str) -> WrittenValue:
     """A value as the formats write it."""
     content = printed_bytes(kind, data)
     if content is not None:
-        value: WrittenValue = RawValue(kind, content.hex())
-        if kind in {"REG_SZ", "REG_DWORD"}:
-            value = data if kind == "REG_SZ" else int.from_bytes(content, "little")
+        written: dict[str, WrittenValue] = {
+            "REG_SZ": data,
+            "REG_DWORD": int.from_bytes(content, "little"),
+            "REG_BINARY": RawValue(kind, data.strip()),
+        }
+        value = written.get(kind, RawValue(kind, content.hex()))
         if value_fault(value) is None:
             return value
     message = f"a value whose type and data fit, and not {quoted(line)}"
