@@ -126,10 +126,13 @@ def test_several_events_keep_their_own_labels(tmp_path):
     [
         f"Id           : 1024\nProviderName : {PROVIDER}\nMessage      : Der Prüfpunkt fehlt.\n",
         f"{TABLE}{ROW}Impossible de restaurer le point de contrôle...\n",
+        f"{ROW}The registry ch...\n",
+        f"1/24/2018 11:33:00 AM {PROVIDER} 1024\n",
+        "  812 Jan 24 11:33  Error  Microsoft-Windows...  1024 The registry checkpoint for...\n",
     ],
 )
-def test_localised_message(tmp_path, text):
-    """Number and source identify the event."""
+def test_message_that_is_localised_or_left_out(tmp_path, text):
+    """The number identifies the event, with its source or the first words."""
     (sighting,) = read_facts(saved(tmp_path, text)).sightings
 
     assert (sighting.kind, sighting.resource) == (SightingKind.NOT_RESTORED, "")

@@ -35,10 +35,11 @@ from clusckpt.importers.logs.damaged_text import LINE_LIMIT, NO_LETTER, as_text,
 from clusckpt.importers.logs.event_text import (
     EventFields,
     begins_entry,
+    event_in_row,
     is_win_event_output,
     take_text,
 )
-from clusckpt.importers.logs.messages import messages_in
+from clusckpt.importers.logs.messages import is_cut, messages_in
 from clusckpt.importers.logs.seen import Seen, utc
 from clusckpt.importers.pasted import PROMPT
 from clusckpt.importers.reader import Contents, Reader
@@ -247,9 +248,10 @@ def read_log(stream: BinaryIO, path: str) -> Facts:
 
 def has_log_lines(text: str) -> bool:
     """Return whether a text has a line of a cluster log or an event anywhere."""
-    marked = (line for line in text.split("\n") if ":" in line or "===" in line)
-    return any(_is_of_log(line) or is_win_event_output(line) for line in marked) or any(
-        messages_in(text)
+    return any(messages_in(text)) or any(
+        _is_of_log(line) or is_win_event_output(line) or event_in_row(line)
+        for line in text.split("\n")
+        if ":" in line or "===" in line or is_cut(line)
     )
 
 

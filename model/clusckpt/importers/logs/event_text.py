@@ -41,8 +41,14 @@ _FIELD_OF: Final = {label: name for name, labels in _LABELS.items() for label in
 _FIELD = re.compile(rf"\s*+({'|'.join(_FIELD_OF)})\s*+:\s*+(.*)", re.IGNORECASE)
 _ONLY_OF_EVENTS: Final = {"event type", "event source", "event id", "log name"}
 _BYTES = re.compile(r"[0-9a-fA-F]{4}:((?:\s+[0-9a-fA-F]{2}){1,16})\b")
-_ROW = re.compile(r"\s*+[0-9][0-9./: APM-]{10,40}? ++(1024|1121|1080) ++\S++ ++(\S.*)")
-"""A row of the table that Get-WinEvent prints: TimeCreated, Id, LevelDisplayName, Message."""
+_DATED_ROW = re.compile(
+    r"\s*+[0-9][0-9./: APM-]{10,40}?\s++(?:\S++\s++)?(1024|1121|1080)(?!\S)(.*)"
+)
+"""A row of a table of Get-WinEvent: the time, perhaps the provider, and the number."""
+_CUT_ROW = re.compile(
+    r"(?<!\S)(1024|1121|1080)\s.{0,200}?((?:The r|Encrypted|Cluster s).{0,60}?(?:\.{3}|\u2026))"
+)
+"""A row of any table that shows the number and only the first words of the message."""
 _NO_LABELS: Final = LoggedEntry(0, 0)
 _WIN_EVENT = re.compile(r"\s*+ProviderName\s*+:|Get-WinEvent ?: No events were found")
 
@@ -60,6 +66,21 @@ def begins_entry(line: str) -> bool:
 def is_win_event_output(line: str) -> bool:
     """Whether Get-WinEvent printed a line: above its events, or because there are none."""
     return _WIN_EVENT.match(line) is not None
+
+
+def event_in_row(line: str, source: str = "") -> LoggedEntry | None:
+    """Return the event in a row of a table whose message is localised, cut off or left out.
+
+    >>> event_in_row("1/24/2018 11:33:00 AM  1024 Error  The registry ch...").id
+    1024
+    """
+    if "1024" not in line and "1121" not in line and "1080" not in line:
+        return None
+    row = _CUT_ROW.search(line)
+    if row is None or not opens_message(int(row[1]), row[2]):
+        of_cluster = not SOURCES.isdisjoint([source.lower(), *line.lower().split()])
+        row = _DATED_ROW.match(line) if of_cluster else None
+    return row and LoggedEntry(0, int(row[1]), "ClusSvc", first_time_in(line), text=row[2].strip())
 
 
 def take_text(
@@ -81,10 +102,8 @@ def take_text(
         take_message(seen, replace(entry, at=at, text=lines[start].strip()), message)
         used.update(first + offset for offset in message.lines)
     for number, line in enumerate(lines, first):
-        row = None if number in used else _ROW.match(line)
-        if row and (labels.source.lower() in SOURCES or opens_message(int(row[1]), row[2])):
-            at = first_time_in(line)
-            take_entry(seen, LoggedEntry(number, int(row[1]), "ClusSvc", at, text=row[2]))
+        if number not in used and (row := event_in_row(line, labels.source)):
+            take_entry(seen, replace(row, line=number))
             used.add(number)
     return used
 
