@@ -15,8 +15,14 @@ DESIGN = cluster(
     owners={"B": "N2"},
 )
 REGISTRY = {
-    "N1": {SETTINGS_OF_A: {"Port": 1}, SETTINGS_OF_B: {"LoginMode": 1, "Password": "hunter2"}},
-    "N2": {SETTINGS_OF_A: {"Port": 2}, SETTINGS_OF_B: {"LoginMode": 2, "Password": "hunter2"}},
+    "N1": {
+        SETTINGS_OF_A: {"CheckpointPort": 1},
+        SETTINGS_OF_B: {"LoginMode": 1, "Password": "hunter2"},
+    },
+    "N2": {
+        SETTINGS_OF_A: {"CheckpointPort": 2},
+        SETTINGS_OF_B: {"LoginMode": 2, "Password": "hunter2"},
+    },
 }
 SUBKEY_NAMES = r"""
 Update-TypeData -TypeName StandInKey -MemberType ScriptMethod -MemberName GetSubKeyNames -Value {
@@ -54,6 +60,7 @@ def test_from_collector_to_html(tmp_path):
     }
 
     assert done.returncode == 1
+    assert clusckpt.review(path).unreadable == ()
     assert moves == {"A": [], "B": ["LoginMode"]}
     assert (
         "No key collision, but the next failover changes settings and a checkpoint is missing"

@@ -113,6 +113,8 @@ class StandIns:
         """The stand-in for a name; an empty name stays."""
         if not name:
             return name
+        # Registry names can hold lone surrogates, which the mapping file cannot.
+        name = name.encode("utf-8", "backslashreplace").decode()
         given = self.given.setdefault(kind, {})
         if name not in given:
             spellings = self._spellings(kind, name)
