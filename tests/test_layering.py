@@ -48,6 +48,7 @@ MODEL_LAYERS = (
     "oracle",
     "pages",
     "design",
+    "explain",
     "testkit",
     "stateful",
     "pytest_plugin",

@@ -95,7 +95,7 @@ def test_a_saved_copy_alone(tmp_path: Path) -> None:
     known = ran("old vault after the start", "--file", SAVED, "--key", KEY, "--reg", written)
 
     assert "say it with --key, as Get-ClusterCheckpoint lists it" in str(unknown.exception)
-    assert known.exit_code == 0
+    assert known.exit_code == 3
     assert written.exists()
 
 
@@ -127,7 +127,7 @@ def test_text_stays_text() -> None:
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [
-        ([], "nothing is told"),
+        ([], "no lost setting"),
         (["--now", "N1", "--then", "start"], "NODE=VALUE"),
         (["--key", "a\\\\b", "--then", "start"], "doubled backslash"),
         (["gone", "--reg", "a.reg"], "needs a saved copy"),

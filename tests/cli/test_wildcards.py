@@ -23,3 +23,15 @@ def test_a_shell_of_windows_leaves_patterns_to_the_program(
 
     assert on_linux == typed
     assert on_windows == ["check", "a1.jsonl", "a[1].jsonl", "b.jsonl", "a[1].jsonl", *plain]
+
+
+def test_explain_repeats_the_option(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """--file takes one file, and no other argument of explain is a pattern."""
+    monkeypatch.chdir(tmp_path)
+    monkeypatch.setattr("sys.platform", "win32")
+    for name in ("N1.reg", "N2.reg"):
+        Path(name).touch()
+    both = ["--file", "N1.reg", "--file", "N2.reg"]
+
+    assert expanded(["explain", "*", "--file", "*.reg"]) == ["explain", "*", *both]
+    assert expanded(["explain", "--file=N?.reg"]) == ["explain", *both]

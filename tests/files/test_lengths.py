@@ -7,8 +7,7 @@ from typing import Any
 import pytest
 from typer import BadParameter
 
-from clusckpt.cli.explaining import told_by_options
-from clusckpt.design.explain.told import Names
+from clusckpt.cli.explaining import checked_key
 from clusckpt.files.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.reading_file import load_reading
@@ -72,9 +71,7 @@ def test_a_part_of_a_key(tmp_path: Path, place: str) -> None:
 def test_a_key_in_an_option() -> None:
     """What is told on the command line keeps to it, too."""
     with pytest.raises(BadParameter, match=r"256 characters\) of a key"):
-        told_by_options(
-            Names(key=TOO_LONG), running=None, then=None, listed=None, right=None, now=()
-        )
+        checked_key(TOO_LONG)
 
 
 def test_a_key_in_a_reading(tmp_path: Path) -> None:

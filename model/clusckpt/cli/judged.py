@@ -2,7 +2,6 @@
 
 from collections.abc import Sequence
 from dataclasses import asdict
-from itertools import islice
 from typing import Any, Final
 
 import msgspec
@@ -55,23 +54,25 @@ def show_all(console: Console, judged: Sequence[Judged]) -> None:
             console.print(escape(f"{_against(report)}, {one.path}"))
 
 
-MOST_LINES: Final = 100
-"""Of a trace without a slice, so many lines are asked what became of a setting."""
+MAX_LINES: Final = 100
+"""If a trace has no slice, only this many lines are searched for a lost setting."""
 
 
 def _show_help(console: Console, judged: Judged, *, in_full: bool) -> None:
-    """What to do about a setting that was lost; beside other traces only who says it."""
-    from clusckpt.design.explain.text import told_as_text  # noqa: PLC0415 - for text only
-    from clusckpt.design.explain.traces import explain_trace  # noqa: PLC0415 - as above
+    """Print what to do about a lost setting; among several traces, only the command for that."""
+    from clusckpt.explain.answer import explain  # noqa: PLC0415 - for text only
+    from clusckpt.explain.output import format_answer  # noqa: PLC0415 - as above
+    from clusckpt.explain.traces import incident_in_trace  # noqa: PLC0415 - as above
 
     # What is wrong in a long trace is explained by the few lines that show it.
-    lines = islice(judged.lines, MOST_LINES) if judged.slice is None else judged.slice.trace.lines
-    answer = explain_trace(judged.header, lines)
-    if answer is None:
+    is_long = judged.judgement.deciding_report.explained > MAX_LINES
+    lines = judged.slice.trace.lines if judged.slice and is_long else judged.lines
+    incident = incident_in_trace(judged.header, lines, MAX_LINES)
+    if incident is None:
         return
     if in_full:
         console.print()
-        console.out(told_as_text(answer), highlight=False, end="")
+        console.out(format_answer(explain(incident)), highlight=False, end="")
     else:
         command = typed(("clusckpt", "explain", "--file", judged.path))
         console.print(f"  a setting was lost; what to do: {escape(command)}")

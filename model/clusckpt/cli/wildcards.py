@@ -7,8 +7,23 @@ from glob import glob
 
 def expanded(arguments: Sequence[str]) -> list[str]:
     """The arguments, on Windows with the files that a pattern stands for; all else is as typed."""
-    is_windows = sys.platform == "win32"
-    return [one for given in arguments for one in (_files(given) if is_windows else [given])]
+    if sys.platform != "win32":
+        return list(arguments)
+    if list(arguments[:1]) == ["explain"]:
+        return list(_file_options(arguments))
+    return [file for argument in arguments for file in _files(argument)]
+
+
+def _file_options(arguments: Sequence[str]) -> Iterator[str]:
+    """Expand only the values of --file, and repeat the option, which takes one file at a time."""
+    rest = iter(arguments)
+    for argument in rest:
+        option, equals, value = argument.partition("=")
+        if option == "--file" and (value := value if equals else next(rest, "")):
+            for file in _files(value):
+                yield from (option, file)
+        else:
+            yield argument
 
 
 def _files(argument: str) -> Iterator[str]:

@@ -21,7 +21,7 @@ from clusckpt.design.plans.plan import (
     remove_crypto_checkpoint,
 )
 from clusckpt.design.plans.powershell import literal, render
-from clusckpt.design.plans.replay import successors
+from clusckpt.design.plans.replay import after_captures, key_path, successors
 from clusckpt.design.plans.verifier import Failure, Goal, Property, good_copies, verify
 
 __all__ = [
@@ -39,7 +39,9 @@ __all__ = [
     "Step",
     "add_checkpoint",
     "add_crypto_checkpoint",
+    "after_captures",
     "good_copies",
+    "key_path",
     "literal",
     "physical_key",
     "remove_checkpoint",

@@ -1,7 +1,7 @@
 """The plan type: steps with a reason, each an event of the model or a short sequence of them."""
 
 from dataclasses import dataclass
-from typing import Final
+from typing import Final, Self
 
 from msgspec import Struct
 
@@ -18,9 +18,19 @@ DELETE_CRYPTO: Final = "CLUSCTL_RESOURCE_DELETE_CRYPTO_CHECKPOINT"
 
 
 class Placeholder(str):
-    """A name or value that the user must fill in. It renders as `<TEXT>`, a syntax error."""
+    """A name or value that the user must fill in. It renders as `<LABEL>`, a syntax error.
 
-    __slots__ = ()
+    On the model it is the string `sample`, by default `<LABEL>`, which is no name of a node.
+    """
+
+    __slots__ = ("label",)
+    label: str
+
+    def __new__(cls, label: str, sample: str = "") -> Self:
+        """Create the placeholder."""
+        text = super().__new__(cls, sample or f"<{label}>")
+        text.label = label
+        return text
 
 
 class OwnerOf(str):

@@ -64,7 +64,7 @@ def literal(text: str) -> str:
     'Bob''s' <NODE> ('a' + [char]10 + 'b')
     """
     if isinstance(text, Placeholder):
-        return f"<{text}>"
+        return f"<{text.label}>"
     if text.isprintable():
         return quoted_for_powershell(text)
     parts = [] if text[0].isprintable() else ["''"]
@@ -130,8 +130,9 @@ def _registry_command(action: Action) -> str:  # noqa: PLR0911 - a table of comm
 
 
 def _path(key: str, view: View = "native", hive: str = "HKLM") -> str:
-    path = f"{hive}{SEPARATOR}{physical_key(key, view)}"
-    return literal(Placeholder(path) if isinstance(key, Placeholder) else path)
+    if isinstance(key, Placeholder):
+        return literal(Placeholder(f"{hive}{SEPARATOR}{key.label}"))
+    return literal(f"{hive}{SEPARATOR}{physical_key(key, view)}")
 
 
 def _property(key: str, view: View, name: str) -> str:

@@ -134,6 +134,12 @@ def with_captures(runs: Iterable[Run], keys: Sequence[FoldedPath], rules: Rulebo
     return reached
 
 
+def after_captures(states: Iterable[ClusterState], key: str) -> set[ClusterState]:
+    """Return the states, and all that background captures of a key can make of them."""
+    runs = with_captures(map(Run, states), [key_path(key)], WINDOWS_OBSERVED_RULES)
+    return {run.state for run in runs}
+
+
 def _concerns(
     state: ClusterState,
     event: events.CaptureCheckpoint | events.TakeSnapshot | events.StoreSnapshot,

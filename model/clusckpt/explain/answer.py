@@ -1,0 +1,319 @@
+"""The answer: what happened, where the good value is, and what to do."""
+
+from collections.abc import Collection, Iterator
+from dataclasses import dataclass, replace
+from enum import StrEnum
+from typing import Final
+
+from clusckpt.core.state import ClusterState
+from clusckpt.design.plans import Failure, Placeholder, Step, good_copies, literal, render
+from clusckpt.explain.causes import HOW_CHECKPOINTS_WORK, HYPOTHESES, Cause
+from clusckpt.explain.diagnosis import Diagnosis, Incident, diagnose, open_questions
+from clusckpt.explain.facts import QUESTIONS, Facts, Then, as_options
+from clusckpt.explain.free_text import read_report
+from clusckpt.explain.lookalikes import OTHER_WRITER, Lookalike, find_lookalike
+from clusckpt.explain.repair import export_step, find_plan
+from clusckpt.explain.scenarios import Setting
+from clusckpt_spec.register import RuleID
+
+
+class Verdict(StrEnum):
+    """The result in a word."""
+
+    CHECKPOINT = "checkpoint"
+    NOTHING_WRONG = "nothing wrong"
+    NOT_A_CHECKPOINT = "not a checkpoint"
+    OPEN = "open"
+
+
+@dataclass(frozen=True, slots=True)
+class Instruction:
+    """One thing to do, with its commands."""
+
+    text: str
+    commands: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, slots=True)
+class Answer:
+    """The answer. Its fields are the JSON output; `confirmed` is false if it rests on free text."""
+
+    verdict: Verdict
+    confirmed: bool
+    understood: tuple[str, ...]
+    happened: tuple[str, ...]
+    why: str
+    rule: RuleID | None
+    good: str
+    now: tuple[Instruction, ...]
+    avoid: str
+    assumed: tuple[str, ...] = ()
+    question: str = ""
+    causes: tuple[Cause, ...] = ()
+    steps: tuple[str, ...] = ()
+
+
+_SHOW_LISTS: Final = Instruction(
+    "See which resource lists the key, or a key above it. It may be another resource of the group, "
+    "such as the network name of SQL Server.",
+    ("Get-ClusterCheckpoint | Format-List | Out-String -Width 4096",),
+)
+_SHOW_EVENTS: Final = Instruction(
+    "See whether a restore failed. Run this on each node.",
+    (
+        (
+            "Get-WinEvent -FilterHashtable @{LogName='System'; "
+            "ProviderName='Microsoft-Windows-FailoverClustering'; Id=1024,1121}"
+            " | Format-List | Out-String -Width 4096"
+        ),
+    ),
+)
+_DO_NOTHING: Final = Instruction(
+    "Nothing. Do not edit the passive node: that edit would be overwritten. To be sure, check that "
+    "the key is listed, and look at the value after the next planned move.",
+    _SHOW_LISTS.commands,
+)
+
+
+def explain(incident: Incident) -> Answer:
+    """Explain an incident. Free text is read only if the confirmed facts do not decide."""
+    diagnosis, lookalike = diagnose(incident, incident.facts), None
+    confirmed = diagnosis.is_decided or not incident.text.strip()
+    if not confirmed:
+        names = incident.names
+        report = read_report(incident.text, (names.service, names.changed_on, names.running_on))
+        diagnosis = diagnose(incident, incident.facts.over(report.facts))
+        # A keyword never overrides a cause or an option.
+        if not (diagnosis.cause or incident.facts.listed or incident.facts.then):
+            lookalike = find_lookalike(report)
+    if diagnosis.other_writer:
+        lookalike = lookalike or OTHER_WRITER
+    understood = tuple(_understood(incident, diagnosis.facts))
+    if lookalike is not None:
+        return _outside_model(lookalike, understood, confirmed=confirmed)
+    answer = _open(incident, diagnosis) if diagnosis.cause is None else None
+    answer = answer or _decided(incident, diagnosis, confirmed=confirmed)
+    return replace(answer, confirmed=confirmed, understood=understood)
+
+
+def _outside_model(found: Lookalike, understood: tuple[str, ...], *, confirmed: bool) -> Answer:
+    other = Instruction(
+        "If this does not fit, answer the closed questions at a terminal, or give the options.",
+        ("clusckpt explain --then <WHAT HAPPENED> --online <yes|no> --on-list <yes|no>",),
+    )
+    return Answer(
+        Verdict.OPEN if found.may_be_checkpoint else Verdict.NOT_A_CHECKPOINT,
+        confirmed,
+        understood,
+        (found.happened,),
+        f"A published case: {found.source}.",
+        None,
+        found.good,
+        (Instruction(found.advice, found.commands), *(() if confirmed else (other,))),
+        found.avoid,
+        question=found.question,
+    )
+
+
+def _open(incident: Incident, diagnosis: Diagnosis) -> Answer:
+    observed, facts = incident.observed, diagnosis.facts
+    causes = diagnosis.possible if facts.lost else ()
+    if observed and observed.violated:
+        first = f"The trace violates {observed.violated}, so it omits an event or shows a bug."
+    elif not facts.lost:
+        first = (
+            "No lost setting was recognized. Only simple English is read; the options always work."
+        )
+    elif causes:
+        first = "The facts do not establish a cause."
+    else:
+        first = "No modelled cause fits these facts, so check them."
+    candidates = [f"Possible: {HYPOTHESES[cause].summary}" for cause in causes]
+    if facts.lost:
+        candidates.append("Possible: It is not a checkpoint, but a file, a policy or the program.")
+    questions = open_questions(diagnosis)[:4] or [QUESTIONS["then"], QUESTIONS["online"]]
+    states = {state for scenario in diagnosis.scenarios for state in scenario.states}
+    return Answer(
+        Verdict.OPEN,
+        False,  # noqa: FBT003 - set by the caller
+        (),
+        (first, *candidates),
+        HOW_CHECKPOINTS_WORK,
+        None,
+        _good_value(diagnosis.setting, states) if causes else "Not known.",
+        (*_read_only(diagnosis.setting), _SHOW_EVENTS, _confirmation(incident, diagnosis)),
+        "That depends on the cause.",
+        question=" ".join(f"{question.text} ({question.option})" for question in questions),
+        causes=causes,
+        steps=observed.steps if observed else (),
+    )
+
+
+def _decided(incident: Incident, diagnosis: Diagnosis, *, confirmed: bool) -> Answer:
+    cause, observed = diagnosis.cause, incident.observed
+    assert cause is not None  # noqa: S101 - narrows the type
+    hypothesis, setting = HYPOTHESES[cause], observed.setting if observed else diagnosis.setting
+    own = [scenario for scenario in diagnosis.scenarios if scenario.cause is cause]
+    states: Collection[ClusterState] = {s for found in diagnosis.scenarios for s in found.states}
+    if observed is not None:
+        states = observed.states
+    happened = f"{hypothesis.summary} {hypothesis.effect}"
+    if observed and observed.pending:
+        happened = (
+            "The setting was changed while the resource was pending, between offline and online. "
+            "Such a change need not be captured, and a restore overwrote it."
+        )
+    if cause is Cause.PASSIVE_NODE:
+        now: tuple[Instruction, ...] = (_DO_NOTHING,)
+    elif confirmed:
+        now = _repair(cause, diagnosis.facts, setting, states)
+    else:
+        now = _read_only(setting)
+    good = _good_value(setting, states)
+    if cause is Cause.MACHINE_BOUND:
+        good = "In the backup file of the secret. Put a copy of it in a safe place first."
+    questions = [] if observed else open_questions(diagnosis)
+    return Answer(
+        Verdict.NOTHING_WRONG if cause is Cause.PASSIVE_NODE else Verdict.CHECKPOINT,
+        confirmed,
+        (),
+        (happened if confirmed else f"Likely, but not confirmed: {happened}",),
+        HOW_CHECKPOINTS_WORK,
+        hypothesis.rule,
+        good,
+        now if confirmed else (*now, _confirmation(incident, diagnosis)),
+        hypothesis.avoid + _service_key_warning(incident),
+        tuple(_assumed(cause, diagnosis.facts, setting)),
+        " ".join(f"{question.text} ({question.option})" for question in questions),
+        (cause,),
+        observed.steps if observed else tuple(_steps(own[0].facts, cause, setting)),
+    )
+
+
+def _instruction(step: Step) -> Instruction:
+    return Instruction(step.reason, tuple(filter(None, [render(step)])))
+
+
+def _read_only(setting: Setting) -> tuple[Instruction, ...]:
+    return _instruction(export_step(setting)), _SHOW_LISTS
+
+
+def _repair(
+    cause: Cause, facts: Facts, setting: Setting, states: Collection[ClusterState]
+) -> tuple[Instruction, ...]:
+    if not states:
+        return (Instruction("Later lines may change this value again. Check what it is now."),)
+    plan = find_plan(cause, facts, setting, states)
+    if isinstance(plan, Failure):
+        text = (
+            f"No repair is printed, because none passed replay for every possible cause: {plan}. "
+            "More options or files narrow the causes down."
+        )
+        return (*_read_only(setting), Instruction(text))
+    first, *rest = map(_instruction, plan)
+    checks = [] if setting.topology.listed is not None else [_SHOW_LISTS]
+    if twin := setting.topology.twin:
+        path = literal(f"HKLM:\\{twin}")
+        text = (
+            "No file shows the view of the checkpoint. If this prints True, it may be the 32-bit "
+            "one: find out before you go on, and if so, run explain again with that path as --key."
+        )
+        checks.append(Instruction(text, (f"Test-Path -LiteralPath {path}",)))
+    return (first, *checks, *rest)
+
+
+def _confirmation(incident: Incident, diagnosis: Diagnosis) -> Instruction:
+    """Return the command line that states the facts, so that the next answer can have a plan."""
+    names, words = incident.names, ["clusckpt", "explain"]
+    named = {
+        "--setting": names.setting,
+        "--key": names.key and f"HKLM\\{names.key}",
+        "--service": names.service,
+        "--changed-on": names.changed_on,
+        "--running-on": names.running_on,
+        "--should-be": names.should_be,
+    }
+    words += (f"{option} {literal(name)}" for option, name in named.items() if name)
+    words += as_options(diagnosis.facts)
+    if diagnosis.cause is not None:
+        text = "If these options state the facts, run this, with the same files, to confirm them."
+        return Instruction(text, (" ".join(words),))
+    questions = open_questions(diagnosis)[:4]
+    words += (f"{question.option} <{'|'.join(question.answers)}>" for question in questions)
+    return Instruction("Run this with the facts that you know.", (" ".join(words),))
+
+
+def _node(name: str) -> str:
+    return f"the {name.label.lower()}" if isinstance(name, Placeholder) else name
+
+
+def _good_value(setting: Setting, states: Collection[ClusterState]) -> str:
+    """Describe where the good value is in the model's possible states."""
+    found = [good_copies(state, setting.goal) for state in states]
+    sentences = []
+    for node in sorted({node for nodes, _ in found for node in nodes}):
+        certain = all(node in nodes for nodes, _ in found)
+        where = f"{'In' if certain else 'Possibly in'} the registry of {_node(node)}"
+        sentences.append(f"{where}, until a start there overwrites it.")
+    if found and all(stored for _, stored in found):
+        sentences.append("In the cluster's stored copy, until the next capture.")
+    elif any(stored for _, stored in found):
+        sentences.append(
+            "Possibly in the cluster's stored copy, but the next capture, stop or move saves the "
+            "wrong value over it."
+        )
+    if not sentences:
+        sentences.append("No node and no stored copy has it any more." if found else "Not known.")
+    if not found or not all(map(any, found)):
+        sentences.append("Look in your notes, or in a system state backup.")
+    return " ".join(sentences)
+
+
+def _understood(incident: Incident, facts: Facts) -> Iterator[str]:
+    if subject := incident.names.setting or incident.names.key:
+        yield f"It is about {subject}."
+    for field, value in facts.known().items():
+        if question := QUESTIONS.get(field):
+            answer = value.value if isinstance(value, Then) else "yes" if value else "no"
+            source = "" if field in incident.facts.known() else " (from your text, not confirmed)"
+            yield f"{question.text} {answer}{source}"
+
+
+def _steps(facts: Facts, cause: Cause, setting: Setting) -> Iterator[str]:
+    """Describe the scenario that the model ran."""
+    if cause is Cause.MACHINE_BOUND:
+        return
+    first, second = _node(setting.first), _node(setting.second)
+    state = "running" if facts.online else "stopped"
+    changed_on = second if facts.on_owner is False else first
+    yield f"The setting is changed on {changed_on} while the service is {state}."
+    found = "the new value" if facts.owner_right else "the old value"
+    if facts.then is Then.OTHER_SERVICE:
+        yield "The other service starts on that node, and its saved copy replaces the key."
+    elif facts.then is not Then.NOTHING:
+        yield f"The service starts on {first if facts.then is Then.START else second} with {found}."
+
+
+def _assumed(cause: Cause, facts: Facts, setting: Setting) -> Iterator[str]:
+    topology = setting.topology
+    if isinstance(topology.key, Placeholder):
+        yield "The setting is in HKEY_LOCAL_MACHINE, on a Windows failover cluster."
+    if cause is Cause.PASSIVE_NODE and facts.on_owner is None:
+        yield "The service runs on the node that has the new value, and has not moved since."
+    if facts.listed is None:
+        yield "The key of the setting is on the checkpoint list."
+    for name, _ in topology.holders:
+        if cause is Cause.OFFLINE_EDIT and topology.listed and name != topology.service:
+            yield f"{name}, which holds the checkpoint, was offline too."
+    if topology.guests and cause is not Cause.SHARED_KEY:
+        yield f"These groups share the key and run on other nodes: {', '.join(topology.guests)}."
+
+
+def _service_key_warning(incident: Incident) -> str:
+    """KB290651: the root key of a service holds its startup type."""
+    if incident.names.setting.lower() != "start" and "startup type" not in incident.text.lower():
+        return ""
+    return (
+        " Never checkpoint the root key of a service, because it holds the startup type (Manual "
+        "for a clustered service). List only its subkeys, such as Parameters."
+    )

@@ -1,0 +1,159 @@
+"""The facts of an incident, and the closed questions and options that confirm them."""
+
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, fields, replace
+from enum import StrEnum
+from typing import Final
+
+from clusckpt.core.names import fold
+
+
+class Then(StrEnum):
+    """What happened between the change of a setting and the moment when it was wrong."""
+
+    START = "start"
+    FAILOVER = "failover"
+    FAILBACK = "failback"
+    NOTHING = "nothing"
+    OTHER_SERVICE = "other-service"
+
+
+@dataclass(frozen=True, slots=True)
+class Facts:
+    """What is known about an incident; None is unknown. `QUESTIONS` defines most of the fields.
+
+    Attributes:
+        lost: somebody found the setting wrong on some node.
+        kept: the node where the change was made still has it.
+        worked: the service ran with the new value for a time.
+        shared: a resource of another group checkpoints the same key.
+        copy_differs: a stored copy differs from what a node has.
+    """
+
+    then: Then | None = None
+    online: bool | None = None
+    on_owner: bool | None = None
+    starts: bool | None = None
+    owner_right: bool | None = None
+    listed: bool | None = None
+    restore_failed: bool | None = None
+    recreated: bool | None = None
+    crashed: bool | None = None
+    started_outside: bool | None = None
+    alternates: bool | None = None
+    lost: bool | None = None
+    kept: bool | None = None
+    worked: bool | None = None
+    shared: bool | None = None
+    copy_differs: bool | None = None
+
+    def known(self) -> dict[str, bool | Then]:
+        """Return the facts that are known, by field name."""
+        values = {field.name: getattr(self, field.name) for field in fields(self)}
+        return {name: value for name, value in values.items() if value is not None}
+
+    def over(self, weaker: "Facts") -> "Facts":
+        """Return these facts, completed by those of a weaker source.
+
+        >>> Facts(online=False).over(Facts(online=True, listed=True)).known()
+        {'online': False, 'listed': True}
+        """
+        return replace(weaker, **self.known())  # type: ignore[arg-type]
+
+    def agrees_with(self, other: "Facts") -> bool:
+        """Return whether no fact has different values in the two."""
+        return self.over(other) == other.over(self)
+
+
+@dataclass(frozen=True, slots=True)
+class Names:
+    """What the user says things are called; empty if unknown. `key` is below HKLM."""
+
+    setting: str = ""
+    key: str = ""
+    service: str = ""
+    changed_on: str = ""
+    running_on: str = ""
+    should_be: str | None = None
+
+
+@dataclass(frozen=True, slots=True)
+class Question:
+    """A closed question about one field of `Facts`, with the option that answers it."""
+
+    field: str
+    option: str
+    text: str
+
+    @property
+    def answers(self) -> Mapping[str, bool | Then]:
+        """The allowed answers, as typed."""
+        if self.field == "then":
+            return {then.value: then for then in Then}
+        return {"yes": True, "no": False}
+
+    def answered(self, facts: Facts, answer: str) -> Facts:
+        """Return the facts with an answer. To say what happened then is to report a loss."""
+        changes = {self.field: self.answers[answer], "lost": facts.lost or self.field == "then"}
+        return replace(facts, **changes)  # type: ignore[arg-type]
+
+
+QUESTIONS: Final = {
+    field: Question(field, option, text)
+    for field, option, text in (
+        ("then", "--then", "What happened after the change, right before the setting was wrong?"),
+        ("online", "--online", "Was the service running when the setting was changed?"),
+        ("on_owner", "--on-owner", "Was the change made on the node that owned the service?"),
+        ("starts", "--starts", "Does the service start now?"),
+        ("owner_right", "--owner-right", "Is the setting right on the node that owns it now?"),
+        ("listed", "--on-list", "Does Get-ClusterCheckpoint list the key, or a key above it?"),
+        ("restore_failed", "--restore-failed", "Was event 1024 or 1121 logged at that time?"),
+        ("recreated", "--recreated", "Was the key deleted and recreated, as by New-Item -Force?"),
+        ("crashed", "--crashed", "Did the node crash within seconds of the change?"),
+        ("started_outside", "--started-outside", "Was it started outside the cluster (net start)?"),
+        ("alternates", "--alternates", "Does a repair on one node always break the other node?"),
+    )
+}
+"""The most useful question comes first."""
+
+
+def as_options(facts: Facts) -> Iterator[str]:
+    """Yield the command-line arguments that state the facts.
+
+    >>> list(as_options(Facts(then=Then.START, online=False)))
+    ['--then', 'start', '--online', 'no']
+    """
+    for field, value in facts.known().items():
+        if question := QUESTIONS.get(field):
+            yield question.option
+            yield next(typed for typed, meant in question.answers.items() if meant is value)
+
+
+def from_nodes(given: Facts, names: Names, now: Mapping[str, str], owner: str = "") -> Facts:
+    """Return what follows from the names of nodes and the values that they have now.
+
+    Without `should_be`, the changed node has the right value, unless all nodes agree. `owner` is
+    the current owner, if a file shows it.
+    """
+    changed, earlier = fold(names.changed_on), fold(names.running_on)
+    on_owner = changed == earlier if changed and earlier else None
+    lost = given.then or given.alternates or given.owner_right or on_owner is False
+    facts = Facts(on_owner=on_owner, lost=True if lost else None)
+    values = {fold(node): value for node, value in now.items()}
+    if not values:
+        return facts
+    right = names.should_be
+    if right is None and len(set(values.values())) > 1:
+        right = values.get(changed or earlier or fold(owner))
+        if right is None or (given.online is False and given.then is Then.START):
+            return replace(facts, lost=True)
+    is_right = {node: value == right for node, value in values.items()}
+    if all(is_right.values()):
+        return facts
+    facts = replace(facts, lost=True, kept=is_right.get(changed or earlier))
+    if given.then in {Then.FAILOVER, Then.FAILBACK}:
+        return facts
+    ran_there = given.on_owner or (given.online and given.on_owner is None)
+    current = earlier or fold(owner) or (changed if ran_there else fold(""))
+    everywhere = len(values) > 1 and not any(is_right.values())
+    return replace(facts, owner_right=False if everywhere else is_right.get(current))

@@ -1,0 +1,82 @@
+"""Format an answer as text for a terminal."""
+
+import textwrap
+from collections.abc import Iterable, Iterator, Sequence
+from typing import Final
+
+from clusckpt.explain.answer import Answer
+from clusckpt.explain.evidence import Comparison
+from clusckpt.files.wording import escaped
+from clusckpt_spec.register import Grade, rule
+
+WIDTH: Final = 88
+MAX_ROWS: Final = 20
+
+
+def format_answer(
+    answer: Answer, logs: Sequence[str] = (), compared: Sequence[Comparison] = ()
+) -> str:
+    """Return the whole answer. Commands are never wrapped."""
+    happened = [
+        *_paragraphs(answer.happened[:1]),
+        *_paragraphs(answer.happened[1:], "- "),
+        *(line for at, step in enumerate(answer.steps, 1) for line in _wrap(step, f"{at}. ")),
+    ]
+    sections = [
+        ("What I understood", _paragraphs(answer.understood, "- ")),
+        ("What happened", happened),
+        ("Why", _paragraphs(_why(answer))),
+        ("Where the good value is", _wrap(answer.good)),
+        ("What to do now", list(_instructions(answer))),
+        ("How to avoid it", _wrap(answer.avoid)),
+        ("What I assumed", _paragraphs(answer.assumed, "- ")),
+        ("Open questions", _wrap(answer.question)),
+        ("What the logs say", _paragraphs(logs, "- ")),
+        *((f"What differs {' and '.join(c.titles)}", list(_differences(c))) for c in compared),
+    ]
+    blocks = ("\n".join((escaped(title), *lines)) for title, lines in sections if lines)
+    return "\n\n".join(blocks) + "\n"
+
+
+def _why(answer: Answer) -> Iterator[str]:
+    yield answer.why
+    if answer.rule is not None:
+        found = rule(answer.rule)
+        if found.grade in {Grade.OBSERVED, Grade.INFERRED}:
+            yield f"The rule, from field reports: {found.meaning} (clusckpt rules {found.id})"
+        else:
+            yield f"The published rule: “{found.sentence}” (clusckpt rules {found.id})"
+
+
+def _instructions(answer: Answer) -> Iterator[str]:
+    for number, instruction in enumerate(answer.now, 1):
+        yield from _wrap(instruction.text, f"{number}. ")
+        yield from (f"       {escaped(command)}" for command in instruction.commands)
+    if any("<" in command for instruction in answer.now for command in instruction.commands):
+        yield from _wrap("Replace each <...> first; the commands do not run with it.")
+
+
+def _differences(comparison: Comparison) -> Iterator[str]:
+    first, second = map(escaped, comparison.titles)
+    for key, value, here, there in comparison.rows[:MAX_ROWS]:
+        yield f"  {escaped(key)}  {escaped(value)}".rstrip()
+        yield from (f"    {first}: {here}", f"    {second}: {there}")
+    if len(comparison.rows) > MAX_ROWS:
+        yield f"  and {len(comparison.rows) - MAX_ROWS} more; --format json has them all"
+    if not comparison.rows:
+        yield "  Nothing."
+
+
+def _paragraphs(texts: Iterable[str], mark: str = "") -> list[str]:
+    return [line for text in texts for line in _wrap(text, mark)]
+
+
+def _wrap(text: str, mark: str = "") -> list[str]:
+    return textwrap.wrap(
+        escaped(text),
+        WIDTH,
+        initial_indent=f"  {mark}",
+        subsequent_indent=" " * (2 + len(mark)),
+        break_long_words=False,
+        break_on_hyphens=False,
+    )

@@ -1,0 +1,131 @@
+"""Candidate repair plans, and the search for one that is verified from every possible state."""
+
+from collections.abc import Collection, Iterator
+from dataclasses import replace
+
+from clusckpt.core.state import ClusterState
+from clusckpt.design.plans import (
+    ExportKey,
+    Failure,
+    OwnerOf,
+    Placeholder,
+    Plan,
+    Step,
+    add_checkpoint,
+    remove_checkpoint,
+    verify,
+)
+from clusckpt.explain.causes import Cause
+from clusckpt.explain.facts import Facts
+from clusckpt.explain.scenarios import ADDED, Setting
+from clusckpt_spec.formats import events
+
+
+def export_step(setting: Setting) -> Step:
+    """Return the step that comes before any change. It changes nothing in the cluster."""
+    return Step(
+        ExportKey(setting.topology.root),
+        "Do not start, stop or move the service yet: that can overwrite the last good value. First "
+        "export the key on every node, and keep the files.",
+    )
+
+
+def find_plan(
+    cause: Cause, facts: Facts, setting: Setting, states: Collection[ClusterState]
+) -> Plan | Failure:
+    """Return the least disruptive plan that is verified, or why the first candidate is not."""
+    goal = replace(setting.goal, survives_move=cause is not Cause.MACHINE_BOUND)
+    failures = []
+    for steps in _candidates(cause, facts, setting):
+        plan = (export_step(setting), *steps, *_start(facts, setting))
+        failure = verify(plan, states, [goal])
+        if failure is None:
+            return plan
+        failures.append(failure)
+    return failures[0]
+
+
+def _candidates(cause: Cause, facts: Facts, setting: Setting) -> Iterator[list[Step]]:
+    correct, remove, add = _correct(facts, setting), _remove(setting), _add(setting)
+    topology = setting.topology
+    changed_on = setting.second if facts.on_owner is False else setting.first
+    go_back = [
+        Step(
+            events.MoveClusterGroup(topology.group, changed_on),
+            "Move the service to the node where the change was made. Without a checkpoint, the "
+            "move overwrites nothing. It interrupts the service.",
+        ),
+        *(correct if facts.starts is False else ()),
+    ]
+    wait = Step(
+        events.CaptureDelayPasses(),
+        "Wait for the cluster to capture the change. Then restart the service if it needs that.",
+    )
+    if cause is Cause.MACHINE_BOUND:
+        reason = "Restore the secret from its backup on the owner, and after a move on each node."
+        manual = "Use the tool of the application, with the backup file and its password."
+        yield [*remove, Step(correct[0].action, reason, manual=manual), *correct[1:]]
+        return
+    if cause is Cause.NOT_LISTED:
+        reason = "Add the checkpoint there. The cluster captures the key as that node has it."
+        yield [*go_back, Step(add_checkpoint(topology.service, topology.key), reason)]
+        return
+    before = []
+    if cause is Cause.SHARED_KEY:
+        reason = (
+            "Move the other service away, so that it does not capture your correction. Do not stop "
+            "or move the affected service: that saves the wrong value over its stored copy."
+        )
+        before = [Step(events.MoveClusterGroup(topology.guest), reason)]
+    if facts.restore_failed:
+        unblock = events.RegSetKeySecurity(setting.second, topology.root, writable=True)
+        manual = "Close programs that have the key open, and let SYSTEM write the key."
+        before = [Step(unblock, "Unblock the key on the node that logged it.", manual=manual)]
+    if cause in {Cause.RESTORE_FAILED, Cause.RECREATED}:
+        # Other values may be stale too, so prefer the node that has all of them.
+        yield [*before, *remove, *go_back, *add]
+    yield [*before, *correct, wait]
+    yield [*before, *remove, *correct, *add]
+    # If the stored copy may be the last good one, it can go only after the correction.
+    yield [*before, *correct, *remove, *add]
+
+
+def _correct(facts: Facts, setting: Setting) -> list[Step]:
+    owner, key = OwnerOf(setting.topology.service), setting.topology.key
+    where = "on the node that owns the service (Get-ClusterGroup shows it)"
+    if setting.value is None:
+        delete = events.RegDeleteValue(owner, key, setting.name)
+        steps = [Step(delete, f"Delete the value, {where}.", optional=True)]
+    else:
+        write = events.RegSetValueEx(owner, key, setting.name, setting.value)
+        steps = [Step(write, f"Correct the value, {where}. A missing value also needs -Type.")]
+    if facts.starts is False:
+        reason = (
+            "If a value was added by mistake, delete it there. Importing a good export is not "
+            "enough, because an import only merges."
+        )
+        steps.append(Step(events.RegDeleteValue(owner, key, ADDED), reason, optional=True))
+    return steps
+
+
+def _remove(setting: Setting) -> list[Step]:
+    reason = "Remove the checkpoint, so that no start restores it. Note its resource and key."
+    holders = setting.topology.holders
+    return [Step(remove_checkpoint(name, entry.key), reason) for name, entry in holders]
+
+
+def _add(setting: Setting) -> list[Step]:
+    reason = "Add the checkpoint again, now and not earlier: adding captures what the owner has."
+    topology = setting.topology
+    if isinstance(topology.holders[0][1].key, Placeholder):
+        reason += " For a 32-bit program, give the path below Wow6432Node."
+    return [
+        Step(add_checkpoint(name, entry.key, entry.view, topology.platform), reason)
+        for name, entry in topology.holders
+    ]
+
+
+def _start(facts: Facts, setting: Setting) -> list[Step]:
+    reason = "Bring the resource online if it is not. That also starts what it depends on."
+    names = () if facts.starts else setting.topology.top_resources()
+    return [Step(events.OnlineClusterResource(name), reason) for name in names]

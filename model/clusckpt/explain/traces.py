@@ -1,0 +1,355 @@
+"""Find the last setting that a trace loses, and the facts of that incident.
+
+`check` decides whether the rules allow what happened. A trace can conform and still lose a
+setting: by the rules, an offline edit is overwritten.
+"""
+
+from collections import defaultdict
+from collections.abc import Container, Iterable, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from itertools import islice, takewhile
+
+from msgspec import structs
+
+from clusckpt.core.names import (
+    Folded,
+    FoldedPath,
+    fold,
+    fold_path,
+    lies_under,
+    overlap,
+    parse_path,
+)
+from clusckpt.core.registry import canonical, find, observed_matches, value_of
+from clusckpt.core.rules import WINDOWS_OBSERVED_RULES
+from clusckpt.core.state import RESTING, ClusterState
+from clusckpt.design.plans import physical_key
+from clusckpt.explain.diagnosis import Incident, Observed
+from clusckpt.explain.facts import Facts, Names, Then
+from clusckpt.explain.scenarios import setting_of
+from clusckpt.explain.topology import locate
+from clusckpt.oracle import VerdictKind, replay
+from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.oracle.replay import LOST
+from clusckpt_spec.api.states import ResourceState, state_label
+from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
+from clusckpt_spec.formats.events import (
+    AnyEvent,
+    CaptureDelayPasses,
+    MoveClusterGroup,
+    NodeCrash,
+    OnlineClusterResource,
+    RegCloseKey,
+    RegDeleteTree,
+    RegistryWrite,
+    RegSetValueEx,
+)
+from clusckpt_spec.formats.trace import Header, Observation, TraceLine
+from clusckpt_spec.register import RuleID
+
+MAX_LINES = 10_000
+_PENDING = (ResourceState.ONLINE_PENDING, ResourceState.OFFLINE_PENDING)
+
+
+@dataclass(frozen=True, slots=True)
+class _Write:
+    """A value that was written under a checkpointed key."""
+
+    event: RegSetValueEx
+    resource: Folded
+    root: str
+    running: bool | None
+    recreated: bool
+    before: ClusterState
+    line: TraceLine | None = None
+    """None for a value that the header gives."""
+    is_ambiguous: bool = False
+    """Whether the resource could have been in several states at the write."""
+
+    @property
+    def is_elsewhere(self) -> bool:
+        """Whether the resource was on another node."""
+        return self.before.owner_of(self.resource) != fold(self.event.node)
+
+
+_Place = tuple[Folded, bool, FoldedPath, Folded]
+"""The resource, whether it was on another node, and the key and the name of a value."""
+
+
+@dataclass(frozen=True, slots=True)
+class _Loss:
+    """A write, the line after which its value was gone, and the node that owned the resource."""
+
+    write: _Write
+    line: TraceLine
+    owner: str
+    facts: Facts
+    violated: RuleID | None
+
+
+def incident_in_trace(
+    header: Header, lines: Iterable[TraceLine], limit: int = MAX_LINES
+) -> Incident | None:
+    """Return the last loss of a setting in a trace; None if there is none.
+
+    The facts come from a run that the oracle accepts, in view of the later lines too.
+    """
+    rest = iter(lines)
+    first = list(islice(rest, limit))
+    is_whole = next(rest, None) is None
+    follower = FactoredFollower(header, WINDOWS_OBSERVED_RULES, goes_on=True)
+    losses = _Losses(follower, header)
+    states: list[ClusterState] = []
+    with suppress(*LOST):
+        for line in takewhile(lambda _: not follower.has_ended, first):
+            losses.follow(line)
+        if losses.last and is_whole and not losses.rewritten and not follower.has_ended:
+            states = _settled(follower.states_for(losses.last.write.event))
+    loss = losses.last
+    if loss is None:
+        return None
+    write, facts, state = loss.write, loss.facts, None
+    if write.is_ambiguous:
+        state = _state_at_write(header, first[: follower.report().explained], write)
+        facts = replace(facts, online=None if state is None else state is ResourceState.ONLINE)
+    running = [end.resources.get(write.resource) for end in states]
+    if write.resource in losses.failed:
+        facts = replace(facts, starts=False)
+    elif running and all(found and found.state is ResourceState.ONLINE for found in running):
+        facts = replace(facts, starts=True)
+    event, before = write.event, write.before
+    key = physical_key(event.key, event.view, header.cluster.platform)
+    service = before.resources[write.resource].name
+    names = Names(event.name or "(default)", key, service, event.node, before.owner(service))
+    topology = locate(names, _with_checkpoints(header.cluster, before))
+    setting = replace(setting_of(names, topology, facts), name=event.name, value=event.value)
+    if fold(loss.owner) != fold(setting.first):
+        setting = replace(setting, second=loss.owner)
+    steps = _steps(loss, names, facts, state)
+    ends = frozenset(end for end in states if write.resource in end.resources)
+    observed = Observed(setting, steps, ends, state in _PENDING, loss.violated)
+    return Incident(facts, names, topology, observed=observed)
+
+
+def _with_checkpoints(cluster: Cluster, state: ClusterState) -> Cluster:
+    """Return the design with the checkpoints that the trace has added or removed so far."""
+    resources = {fold(resource.name): resource for resource in cluster.resources}
+    for name, resource in state.resources.items():
+        entries = (entry for _, entry in sorted(resource.checkpoints.items()) if entry.root)
+        resources[name] = structs.replace(
+            resources.get(name) or Resource(resource.name, state.groups[resource.group].name),
+            registry_checkpoints=tuple(RegistryCheckpoint(e.given, e.view) for e in entries),
+            not_known=(),
+        )
+    return structs.replace(cluster, resources=tuple(resources.values()))
+
+
+def _steps(loss: _Loss, names: Names, facts: Facts, state: ResourceState | None) -> tuple[str, str]:
+    line = loss.write.line
+    written = f"At the start, {names.changed_on} has {names.setting}."
+    if line is not None:
+        label = {True: "Online", False: "not online", None: "in an unknown state"}[facts.online]
+        written = (
+            f"Line {line.number}: {names.setting} is set on {names.changed_on}, while "
+            f"{names.service} is {state_label(state) if state else label} on {names.running_on}."
+        )
+    call = type(loss.line.event).__name__
+    return written, f"Line {loss.line.number}: after {call}, {loss.owner} does not have that value."
+
+
+def _state_at_write(
+    header: Header, lines: Sequence[TraceLine], write: _Write
+) -> ResourceState | None:
+    """Return a state that the resource had at a write in some run that explains all the lines."""
+    for state in (ResourceState.ONLINE, *RESTING, *_PENDING):
+        pinned: list[TraceLine] = []
+        for line in lines:
+            if line is write.line:
+                # Closing a key that nobody opened changes nothing, and carries the observation.
+                seen = Observation(states={write.resource: state_label(state)})
+                probe = structs.replace(
+                    line, event=RegCloseKey(write.event.node, "?"), returned=None, observed=seen
+                )
+                pinned += (
+                    probe,
+                    structs.replace(line, observed=seen),
+                    structs.replace(probe, observed=line.observed),
+                )
+            else:
+                pinned.append(line)
+        if replay(header, pinned, WINDOWS_OBSERVED_RULES).kind is VerdictKind.CONFORMS:
+            return state
+    return None
+
+
+class _Losses:
+    """Tracks each written value, and records the last one that no possible state still has."""
+
+    def __init__(self, follower: FactoredFollower, header: Header) -> None:
+        self._follower = follower
+        self._written: dict[tuple[FoldedPath, Folded], dict[_Place, _Write]] = defaultdict(dict)
+        self._deleted: set[Folded] = set()
+        self._crashed = False
+        self.failed: set[Folded] = set()
+        self.last: _Loss | None = None
+        self.rewritten = False
+        for place, write in _at_the_start(header, follower):
+            self._written[place[2:]][place] = write
+
+    def follow(self, line: TraceLine) -> None:
+        event = line.event
+        self._crashed = isinstance(event, NodeCrash) or (
+            self._crashed and _continues_failover(event)
+        )
+        if isinstance(event, RegSetValueEx):
+            self._record(event, line)
+        if isinstance(event, RegSetValueEx | CaptureDelayPasses):
+            self._follower.follow(line)
+            return
+        before = self._follower.sample(line)
+        self._follower.follow(line)
+        if not self._follower.has_ended:
+            self._find_losses(before, line)
+        if isinstance(event, RegDeleteTree):
+            self._deleted.add(fold(event.key))
+
+    def _record(self, event: RegSetValueEx, line: TraceLine) -> None:
+        possible = self._follower.outlines(event)
+        before = _settled(possible)[0]
+        new = dict(_writes(before, event, self._deleted))
+        written = self._written[_path(before, event), fold(event.name)]
+        last = self.last and self.last.write.event
+        if last and (_path(before, last), fold(last.name)) == (
+            _path(before, event),
+            fold(event.name),
+        ):
+            self.rewritten = True
+        if not new or not all(write.is_elsewhere for write in new.values()):
+            written.clear()
+            new = {place: write for place, write in new.items() if not write.is_elsewhere}
+        for place, write in new.items():
+            written[place] = replace(write, line=line, is_ambiguous=len(possible) > 1)
+
+    def _find_losses(self, before: ClusterState, line: TraceLine) -> None:
+        for writes in self._written.values():
+            for place, write in list(writes.items()):
+                if write.resource not in before.resources:
+                    continue
+                possible = _settled(self._follower.states_for(write.event))
+                resources = [state.resources.get(write.resource) for state in possible]
+                if all(found and found.state is ResourceState.FAILED for found in resources):
+                    self.failed.add(write.resource)
+                if not _is_kept(possible, write):
+                    del writes[place]
+                    if not isinstance(line.event, RegistryWrite):
+                        self._report(write, before, _likeliest(possible, write), line)
+
+    def _report(
+        self, write: _Write, before: ClusterState, after: ClusterState, line: TraceLine
+    ) -> None:
+        violations = self._follower.report().violations
+        violated = violations[-1].rule if violations else None
+        owner = after.nodes[after.owner_of(write.resource)]
+        moved = fold(owner.name) != write.before.owner_of(write.resource)
+        states = {state.resources[write.resource].state for state in (before, after)}
+        stayed = states == {ResourceState.ONLINE}
+        # In a run of the model, only an open or protected key makes a restore fail.
+        blocked = moved and bool(owner.opened or owner.denied)
+        facts = Facts(
+            then=Then.FAILOVER if moved else Then.OTHER_SERVICE if stayed else Then.START,
+            online=write.running,
+            on_owner=not write.is_elsewhere,
+            listed=True,
+            restore_failed=None if violated and violated is not RuleID.CAPTURE_ONLINE else blocked,
+            recreated=write.recreated or (None if violated else False),
+            crashed=self._crashed,
+            lost=True,
+            worked=write.line is None or None,
+            started_outside=False if write.line is None else None,
+        )
+        explicable = violated in {None, RuleID.CAPTURE_ONLINE} or _is_stale(write, line)
+        self.last = _Loss(write, line, owner.name, facts, violated) if explicable else None
+        self.rewritten = False
+
+
+def _is_stale(write: _Write, line: TraceLine) -> bool:
+    """Return whether other nodes show what they had before, and not a damaged tree."""
+    seen = line.observed.registry if line.observed else {}
+    return all(
+        observed_matches(
+            find(write.before.nodes[fold(node)].registry, canonical(parse_path(key))), values
+        )
+        for node, tree in seen.items()
+        if fold(node) != fold(write.event.node)
+        for key, values in tree.items()
+        if overlap(fold_path(canonical(parse_path(key))), fold_path(parse_path(write.root)))
+    )
+
+
+def _at_the_start(header: Header, follower: FactoredFollower) -> Iterator[tuple[_Place, _Write]]:
+    """Yield the values that the header gives to the owner of each resource."""
+    for node, tree in header.registry.items():
+        for key, values in tree.items():
+            state = follower.outlines(RegSetValueEx(node, key, "", 0))[0]
+            for name, value in values.items():
+                for place, write in _writes(state, RegSetValueEx(node, key, name, value), ()):
+                    if not write.is_elsewhere:
+                        yield place, replace(write, running=None)
+
+
+def _settled(possible: list[ClusterState]) -> list[ClusterState]:
+    """Return the states in which no resource is pending, if there are any."""
+    settled = [
+        state
+        for state in possible
+        if not any(resource.state in _PENDING for resource in state.resources.values())
+    ]
+    return settled or possible
+
+
+def _is_kept(possible: Iterable[ClusterState], write: _Write) -> bool:
+    """Whether the node where the resource is now may still have what was written."""
+    return any(_has(state, write) for state in possible)
+
+
+def _likeliest(possible: Sequence[ClusterState], write: _Write) -> ClusterState:
+    """A state in which the resource has not moved, if that is possible."""
+    here = fold(write.event.node)
+    return next((at for at in possible if at.owner_of(write.resource) == here), possible[0])
+
+
+def _writes(
+    state: ClusterState, event: RegSetValueEx, deleted: Container[Folded]
+) -> Iterator[tuple[_Place, _Write]]:
+    """A write as a change of each resource that it concerns."""
+    path = _path(state, event)
+    for name, resource in sorted(state.resources.items()):
+        for checkpoint in resource.checkpoints.values():
+            if checkpoint.root and lies_under(checkpoint.folded_root, path):
+                running = resource.state is ResourceState.ONLINE
+                recreated = running and fold(checkpoint.given) in deleted
+                write = _Write(event, name, checkpoint.given, running, recreated, state)
+                yield (name, write.is_elsewhere, path, fold(event.name)), write
+
+
+def _path(state: ClusterState, event: RegSetValueEx) -> FoldedPath:
+    """The key that a write names, as it is compared."""
+    return fold_path(canonical(parse_path(event.key), event.view, platform=state.platform))
+
+
+def _continues_failover(event: AnyEvent) -> bool:
+    """Whether an event still belongs to the failover after a crash."""
+    return not isinstance(event, OnlineClusterResource | MoveClusterGroup | CaptureDelayPasses)
+
+
+def _has(state: ClusterState, write: _Write) -> bool:
+    """Whether the node where the resource is now has the value; or that of a write elsewhere."""
+    if write.resource not in state.resources:
+        return True  # nothing is restored any more
+    node = fold(write.event.node) if write.is_elsewhere else state.owner_of(write.resource)
+    path = canonical(parse_path(write.event.key), write.event.view, platform=state.platform)
+    key = find(state.nodes[node].registry, path)
+    wanted = value_of(write.event.name, write.event.value)
+    found = None if key is None else key.values.get(fold(write.event.name))
+    return found is not None and (found.type, found.content) == (wanted.type, wanted.content)

@@ -1,0 +1,72 @@
+"""Free text gives the right verdict or none, and never a command that changes the cluster."""
+
+import re
+from pathlib import Path
+
+import pytest
+import yaml
+
+from clusckpt.explain.answer import Verdict, explain
+from clusckpt.explain.diagnosis import Incident
+from clusckpt.explain.facts import Facts, Names
+from clusckpt.explain.output import format_answer
+from clusckpt.explain.topology import locate
+
+CALLS = Path(__file__).parents[1] / "data" / "calls"
+READ_ONLY = re.compile("Get-|reg export |gpresult /h |clusckpt explain")
+
+
+def load(name):
+    """Return the contents of a file of reports."""
+    return yaml.safe_load((CALLS / name).read_text(encoding="utf-8"))
+
+
+def labelled(name):
+    """Return the reports of a file as (label, text)."""
+    return [(label, text) for label, texts in load(name).items() for text in texts]
+
+
+def answer_to(text):
+    """Explain a report, and check what holds for every answer to text alone."""
+    answer = explain(Incident(Facts(), Names(), locate(Names()), text))
+    assert not answer.confirmed
+    assert all(READ_ONLY.match(command) for step in answer.now for command in step.commands)
+    assert answer.question or answer.verdict is not Verdict.OPEN
+    return answer
+
+
+def result(answer):
+    """Return the established cause, or else the verdict."""
+    decided = answer.causes and answer.verdict is not Verdict.OPEN
+    return answer.causes[0].value if decided else answer.verdict.value
+
+
+@pytest.mark.parametrize("call", load("published.yaml"), ids=lambda call: call["asked"][:40])
+def test_published_reports(call):
+    """Each gets its verdict and the advice of its source."""
+    answer = answer_to(call["asked"])
+    text = " ".join(format_answer(answer).split())
+
+    assert answer.verdict == call["verdict"]
+    assert [phrase for phrase in call["says"] if phrase not in text] == []
+
+
+@pytest.mark.parametrize(("expected", "text"), labelled("traps.yaml"))
+def test_misleading_reports(expected, text):
+    """Negation, names, order and language do not mislead."""
+    assert result(answer_to(text)) == expected
+
+
+@pytest.mark.parametrize("name", ["unseen.yaml", "more.yaml"])
+def test_free_wording_never_gets_a_wrong_verdict(name):
+    """The labels of what is no checkpoint name the real cause, such as `writer`."""
+    elsewhere = {"writer", "cluster service", "share", "certificate"}
+    results = [(label, result(answer_to(text)), text) for label, text in labelled(name)]
+    wrong = [
+        (found, text)
+        for label, found, text in results
+        if found not in {"open", "not a checkpoint" if label in elsewhere else label}
+    ]
+
+    assert wrong == []
+    assert any(found != "open" for _, found, _ in results)
