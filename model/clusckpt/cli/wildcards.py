@@ -7,7 +7,8 @@ from glob import glob
 
 def expanded(arguments: Sequence[str]) -> list[str]:
     """The arguments, on Windows with the files that a pattern stands for; all else is as typed."""
-    if sys.platform != "win32":
+    is_windows = sys.platform == "win32"
+    if not is_windows:
         return list(arguments)
     if list(arguments[:1]) == ["explain"]:
         return list(_file_options(arguments))

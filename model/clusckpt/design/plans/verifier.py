@@ -11,7 +11,7 @@ from clusckpt.core.containers import container_id
 from clusckpt.core.names import FoldedPath, fold, lies_under
 from clusckpt.core.registry import RegistryKey, find
 from clusckpt.core.rules import WINDOWS_OBSERVED_RULES, Rulebook
-from clusckpt.core.state import ClusterState, Container, Node
+from clusckpt.core.state import Backup, ClusterState, Container, Node
 from clusckpt.core.steps.elementary import can_host
 from clusckpt.design.plans.plan import Plan, Step
 from clusckpt.design.plans.replay import (
@@ -125,7 +125,7 @@ def good_copies(state: ClusterState, goal: Goal) -> tuple[frozenset[str], frozen
     return frozenset(nodes), frozenset(_good_stored_copies(state, goal))
 
 
-def _good_stored_copies(state: ClusterState, goal: Goal) -> Iterator[str]:
+def _good_stored_copies(state: ClusterState | Backup, goal: Goal) -> Iterator[str]:
     for name, resource in state.resources.items():
         for entry in resource.checkpoints.values():
             copy = state.copies.get((name, entry.name))
@@ -145,7 +145,8 @@ def _tree_is_good(root: FoldedPath, tree: RegistryKey, goal: Goal) -> bool:
 
 def _has_good_copy(run: Run, goal: Goal) -> bool:
     in_files = any(_tree_is_good(root, tree, goal) for _, root, tree in run.files)
-    return in_files or any(good_copies(run.state, goal))
+    backed_up = any(any(_good_stored_copies(backup, goal)) for backup in run.state.backups.values())
+    return in_files or backed_up or any(good_copies(run.state, goal))
 
 
 def _run(plan: Plan, start: ClusterState, goals: Sequence[Goal], rules: Rulebook) -> Failure | None:
@@ -223,7 +224,10 @@ def _probes(state: ClusterState, goal: Goal) -> Iterator[tuple[str, list[AnyEven
     yield "", [start]
     members = [state.resources[name] for name in state.members(resource.group)]
     running = [member.name for member in members if member.state is ResourceState.ONLINE]
-    restart = [*map(OfflineClusterResource, running), *map(OnlineClusterResource, running)]
+    restart: list[AnyEvent] = [
+        *map(OfflineClusterResource, running),
+        *map(OnlineClusterResource, running),
+    ]
     yield " after a restart", [*restart, start]
     group = state.groups[resource.group]
     for name, node in sorted(state.nodes.items()):
