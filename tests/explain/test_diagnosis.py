@@ -84,6 +84,14 @@ def test_options_override_text():
     assert run(BASE, "--online", "yes")["verdict"] == "open"
 
 
+def test_the_node_with_the_right_value_is_named():
+    """After a failover, it is where the change was made."""
+    values = ("--should-be", "2", "--now", "N2=1", "--now", "N1=2")
+    answer = run("--online", "yes", "--then", "failover", "--on-list", "no", *values)
+
+    assert answer["good"].startswith("In the registry of N1,")
+
+
 def test_the_printed_command_confirms_the_text():
     """Running it gives the same cause, confirmed."""
     suggested = run(BASE, "--setting", "TCP Port")

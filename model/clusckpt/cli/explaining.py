@@ -15,7 +15,7 @@ from clusckpt.design.review.inputs import ReviewInput, read_design
 from clusckpt.explain.answer import Verdict, explain
 from clusckpt.explain.diagnosis import Incident, next_question
 from clusckpt.explain.evidence import comparisons, log_messages, read_evidence, stored_copy_as_reg
-from clusckpt.explain.facts import Facts, Names, Question, from_nodes
+from clusckpt.explain.facts import Facts, Names, Question, Then, from_nodes
 from clusckpt.explain.output import format_answer
 from clusckpt.explain.topology import locate
 from clusckpt.explain.traces import incident_in_trace
@@ -58,6 +58,10 @@ def read_incident(
     traces = [path for path in files if path.is_file() and _is_trace(path)]
     others = [path for path in files if path not in traces]
     given = read_design(others) if others else None
+    right = [node for node, value in values.items() if value == names.should_be]
+    moved = facts.then in {Then.FAILOVER, Then.FAILBACK}
+    if moved and len(right) == 1 and not (names.changed_on or names.running_on):
+        names = replace(names, changed_on=right[0])
     evidence, topology = read_evidence(names, given) if given else (Facts(), locate(names))
     owners = {group.name: group.owner for group in given.cluster.groups} if given else {}
     facts = facts.over(from_nodes(facts, names, values, owners.get(topology.group) or ""))

@@ -84,7 +84,8 @@ def explain(incident: Incident) -> Answer:
         report = read_report(incident.text, (names.service, names.changed_on, names.running_on))
         diagnosis = diagnose(incident, incident.facts.over(report.facts))
         # A keyword never overrides a cause or an option.
-        if not (diagnosis.cause or incident.facts.listed or incident.facts.then):
+        agrees = incident.facts.agrees_with(report.facts) and not incident.facts.listed
+        if agrees and diagnosis.cause is None:
             lookalike = find_lookalike(report)
     if diagnosis.other_writer:
         lookalike = lookalike or OTHER_WRITER
@@ -153,7 +154,6 @@ def _decided(incident: Incident, diagnosis: Diagnosis, *, confirmed: bool) -> An
     cause, observed = diagnosis.cause, incident.observed
     assert cause is not None  # noqa: S101 - narrows the type
     hypothesis, setting = HYPOTHESES[cause], observed.setting if observed else diagnosis.setting
-    own = [scenario for scenario in diagnosis.scenarios if scenario.cause is cause]
     states: Collection[ClusterState] = {s for found in diagnosis.scenarios for s in found.states}
     if observed is not None:
         states = observed.states
@@ -186,7 +186,7 @@ def _decided(incident: Incident, diagnosis: Diagnosis, *, confirmed: bool) -> An
         tuple(_assumed(cause, diagnosis.facts, setting)),
         " ".join(f"{question.text} ({question.option})" for question in questions),
         (cause,),
-        observed.steps if observed else tuple(_steps(own[0].facts, cause, setting)),
+        observed.steps if observed else tuple(_steps(diagnosis.facts, cause, setting)),
     )
 
 
@@ -263,7 +263,8 @@ def _good_value(setting: Setting, states: Collection[ClusterState]) -> str:
             "wrong value over it."
         )
     if not sentences:
-        sentences.append("No node and no stored copy has it any more." if found else "Not known.")
+        gone = "On the model it is overwritten everywhere, but check the export of each node."
+        sentences.append(gone if found else "Not known.")
     if not found or not all(map(any, found)):
         sentences.append("Look in your notes, or in a system state backup.")
     return " ".join(sentences)
@@ -280,15 +281,15 @@ def _understood(incident: Incident, facts: Facts) -> Iterator[str]:
 
 
 def _steps(facts: Facts, cause: Cause, setting: Setting) -> Iterator[str]:
-    """Describe the scenario that the model ran."""
-    if cause is Cause.MACHINE_BOUND:
+    """Describe the incident, as far as the facts give its steps."""
+    if cause is Cause.MACHINE_BOUND or facts.then is None:
         return
     first, second = _node(setting.first), _node(setting.second)
-    state = "running" if facts.online else "stopped"
+    state = {True: " while the service runs", False: " while the service is stopped", None: ""}
     changed_on = second if facts.on_owner is False else first
-    yield f"The setting is changed on {changed_on} while the service is {state}."
+    yield f"The setting is changed on {changed_on}{state[facts.online]}."
     found = "the new value" if facts.owner_right else "the old value"
-    if facts.then is Then.OTHER_SERVICE:
+    if cause is Cause.SHARED_KEY:
         yield "The other service starts on that node, and its saved copy replaces the key."
     elif facts.then is not Then.NOTHING:
         yield f"The service starts on {first if facts.then is Then.START else second} with {found}."
