@@ -337,7 +337,9 @@ def test_every_repair_holds(means: Means, cluster: Cluster) -> None:
         after = repaired_cluster(cluster, chosen)
         left = {_meeting(one) for one in find_conflicts(after).conflicts}
         for cause, repair in zip(analysis.causes, repairs, strict=True):
+            assert "with new names, replay" not in repair.refusal
             if repair in chosen and not repair.refusal:
+                assert repair.plan
                 assert left.isdisjoint(map(_meeting, cause.conflicts))
                 replay_witness(cluster, cause.conflicts[0], after)
 

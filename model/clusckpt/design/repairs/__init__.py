@@ -2,8 +2,9 @@
 
 Two kinds of change repair a conflict: another name for a checkpointed key, which is what the page
 advises, and a node less among the possible owners. `repair_design` chooses them, makes them, and
-analyses the repaired design again; `replay_witness` runs the witness of a conflict once more, on
-the repaired design. Start by reading `repair`.
+analyses the repaired design again. `planning` orders the steps, and `verification` replays them on
+the reference model; a repair that fails there is refused. `replay_witness` runs the witness of a
+conflict once more, on the repaired design. Start by reading `repair`.
 """
 
 from clusckpt.design.repairs.changes import NarrowedOwners, RenamedRoot

@@ -1,7 +1,7 @@
 """The repair of a whole design, cause by cause, analysed again, with what it costs."""
 
-from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, replace
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass, field, replace
 from enum import StrEnum
 from typing import Final
 
@@ -12,6 +12,7 @@ from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import CheckpointKind
 from clusckpt.design.collisions import Analysis, Cause, ModelBug, find_conflicts
 from clusckpt.design.collisions.hosts import hosts_of_groups, needs_of_resources, owners_of_groups
+from clusckpt.design.plans import Plan
 from clusckpt.design.repairs.changes import (
     NODES_LEFT,
     NarrowedOwners,
@@ -21,6 +22,8 @@ from clusckpt.design.repairs.changes import (
 )
 from clusckpt.design.repairs.choices import choices, named
 from clusckpt.design.repairs.new_names import FixedName, NewNames, renames
+from clusckpt.design.repairs.planning import Layout, narrowing_plan, renaming_plan
+from clusckpt.design.repairs.verification import violation
 from clusckpt_spec.formats.cluster import Cluster
 
 NO_OWNERS = (
@@ -46,7 +49,8 @@ class Repair:
     """What ends every conflict of one cause, or in `refusal` why nothing does.
 
     `fewest` tells whether fewer changes of this kind are proved not to do. `choices` say what else
-    can be done where a key has to keep its name.
+    can be done where a key has to keep its name. `plan` carries the changes out, and is verified by
+    replay.
     """
 
     renamed: tuple[RenamedRoot, ...] = ()
@@ -54,6 +58,7 @@ class Repair:
     refusal: str = ""
     fewest: bool = True
     choices: tuple[str, ...] = ()
+    plan: Plan = field(default=(), compare=False)
 
 
 def repair_design(
@@ -68,9 +73,12 @@ def repair_design(
         ModelBug: the analysis of the repaired design finds a conflict of a repaired cause.
     """
     first, second = (_by_names, _by_owners) if means is Means.NAMES else (_by_owners, _by_names)
-    repairs = first(cluster, analysis.causes)
+    if not analysis.causes:
+        return ()
+    repairs = _with_plans(cluster, analysis.causes, first(cluster, analysis.causes))
     refused = [place for place, one in enumerate(repairs) if one.refusal]
-    others = second(cluster, [analysis.causes[place] for place in refused])
+    causes = [analysis.causes[place] for place in refused]
+    others = _with_plans(cluster, causes, second(cluster, causes)) if causes else []
     for place, other in zip(refused, others, strict=True):
         both = f"{repairs[place].refusal}; {other.refusal}" if other.refusal else ""
         instead = () if other.renamed else choices(analysis.causes[place], parted=not both)
@@ -87,6 +95,27 @@ def repaired_cluster(cluster: Cluster, repairs: Iterable[Repair]) -> Cluster:
         (renamed for one in chosen for renamed in one.renamed),
         (narrowed for one in chosen for narrowed in one.narrowed),
     )
+
+
+def _with_plans(
+    cluster: Cluster, causes: Sequence[Cause], repairs: Sequence[Repair]
+) -> list[Repair]:
+    """Give each repair its plan, or refuse it if the replay of the plan fails."""
+    layout = Layout(cluster)
+
+    def planned(cause: Cause, repair: Repair) -> Repair:
+        if repair.refusal:
+            return repair
+        if repair.renamed:
+            steps = list(renaming_plan(layout, repair.renamed, cause.conflicts))
+        else:
+            steps = list(narrowing_plan(layout, repair.narrowed, cause.conflicts))
+        if violated := violation(layout, steps, cause.conflicts, repair.renamed):
+            what = "new names" if repair.renamed else "shorter lists of possible owners"
+            return Repair(refusal=f"with {what}, replay on the model does not show that {violated}")
+        return replace(repair, plan=tuple(step for _, step in steps))
+
+    return list(map(planned, causes, repairs))
 
 
 def _by_names(cluster: Cluster, causes: Iterable[Cause]) -> list[Repair]:

@@ -6,9 +6,9 @@ from clusckpt.core.names import fold
 from clusckpt.design.collisions import CheckpointedRoot, Conflict, Effect, Undecided, find_witness
 from clusckpt.design.collisions.failures import Failure
 from clusckpt.design.collisions.judge import Pair
+from clusckpt.design.plans import render
 from clusckpt.design.repairs import RenamedRoot, Repair
 from clusckpt.design.repairs.repair import costs
-from clusckpt.design.repairs.script import commands
 from clusckpt.design.review.findings import Finding, FoundAdvice
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.design.review.merging import Unreadable
@@ -170,7 +170,7 @@ def _repair(repair: Repair, review: Review) -> written.Repair:
     return written.Repair(
         tuple(map(_new_name, renamed)),
         tuple(written.NewOwners(n.resource, n.group, n.before, n.after) for n in repair.narrowed),
-        tuple(written.Command(one.text, one.why, one.rule) for one in commands(repair)),
+        tuple(written.Command(render(step), step.reason, step.rule or "") for step in repair.plan),
         repair.refusal,
         repair.fewest and not repair.refusal,
         tuple(costs(review.given.cluster, repair)),

@@ -17,9 +17,9 @@ from typing import Final
 from clusckpt.core.names import fold, join_path, parse_path
 from clusckpt.core.registry import in_32bit_view
 from clusckpt.design.collisions.hosts import hosts_of_groups
+from clusckpt.design.plans import physical_key
 from clusckpt.design.repairs import NarrowedOwners
 from clusckpt.design.repairs.changes import changed_cluster
-from clusckpt.design.repairs.script import place_of_data
 from clusckpt.design.review.forms.summary import open_findings
 from clusckpt.files.wording import escaped
 from clusckpt.pages.powershell import quoted_for_powershell
@@ -96,7 +96,7 @@ def _change(one: NewName, *, unseen: bool) -> Data:
     """
     registry = one.kind == "registry"
     now, then = (
-        place_of_data(given, one.view) if registry else given for given in (one.before, one.after)
+        physical_key(given, one.view) if registry else given for given in (one.before, one.after)
     )
     twin = ""
     if registry and unseen and one.view == "native":

@@ -375,8 +375,9 @@ function Move-Application($Plan, [string] $Old, [string] $New) {
     if (-not $needing) { $needing = 'nothing else' }
     $sharing = @(if (Test-Owner $Plan) { Get-Sharing $Plan })
     foreach ($other in $sharing | Where-Object { -not $Back }) {
-        Write-Host ("  WARNING: $($other.Name) is online here too, so $($other.Key) may hold its data, which " +
-            "going offline stores for $($other.With). Export the key on the other nodes first, and check the copy.")
+        Write-Host ("  WARNING: $($other.Name) is online here too, so $($other.Key) may hold its data, and going " +
+            "offline stores them over the copy of $($other.With). BY HAND: back up the cluster database with its " +
+            'checkpoints first. Check the data in the new key before you confirm it, and in the old key at the end.')
     }
     if ($Back) { Write-Host '  WARNING: values and subkeys deleted since the repair come back from the old keys.' }
     try {
@@ -410,6 +411,11 @@ function Move-Group($Plan) {
     $free = @(Get-ClusterNode | Where-Object { "$($_.State)" -eq 'Up' } | ForEach-Object { "$($_.Name)" } |
         Where-Object { $Plan.Nodes -contains $_ -and $taken -notcontains $_ })
     if (-not $free) { throw "none of $($Plan.Nodes) is up and without $($Plan.Apart); repair those groups first" }
+    if ($taken -contains $owner) {
+        Write-Host ("    WARNING: groups that share keys are on $owner, so the keys hold the data of only one. The move " +
+            "overwrites the keys on $($free[0]). BY HAND: back up the cluster database with its checkpoints " +
+            'and export the keys on every node first. Check the data of each group afterwards.')
+    }
     Assert-Yes "To $($free[0]) now?"
     if ((Get-Node $Plan.Group) -ne $owner) { throw "$($Plan.Group) has moved to $(Get-Node $Plan.Group) meanwhile" }
     Save-State $Plan

@@ -1,0 +1,362 @@
+r"""The plan that carries out a repair, in an order in which no data are lost.
+
+While a resource has a checkpoint, whatever is changed offline is overwritten at its next online. So
+the data are copied while nobody writes them, the application comes to use the copy, and the new
+checkpoint takes its first copy of that. The script that `--format powershell` writes makes the same
+changes, and checks and saves before.
+
+Where two colliding resources are on one node, the key holds the data of only one of them, and no
+design shows whose. The plan then has a person check the data, at a point where a correction lasts.
+"""
+
+from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+from functools import cached_property
+
+from clusckpt.core.names import SEPARATOR, Folded, fold, join_path, parse_path
+from clusckpt.core.state import CheckpointKind
+from clusckpt.design import plans
+from clusckpt.design.collisions import CheckpointedRoot, Conflict
+from clusckpt.design.collisions.hosts import Hosts, hosts_of_groups, owners_of_groups
+from clusckpt.design.collisions.opening import VALUE, left_by
+from clusckpt.design.collisions.roots import Root, canonical_root, checkpoint_of
+from clusckpt.design.plans import OwnerOf, Step, literal, physical_key
+from clusckpt.design.repairs.changes import NarrowedOwners, RenamedRoot
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
+from clusckpt_spec.register import RuleID
+
+ScopedStep = tuple[Hashable, Step]
+"""A step and its scope, which says the replay of which conflicts includes it: see `scopes`."""
+
+
+def scopes(conflict: Conflict) -> set[Hashable]:
+    """Return the scopes of the steps that act on the resources and roots of a conflict."""
+    found: set[Hashable] = {"all", ("key", conflict.key.root)}
+    for entry in (conflict.first, conflict.second):
+        found |= {
+            ("group", fold(entry.group)),
+            ("resource", entry.resource),
+            ("root", entry.resource, entry.root),
+            ("data", entry.resource, entry.root, conflict.key.root),
+        }
+    return found
+
+
+class Layout:
+    """Lookups in a design, built once for all of its repairs."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        """Index the resources of a design."""
+        self.cluster = cluster
+        self.owners = owners_of_groups(cluster)
+        self.resources = {fold(resource.name): resource for resource in cluster.resources}
+        self._needed_by: dict[Folded, list[Resource]] = {}
+        for resource in cluster.resources:
+            for needed in resource.dependencies:
+                self._needed_by.setdefault(fold(needed), []).append(resource)
+
+    @cached_property
+    def hosts(self) -> Mapping[Folded, Hosts]:
+        """The nodes to which each group can move."""
+        return hosts_of_groups(self.cluster)
+
+    def dependents(self, name: str) -> list[str]:
+        """Return the resources that go offline with a resource, the nearest first."""
+        found, seen = [name], {name}
+        for current in found:
+            for resource in self._needed_by.get(fold(current), ()):
+                if resource.name not in seen:
+                    seen.add(resource.name)
+                    found.append(resource.name)
+        return found[1:]
+
+    def may_share_node(self, conflict: Conflict) -> bool:
+        """Return whether the resources of a conflict are, or may be, on one node now."""
+        first, second = (self.owners.get(fold(e.group)) for e in (conflict.first, conflict.second))
+        return first is None or second is None or first == second
+
+    def root_of(self, renamed: RenamedRoot) -> Root:
+        """Return the root that a checkpoint has before it is renamed."""
+        crypto = renamed.kind is CheckpointKind.CRYPTO
+        entry = renamed.before if crypto else RegistryCheckpoint(renamed.before, renamed.view)
+        return canonical_root(checkpoint_of(entry, self.cluster.platform))
+
+
+@dataclass(frozen=True, slots=True)
+class Data:
+    """What one resource of a conflict keeps at the contested key, before and after a repair.
+
+    `renamed` has two entries if the resource lists the root under two names.
+    """
+
+    entry: CheckpointedRoot
+    key: CheckpointedRoot
+    renamed: tuple[RenamedRoot, ...]
+    before: str
+    after: str
+
+    @property
+    def is_container(self) -> bool:
+        """Whether the data are the keys of a container."""
+        return self.entry.root.kind is CheckpointKind.CRYPTO
+
+
+class Renames:
+    """The new names of a repair, by resource and root."""
+
+    def __init__(self, layout: Layout, renamed: Iterable[RenamedRoot]) -> None:
+        """Index the new names."""
+        self._platform = layout.cluster.platform
+        self._renamed: dict[tuple[str, Root], tuple[RenamedRoot, ...]] = {}
+        for change in renamed:
+            held = change.resource, layout.root_of(change)
+            self._renamed[held] = (*self._renamed.get(held, ()), change)
+
+    def data(self, conflict: Conflict) -> tuple[Data, Data]:
+        """Return the data of both resources of a conflict."""
+        return self._data(conflict.first, conflict.key), self._data(conflict.second, conflict.key)
+
+    def _data(self, entry: CheckpointedRoot, key: CheckpointedRoot) -> Data:
+        renamed = self._renamed.get((entry.resource, entry.root), ())
+        if entry.root.kind is CheckpointKind.CRYPTO:
+            after = renamed[0].after if renamed else entry.given
+            return Data(entry, key, renamed, entry.given, after)
+        if not renamed:
+            return Data(entry, key, (), key.text, key.text)
+        root = parse_path(physical_key(renamed[0].after, renamed[0].view, self._platform))
+        return Data(entry, key, renamed, key.text, join_path((*root, *key.path[len(entry.path) :])))
+
+
+def renaming_plan(
+    layout: Layout, renamed: Sequence[RenamedRoot], conflicts: Iterable[Conflict]
+) -> Iterator[ScopedStep]:
+    """Yield the steps that give checkpoints new names, resource by resource."""
+    doubtful = _doubtful_data(layout, Renames(layout, renamed), conflicts)
+    changes: dict[str, list[RenamedRoot]] = {}
+    for change in renamed:
+        changes.setdefault(change.resource, []).append(change)
+    copies: dict[str, list[Data]] = {}
+    for data in doubtful:
+        if data.renamed:
+            copies.setdefault(data.entry.resource, []).append(data)
+    yield from _backup(doubtful)
+    for resource, own in changes.items():
+        yield from _rename(layout, resource, own, copies.get(resource, ()))
+    yield from _online_checks([data for data in doubtful if not data.renamed])
+
+
+def _doubtful_data(layout: Layout, renames: Renames, conflicts: Iterable[Conflict]) -> list[Data]:
+    """The data that the restore of another resource on the same node may have replaced."""
+    found = {
+        _scope_of(data): data
+        for conflict in conflicts
+        if layout.may_share_node(conflict)
+        for data in renames.data(conflict)
+    }
+    return list(found.values())
+
+
+def _backup(doubtful: Sequence[Data]) -> Iterator[ScopedStep]:
+    if doubtful:
+        reason = (
+            "Where two of the resources are on one node, the stored copy may be all that is left "
+            "of one's data. Taking it offline, or moving it, stores the other's data in its place."
+        )
+        manual = "Back up the cluster database with its checkpoints, as a system state backup does."
+        yield "all", Step(events.BackupClusterDatabase("backup"), reason, RuleID.IN_BACKUP, manual)
+
+
+def _scope_of(data: Data) -> Hashable:
+    return "data", data.entry.resource, data.entry.root, data.key.root
+
+
+def _rename(
+    layout: Layout, resource: str, changes: Sequence[RenamedRoot], doubtful: Iterable[Data]
+) -> Iterator[ScopedStep]:
+    whole = "resource", resource
+    reason = (
+        "Take it offline, and with it all that needs it: its last changes are stored, and nobody "
+        "writes to the key."
+    )
+    yield whole, Step(events.OfflineClusterResource(resource), reason, RuleID.KB_SAVE_AT_OFFLINE)
+    scoped = [(("root", resource, layout.root_of(change)), change) for change in changes]
+    # Two names of one root can get the same new key, which is copied and added once.
+    yield from dict.fromkeys(
+        (scope, step) for scope, change in scoped for step in _new_data(layout, change)
+    )
+    for data in doubtful:
+        if not data.is_container:
+            yield _scope_of(data), _check(data, "Correct it now, before its first copy is taken.")
+    yield from dict.fromkeys(
+        (scope, step) for scope, change in scoped for step in _new_checkpoint(layout, change)
+    )
+    reason = (
+        "Bring it online, and then all that went offline with it: it finds the data under the new "
+        "name, on this node and on any other."
+    )
+    yield whole, Step(events.OnlineClusterResource(resource), reason, RuleID.RESTORE_BEFORE_ONLINE)
+    for dependent in layout.dependents(resource):
+        reason = f"It went offline with {resource}. Skip this if it was offline before."
+        start = events.OnlineClusterResource(dependent)
+        yield whole, Step(start, reason, RuleID.RESTORE_BEFORE_ONLINE)
+
+
+def _new_data(layout: Layout, change: RenamedRoot) -> Iterator[Step]:
+    """What has to exist before the new checkpoint can be added."""
+    resource, owner = literal(change.resource), OwnerOf(change.resource)
+    if change.kind is CheckpointKind.CRYPTO:
+        container = literal(change.after.split(SEPARATOR, 2)[2])
+        yield Step(
+            # The application encrypts its data again, so the new keys are as good as the old.
+            events.CryptGenKey(owner, change.after, f"keys of {change.resource}"),
+            "The container has to be there, with exportable keys, before it can be added.",
+            RuleID.ADD_CRYPTO,
+            f"Have the application of {resource} create the machine container {container}, with "
+            "keys that can be exported, and use it.",
+        )
+        return
+    before, after = (
+        physical_key(key, change.view, layout.cluster.platform)
+        for key in (change.before, change.after)
+    )
+    yield Step(
+        plans.CopyKey(owner, before, after),
+        "On the node that owns the group, copy the data. The old key stays for whoever shares it.",
+        RuleID.OFFLINE_OVERWRITTEN,
+    )
+    yield Step(
+        None,
+        "Do so before it starts: from now on nobody restores or saves the old key for it.",
+        RuleID.INSTANCES,
+        f"Have the application of {resource} use {_hklm(after)}.",
+    )
+
+
+def _new_checkpoint(layout: Layout, change: RenamedRoot) -> Iterator[Step]:
+    add = (
+        "Add the new checkpoint while the group is still on this node: its first copy is taken now."
+    )
+    remove = "Remove the old checkpoint, or the next online writes to the shared key again."
+    name = change.resource
+    if change.kind is CheckpointKind.REGISTRY:
+        added = plans.add_checkpoint(name, change.after, change.view, layout.cluster.platform)
+        yield Step(added, add, RuleID.KB_CAPTURE_AT_ADD)
+        yield Step(plans.remove_checkpoint(name, change.before), remove, RuleID.OFFLINE_OVERWRITTEN)
+        return
+    # The cmdlet selects containers by provider: it must run before the new one is added, and only
+    # if it selects no other.
+    listed = layout.resources[fold(name)].crypto_checkpoints
+    providers = [fold(container.split(SEPARATOR, 2)[1]) for container in listed]
+    provider = fold(change.before.split(SEPARATOR, 2)[1])
+    manual = (
+        f"Remove the checkpoint {literal(change.before)} of {literal(name)} with the control code "
+        "CLUSCTL_RESOURCE_DELETE_CRYPTO_CHECKPOINT: no cmdlet selects this container alone."
+    )
+    removed = plans.remove_crypto_checkpoint(name, change.before)
+    alone = provider and providers.count(provider) == 1
+    yield Step(removed, remove, RuleID.OFFLINE_OVERWRITTEN, "" if alone else manual)
+    yield Step(plans.add_crypto_checkpoint(name, change.after), add, RuleID.KB_CAPTURE_AT_ADD)
+
+
+def _check(data: Data, when: str) -> Step:
+    """The step in which a person puts the resource's own data in place."""
+    resource, owner = data.entry.resource, OwnerOf(data.entry.resource)
+    doubt = (
+        "Where two of the resources are on one node, it holds the data of only one. The other's "
+        "are at most in the backup, or on a node where it ran alone."
+    )
+    if data.is_container:
+        return Step(
+            events.CryptGenKey(owner, data.after, left_by(data.entry)),
+            doubt,
+            RuleID.INSTANCES,
+            f"Check that {literal(data.after)} holds the keys of {literal(resource)}.",
+        )
+    return Step(
+        events.RegSetValueEx(owner, data.after, VALUE, left_by(data.entry)),
+        f"{doubt} {when}",
+        RuleID.INSTANCES,
+        f"Check that {_hklm(data.after)} holds the data of {literal(resource)}, and correct it.",
+    )
+
+
+def _online_checks(doubtful: Iterable[Data]) -> Iterator[ScopedStep]:
+    when = "Correct it while the resource is online, and before its group moves again."
+    return ((_scope_of(data), _check(data, when)) for data in doubtful)
+
+
+def _hklm(key: str) -> str:
+    return literal(f"HKLM{SEPARATOR}{key}")
+
+
+def placement(layout: Layout, conflicts: Iterable[Conflict]) -> dict[Folded, Folded]:
+    """Return the owner of each group in conflict; an unknown one is a node where they can meet."""
+    return {
+        fold(entry.group): layout.owners.get(fold(entry.group), fold(conflict.nodes[0]))
+        for conflict in conflicts
+        for entry in (conflict.first, conflict.second)
+    }
+
+
+def narrowing_plan(
+    layout: Layout, narrowed: Sequence[NarrowedOwners], conflicts: Sequence[Conflict]
+) -> Iterator[ScopedStep]:
+    """Yield the steps that move groups off the nodes that they lose, and shorten the lists."""
+    doubtful = _doubtful_data(layout, Renames(layout, ()), conflicts)
+    yield from _backup(doubtful)
+    keys = {data.key.root: data.key.text for data in doubtful if not data.is_container}
+    for root, key in keys.items():
+        reason = "A move overwrites the key on its target, which may have the last good copy."
+        manual = f"On every node, export {_hklm(key)} to a file, with reg export /reg:64."
+        yield ("key", root), Step(plans.ExportKey(key), reason, RuleID.INSTANCES, manual)
+    yield from _moves(layout, narrowed, conflicts)
+    for change in narrowed:
+        reason = "Shorten the list: the group never goes where the other resource can be."
+        step = Step(plans.SetOwners(change.resource, change.after), reason, RuleID.FAILOVER)
+        yield ("resource", change.resource), step
+    yield from _online_checks(doubtful)
+
+
+def _moves(
+    layout: Layout, narrowed: Iterable[NarrowedOwners], conflicts: Sequence[Conflict]
+) -> Iterator[ScopedStep]:
+    """Move first the groups that have a free node: arriving beside a rival overwrites its key."""
+    places = placement(layout, conflicts)
+    kept: dict[str, list[str]] = {}
+    for change in narrowed:
+        hosts = layout.hosts[fold(change.group)].at_least
+        nodes = kept.get(change.group, change.after)
+        kept[change.group] = [n for n in nodes if n in change.after and fold(n) in hosts]
+    rivals: dict[Folded, set[Folded]] = {group: set() for group in places}
+    for conflict in conflicts:
+        first, second = fold(conflict.first.group), fold(conflict.second.group)
+        rivals[first].add(second)
+        rivals[second].add(first)
+
+    def free(group: str) -> list[str]:
+        taken = {places[rival] for rival in rivals[fold(group)]}
+        return [node for node in kept[group] if fold(node) not in taken]
+
+    waiting = [
+        group
+        for group, nodes in kept.items()
+        if nodes
+        and (fold(group) not in layout.owners or places[fold(group)] not in map(fold, nodes))
+    ]
+    while waiting:
+        # If no group has a free node, the replay rejects the plan.
+        group = next(filter(free, waiting), waiting[0])
+        waiting.remove(group)
+        target = (free(group) or kept[group])[0]
+        stays = places[fold(group)] == fold(target)
+        places[fold(group)] = fold(target)
+        manual = ""
+        if not all(name in layout.owners for name in (fold(group), *rivals[fold(group)])):
+            manual = (
+                f"Unless it is there already, move {literal(group)} to one of "
+                f"{', '.join(map(literal, kept[group]))} that has no other group of this finding."
+            )
+        move = None if stays else events.MoveClusterGroup(group, target)
+        reason = "Move the group to a node that it keeps, and where the other resource is not."
+        yield ("group", fold(group)), Step(move, reason, RuleID.MOVE_GROUP, manual)

@@ -1,0 +1,216 @@
+"""Verify the plan of a repair by replay on the reference model, conflict by conflict.
+
+Each replay has the two resources of one conflict with their two roots, the resources that depend on
+them, and the steps of the plan that act on these. All start online. After the plan, the replay
+tries to make the two collide again. Conflicts that differ only in names are replayed once.
+
+A step that a person does is replayed as if done right: a check of the data writes the right data.
+"""
+
+from collections.abc import Hashable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import lru_cache
+from itertools import starmap
+from typing import Final
+
+from msgspec import Struct, structs
+
+from clusckpt.core.names import SEPARATOR, Folded, fold
+from clusckpt.core.registry import key_from_written
+from clusckpt.core.start import initial_state
+from clusckpt.core.state import ClusterState, Container
+from clusckpt.design.collisions import Conflict
+from clusckpt.design.collisions.opening import VALUE, left_by
+from clusckpt.design.plans import Goal, OwnerOf, Plan, Property, Step, successors, verify
+from clusckpt.design.repairs.changes import RenamedRoot
+from clusckpt.design.repairs.planning import Data, Layout, Renames, ScopedStep, placement, scopes
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.cluster import (
+    CLUSTER_FORMAT,
+    Cluster,
+    Group,
+    RegistryCheckpoint,
+    Resource,
+)
+from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
+
+_NODES: Final = ("N1", "N2")
+"""The nodes on which new names are verified: these must work wherever the groups can go."""
+
+
+_NOT_NAMES: Final = frozenset({"code", "view", "platform"})
+
+
+@dataclass(frozen=True, slots=True)
+class _Case:
+    """One replay. Cases are equal if they differ only in names."""
+
+    shape: Hashable
+    plan: Plan = field(compare=False)
+    cluster: Cluster = field(compare=False)
+    pair: tuple[Data, Data] = field(compare=False)
+
+
+def violation(
+    layout: Layout,
+    steps: Sequence[ScopedStep],
+    conflicts: Sequence[Conflict],
+    renamed: Sequence[RenamedRoot],
+) -> Property | None:
+    """Return a property that a plan violates, or None if it safely ends every conflict.
+
+    Args:
+        layout: the design.
+        steps: the plan.
+        conflicts: the conflicts of one finding.
+        renamed: the new names; none if the plan shortens lists of possible owners.
+    """
+    positions: dict[Hashable, list[int]] = {}
+    for position, (scope, _) in enumerate(steps):
+        positions.setdefault(scope, []).append(position)
+    renames = Renames(layout, renamed)
+    places = {} if renamed else placement(layout, conflicts)
+    for conflict in conflicts:
+        own = sorted(at for scope in scopes(conflict) for at in positions.get(scope, ()))
+        plan = tuple(steps[at][1] for at in own)
+        pair = renames.data(conflict)
+        keys = [(data.entry.text, data.before, data.after) for data in pair]
+        if renamed:
+            clusters = _on_two_nodes(layout, conflict, pair)
+        else:
+            clusters = [_on_own_nodes(layout, conflict, pair, plan, places)]
+        for cluster in clusters:
+            shape = _shape((cluster, keys, [step.action for step in plan]), {})
+            if violated := _replay(_Case(shape, plan, cluster, pair)):
+                return violated
+    return None
+
+
+def _on_two_nodes(layout: Layout, conflict: Conflict, pair: Sequence[Data]) -> list[Cluster]:
+    """The resources of a conflict apart, and together if they may be so now."""
+    groups = {fold(data.entry.group): data.entry.group for data in pair}.values()
+    resources = tuple(_resources(layout, pair))
+    placements = [_NODES] if conflict.cross_node else []
+    if layout.may_share_node(conflict):
+        placements.append((_NODES[0], _NODES[0]))
+    empty = Cluster(CLUSTER_FORMAT, _NODES, (), resources, platform=layout.cluster.platform)
+    return [structs.replace(empty, groups=tuple(map(Group, groups, on))) for on in placements]
+
+
+def _on_own_nodes(
+    layout: Layout,
+    conflict: Conflict,
+    pair: Sequence[Data],
+    plan: Plan,
+    places: Mapping[Folded, Folded],
+) -> Cluster:
+    """The resources of a conflict with their owners, the targets of moves, and where they meet."""
+    owners = {data.entry.group: places[fold(data.entry.group)] for data in pair}
+    moves = (step.action for step in plan if isinstance(step.action, events.MoveClusterGroup))
+    targets = (fold(move.node) for move in moves if move.node)
+    nodes = tuple(dict.fromkeys((*owners.values(), *targets, *map(fold, conflict.nodes[:2]))))
+    resources = []
+    for resource in _resources(layout, pair):
+        hosts = layout.hosts[fold(resource.group)].at_least | {places[fold(resource.group)]}
+        possible = tuple(node for node in nodes if node in hosts)
+        resources.append(structs.replace(resource, possible_owners=possible))
+    groups = tuple(starmap(Group, owners.items()))
+    return Cluster(CLUSTER_FORMAT, nodes, groups, (*resources,), platform=layout.cluster.platform)
+
+
+def _resources(layout: Layout, pair: Sequence[Data]) -> Iterator[Resource]:
+    """The two resources with one checkpoint each, and what goes offline with them."""
+    own = {data.entry.resource: data for data in pair}
+    stopped = [name for name, data in own.items() if data.renamed]
+    names = [*own, *(found for name in stopped for found in layout.dependents(name))]
+    included = {fold(name): layout.resources[fold(name)] for name in names}
+    for resource in included.values():
+        needs = tuple(name for name in resource.dependencies if fold(name) in included)
+        bare = Resource(resource.name, resource.group, dependencies=needs)
+        data = own.get(resource.name)
+        if data is None:
+            yield bare
+            continue
+        listed = [(change.before, change.view) for change in data.renamed]
+        listed = listed or [(data.entry.given, data.entry.view)]
+        if data.is_container:
+            yield structs.replace(bare, crypto_checkpoints=tuple(given for given, _ in listed))
+        else:
+            checkpoints = tuple(starmap(RegistryCheckpoint, listed))
+            yield structs.replace(bare, registry_checkpoints=checkpoints)
+
+
+def _shape(value: object, numbers: dict[str, int]) -> Hashable:
+    """A value with each name, and each part of a path, replaced by a number."""
+    if isinstance(value, str):
+        parts = fold(value).split(SEPARATOR)
+        return type(value), *(numbers.setdefault(part, len(numbers)) for part in parts)
+    if isinstance(value, Struct):
+        fields = structs.asdict(value).items()
+        return type(value), *(v if k in _NOT_NAMES else _shape(v, numbers) for k, v in fields)
+    if isinstance(value, tuple | list):
+        return tuple(_shape(item, numbers) for item in value)
+    return repr(value)
+
+
+@lru_cache(maxsize=1024)
+def _replay(case: _Case) -> Property | None:
+    first, second = case.pair
+    starts = _starts(case.cluster, first, second) | _starts(case.cluster, second, first)
+    goals = [_goal(first), _goal(second)]
+    # Two replays, because a move would start what the plan left offline.
+    failure = verify(case.plan, starts, goals)
+    stay_together = len({group.owner for group in case.cluster.groups}) == 1 and any(
+        data.renamed for data in case.pair
+    )
+    if not failure and not stay_together:
+        goals = [replace(goal, survives_move=False) for goal in goals]
+        failure = verify((*case.plan, *_collision(case.pair)), starts, goals)
+    return failure.violated if failure else None
+
+
+def _goal(data: Data) -> Goal:
+    own, resource = left_by(data.entry), data.entry.resource
+    if data.is_container:
+        return Goal(resource, data.after, Container(own), old_key=data.before)
+    return Goal(resource, data.after, key_from_written({VALUE: own}), VALUE, data.before)
+
+
+def _starts(cluster: Cluster, first: Data, last: Data) -> set[ClusterState]:
+    """The states some time after two resources came online, each with its own stored copy.
+
+    If the two share a node, `last` overwrites the data of `first` there. The other nodes have the
+    data of either from an earlier run, so the last good copy is there, or is the stored one.
+    """
+    state, other = (_initial(cluster, data) for data in (first, last))
+    copies = state.copies
+    for key, copy in other.copies.items():
+        if key[0] == fold(last.entry.resource):
+            copies = copies.insert(key, copy)
+    states = {replace(start, copies=copies) for start in (state, other)}
+    names = (first.entry.resource, last.entry.resource, *(r.name for r in cluster.resources))
+    for name in dict.fromkeys(names):
+        states = successors(states, events.OnlineClusterResource(name))
+    return successors(states, events.CaptureDelayPasses())
+
+
+def _initial(cluster: Cluster, data: Data) -> ClusterState:
+    """The cluster with the data of one resource on every node."""
+    own = left_by(data.entry)
+    if data.is_container:
+        names = [name for resource in cluster.resources for name in resource.crypto_checkpoints]
+        containers = dict.fromkeys(cluster.nodes, dict.fromkeys(names, own))
+        return initial_state(Header(TRACE_FORMAT, cluster, containers=containers))
+    registry = {node: {data.before: {VALUE: own}} for node in cluster.nodes}
+    return initial_state(Header(TRACE_FORMAT, cluster, registry=registry))
+
+
+def _collision(pair: tuple[Data, Data]) -> Iterator[Step]:
+    """Steps that lose data if the two still collide: each group goes to the other's node.
+
+    A renamed resource goes first, because it no longer reads the old key but may still restore it.
+    The moves may be refused: that is what shorter lists of possible owners are for.
+    """
+    first, second = (data.entry for data in sorted(pair, key=lambda data: not data.renamed))
+    for mover, host in ((first, second), (second, first)):
+        yield Step(events.MoveClusterGroup(mover.group, OwnerOf(host.resource)), "", optional=True)

@@ -1,0 +1,194 @@
+"""The plan of a repair loses no data and obeys no name, and one that does lose data is refused."""
+
+import pytest
+from msgspec.structs import replace
+
+from clusckpt.design.collisions import find_conflicts
+from clusckpt.design.plans import CopyKey, Property, SetOwners, render
+from clusckpt.design.repairs import Means, repair_design
+from clusckpt.design.repairs import repair as repair_module
+from clusckpt.design.repairs.planning import Layout, narrowing_plan, renaming_plan
+from clusckpt.design.repairs.verification import violation
+from clusckpt.design.review import ReviewInput, document_of, review_design
+from clusckpt.design.review.forms.powershell import powershell
+from clusckpt.pages.powershell import quoted_for_powershell
+from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
+from clusckpt_spec.formats.events import BackupClusterDatabase, MoveClusterGroup
+from tests.design.repairs.test_repair import resource
+from tests.powershell.check import faults
+
+KEY, BOX = r"Software\X", r"1\P\K"
+NODES = ("N1", "N2", "N3", "N4")
+WEB = Resource("Web", "GB", dependencies=("B",))
+PAIR = resource("A", KEY), resource("B", KEY)
+APART, TOGETHER = ("N1", "N2"), ("N1", "N1")
+
+
+def design(*resources, owners=APART):
+    """Four nodes that can host everything; `owners` are those of the groups, in order."""
+    groups = tuple(map(Group, dict.fromkeys(member.group for member in resources), owners))
+    members = tuple(replace(member, possible_owners=NODES) for member in resources)
+    return Cluster(CLUSTER_FORMAT, NODES, groups, members)
+
+
+def repair_of(cluster, means=Means.NAMES):
+    """The repair of the only finding."""
+    (repair,) = repair_design(cluster, find_conflicts(cluster), means)
+    return repair
+
+
+def texts(cluster, means=Means.NAMES):
+    """The commands of that repair."""
+    return [render(step) for step in repair_of(cluster, means).plan]
+
+
+def test_new_name():
+    """The data are copied offline and checkpointed, and what went offline is started again."""
+    assert texts(design(*PAIR, WEB)) == [
+        "Stop-ClusterResource -Name 'B'",
+        r"reg.exe copy 'HKLM\Software\X' 'HKLM\Software\X (B)' /s /f /reg:64",
+        r"# Have the application of 'B' use 'HKLM\Software\X (B)'.",
+        r"Add-ClusterCheckpoint -ResourceName 'B' -RegistryCheckpoint 'Software\X (B)'",
+        (
+            r"Remove-ClusterCheckpoint -ResourceName 'B' -RegistryCheckpoint -CheckpointName "
+            r"'Software\X' -Force"
+        ),
+        "Start-ClusterResource -Name 'B'",
+        "Start-ClusterResource -Name 'Web'",
+    ]
+
+
+@pytest.mark.parametrize("owners", [TOGETHER, (None, None), ("N1", None)])
+def test_on_one_node(owners):
+    """The key may hold either's data: a backup comes first, and a person checks both keys."""
+    found = texts(design(*PAIR, owners=owners))
+
+    assert found[0].startswith("# Back up the cluster database")
+    assert found[4] == r"# Check that 'HKLM\Software\X (B)' holds the data of 'B', and correct it."
+    assert found[-1] == r"# Check that 'HKLM\Software\X' holds the data of 'A', and correct it."
+
+
+def test_one_stop_for_all_names_of_a_resource():
+    """A resource with two new names is taken offline once."""
+    nested = [(KEY, rf"{KEY}\Y")] * 2
+    found = texts(design(resource("A", *nested[0]), resource("B", *nested[1])))
+
+    assert [sum(text.startswith(verb) for text in found) for verb in ("Stop-", "Add-")] == [1, 2]
+
+
+def test_32bit_view():
+    """A key of the 32-bit view is copied and added where it lies, which a cmdlet can do."""
+    found = texts(design(resource("A", (KEY, "32")), resource("B", (KEY, "32"))))
+
+    assert r"'HKLM\Software\Wow6432Node\X' 'HKLM\Software\Wow6432Node\X (B)'" in found[1]
+    assert found[3].endswith(r"-RegistryCheckpoint 'Software\Wow6432Node\X (B)'")
+    assert r"-CheckpointName 'Software\X'" in found[4]
+
+
+def test_container():
+    """A key container is named by type, provider and key; its keys an application has to make."""
+    found = texts(design(resource("A", crypto=(BOX,)), resource("B", crypto=(BOX,))))
+
+    assert found[1].startswith("# Have the application of 'B' create the machine container 'K (B)'")
+    assert found[2].endswith("-CryptoCheckpoint -CheckpointName 'P' -Force")
+    assert found[3] == (
+        "Add-ClusterCheckpoint -ResourceName 'B' -CryptoCheckpointName 'P' -CryptoCheckpointType 1 "
+        "-CryptoCheckpointKey 'K (B)'"
+    )
+
+
+def test_other_container_of_the_provider():
+    """Remove-ClusterCheckpoint would remove it too, so that command is not printed."""
+    found = texts(design(resource("A", crypto=(BOX,)), resource("B", crypto=(BOX, r"1\P\Other"))))
+
+    assert found[2].startswith(r"# Remove the checkpoint '1\P\K' of 'B' with the control code")
+
+
+def test_owners():
+    """Only a group on a node that it loses is moved, and before the node leaves the list."""
+    assert [text.split()[0] for text in texts(design(*PAIR), Means.OWNERS)] == [
+        "Set-ClusterOwnerNode"
+    ] * 2
+    plan = repair_of(design(*PAIR, owners=TOGETHER), Means.OWNERS).plan
+    kinds = [type(step.action) for step in plan]
+
+    assert kinds.count(MoveClusterGroup) == 1
+    assert kinds[0] is BackupClusterDatabase
+    assert kinds.index(MoveClusterGroup) < kinds.index(SetOwners)
+
+
+def without(text):
+    """A fault: the steps whose command contains a text are left out."""
+    return lambda steps: [(scope, step) for scope, step in steps if text not in render(step)]
+
+
+def copied_last(steps):
+    """A fault: the data are copied after the old checkpoint is removed."""
+    copy = next(entry for entry in steps if isinstance(entry[1].action, CopyKey))
+    others = [entry for entry in steps if entry is not copy]
+    return [*others[:-2], copy, *others[-2:]]
+
+
+@pytest.mark.parametrize(
+    ("means", "owners", "fault", "violated"),
+    [
+        (Means.NAMES, APART, without("'Web'"), {Property.KEEPS_ONLINE}),
+        (Means.NAMES, APART, without("Add-"), {Property.FIXES}),
+        (Means.NAMES, APART, without("Remove-"), {Property.FIXES, Property.KEEPS_GOOD_COPY}),
+        (Means.NAMES, APART, copied_last, {Property.RUNS, Property.FIXES}),
+        (Means.NAMES, TOGETHER, without("Back up"), {Property.KEEPS_GOOD_COPY}),
+        (Means.NAMES, TOGETHER, without("data of 'A'"), {Property.FIXES}),
+        (Means.NAMES, TOGETHER, without("data of 'B'"), {Property.FIXES}),
+        (Means.NAMES, TOGETHER, without("Remove-"), {Property.FIXES, Property.KEEPS_GOOD_COPY}),
+        (Means.OWNERS, APART, without("Set-"), {Property.FIXES, Property.KEEPS_GOOD_COPY}),
+        (Means.OWNERS, TOGETHER, without("Move-"), {Property.RUNS}),
+        (Means.OWNERS, TOGETHER, without("Back up"), {Property.KEEPS_GOOD_COPY}),
+        (Means.OWNERS, TOGETHER, without("On every node"), {Property.KEEPS_GOOD_COPY}),
+    ],
+)
+def test_replay_rejects_a_faulty_plan(means, owners, fault, violated):
+    """Each step is needed, at its place."""
+    cluster = design(*PAIR, WEB, owners=owners)
+    layout, conflicts = Layout(cluster), find_conflicts(cluster).conflicts
+    repair = repair_of(cluster, means)
+    if means is Means.NAMES:
+        steps = list(renaming_plan(layout, repair.renamed, conflicts))
+    else:
+        steps = list(narrowing_plan(layout, repair.narrowed, conflicts))
+
+    assert violation(layout, steps, conflicts, repair.renamed) is None
+    assert violation(layout, fault(steps), conflicts, repair.renamed) in violated
+
+
+def test_a_rejected_plan_is_not_printed(monkeypatch):
+    """The review has the reason instead of commands, and the script changes nothing."""
+    for plan, fault in ((renaming_plan, without("Start-")), (narrowing_plan, without("Set-"))):
+        monkeypatch.setattr(repair_module, plan.__name__, lambda *a, p=plan, f=fault: f(p(*a)))
+    cluster = design(*PAIR)
+    document = document_of(review_design(ReviewInput(cluster, ("design",))))
+    repair = document.findings[0].repair
+
+    assert (repair.names, repair.owners, repair.commands) == ((), (), ())
+    assert repair.refusal.startswith("with new names, replay on the model does not show that every")
+    assert "Invoke-Repair $Plans" not in powershell(document, cluster)
+
+
+@pytest.mark.parametrize("means", Means)
+@pytest.mark.parametrize("name", ["B", "Bob's", "B [1]", "$B"])
+def test_cmdlets_take_them(name, means):
+    """Each command is one that the published reference allows, whatever the resource is called."""
+    members = (resource(called, KEY, crypto=(BOX,)) for called in ("#", name))
+    cluster = design(*members, owners=TOGETHER)
+    repairs = repair_design(cluster, find_conflicts(cluster), means)
+    script = "\n".join(render(step) for repair in repairs for step in repair.plan)
+
+    assert ("Add-Cluster" if means is Means.NAMES else "Move-Cluster") in script
+    assert faults(script) == []
+
+
+def test_quoting() -> None:
+    """Every character that ends a text in single quotes in PowerShell is doubled, and no other."""
+    assert quoted_for_powershell("a'; Remove-Item C:\\ #") == "'a''; Remove-Item C:\\ #'"
+    for quote in "\u2018\u2019\u201a\u201b":
+        assert quoted_for_powershell(f"{quote}$x") == f"'{quote * 2}$x'"
+    assert quoted_for_powershell('"$x`') == "'\"$x`'"
