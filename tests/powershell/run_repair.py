@@ -133,6 +133,7 @@ def test_without_apply() -> None:
         f"take offline: {SERVICE}, and with it Billing queue reader, Billing web\n" in left.output
     )
     assert "This is not as it was reviewed" not in left.output
+    assert f"WARNING: {FIRST} is online here too" in left.output
 
 
 def test_not_as_reviewed() -> None:

@@ -97,6 +97,14 @@ def test_container():
     )
 
 
+def test_container_on_one_node():
+    """The application needs its own old keys before it can encrypt its data again."""
+    found = texts(design(*(resource(name, crypto=(BOX,)) for name in "AB"), owners=TOGETHER))
+
+    assert found[2] == r"# Check that '1\P\K' holds the keys of 'B'."
+    assert found[3].startswith("# Have the application of 'B' create")
+
+
 def test_other_container_of_the_provider():
     """Remove-ClusterCheckpoint would remove it too, so that command is not printed."""
     found = texts(design(resource("A", crypto=(BOX,)), resource("B", crypto=(BOX, r"1\P\Other"))))

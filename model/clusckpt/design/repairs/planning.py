@@ -10,7 +10,7 @@ design shows whose. The plan then has a person check the data, at a point where 
 """
 
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import cached_property
 
 from clusckpt.core.names import SEPARATOR, Folded, fold, join_path, parse_path
@@ -172,7 +172,7 @@ def _scope_of(data: Data) -> Hashable:
 
 
 def _rename(
-    layout: Layout, resource: str, changes: Sequence[RenamedRoot], doubtful: Iterable[Data]
+    layout: Layout, resource: str, changes: Sequence[RenamedRoot], doubtful: Sequence[Data]
 ) -> Iterator[ScopedStep]:
     whole = "resource", resource
     reason = (
@@ -181,6 +181,10 @@ def _rename(
     )
     yield whole, Step(events.OfflineClusterResource(resource), reason, RuleID.KB_SAVE_AT_OFFLINE)
     scoped = [(("root", resource, layout.root_of(change)), change) for change in changes]
+    for data in doubtful:
+        if data.is_container:
+            # The application needs its old keys to encrypt its data again.
+            yield _scope_of(data), _check(replace(data, after=data.before), "")
     # Two names of one root can get the same new key, which is copied and added once.
     yield from dict.fromkeys(
         (scope, step) for scope, change in scoped for step in _new_data(layout, change)

@@ -33,6 +33,7 @@ from clusckpt_spec.formats.cluster import (
     Resource,
 )
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
+from clusckpt_spec.formats.values import WrittenTree
 
 _NODES: Final = ("N1", "N2")
 """The nodes on which new names are verified: these must work wherever the groups can go."""
@@ -201,7 +202,8 @@ def _initial(cluster: Cluster, data: Data) -> ClusterState:
         names = [name for resource in cluster.resources for name in resource.crypto_checkpoints]
         containers = dict.fromkeys(cluster.nodes, dict.fromkeys(names, own))
         return initial_state(Header(TRACE_FORMAT, cluster, containers=containers))
-    registry = {node: {data.before: {VALUE: own}} for node in cluster.nodes}
+    tree: WrittenTree = {data.before: {VALUE: own}}
+    registry = dict.fromkeys(cluster.nodes, tree)
     return initial_state(Header(TRACE_FORMAT, cluster, registry=registry))
 
 

@@ -23,7 +23,7 @@ from clusckpt.design.repairs.changes import changed_cluster
 from clusckpt.design.review.forms.summary import open_findings
 from clusckpt.files.wording import escaped
 from clusckpt.pages.powershell import quoted_for_powershell
-from clusckpt_spec.formats.cluster import Cluster, Group
+from clusckpt_spec.formats.cluster import Cluster, Group, Platform
 from clusckpt_spec.formats.review import Finding, NewName, Repair, ReviewDocument
 
 Data = str | Sequence["Data"] | Mapping[str, "Data"]
@@ -81,14 +81,16 @@ def _plan_of_group(
             for one in members
             if fold(one.name) in concerned
         ],
-        "Changes": [_change(one, unseen=fold(one.resource) in unseen) for one in changes],
+        "Changes": [
+            _change(one, before.platform, unseen=fold(one.resource) in unseen) for one in changes
+        ],
         "Nodes": [node for node in before.nodes if moves and fold(node) in nodes],
         "Apart": sorted({one.group for one in owners if moves} - {group.name}),
     }
     return data | {"Id": hashlib.sha256(json.dumps(data).encode()).hexdigest()[:12]}
 
 
-def _change(one: NewName, *, unseen: bool) -> Data:
+def _change(one: NewName, platform: Platform, *, unseen: bool) -> Data:
     """Another name for a checkpoint.
 
     `Listed` is how the cluster lists it, `From` and `To` where the data are now and then. Where no
@@ -96,7 +98,8 @@ def _change(one: NewName, *, unseen: bool) -> Data:
     """
     registry = one.kind == "registry"
     now, then = (
-        physical_key(given, one.view) if registry else given for given in (one.before, one.after)
+        physical_key(given, one.view, platform) if registry else given
+        for given in (one.before, one.after)
     )
     twin = ""
     if registry and unseen and one.view == "native":
