@@ -65,6 +65,22 @@ def test_other_mention(tmp_path, host, line):
     assert [line in part["text"] for part in unreadable] == [True]
 
 
+@pytest.mark.parametrize(
+    "text",
+    [
+        "Resource : A\nName     : Software\\A\nState    : x\n{}\n",
+        HEALTHY.replace("NODE2 Up    Node\n", "NODE2 Up    Node\n{}\n"),
+        HEALTHY.removesuffix("\n") + "{}\n",
+    ],
+)
+def test_line_directly_below_an_object(tmp_path, text):
+    """Prose is not lost as the rest of a value or as a damaged row."""
+    status, _, unreadable = review_beside_complete_lists(tmp_path, text.replace("{}", BLOCKING[0]))
+
+    assert status == 3
+    assert BLOCKING[0] in [part["text"] for part in unreadable]
+
+
 def test_text_in_no_format(tmp_path):
     """A file of which only a mention is known never passes."""
     status, _, unreadable = review(DESIGN, saved(tmp_path, "Hello,\nour checkpoint is odd.\n"))

@@ -111,11 +111,14 @@ def with_overlooked_lines(facts: Facts, text: str, understood: Container[int]) -
     The comment at the top of a file and the caption of a command only describe what follows,
     unless they name a key.
     """
-    backstop, reported = Backstop(), {unread.line for unread in facts.unread}
+    backstop, reported = Backstop(), {unread.line: unread for unread in facts.unread}
     lines = text.split("\n") if mentions_checkpoint(text) else []
     header = sum(1 for _ in takewhile(lambda line: line.startswith("#"), lines))
     for number, line in enumerate(lines, 1):
-        if number in understood or number in reported or not mentions_checkpoint(line):
+        if number in understood or not mentions_checkpoint(line):
+            continue
+        report = reported.get(number)
+        if report and ((report.decides and not report.kinds) or not could_change_list(line)):
             continue
         explains = number <= header or _is_caption(lines, number, understood)
         if not explains or names_checkpoint_subject(line):

@@ -11,6 +11,7 @@ from clusckpt.importers.facts import Facts
 from clusckpt.importers.hives import registry_facts
 from clusckpt.importers.hives.reg_query import has_reg_query, read_reg_query
 from clusckpt.importers.logs.cluster_log import has_log_lines, read_log_lines
+from clusckpt.importers.pasted import uncoloured
 from clusckpt.importers.powershell import CSV, PRINTED
 from clusckpt.importers.reader import Contents, NothingUsable, Reader
 
@@ -18,13 +19,14 @@ _LISTS = ("groups", "resources", "keys", "unread", "sightings", "owner_lists", "
 
 
 def _recognises(contents: Contents) -> bool:
-    return has_log_lines(contents.text) or has_reg_query(contents.written)
+    text = uncoloured(contents.text)
+    return has_log_lines(text) or has_reg_query(text)
 
 
 def _read(contents: Contents) -> Facts:
-    lines = _lines(contents.text)
+    lines = uncoloured(contents.text).replace("\r\n", "\n").split("\n")
     logged, taken = read_log_lines(lines)
-    queried = read_reg_query(_without(_lines(contents.written), taken))
+    queried = read_reg_query(_without(lines, taken))
     parts = [logged, registry_facts(queried.found, contents.path, queried.complete)]
     taken |= queried.output
     contents.understood.update(taken, queried.commands)
@@ -34,10 +36,6 @@ def _read(contents: Contents) -> Facts:
     if reader := next((reader for reader in readers if reader.recognises(rest)), None):
         parts.insert(0, _read_rest(reader, rest))
     return _combined(parts)
-
-
-def _lines(text: str) -> list[str]:
-    return text.replace("\r\n", "\n").split("\n")
 
 
 def _read_rest(reader: Reader, rest: Contents) -> Facts:

@@ -23,6 +23,7 @@ PROMPT = re.compile(
 )
 """What stands before a command in a console."""
 
+_COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 _STRUCTURED = ("{", "[", "<")
 """What JSON and XML begin with; nothing in them is a mark of mail or Markdown."""
 _PROMPT = re.compile(r"(?:\[[^\]]*\]: ?)?PS\b[^>]*>")
@@ -43,6 +44,15 @@ def plain(text: str) -> str:
     'SQL Server'
     """
     return text if text.isascii() else normalize("NFC", text.translate(_PLAIN))
+
+
+def uncoloured(text: str) -> str:
+    r"""Remove the colour codes of a terminal.
+
+    >>> uncoloured("\x1b[32mName\x1b[0m")
+    'Name'
+    """
+    return _COLOUR.sub("", text) if "\x1b" in text else text
 
 
 def typed(command: str) -> str:

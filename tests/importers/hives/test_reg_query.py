@@ -65,6 +65,8 @@ HKEY_LOCAL_MACHINE\\Cluster\\Resources\\r\\RegSync
         (COMMAND + PRINTED.replace("    ", "\t"), True),
         (COMMAND + re.sub("(?m)^ ", "", re.sub(" +", " ", PRINTED)), True),
         (f"{HEALTHY}PS {COMMAND}{PRINTED}{HEALTHY}", True),
+        ((COMMAND + PRINTED).replace("\n", "  \n").replace("a f", "a\u00a0f"), True),
+        (COMMAND + PRINTED.replace("Port", "\x1b[32mPort\x1b[0m"), True),
         (PRINTED, False),
         (COMMAND.replace(" /s", "") + PRINTED, False),
         (COMMAND.replace("/s", "/s /f a") + PRINTED + "End of search: 6 match(es) found.\n", False),
@@ -96,6 +98,16 @@ def test_application_key(tmp_path, text, whole):
 def test_cluster_database(tmp_path, old, new, status):
     """Only a complete, undamaged query of the database proves anything."""
     assert review(saved(tmp_path, DATABASE.replace(old, new)))[0] == status
+
+
+def test_two_queries_that_differ(tmp_path):
+    """The output of two nodes in one file is not merged silently."""
+    text = COMMAND + PRINTED + COMMAND + PRINTED.replace("00FF", "00")
+
+    facts = read_facts(saved(tmp_path, text))
+
+    assert [part.text for part in facts.unread] == ["Blob    REG_BINARY    00"]
+    assert [key.whole for key in facts.keys] == [False]
 
 
 def test_big_endian_answer_of_the_console():

@@ -53,6 +53,7 @@ FORMS = {
     "JSON": json.dumps([{"Id": 1024, "Message": MESSAGE}], indent=2).replace("'", "\\u0027"),
     "CSV with other columns": f'"When","What"\n"today","{MESSAGE}"',
     "CLIXML": f'<Objs Version="1.1.0.1">\n<Obj><MS><S N="Message">{MESSAGE}</S></MS></Obj></Objs>',
+    "no-break spaces": f"[System] {STAMP} ERR   " + MESSAGE.replace(" ", "\u00a0"),
     "section": f"[=== System ===]\n{STAMP} ERR   {MESSAGE}",
     "long sections": f"{SECTIONS}[=== Cluster Logs ===]\n[System] {STAMP} ERR   {MESSAGE}",
     "wrapped log line": f"[System] {STAMP} ERR   {wrapped(MESSAGE, 50)}\n{STAMP} INFO  [RCM] x",
@@ -126,6 +127,7 @@ def test_several_events_keep_their_own_labels(tmp_path):
     [
         f"Id           : 1024\nProviderName : {PROVIDER}\nMessage      : Der Prüfpunkt fehlt.\n",
         f"{TABLE}{ROW}Impossible de restaurer le point de contrôle...\n",
+        "Event: 1024\nSource: ClusSvc\n",
         f"{ROW}The registry ch...\n",
         f"1/24/2018 11:33:00 AM {PROVIDER} 1024\n",
         "  812 Jan 24 11:33  Error  Microsoft-Windows...  1024 The registry checkpoint for...\n",

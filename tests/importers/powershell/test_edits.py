@@ -24,6 +24,7 @@ LISTING = HEALTHY[HEALTHY.index("PS C:\\> Get-ClusterCheckpoint") :]
         f"{ADD}; Get-Date",
         ADD.replace(" -Reg", " `\n>> -Reg"),
         ADD.replace(" -Reg", " `\n    -Reg"),
+        ADD.replace(" -Reg", "\n-Reg"),
         ADD.replace(" -R", " \N{EN DASH}R").replace('"', "\u201d"),
         f"Add-ClusterCheckpoint 'Stock Service' -Reg {KEY}",
         f"Add-ClusterCheckpoint -RegistryCheckpoint:{KEY} -Resource:'Stock Service'",
@@ -77,6 +78,14 @@ def test_unclear_command(tmp_path, command):
 def test_removal_counts_only_if_it_ran(tmp_path, text, status):
     """A simulated, declined, failed or merely quoted removal ends no collision."""
     assert review(saved(tmp_path, f"{COLLIDING}{text}\n"))[0] == status
+
+
+@pytest.mark.parametrize("form", ["1. {}", "- `{}`", "    PS C:\\> {}", "**{}**"])
+def test_command_in_an_article(tmp_path, form):
+    """Markup around a command does not hide it."""
+    status, _, unreadable = review(saved(tmp_path, f"{HEALTHY}{form.format(ADD)}\n"))
+
+    assert (status, unreadable) == (1, [])
 
 
 def test_script(tmp_path):

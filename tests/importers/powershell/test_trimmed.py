@@ -34,7 +34,10 @@ def keys_in(path):
 @pytest.mark.parametrize(
     "text",
     [
+        ROWS,
+        DASHES + ROWS,
         HEADER + ROWS,
+        re.sub("  +", " | ", HEADER + ROWS),
         COMMAND + HEADER + ROWS,
         COMMAND + ROWS,
         COMMAND + DASHES + ROWS,
@@ -72,6 +75,15 @@ def test_resource_from_the_command(tmp_path, output):
     text = f"PS C:\\> Get-ClusterCheckpoint -ResourceName R {output}"
 
     assert keys_in(saved(tmp_path, text)) == {"R": ["Software\\A", "System\\B"]}
+
+
+def test_resource_without_checkpoints(tmp_path):
+    """A command that prints nothing before the next prompt lists no checkpoint."""
+    text = "PS C:\\> Get-ClusterCheckpoint -ResourceName R\nPS C:\\> "
+
+    (resource,) = read_facts(saved(tmp_path, text)).resources
+
+    assert (resource.name, resource.registry_checkpoints, len(resource.whole)) == ("R", (), 2)
 
 
 def test_mark_between_rows(tmp_path):

@@ -37,6 +37,7 @@ _RECURSIVE = re.compile(
     re.IGNORECASE,
 )
 _END = re.compile(r"End of search: .*|! REG\.EXE VERSION .*")
+_PRINTED_TWICE = "this value is printed above with other data; save each query in its own file"
 _TRANSCRIPT_END = re.compile(r"\*{10,}\s*")
 
 
@@ -117,6 +118,7 @@ class _Reading:
     commands: set[int] = field(default_factory=set)
     unread: list[Unread] = field(default_factory=list)
     _in_query: bool = False
+    _padded: bool = False
     _recursive: str = ""
     _key: GrowingKey | None = None
     _above: Value | None = None
@@ -131,6 +133,7 @@ class _Reading:
             return
         elif (key := _KEY.fullmatch(line)) and (self._in_query or self._key or _value_line(below)):
             self._open(number, key[1].rstrip())
+            self._padded = line.endswith(" ")  # as a console window pads what is copied from it
         elif self._key is not None and (value := _value_line(line)):
             self._add(self._key, number, value)
         elif _END.fullmatch(line.strip()) or line.strip() == NOT_FOUND:
@@ -168,6 +171,7 @@ class _Reading:
     def _add(self, key: GrowingKey, number: int, printed: re.Match[str]) -> None:
         self.output.add(number)
         name, data = printed["name"].strip(), printed["data"] or ""
+        data = data.rstrip() if self._padded else data
         name = "" if name in DEFAULT_NAMES else name
         if not name and data == NOT_SET:
             return
@@ -178,7 +182,8 @@ class _Reading:
             self._refuse(number, printed[0], "it is cut off")
         else:
             self._above = Value(name, RegistryType[printed["type"]].value, content)
-            key.values[fold(name)] = self._above
+            if key.values.setdefault(fold(name), self._above) != self._above:
+                self._refuse(number, printed[0], _PRINTED_TWICE)
 
     def _refuse(self, number: int, line: str, reason: str) -> None:
         self.unread.append(Unread(number, cut(line.strip()), reason))

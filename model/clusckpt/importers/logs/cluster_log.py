@@ -41,7 +41,7 @@ from clusckpt.importers.logs.event_text import (
 )
 from clusckpt.importers.logs.messages import is_cut, messages_in
 from clusckpt.importers.logs.seen import Seen, utc
-from clusckpt.importers.pasted import PROMPT
+from clusckpt.importers.pasted import PROMPT, plain, uncoloured
 from clusckpt.importers.reader import Contents, Reader
 
 _LINE = re.compile(
@@ -233,7 +233,7 @@ def read_log(stream: BinaryIO, path: str) -> Facts:
     reading = _Reading()
     with as_text(stream) as text:
         for number, line in lines_of(text):
-            reading.take(number, line)
+            reading.take(number, plain(uncoloured(line)))
     reading.end()
     if not reading.is_log():
         raise UnusableInput(

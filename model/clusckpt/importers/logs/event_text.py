@@ -60,7 +60,8 @@ def begins_entry(line: str) -> bool:
     (True, False)
     """
     found = _FIELD.match(line)
-    return found is not None and found[1].lower() in _ONLY_OF_EVENTS
+    label, value = (found[1].lower(), found[2].strip().lower()) if found else ("", "")
+    return label in _ONLY_OF_EVENTS or (label == "source" and value in SOURCES)
 
 
 def is_win_event_output(line: str) -> bool:

@@ -18,6 +18,7 @@ from clusckpt.importers.facts import Sighting, SightingKind
 from clusckpt.importers.logs.damaged_text import NO_LETTER
 from clusckpt.importers.logs.messages import Message, bare, is_cut, messages_in, opens_message
 from clusckpt.importers.logs.seen import Seen
+from clusckpt.importers.pasted import plain
 
 ABOUT_CHECKPOINTS: Final = {REGISTRY_RESTORE_FAILED, CRYPTO_RESTORE_FAILED, SAVE_FAILED}
 """The numbers of the events that are read; others are not about checkpoints."""
@@ -58,7 +59,7 @@ def take_entry(seen: Seen, entry: LoggedEntry) -> bool:
     >>> [(one.kind.value, one.resource) for one in seen.facts().sightings]
     [('not restored', 'SQL')]
     """
-    if message := next(messages_in(entry.text), None):
+    if message := next(messages_in(plain(entry.text)), None):
         take_message(seen, entry, message)
     elif entry.id not in ABOUT_CHECKPOINTS:
         return False

@@ -142,6 +142,8 @@ def is_understood(command: str) -> bool:
     >>> is_understood("Get-ClusterCheckpoint"), is_understood("$r.AddRegistryCheckpoint($key)")
     (True, False)
     """
+    if len(command) > _LONGEST_COMMAND:
+        return False
     mentioning = filter(mentions_checkpoint, command.split(";"))
     return all(
         any(asked.kind or asked.edit or asked.simulated for asked in asked_by(statement))

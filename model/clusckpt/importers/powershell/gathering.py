@@ -90,15 +90,16 @@ def gathered(path: str, outputs: Iterable[Output], unread: Iterable[Unread] = ()
     gathering = _Gathering(path, unread)
     for output in outputs:
         gathering.take(output)
-    if not gathering.is_empty():
-        return gathering.facts()
+    facts = gathering.facts()
+    if facts.resources or not gathering.is_empty():
+        return facts
     first = gathering.first_unread()
     came = f"nothing that can be used: {first.reason}"
     advice = (
         f"save what the cmdlets give with ConvertTo-Json, or print it like this: {LIST_CHECKPOINTS}"
     )
     refusal = NothingUsable(path, first.line, came, f"the output of {CMDLETS}", advice)
-    refusal.unread = gathering.facts().unread
+    refusal.unread = facts.unread
     raise refusal
 
 

@@ -228,10 +228,9 @@ def kind_of(properties: Mapping[str, object]) -> Kind | None:
     return "node" if is_node else None
 
 
-_NAME = re.compile(r"\[(.{1,1000}?)\](?=[)\s]*+(?:\Z|(?:and|or)[(\s]*+\[))", re.IGNORECASE)
-"""A name may have brackets itself, so it ends at the one before an operator or the end."""
-_EXPRESSION = re.compile(r"[(\s]*+\[\][)\s]*+(?:(?:and|or)[(\s]*+\[\][)\s]*+)*+", re.IGNORECASE)
-"""An expression with its names left out."""
+_EXPRESSION = re.compile(r"[(\s]*+\[(.*)\][)\s]*+")
+_OPERATOR = re.compile(r"\][)\s]*+(?:and|or)[(\s]*+\[", re.IGNORECASE)
+"""What separates two names; a name may have brackets of its own."""
 
 
 def _has_paired_brackets(name: str) -> bool:
@@ -250,11 +249,10 @@ def named_in(expression: str) -> tuple[str, ...]:
     """
     if not expression:
         return ()
-    names = _NAME.findall(expression)
-    shape = _NAME.sub("[]", expression)
-    named = shape.count("[") == len(names) and all(map(_has_paired_brackets, names))
-    paired = named and shape.count("(") == shape.count(")")
-    if not paired or not _EXPRESSION.fullmatch(shape):
+    inner = _EXPRESSION.fullmatch(expression)
+    names = _OPERATOR.split(inner[1]) if inner else [""]
+    opened = [text.count("(") - text.count(")") for text in (expression, "".join(names))]
+    if opened[0] != opened[1] or not all(name and _has_paired_brackets(name) for name in names):
         reason = f"the DependencyExpression cannot be read: {quoted(expression)}"
         raise Unclear(reason)
     return tuple(dict.fromkeys(names))

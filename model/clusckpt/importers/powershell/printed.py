@@ -6,13 +6,12 @@ the examples of the FailoverClusters module reference, and about_Format.ps1xml.
 """
 
 import re
-from contextlib import suppress
 from itertools import pairwise, takewhile
 
 from clusckpt.core.names import fold
 from clusckpt.importers.backstop import is_title, mentions_checkpoint
 from clusckpt.importers.facts import Facts, Unread
-from clusckpt.importers.pasted import PROMPT
+from clusckpt.importers.pasted import PROMPT, uncoloured
 from clusckpt.importers.powershell.checkpoints import is_checkpoint
 from clusckpt.importers.powershell.columns import (
     LISTED,
@@ -53,7 +52,6 @@ _SAME_AS = {
     "resource group": "Get-ClusterGroup",
     "node": "Get-ClusterNode",
 }
-_COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 _DASHED = re.compile(r"^ *+(?:-{2,}+ ++--|\|?+ *+:?+-++:?+ *+\|).*$", re.MULTILINE)
 _CELLS = re.compile(r"\S(?:  +|\|)\S")
 """What parts the cells of a row, and not the words of a cell that goes on."""
@@ -69,7 +67,8 @@ _LISTED = re.compile(
     re.MULTILINE,
 )
 _TRIMMED = re.compile(
-    r"(?:Add|Remove|Get)-ClusterCheckpoint|^ *+Resource ++Name(?: ++Type)?(?: ++Key)?[ \r]*+\n\S",
+    r"(?:Add|Remove|Get)-ClusterCheckpoint|"
+    r"^[ |]*+Resource[ |]++Name(?:[ |]++Type)?(?:[ |]++Key)?[ |\r]*+\n\s*+\S",
     re.MULTILINE | re.IGNORECASE,
 )
 _CHECKPOINT_COLUMNS = {("resource", "name", "type", "key")[:count] for count in (2, 3, 4)}
@@ -77,6 +76,9 @@ _TITLE_LINES = 3
 """The most lines from a title to its table."""
 _DOUBLE_SPACED = 2
 _RULE = re.compile(r" *+[-=]{2}[-= ]*+")
+_PARAMETER = re.compile(r"\s*+[-\u2013][A-Za-z]{3}")
+_MARKUP = re.compile(r"\s*+(?:[0-9]{1,2}[.)]|PS\b[^>]*+>)?[\s`*-]*+")
+"""What may surround a command that is not part of a sentence: a number, a bullet, a prompt."""
 _DECLINED = re.compile(r".*\[Y\] .*\[N\] .*: *[NL] *", re.IGNORECASE)
 """The answer No to a request for confirmation."""
 _ERROR = re.compile(r"\s*+(?:\+ (?:CategoryInfo|FullyQualifiedErrorId)\b|[A-Za-z]++-\w++ ?: ?\S)")
@@ -103,15 +105,18 @@ def _recognises(contents: Contents) -> bool:
     text = _without_tabs(contents.text)
     tables = (found[0].rstrip("\r") for found in _DASHED.finditer(text))
     return text.lstrip()[:1] not in {"{", "<"} and bool(
-        any(map(is_dashed, tables)) or _LISTED.search(text) or _TRIMMED.search(text)
+        any(map(is_dashed, tables))
+        or _LISTED.search(text)
+        or _TRIMMED.search(text)
+        or _has_only_rows(text)
     )
 
 
 def _read(contents: Contents) -> Facts:
     reading, text = _Reading(), _without_tabs(contents.text)
-    lines = [
-        with_plain_dashes(line.removesuffix("\r")) for line in _COLOUR.sub("", text).split("\n")
-    ]
+    lines = [with_plain_dashes(line.removesuffix("\r")) for line in uncoloured(text).split("\n")]
+    if _has_only_rows(text):
+        reading.outputs = [Output(asked=(Asked("checkpoint"),), line=1)]
     if _ends_in_a_row(lines):
         lines[-1] += "..."
     for number, (line, below) in enumerate(pairwise([*lines, "", ""]), 1):
@@ -149,6 +154,7 @@ class _Reading:
         self.unread: list[Unread] = []
         self.skipped: set[int] = set()
         self._prose = (0, "")
+        self._command_lines: list[int] = []
         self._by_contents = False
         self._double_spaced = False
         self._doubtful: list[tuple[list[Given], int, list[Given]]] = []
@@ -163,11 +169,8 @@ class _Reading:
         self._owners: list[str] | None = None
 
     def take(self, number: int, line: str, below: str) -> None:
-        if self._entry is not None:
-            if self._entry.accepts(line) or (not _ends(line) and self._entry.goes_on(line)):
-                return
-            self.outputs[-1].objects.append(self._entry.given())
-            self._entry = None
+        if self._continues_entry(number, line):
+            return
         awaited, self._dashed_next = self._dashed_next, False
         if not line.strip():
             self._apart, self._owners = True, None
@@ -181,12 +184,25 @@ class _Reading:
         elif is_dashed(below):
             self._begin_table(number, line, below)
             self._dashed_next = True
-        elif is_header(line.lower().split()):
-            self._begin_table(number, line, re.sub(r"\S", "-", line))
+        elif is_header(line.lower().replace("|", " ").split()):
+            self._begin_table(number, line, re.sub(r"[^\s|]", "-", line))
         elif self._columns is not None and not self._apart:
             self._take_row(self._columns, number, line)
         else:
             self._take_apart(number, line)
+
+    def _continues_entry(self, number: int, line: str) -> bool:
+        """Add a line to the object of a list, or else end that object."""
+        if self._entry is None:
+            return False
+        if self._entry.accepts(line):
+            return True
+        if not _ends(line) and self._entry.goes_on(line):
+            self.skipped.add(number)
+            return True
+        self.outputs[-1].objects.append(self._entry.given())
+        self._entry = None
+        return False
 
     def _begin_table(self, number: int, header: str, dashed: str) -> None:
         self._columns, self._apart = Columns.of(header, dashed), False
@@ -265,10 +281,8 @@ class _Reading:
             self.outputs[-1].refused |= "Error(" in line
         elif prompt:
             self._begin(number, prompt["command"], prompted=True)
-        elif self._continues or _CONTINUED.match(line):
+        elif self._continues or _CONTINUED.match(line) or self._adds_parameters(number, line):
             self._command = f"{self._command.rstrip().removesuffix('`')} {line.removeprefix('>>')}"
-            self.outputs[-1].asked = asked_by(self._command)
-            self.outputs[-1].command = self._command
         elif bare := _COMMAND.fullmatch(line):
             self._begin(number, bare["command"], prompted=False)
         elif listed := _ALL.match(line):
@@ -277,15 +291,33 @@ class _Reading:
         else:
             return False
         self._continues = self._command.rstrip().endswith(("|", "`"))
-        if not is_understood(self._command):
-            self.skipped.add(number)
+        self._command_lines.append(number)
+        self.skipped.add(number)
+        if not self._continues:
+            self._end_command()
         return True
+
+    def _end_command(self) -> None:
+        """Read the command, now that its last line so far needs no other."""
+        output = self.outputs[-1]
+        if output.command != self._command:
+            output.asked, output.command = asked_by(self._command), self._command
+        if is_understood(self._command):
+            self.skipped.difference_update(self._command_lines)
+        self._command_lines.clear()
+
+    def _adds_parameters(self, number: int, line: str) -> bool:
+        """Whether a line goes on with the edit above it, as a web page wraps a long command."""
+        output = self.outputs[-1]
+        is_edit = any(asked.edit for asked in output.asked or ())
+        return is_edit and output.line == number - 1 and _PARAMETER.match(line) is not None
 
     def _begin(self, number: int, command: str, *, prompted: bool) -> None:
         """End the output above: if nothing was in it but what was read, nothing else came."""
         self.outputs[-1].ended = prompted and self._prompted
         self.outputs.append(Output(asked=asked_by(command), command=command, line=number))
         self._command, self._prompted, self._columns = command, prompted, None
+        self._command_lines.clear()
         self._owners = None
 
     def settle(self) -> None:
@@ -310,7 +342,7 @@ class _Reading:
             self._take_pushed(columns, number, line)
         elif line.strip() in {"...", "\N{HORIZONTAL ELLIPSIS}"}:
             self._refuse(number, line, "it marks rows that were left out")
-        elif row := self._row_by_contents(columns, line):
+        elif self._by_contents and (row := _row_with_resource(line)):
             self.outputs[-1].objects.append(Given(row, number, line))
         else:
             self._take_cells(columns, number, line)
@@ -322,7 +354,12 @@ class _Reading:
         try:
             cells = columns.cells(line)
         except Unclear as unclear:
-            if not _is_comment(line):
+            self.skipped.add(number)
+            shifted = columns.names in _CHECKPOINT_COLUMNS and _CELLS.search(line)
+            if shifted and (row := _row_with_resource(line)):
+                self.skipped.discard(number)
+                rows.append(Given(row, number, line))
+            elif not _is_comment(line):
                 if not _CELLS.search(line):
                     self._doubt_above(columns, number)
                 rows.append(columns.unclear(number, line, str(unclear)))
@@ -335,19 +372,9 @@ class _Reading:
             rows.append(Given({name: shown(cell) for name, cell in cells.items()}, number, line))
         else:
             self._doubt_above(columns, number)
+            self.skipped.add(number)
             reason = f"it has no {missing}; it may continue the line above"
             rows.append(columns.unclear(number, line, reason))
-
-    def _row_by_contents(self, columns: Columns, line: str) -> dict[str, object] | None:
-        """Split a row of checkpoints whose columns no longer line up."""
-        if not self._by_contents:
-            if columns.names not in _CHECKPOINT_COLUMNS or not _CELLS.search(line):
-                return None
-            with suppress(Unclear):
-                columns.cells(line)
-                return None
-        row = checkpoint_row(line)
-        return row if row and "resource" in row else None
 
     def _take_pushed(self, columns: Columns, number: int, line: str) -> None:
         """Take a row of cluster.exe, in which a long name pushes the cells behind it."""
@@ -395,7 +422,7 @@ class _Reading:
         """Take a command that prose names; whether an edit in it was carried out is not known."""
         self._begin(number, command, prompted=False)
         asked = self.outputs[-1].asked or ()
-        if any(one.edit for one in asked):
+        if any(one.edit for one in asked) and not _MARKUP.fullmatch(line.replace(command, "")):
             self.outputs[-1].failed, self.outputs[-1].command = True, line
         elif is_understood(command) and not mentions_checkpoint(line.replace(command, "")):
             self.skipped.discard(number)
@@ -419,6 +446,19 @@ def _named_in(line: str) -> str:
     command = line[found.start() :].partition("`" if in_code else "\n")[0].rstrip("`*_:. ")
     arguments = command[found.end() - found.start() :]
     return command if not arguments or _ARGUMENTS.match(arguments) else ""
+
+
+def _row_with_resource(line: str) -> dict[str, object] | None:
+    row = checkpoint_row(line)
+    return row if row and "resource" in row else None
+
+
+def _has_only_rows(text: str) -> bool:
+    """Whether a text is a table of checkpoints without its header and without anything else."""
+    rows = (line.strip() for line in text.split("\n") if not _RULE.fullmatch(line.strip()))
+    return names_a_key(text) and all(
+        _CELLS.search(row) and _row_with_resource(row) for row in rows if row
+    )
 
 
 def _is_comment(line: str) -> bool:
