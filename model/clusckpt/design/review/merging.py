@@ -23,6 +23,7 @@ from clusckpt.importers.facts import (
     ResourceFacts,
     Unread,
 )
+from clusckpt.importers.powershell.columns import LIST_OWNERS
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     UNKNOWN_GROUP,
@@ -35,7 +36,7 @@ from clusckpt_spec.formats.cluster import (
 
 WHOSE = (
     "nothing says whether it lists possible owners of resources or preferred owners of groups; "
-    "copy the output together with its command: Get-ClusterResource | Get-ClusterOwnerNode"
+    f"copy the output together with its command: {LIST_OWNERS}"
 )
 
 ListedKey = tuple[Folded, Folded]

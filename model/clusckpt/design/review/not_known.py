@@ -19,7 +19,7 @@ from clusckpt.design.collisions.conflicts import has_whole_lists
 from clusckpt.design.collisions.judge import PROVIDER_LEFT_OUT
 from clusckpt.design.collisions.meetings import compared_root
 from clusckpt.design.review.inputs import ReviewInput
-from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS, PRINT_WHOLE
+from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS, LIST_OWNERS
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
 from clusckpt_spec.formats.review import NotKnown
 
@@ -82,9 +82,6 @@ def _resource_in_32bit_view(resource: Resource, given: ReviewInput) -> Resource:
     return msgspec.structs.replace(resource, registry_checkpoints=entries)
 
 
-LIST_OWNERS: Final = (
-    f"$FormatEnumerationLimit = -1; Get-ClusterResource | Get-ClusterOwnerNode | {PRINT_WHOLE}"
-)
 EXPORT_DATABASE: Final = r"reg.exe export HKLM\Cluster cluster.reg"
 
 

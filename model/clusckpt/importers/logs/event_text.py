@@ -50,7 +50,10 @@ _CUT_ROW = re.compile(
 )
 """A row of any table that shows the number and only the first words of the message."""
 _NO_LABELS: Final = LoggedEntry(0, 0)
-_WIN_EVENT = re.compile(r"\s*+ProviderName\s*+:|Get-WinEvent ?: No events were found")
+_WIN_EVENT = re.compile(
+    r"\s*+ProviderName\s*+:|Get-WinEvent ?: No events were found"
+    r"|\s*+\+ FullyQualifiedErrorId : NoMatchingEventsFound"
+)
 
 
 def begins_entry(line: str) -> bool:

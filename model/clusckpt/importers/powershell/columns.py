@@ -119,6 +119,9 @@ LIST_CHECKPOINTS: Final = (
     "| Out-String -Width 4096"
 )
 """The columns are named because a table otherwise has only those of its first row."""
+LIST_OWNERS: Final = (
+    f"$FormatEnumerationLimit = -1; Get-ClusterResource | Get-ClusterOwnerNode | {PRINT_WHOLE}"
+)
 _ELLIPSES = ("...", "\N{HORIZONTAL ELLIPSIS}")
 
 
