@@ -76,6 +76,15 @@ def test_one_stop_for_all_names_of_a_resource():
     assert [sum(text.startswith(verb) for text in found) for verb in ("Stop-", "Add-")] == [1, 2]
 
 
+def test_many_dependents():
+    """All are started again, although only the nearest are replayed."""
+    many = [replace(WEB, name=f"Web {number}") for number in range(200)]
+
+    assert texts(design(*PAIR, *many))[-200:] == [
+        f"Start-ClusterResource -Name '{dependent.name}'" for dependent in many
+    ]
+
+
 def test_32bit_view():
     """A key of the 32-bit view is copied and added where it lies, which a cmdlet can do."""
     found = texts(design(resource("A", (KEY, "32")), resource("B", (KEY, "32"))))

@@ -39,6 +39,10 @@ _NODES: Final = ("N1", "N2")
 """The nodes on which new names are verified: these must work wherever the groups can go."""
 
 
+MAX_DEPENDENTS: Final = 8
+"""The dependents of a resource that are replayed, the nearest first. The plan starts the others in
+the same way, and the time of a replay grows with the cube of their number."""
+
 _NOT_NAMES: Final = frozenset({"code", "view", "platform"})
 
 
@@ -81,10 +85,22 @@ def violation(
         else:
             clusters = [_on_own_nodes(layout, conflict, pair, plan, places)]
         for cluster in clusters:
-            shape = _shape((cluster, keys, [step.action for step in plan]), {})
-            if violated := _replay(_Case(shape, plan, cluster, pair)):
+            replayed = _within(cluster, plan)
+            shape = _shape((cluster, keys, [step.action for step in replayed]), {})
+            if violated := _replay(_Case(shape, replayed, cluster, pair)):
                 return violated
     return None
+
+
+def _within(cluster: Cluster, plan: Plan) -> Plan:
+    """The plan without the starts of dependents that are not replayed."""
+    names = {resource.name for resource in cluster.resources}
+    return tuple(
+        step
+        for step in plan
+        if not isinstance(step.action, events.OnlineClusterResource)
+        or step.action.resource in names
+    )
 
 
 def _on_two_nodes(layout: Layout, conflict: Conflict, pair: Sequence[Data]) -> list[Cluster]:
@@ -122,11 +138,14 @@ def _on_own_nodes(
 def _resources(layout: Layout, pair: Sequence[Data]) -> Iterator[Resource]:
     """The two resources with one checkpoint each, and what goes offline with them."""
     own = {data.entry.resource: data for data in pair}
-    stopped = [name for name, data in own.items() if data.renamed]
-    names = [*own, *(found for name in stopped for found in layout.dependents(name))]
+    offline = {name: layout.dependents(name) for name, data in own.items() if data.renamed}
+    names = [*own, *(name for found in offline.values() for name in found[:MAX_DEPENDENTS])]
     included = {fold(name): layout.resources[fold(name)] for name in names}
     for resource in included.values():
-        needs = tuple(name for name in resource.dependencies if fold(name) in included)
+        direct = (name for name in resource.dependencies if fold(name) in included)
+        # One of the two may depend on the other through a resource that is left out.
+        far = (name for name, found in offline.items() if resource.name in found[MAX_DEPENDENTS:])
+        needs = (*direct, *far)
         bare = Resource(resource.name, resource.group, dependencies=needs)
         data = own.get(resource.name)
         if data is None:
