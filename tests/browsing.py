@@ -1,12 +1,12 @@
 """Pages under test: read element by element, and opened in a real browser."""
 
-import shutil
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from html.parser import HTMLParser
 
-import pytest
 from selenium import webdriver
+
+from tests.programs import program
 
 VOID = {"meta", "br", "rect", "path", "circle", "input"}
 
@@ -52,24 +52,13 @@ class Reader(HTMLParser):
 
 
 BROWSERS = ("chromium", "chromium-browser", "google-chrome")
-MISSING = (
-    "this test opens the HTML report in Chromium, and {} is missing; "
-    "install it (Debian: apt-get install chromium chromium-driver) and run the test again"
-)
-
-
-def found(*names: str) -> str:
-    """The path of the first of some programs; without any the test fails, and never skips."""
-    paths = (shutil.which(name) for name in names)
-    path = next((path for path in paths if path), None)
-    return path or pytest.fail(MISSING.format(names[0]))
 
 
 @contextmanager
 def chromium() -> Iterator[webdriver.Chrome]:
     """A browser without a window, which can reach nothing but files."""
     options = webdriver.ChromeOptions()
-    options.binary_location = found(*BROWSERS)
+    options.binary_location = program(*BROWSERS)
     for argument in (
         "--headless=new",
         "--no-sandbox",  # root, as in a container, cannot have one
@@ -79,7 +68,7 @@ def chromium() -> Iterator[webdriver.Chrome]:
         "--window-size=1280,900",
     ):
         options.add_argument(argument)
-    service = webdriver.ChromeService(executable_path=found("chromedriver"))
+    service = webdriver.ChromeService(executable_path=program("chromedriver"))
     driver = webdriver.Chrome(options=options, service=service)
     try:
         yield driver

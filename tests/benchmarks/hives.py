@@ -22,6 +22,7 @@ from clusckpt.importers.hives.hive import read_hive
 from clusckpt.importers.hives.reg_text import read_reg
 from clusckpt.importers.hives.reg_writer import reg_file
 from tests.hives.hive_writer import hive_file
+from tests.programs import hivex_python
 
 VALUES_OF_A_KEY = 10
 KEYS_OF_A_KEY = 1000
@@ -45,7 +46,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     with TemporaryDirectory() as folder:
         hive, export = Path(folder) / "hive", Path(folder) / "export.reg"
         write(values, hive, export)
-        command = ["/usr/bin/python3", "-c", ASK_FOR_ALL, str(hive)]
+        command = [hivex_python(), "-c", ASK_FOR_ALL, str(hive)]
         measure(table, "hivex", hive, lambda _: subprocess.run(command, check=True))  # noqa: S603
         measure(table, "clusckpt", hive, lambda raw: read_hive(raw, "hive"))
         measure(table, "clusckpt", export, lambda raw: read_reg(raw, "export.reg"))

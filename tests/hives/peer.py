@@ -7,6 +7,7 @@ from typing import Any
 
 from clusckpt.core.registry import EMPTY_KEY, RegistryKey, Value, put_key
 from tests.hives.hive_writer import hive_file
+from tests.programs import hivex_python
 
 PROGRAM = Path(__file__).with_name("hivex_program.py")
 
@@ -25,7 +26,7 @@ def written_by_hivex(tree: RegistryKey, folder: Path) -> bytes:
 
 
 def _run(verb: str, *files: Path, told: str = "") -> str:
-    command = ["/usr/bin/python3", str(PROGRAM), verb, *map(str, files)]
+    command = [hivex_python(), str(PROGRAM), verb, *map(str, files)]
     return subprocess.run(  # noqa: S603 - our program
         command, input=told, capture_output=True, text=True, check=True
     ).stdout

@@ -21,12 +21,11 @@ one that comes online writes what was stored over what is there, and what it nee
 data that a script loses are lost here too. Where nobody is left to answer, asking is an error.
 
 A test that uses this is skipped where `pwsh` is missing, and fails instead if the environment
-variable CLUSCKPT_REQUIRE_PWSH is set, as it is in the gate.
+variable CLUSCKPT_REQUIRE_PROGRAMS is set, as it is in the gate.
 """
 
 import os
 import re
-import shutil
 import subprocess
 from collections.abc import Mapping, Sequence
 from pathlib import Path
@@ -34,10 +33,10 @@ from tempfile import TemporaryDirectory
 from typing import Any, Final
 
 import msgspec
-import pytest
 
 from clusckpt_spec.formats.cluster import Cluster, Resource
 from tests.powershell.cmdlets import Cmdlet, Parameter, cmdlets
+from tests.programs import program
 
 HERE: Final = Path(__file__).parent / "stand_in"
 TYPES: Final = {
@@ -101,13 +100,6 @@ class Left(End, frozen=True):
     errors: str
 
 
-def require_pwsh() -> None:
-    """Skip the running test if PowerShell is missing, or fail it where PowerShell is required."""
-    if shutil.which("pwsh") is None:
-        stop = pytest.fail if os.environ.get("CLUSCKPT_REQUIRE_PWSH") else pytest.skip
-        stop("pwsh is not on the path: install PowerShell 7")
-
-
 def prepare(
     folder: Path,
     script: str,
@@ -125,7 +117,7 @@ def prepare(
     given to a cmdlet is taken for a wildcard: the reference does not say it of all, so a script has
     to work either way.
     """
-    require_pwsh()
+    program("pwsh")
     start = {
         "nodes": cluster.nodes,
         "groups": [

@@ -6,7 +6,7 @@ import pytest
 
 from tests.powershell.__main__ import main
 from tests.powershell.check import faults
-from tests.powershell.harness import HERE, require_pwsh, stand_ins, stood_in_for
+from tests.powershell.harness import HERE, stand_ins, stood_in_for
 
 
 def syntax_errors(source: str) -> list[str]:
@@ -41,17 +41,3 @@ def test_without_powershell(
 
     assert main() == 2
     assert capsys.readouterr().err == "no script ran: pwsh is not on the path\n"
-
-
-@pytest.mark.parametrize(
-    ("required", "outcome"), [("", pytest.skip.Exception), ("1", pytest.fail.Exception)]
-)
-def test_missing_powershell_is_no_pass_in_the_gate(monkeypatch, required, outcome):
-    """A test that needs PowerShell is skipped without it, unless PowerShell is required."""
-    monkeypatch.setattr(shutil, "which", lambda _: None)
-    monkeypatch.setenv("CLUSCKPT_REQUIRE_PWSH", required)
-
-    with pytest.raises((pytest.skip.Exception, pytest.fail.Exception), match="pwsh") as caught:
-        require_pwsh()
-
-    assert caught.type is outcome

@@ -10,6 +10,7 @@ from clusckpt.core.registry import RegistryKey, find
 from clusckpt.importers.hives.reg_text import read_reg
 from clusckpt.importers.hives.reg_writer import reg_file
 from tests.hives.trees import names, trees, usual_values
+from tests.programs import program
 
 ROOT = ("HKEY_LOCAL_MACHINE", "Software", "Acme")
 
@@ -20,7 +21,7 @@ def converted(export: bytes, *options: str) -> RegistryKey | None:
         given_file, new = Path(folder) / "given.reg", Path(folder) / "new.reg"
         given_file.write_bytes(export)
         files = map(str, (given_file, new))
-        command = ["net", "-s", "/dev/null", "registry", "convert", *files, *options]
+        command = [program("net"), "-s", "/dev/null", "registry", "convert", *files, *options]
         subprocess.run(command, capture_output=True, check=True)  # noqa: S603 - our files
         read = read_reg(new.read_bytes(), "new.reg")
     assert read.unread == ()

@@ -27,6 +27,7 @@ from clusckpt_spec.formats.events import (
 )
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
+from tests.programs import c_compiler, perl, program
 
 FOLDER = Path(str(files("clusckpt") / "data" / "examples"))
 CAPTURES = {
@@ -88,20 +89,11 @@ def result_of(system: ModelSystem | ProcessSystem, plan: Plan) -> Result:
     return run(system, system.initialize(), plan)
 
 
-def program(name: str) -> str:
-    """Where a program is; these tests need it."""
-    found = shutil.which(name)
-
-    assert found, f"{name} is not installed; bash .ci/setup installs it as root"
-
-    return found
-
-
 def compiled(examples: Path, folder: Path) -> Path:
     """The adapter in C."""
     source, adapter = examples / "c" / "adapter.c", folder / "adapter"
     options = ("-Wall", "-Wextra", "-Werror", "-O2", "-o", str(adapter))
-    subprocess.run([program("cc"), *options, source, "-lcjson"], check=True)  # noqa: S603 - ours
+    subprocess.run([c_compiler(), *options, source, "-lcjson"], check=True)  # noqa: S603 - ours
 
     return adapter
 
@@ -112,7 +104,7 @@ def command(language: str, folder: Path, examples: Path = FOLDER) -> tuple[str |
         case "node":
             return program("node"), examples / "node" / "adapter.js"
         case "perl":
-            return program("perl"), examples / "perl" / "adapter.pl"
+            return perl(), examples / "perl" / "adapter.pl"
         case _:
             return (compiled(examples, folder),)
 

@@ -1,6 +1,5 @@
 """Adapters in other languages: small clusters that follow the page to the letter."""
 
-import shutil
 import subprocess
 from collections.abc import Iterator
 from importlib.resources import files
@@ -27,6 +26,7 @@ from clusckpt_spec.formats.events import (
     RegSetValueEx,
 )
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED
+from tests.programs import c_compiler, perl, program
 from tests.testkit.examples.clusters import (
     ADD,
     DELETE,
@@ -50,21 +50,12 @@ CALLS = {
 }
 
 
-def program(name: str) -> str:
-    """Where a program is; these tests need it."""
-    found = shutil.which(name)
-
-    assert found, f"{name} is not installed; install the package (nodejs, gcc or perl) that has it"
-
-    return found
-
-
 def compiled(folder: Path) -> Path:
     """The adapter in C, compiled without a warning."""
     adapter = folder / "adapter"
     options = ("-Wall", "-Wextra", "-Werror", "-O2", "-o", adapter)
     source = FOLDER / "c" / "adapter.c"
-    subprocess.run([program("cc"), *options, source, "-lcjson"], check=True)  # noqa: S603 - ours
+    subprocess.run([c_compiler(), *options, source, "-lcjson"], check=True)  # noqa: S603 - ours
 
     return adapter
 
@@ -78,7 +69,7 @@ def session(
         case "node":
             command: list[str | Path] = [program("node"), FOLDER / "node" / "adapter.js"]
         case "perl":
-            command = [program("perl"), FOLDER / "perl" / "adapter.pl"]
+            command = [perl(), FOLDER / "perl" / "adapter.pl"]
         case _:
             command = [compiled(tmp_path_factory.mktemp("c"))]
     with Session(command) as running:

@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from clusckpt.testkit.vectors.committed import committed, folder
+from tests import programs
 
 RUNNERS = Path(str(folder())).parent / "runners"
 HERE = Path(__file__).resolve().parent
@@ -25,7 +26,7 @@ def run_js(subject: str, reading: str, bug: str = "none") -> Told:
     """What runner.mjs says of each case."""
     vectors = Path(str(folder())) / f"{subject}.json"
     command: list[str | Path] = [
-        "node",
+        programs.program("node"),
         RUNNERS / "runner.mjs",
         vectors,
         reading,
@@ -43,7 +44,7 @@ def compiled(tmp_path_factory: pytest.TempPathFactory) -> Path:
     program = tmp_path_factory.mktemp("c") / "run"
     flags = ["-std=c11", "-O1", "-Wall", "-Wextra", "-Werror"]
     command: list[str | Path] = [
-        "cc",
+        programs.c_compiler(),
         *flags,
         RUNNERS / "runner.c",
         HERE / "adapter.c",
@@ -125,7 +126,12 @@ def test_a_planted_bug_fails(subject: str, reading: str, bug: str) -> None:
 
 def test_a_failure_says_what_was_allowed() -> None:
     """Behind a case that fails stands what was seen, and all that it might have been."""
-    command = ["node", RUNNERS / "runner.mjs", Path(str(folder())) / "capture.json", "mscs-page"]
+    command = [
+        programs.program("node"),
+        RUNNERS / "runner.mjs",
+        Path(str(folder())) / "capture.json",
+        "mscs-page",
+    ]
     served = [sys.executable, SERVED, "mscs-page", "skip capture"]
     ended = subprocess.run([*command, *served], capture_output=True, text=True, check=False)  # noqa: S603 - our runner
     failed = [line for line in ended.stdout.splitlines() if line.startswith("fail ")]
@@ -138,7 +144,7 @@ def test_an_unknown_reading_is_refused(compiled: Path) -> None:
     """A misspelt reading has no case, which is no pass."""
     vectors = Path(str(folder())) / "capture.json"
     for command in (
-        ["node", RUNNERS / "runner.mjs", vectors, "mscs", "x"],
+        [programs.program("node"), RUNNERS / "runner.mjs", vectors, "mscs", "x"],
         [compiled, vectors, "mscs"],
     ):
         ended = subprocess.run(command, capture_output=True, text=True, check=False)  # noqa: S603 - our runners

@@ -15,6 +15,7 @@ from clusckpt.design.repairs import Means, repair_design, repaired_cluster
 from clusckpt.files.cluster_file import dump_cluster, load_cluster
 from clusckpt_spec.formats.cluster import Cluster
 from tests.designs import clusters
+from tests.programs import program
 
 BLOCK = r"""# As we run it
 format: clusckpt-cluster/1
@@ -96,7 +97,7 @@ def diff(*files: Path, owners: bool = False) -> str:
 def patched(file: Path) -> None:
     """Apply the diff of a file, as its reader would."""
     subprocess.run(  # noqa: S603
-        ["patch", "-p0", "--no-backup-if-mismatch", "-i", file.with_suffix(".diff")],  # noqa: S607
+        [program("patch"), "-p0", "--no-backup-if-mismatch", "-i", file.with_suffix(".diff")],
         check=True,
         capture_output=True,
         cwd=file.parent,

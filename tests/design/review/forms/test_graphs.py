@@ -11,6 +11,7 @@ import pytest
 from clusckpt.design.review.forms.graphs import dot, graphml
 from tests.design.review.forms.designs import Reviewed, hostile, sql_server, three_findings
 from tests.pages.traces import HOSTILE
+from tests.programs import program
 
 SVG_TEXT = "{http://www.w3.org/2000/svg}text"
 
@@ -18,7 +19,9 @@ SVG_TEXT = "{http://www.w3.org/2000/svg}text"
 def drawn(of: Reviewed) -> dict[str, str]:
     """What Graphviz reads from the DOT of a review: the shape of each label."""
     text = dot(of.document, of.cluster)
-    done = subprocess.run(["dot", "-Tjson0"], input=text.encode(), capture_output=True, check=True)  # noqa: S607 - wherever it is installed
+    done = subprocess.run(  # noqa: S603 - our own graph
+        [program("dot"), "-Tjson0"], input=text.encode(), capture_output=True, check=True
+    )
     return {one["label"]: one["shape"] for one in json.loads(done.stdout)["objects"]}
 
 
@@ -59,8 +62,8 @@ LIKE_ESCAPES = ["R&D <b>", "a&amp;b", "&#65;", 'a\\nb\\N\\"', "\\G", "<<b>a</b>>
 def test_a_label_shows_the_name(name: str) -> None:
     """Nothing in a name is an entity, an escape or a tag to Graphviz."""
     of = hostile(name)
-    done = subprocess.run(
-        ["dot", "-Tsvg"],  # noqa: S607 - wherever it is installed
+    done = subprocess.run(  # noqa: S603 - our own graph
+        [program("dot"), "-Tsvg"],
         input=dot(of.document, of.cluster).encode(),
         capture_output=True,
         check=True,

@@ -1,0 +1,21 @@
+"""A missing external program skips a test, except in the gate."""
+
+import pytest
+
+from tests.programs import program
+
+
+@pytest.mark.parametrize(
+    ("required", "outcome"), [("", pytest.skip.Exception), ("1", pytest.fail.Exception)]
+)
+def test_a_missing_program(monkeypatch, tmp_path, required, outcome):
+    """The reason names the package to install."""
+    monkeypatch.setenv("PATH", str(tmp_path))
+    monkeypatch.setenv("CLUSCKPT_REQUIRE_PROGRAMS", required)
+    with pytest.raises((pytest.skip.Exception, pytest.fail.Exception)) as caught:
+        program("dot")
+
+    assert (caught.type, str(caught.value)) == (
+        outcome,
+        "dot not found: install the package graphviz",
+    )
