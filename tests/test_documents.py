@@ -17,7 +17,7 @@ from clusckpt_spec.prose.pages import headings
 
 REPOSITORY = Path(__file__).resolve().parent.parent
 README = REPOSITORY / "README.md"
-LIBRARY = REPOSITORY / "model" / "library.md"
+LIBRARY = REPOSITORY / "docs" / "reference" / "library.md"
 FOLDERS = ("docs", "spec/clusckpt_spec", "model", "proofs", "tests")
 DOCUMENTS = sorted(
     path.relative_to(REPOSITORY).as_posix()

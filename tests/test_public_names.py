@@ -1,4 +1,4 @@
-"""`model/library.md` lists every public name, and no other; each example there works."""
+"""`docs/reference/library.md` lists every public name, and no other; each example there works."""
 
 import ast
 import re
@@ -16,7 +16,7 @@ import clusckpt_spec.formats
 pytest_plugins = ["pytester"]
 
 REPOSITORY = Path(__file__).resolve().parent.parent
-PAGE = (REPOSITORY / "model" / "library.md").read_text(encoding="utf-8")
+PAGE = (REPOSITORY / "docs" / "reference" / "library.md").read_text(encoding="utf-8")
 HEADING = re.compile(r"^##+ `([\w.]+)`$", re.MULTILINE)
 ROW = re.compile(
     r"^\| `(?P<name>\w+)` \| (?P<sentence>\S.*\.) \| `(?P<example>.+)` \|$", re.MULTILINE

@@ -26,7 +26,7 @@ def no_change_waits_for_capture(s, r, p):
 
 @invariant(r="resource", p="key", k="key")
 def copy_stays_inside_its_root(s, r, p, k):
-    """Can a key outside the root reach the quorum? Not inductive; docs/queries.md adds a lemma."""
+    """Can a key outside the root reach the quorum? Not inductive without a lemma."""
     return Implies(s.copy(r, p, k) != s.absent(), s.under(p, k))
 
 

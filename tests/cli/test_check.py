@@ -257,25 +257,30 @@ def test_a_first_line_that_is_no_header(tmp_path: Path) -> None:
         told.append(_run(path).stderr)
 
     assert told[0].startswith(
-        f"clusckpt: {path}:1: got an event, on the first line, which is no header; "
+        f"clusckpt: {path}:1: an event, on the first line, which is no header\n"
     )
-    assert told[1].startswith(f"clusckpt: {path}:1: got text that is not JSON ")
+    assert told[1].startswith(f"clusckpt: {path}:1: text that is not JSON ")
     assert all(
         'begin the file with a line such as {"format": "clusckpt-trace/1"' in one for one in told
     )
 
 
 @pytest.fixture
-def broken(tmp_path: Path) -> tuple[Path, str]:
-    """A file whose second line is a slip, and what is said of it."""
+def broken(tmp_path: Path) -> tuple[Path, str, str]:
+    """A file with a typo in its second line, and its message in reports and on stderr."""
     path = _written(tmp_path, {"call": "NodeCrash", "nod": "NODE-A"})
-    reason = 'got the unknown field "nod" at nod; allowed: the fields "call", "node"; next: '
-    return path, f'{path}:2: {reason}write "node" if you meant that'
+    problem = f'{path}:2: the unknown field "nod" at nod'
+    expected, hint = 'the fields "call", "node"', 'write "node" if you meant that'
+    return (
+        path,
+        f"{problem}; expected {expected} ({hint})",
+        f"clusckpt: {problem}\n  expected: {expected}\n  hint: {hint}\n",
+    )
 
 
-def test_an_unreadable_trace_does_not_cost_the_others(broken: tuple[Path, str]) -> None:
+def test_an_unreadable_trace_does_not_cost_the_others(broken: tuple[Path, str, str]) -> None:
     """Those before and after it are judged, it is named with the reason, and the status is 2."""
-    path, reason = broken
+    path, reason, stderr = broken
     text, in_json, in_junit = (
         _run(MOVED, path, LOST, "--format", form) for form in ("text", "json", "junit")
     )
@@ -302,16 +307,16 @@ def test_an_unreadable_trace_does_not_cost_the_others(broken: tuple[Path, str]) 
         ("3", "1", "1")
     )
     assert error.attrib == {"type": "unreadable", "message": reason}
-    assert in_json.stderr == in_junit.stderr == f"clusckpt: {reason}\n"
+    assert in_json.stderr == in_junit.stderr == stderr
 
 
-def test_only_unreadable_traces(broken: tuple[Path, str]) -> None:
+def test_only_unreadable_traces(broken: tuple[Path, str, str]) -> None:
     """With nothing to report people get the reasons alone, and programs a document as ever."""
-    path, reason = broken
+    path, _, stderr = broken
     text, page, in_json = (_run(path, path, "--format", form) for form in ("text", "html", "json"))
 
     assert (text.stdout, page.stdout) == ("", "")
-    assert text.stderr == page.stderr == f"clusckpt: {reason}\n" * 2
+    assert text.stderr == page.stderr == stderr * 2
     assert len(json.loads(in_json.stdout)["unreadable"]) == 2
 
 
@@ -338,7 +343,9 @@ def test_reports_say_what_they_said(
 @pytest.mark.parametrize(
     "options", [(), ("--evidence",), ("--reading", "all"), ("--reading", "ms-cmrp")]
 )
-def test_reports_keep_to_their_format(broken: tuple[Path, str], options: tuple[str, ...]) -> None:
+def test_reports_keep_to_their_format(
+    broken: tuple[Path, str, str], options: tuple[str, ...]
+) -> None:
     """The schema allows them, and they are read whole, whoever judges."""
     schema = files("clusckpt_spec").joinpath("schemas", "check-1.schema.json")
     validator = Draft202012Validator(json.loads(schema.read_text(encoding="utf-8")))

@@ -61,8 +61,8 @@ def test_an_adapter_that_does_not_start() -> None:
 
     assert done.returncode == 2
     assert done.stdout == ""
-    assert done.stderr.startswith("clusckpt: the adapter: got not started at initialize: ")
-    assert "; allowed: an adapter that answers initialize of clusckpt-adapter/1; next: " in (
+    assert done.stderr.startswith("clusckpt: the adapter: not started at initialize: ")
+    assert "expected: an adapter that answers initialize of clusckpt-adapter/1\n  hint: " in (
         done.stderr
     )
 
@@ -92,7 +92,7 @@ def test_an_adapter_that_crashes_in_the_middle() -> None:
         (("--model", "mscs-page", "--budget", "soon"), "'soon' is not a budget"),
         (("--model", "mscs-page", "--reading", "none"), '"none" is not a reading'),
         (("--model", "mscs-page", "--rules", "CKPT-NONE"), "no rule has the ID"),
-        (("--diff", "/nowhere/old.json", "/nowhere/new.json"), "a file that cannot be read"),
+        (("--diff", "/nowhere/old.json", "/nowhere/new.json"), "old.json: file not found"),
     ],
 )
 def test_unusable_options(arguments: tuple[str, ...], message: str) -> None:

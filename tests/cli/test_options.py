@@ -92,14 +92,18 @@ def test_commands_take_a_file(tmp_path: Path, command: tuple[str, Path]) -> None
     ids=["check", "review", "prove"],
 )
 def test_unusable_file_is_a_message(tmp_path: Path, command: tuple[str, ...], raw: bytes) -> None:
-    """On every command a file that is no reading is one message on one line, and status 2."""
+    """On every command a file that is no reading is one message, and status 2."""
     path = tmp_path / "ours.toml"
     path.write_bytes(raw)
     finished = run(*command, "--reading", path)
 
     assert finished.returncode == 2
     assert finished.stderr.startswith(f"clusckpt: {path}")
-    assert len(finished.stderr.splitlines()) == 1
+    assert [line.split(":")[0] for line in finished.stderr.splitlines()] == [
+        "clusckpt",
+        "  expected",
+        "  hint",
+    ]
 
 
 @pytest.mark.parametrize("form", ["powershell", "markdown"])

@@ -47,11 +47,7 @@ def nobody() -> Iterator[int]:
 
 def told(reason: str) -> str:
     """What is said of standard output."""
-    return (
-        f"clusckpt: standard output: got an answer that cannot be written ({reason}); allowed: a "
-        "terminal, a pipe that is read, or a file on a disk with room; next: write it elsewhere, "
-        "such as to a file with --output\n"
-    )
+    return f"clusckpt: standard output: cannot write: {reason}\n"
 
 
 def ended(command: str, stdout: int) -> tuple[int, str]:
@@ -123,7 +119,7 @@ def path(tmp_path: Path) -> Path:
     return tmp_path / "cluster.yaml"
 
 
-@pytest.mark.parametrize("form", ["json", "dot", "text"])
+@pytest.mark.parametrize("form", ["markdown", "dot", "text"])
 def test_every_format_is_utf_8(path: Path, form: str) -> None:
     """Whatever the code page lacks is printed as it is written to a file."""
     finished = run("review", path, "--format", form)

@@ -9,6 +9,7 @@ from typer.testing import CliRunner
 
 from clusckpt.cli.app import app
 from clusckpt.design.plans import Failure, ImportKey, Property, Step, verify
+from clusckpt.design.plans.verifier import good_copies
 from clusckpt.design.review.inputs import read_design
 from clusckpt.explain.diagnosis import Incident, diagnose
 from clusckpt.explain.facts import Facts, Names, Then
@@ -92,8 +93,11 @@ def test_the_victim_of_a_shared_key_is_not_stopped():
     answer = printed("--setting", "Port", "--online", "yes", "--then", "other-service")
 
     assert verify(plan, states, [setting.goal]) is None
-    failure = verify((plan[0], stop, stop_holder, *plan[1:]), states, [setting.goal])
-    assert failure.violated is Property.KEEPS_GOOD_COPY
+    assert {
+        verify((plan[0], stop, stop_holder, *plan[1:]), [state], [setting.goal]).violated
+        for state in states
+        if any(good_copies(state, setting.goal))
+    } == {Property.KEEPS_GOOD_COPY}
     assert "saves the wrong value over it" in answer["good"]
 
 

@@ -50,7 +50,7 @@ def test_a_cmdlet_is_its_event(fields: dict[str, object], event: AnyEvent) -> No
         ("Add-ClusterCheckpoint", 'write ClusterResourceControl with the "resource", the "code"'),
         ("New-Item", "write RegCreateKeyEx; for New-Item -Force on a key that was there"),
         ("OnlineClusterResourse", 'write "OnlineClusterResource" if you meant that'),
-        ("Sing", "see clusckpt_spec/schemas/README.md for the format"),
+        ("Sing", "see docs/reference/formats.md for the format"),
     ],
 )
 def test_others_are_answered_with_what_to_write(call: str, advice: str) -> None:

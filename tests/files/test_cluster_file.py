@@ -44,7 +44,7 @@ CLUSTER = Cluster(
         ),
     ),
 )
-SEE = "see clusckpt_spec/schemas/README.md for the format"
+SEE = "see docs/reference/formats.md for the format"
 
 
 def message_of(tmp_path: Path, raw: bytes) -> str:

@@ -39,7 +39,7 @@ def test_every_field_is_read() -> None:
 DIGITS = "two hexadecimal digits for each byte"
 COMPLETE = "complete or remove the odd digit"
 NUMBER = "a whole number from 0 to 4294967295 or null"
-CORRECT = "correct the value; see clusckpt_spec/schemas/README.md for the format"
+CORRECT = "correct the value; see docs/reference/formats.md for the format"
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ from clusckpt.files.sources import FileLine
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.trace import Header, Observation
 
-SEE = "see clusckpt_spec/schemas/README.md for the format"
+SEE = "see docs/reference/formats.md for the format"
 QUOTES = "write text in double quotes, also where it looks like a number or like yes or no"
 VALUE = (
     'text or a whole number from 0 to 4294967295 or an object with the fields "type", "hex" or null'

@@ -145,7 +145,7 @@ def test_every_choice_can_be_made(ambiguity: Ambiguity) -> None:
 
 
 SHIPPED = ", ".join(f'"{name}"' for name in READINGS)
-SEE = "see clusckpt_spec/schemas/README.md for the format"
+SEE = "see docs/reference/formats.md for the format"
 
 
 @pytest.mark.parametrize(

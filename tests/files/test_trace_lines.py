@@ -21,7 +21,7 @@ from clusckpt_spec.formats.values import RawValue
 NAMES = ClusterNames.of(
     Cluster("clusckpt-cluster/1", ("N1", "N2"), (Group("G", "N1"),), (Resource("R", "G"),))
 )
-SEE = "see clusckpt_spec/schemas/README.md for the format"
+SEE = "see docs/reference/formats.md for the format"
 ALL_CALLS = (
     "one of RegCreateKeyEx, RegSetValueEx, RegDeleteValue, RegDeleteTree, CryptGenKey, "
     "RegOpenKeyEx, RegCloseKey, RegSetKeySecurity, CryptSetProvParam, ClusterResourceControl, "

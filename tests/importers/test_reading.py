@@ -12,9 +12,7 @@ DATA = Path(__file__).parents[1] / "data"
 PUBLISHED = DATA / "powershell-outputs.txt"
 CLUSTER = '{"format": "clusckpt-cluster/1", "nodes": ["N1"], "groups": [], "resources": []}'
 HEADER = f'{{"format": "clusckpt-trace/1", "cluster": {CLUSTER}}}'
-NEXT = (
-    "next: name a file in one of these formats; see clusckpt_spec/schemas/README.md for the format"
-)
+NEXT = "next: name a file in one of these formats; see docs/reference/formats.md for the format"
 
 
 def refused(path: Path, text: str) -> str:

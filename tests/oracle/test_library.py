@@ -30,7 +30,7 @@ from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Observation, Trace
 from clusckpt_spec.readings import KB174070, MSCS_PAGE, UnknownReading, reading
 
 KEY = "Software\\Acme"
-SEE = "see clusckpt_spec/schemas/README.md for the format"
+SEE = "see docs/reference/formats.md for the format"
 VALUE = (
     'text or a whole number from 0 to 4294967295 or an object with the fields "type", "hex"; '
     f"next: correct the value; {SEE}"

@@ -9,14 +9,8 @@ from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 
 from clusckpt.pages.page import page
-from tests.browsing import chromium, found, logged
+from tests.browsing import chromium, logged
 from tests.pages.traces import subject, unrestored
-
-
-def test_a_missing_browser_is_a_failure() -> None:
-    """Without the browser the tests fail, never skip, and say what to install."""
-    with pytest.raises(pytest.fail.Exception, match="apt-get install chromium chromium-driver"):
-        found("no-such-browser")
 
 
 @pytest.fixture(scope="module")

@@ -49,7 +49,11 @@ def test_the_lemma_of_the_manual():
     """The counterexample to induction names the symbol that needs it."""
     query, names = QUESTIONS["copy_stays_inside_its_root"], {**vars(z3), "invariant": invariant}
     exec(  # noqa: S102
-        re.findall(r"```python\n(.*?)```", (DOCS / "queries.md").read_text("utf-8"), re.DOTALL)[1],
+        re.findall(
+            r"```python\n(.*?)```",
+            (DOCS / "how-to/query-invariants.md").read_text("utf-8"),
+            re.DOTALL,
+        )[1],
         names,
     )
     alone = check_invariant(query, bounds=SHORT)

@@ -17,7 +17,7 @@ from clusckpt_spec.readings import MSCS_PAGE, READINGS
 
 pytest_plugins = ["pytester"]
 
-MANUAL = Path(__file__).parents[2] / "model" / "README.md"
+MANUAL = Path(__file__).parents[2] / "docs" / "manual.md"
 EXAMPLE = re.findall(r"```python\n(.*?)```", MANUAL.read_text(encoding="utf-8"), re.DOTALL)[0]
 FORGETFUL = re.sub(r"\S.*# without this line the test fails", "pass", EXAMPLE)
 """The example of the manual, and a version of its tool that forgets to save a change."""

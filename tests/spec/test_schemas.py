@@ -34,10 +34,11 @@ from clusckpt_spec.formats.schemas import (
     write_schemas,
 )
 from clusckpt_spec.formats.trace import Header, Observation
+from tests import documents
 
-README = (SCHEMA_FOLDER / "README.md").read_text(encoding="utf-8")
+README = documents.page("reference/formats.md")
 EXAMPLES = re.findall(r"```(yaml|jsonl|json|toml)\n(.*?)```", README, re.DOTALL)
-REPORTS = (SCHEMA_FOLDER / "reports-1.md").read_text(encoding="utf-8")
+REPORTS = documents.page("reference/reports.md")
 JSON_REPORTS = re.findall(r"```json\n(.*?)```", REPORTS, re.DOTALL)
 FILES = [
     "adapter-1.schema.json",
@@ -116,9 +117,8 @@ def test_committed_schemas_are_generated(file_name: str) -> None:
 
 
 def test_every_schema_is_committed() -> None:
-    """The folder holds the generated schemas and their descriptions, and nothing else."""
-    prose = {"README.md", "adapter-1.md", "fleet-1.md", "reports-1.md", "vectors-1.md"}
-    assert {path.name for path in SCHEMA_FOLDER.iterdir()} == {*generated_schemas(), *prose}
+    """The folder holds the generated schemas and nothing else."""
+    assert {path.name for path in SCHEMA_FOLDER.iterdir()} == set(generated_schemas())
 
 
 def test_writing_gives_the_committed_files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -231,7 +231,7 @@ def test_reports_are_described(schema: str, kind: type[msgspec.Struct]) -> None:
 
 def test_fleets_are_described() -> None:
     """The page about fleets has a valid row, and a line of a table for every column and field."""
-    page = (SCHEMA_FOLDER / "fleet-1.md").read_text(encoding="utf-8")
+    page = documents.page("reference/fleet.md")
     (example,) = re.findall(r"```json\n(.*?)```", page, re.DOTALL)
     schema = committed_schema("fleet-1.schema.json")
     Draft202012Validator(schema).validate(json.loads(example))

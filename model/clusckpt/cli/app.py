@@ -157,8 +157,10 @@ def _status() -> str | int | None:
         return INTERRUPTED
     except ReaderGone:
         return READER_GONE
-    except (UnusableInput, UnknownRule) as unusable:
-        tell(str(unusable))
+    except UnusableInput as error:
+        tell(*error.lines)
+    except UnknownRule as error:
+        tell(str(error))
     except Exception as error:  # noqa: BLE001 - whatever it is
         # Checked first: the import below needs memory too.
         if isinstance(error, MemoryError) or any(text in str(error) for text in _OUT_OF_MEMORY):
@@ -170,6 +172,6 @@ def _status() -> str | int | None:
     return UNUSABLE
 
 
-def tell(message: str) -> None:
-    """Say on standard error why something cannot be done."""
-    print(f"clusckpt: {escaped(message)}", file=sys.stderr)  # noqa: T201 - the command line's message
+def tell(*lines: str) -> None:
+    """Print an error message to standard error."""
+    print("clusckpt:", "\n".join(map(escaped, lines)), file=sys.stderr)  # noqa: T201 - the command line's message

@@ -95,7 +95,7 @@ InvariantFile = Annotated[
     typer.Option(
         "--invariant",
         metavar="FILE.py",
-        help="Check your own invariants and reachability queries in z3py (docs/queries.md). "
+        help="Check your own invariants and reachability queries in z3py. "
         "The file is Python and is executed. The default reading is windows-observed, and traces "
         "go to --counterexamples (default: counterexamples).",
     ),

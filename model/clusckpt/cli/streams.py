@@ -96,7 +96,8 @@ def _end(error: OSError) -> NoReturn:
     if isinstance(error, BrokenPipeError) or error.errno == errno.EINVAL:
         raise ReaderGone from error
     place = "standard output"
-    came = f"an answer that cannot be written ({error.strerror or error})"
+    reason = error.strerror or error
+    came = f"output that cannot be written ({reason})"
     allowed = "a terminal, a pipe that is read, or a file on a disk with room"
     advice = "write it elsewhere, such as to a file with --output"
-    raise UnusableInput(place, None, came, allowed, advice) from error
+    raise UnusableInput(place, None, came, allowed, advice, f"cannot write: {reason}") from error

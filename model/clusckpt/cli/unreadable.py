@@ -15,7 +15,7 @@ from clusckpt.pages.junit import DECLARATION, clean
 def show_unreadable(console: Console, unreadable: Sequence[UnusableInput]) -> None:
     """Write why each of them cannot be read."""
     for reason in unreadable:
-        console.print(f"[red]unreadable[/red] {escape(str(reason))}")
+        console.print(f"[red]unreadable[/red] {escape(reason.message)}")
 
 
 def described_unreadable(unreadable: Sequence[UnusableInput]) -> dict[str, Any]:
@@ -37,7 +37,7 @@ def with_errors(suite: str, unreadable: Sequence[UnusableInput]) -> str:
         whole.set(count, str(int(whole.get(count, "0")) + len(unreadable)))
     for one in unreadable:
         case = ET.SubElement(whole, "testcase", classname="clusckpt check", name=clean(one.path))
-        ET.SubElement(case, "error", type="unreadable", message=clean(str(one)))
+        ET.SubElement(case, "error", type="unreadable", message=clean(one.message))
     ET.indent(whole)
     return f"{DECLARATION}\n{ET.tostring(whole, encoding='unicode')}\n"
 
@@ -45,4 +45,4 @@ def with_errors(suite: str, unreadable: Sequence[UnusableInput]) -> str:
 def warn_of_unreadable(unreadable: Sequence[UnusableInput]) -> None:
     """Tell them on standard error, as any input that cannot be used."""
     for reason in unreadable:
-        tell(str(reason))
+        tell(*reason.lines)

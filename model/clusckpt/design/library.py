@@ -66,7 +66,7 @@ def review(
 
 
 def collision_graph(cluster: Cluster) -> collisions.CollisionGraph:
-    """Return a networkx DiGraph of resources, keys and nodes; model/library.md has its attributes.
+    """Return a networkx DiGraph of resources, keys and nodes (see docs/reference/library.md).
 
     >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT
     >>> graph = collision_graph(Cluster(CLUSTER_FORMAT, ("N1", "N2"), (), ()))

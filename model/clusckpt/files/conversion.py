@@ -102,7 +102,7 @@ def _inner(described: msgspec.inspect.Type, step: str | int) -> msgspec.inspect.
 
 Structure = TypeVar("Structure")
 
-DESCRIPTION = "see clusckpt_spec/schemas/README.md for the format"
+DESCRIPTION = "see docs/reference/formats.md for the format"
 
 _PLACE = re.compile(r" - at `(\$[^`]*)`$")
 _STEP = re.compile(r"\.(?P<field>\w+)|\[(?P<index>\d+)\]|(?P<entry>\[\.\.\.\])")

@@ -1,32 +1,62 @@
-"""The one exception for input that cannot be used; its text is what the user reads."""
+"""The exception for input that cannot be used."""
 
-from clusckpt.files.wording import escaped
+from clusckpt.files.wording import describe, escaped
 
 
 class UnusableInput(Exception):
-    """An input that cannot be used, with the place, the reason and the way out.
+    """An input that cannot be used: where it is, what is wrong, and how to fix it.
 
     Args:
         path: The file, as the user named it.
         line: The line in it, counted from 1; None if the whole file is meant.
-        came: What was found.
-        allowed: What could have stood there, with the rule if one is broken.
+        came: What was found, as a noun phrase that names the problem.
+        allowed: What was expected there, with the rule if one is broken.
         advice: What to do next.
+        summary: A complete short message, for a problem that needs no more than that.
 
-    >>> print(UnusableInput("a.json", 3, "the number 7", "text", "put it in quotes"))
+    >>> error = UnusableInput("a.json", 3, "the number 7", "text", "put it in quotes")
+    >>> print(error)
     a.json:3: got the number 7; allowed: text; next: put it in quotes
+    >>> print(error.message)
+    a.json:3: the number 7; expected text (put it in quotes)
     """
 
-    def __init__(self, path: str, line: int | None, came: str, allowed: str, advice: str) -> None:
-        """Keep every part, so that a report can use them one by one."""
+    def __init__(
+        self, path: str, line: int | None, came: str, allowed: str, advice: str, summary: str = ""
+    ) -> None:
+        """Keep every part, so that a report can use them separately."""
         super().__init__(path, line, came, allowed, advice)
         self.path = path
         self.line = line
         self.came = came
         self.allowed = allowed
         self.advice = advice
+        self.summary = summary
+
+    @property
+    def place(self) -> str:
+        """The file and line, as `a.json:3`."""
+        return escaped(self.path) if self.line is None else f"{escaped(self.path)}:{self.line}"
+
+    @property
+    def description(self) -> str:
+        """The problem and its fix on one line, without the place."""
+        return self.summary or describe(self.came, self.allowed, self.advice)
+
+    @property
+    def message(self) -> str:
+        """The place, the problem and its fix on one line, for reports."""
+        return f"{self.place}: {self.description}"
+
+    @property
+    def lines(self) -> tuple[str, ...]:
+        """The message as the command line prints it: the problem first, then one line a part."""
+        if self.summary:
+            return (self.message,)
+        parts = {"expected": self.allowed, "hint": self.advice}
+        details = (f"  {label}: {text}" for label, text in parts.items() if text)
+        return (f"{self.place}: {self.came}", *details)
 
     def __str__(self) -> str:
-        """Give the complete message, always on one line."""
-        place = escaped(self.path) if self.line is None else f"{escaped(self.path)}:{self.line}"
-        return f"{place}: got {self.came}; allowed: {self.allowed}; next: {self.advice}"
+        """Return the one-line form that programs may parse; it stays as released."""
+        return f"{self.place}: got {self.came}; allowed: {self.allowed}; next: {self.advice}"

@@ -46,17 +46,19 @@ def opened(path: str | Path) -> BufferedReader:
 
 def unreadable(path: str | Path, error: OSError | ValueError) -> UnusableInput:
     """Give the exception for a file that the operating system does not let us read."""
-    came = f"a file that cannot be read ({getattr(error, 'strerror', None) or error})"
+    reason = getattr(error, "strerror", None) or error
+    came, summary = f"a file that cannot be read ({reason})", f"cannot read the file: {reason}"
     if isinstance(error, FileNotFoundError):
-        came = "no such file"
+        came, summary = "no such file", "file not found"
     elif isinstance(error, IsADirectoryError):
-        came = "a directory"
+        came, summary = "a directory", "is a directory, not a file"
     return UnusableInput(
         str(path),
         None,
         came,
         "a file that exists and can be read",
         "check the name of the file and the permission to read it",
+        summary,
     )
 
 

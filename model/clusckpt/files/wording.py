@@ -108,3 +108,13 @@ def did_you_mean(name: str, known: Iterable[str], otherwise: str) -> str:
 def typed(words: Sequence[str]) -> str:
     """Write words as the user's own shell takes them: Windows knows double quotes only."""
     return list2cmdline(words) if sys.platform == "win32" else shlex.join(words)
+
+
+def describe(problem: str, expected: str, advice: str = "") -> str:
+    """Join a problem, what was expected and a fix into one line.
+
+    >>> describe("an empty name", "a node name", "")
+    'an empty name; expected a node name'
+    """
+    text = f"{problem}; expected {expected}" if expected else problem
+    return f"{text} ({advice})" if advice else text

@@ -1,4 +1,4 @@
-"""Hypothesis stateful testing against the checkpoint rules. See docs/stateful.md."""
+"""Hypothesis stateful testing. See docs/how-to/test-with-hypothesis.md."""
 
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.stateful.machine import CheckpointMachine

@@ -4,7 +4,7 @@ JSON-RPC 2.0, one object a line, on the standard input and output of the adapter
 `initialize` once, then `reset`, calls and `observe` as often as it likes, and `shutdown` at the
 end. Every call of a trace is a method of the same name, its fields are the parameters, and the
 result is an `Answer`. What is answered with error -32601, -32602 or -32000 has not happened, and
-the kit leaves it out. `schemas/adapter-1.md` says what every call does and answers.
+the kit leaves it out. `docs/reference/adapter-protocol.md` says what every call does and answers.
 """
 
 from typing import Annotated, Final, Literal

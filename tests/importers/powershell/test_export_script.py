@@ -1,6 +1,7 @@
-"""The script that exports a design, which nothing here can run, reads only and fits its reader."""
+"""The script that exports a design changes nothing and fits its reader."""
 
 import json
+import re
 from collections.abc import Iterator
 from importlib.resources import files
 from pathlib import Path
@@ -11,7 +12,17 @@ from tree_sitter import Language, Node, Parser
 SCRIPT = files("clusckpt").joinpath("data", "powershell", "Export-ClusterDesign.ps1")
 WRITTEN = Path(__file__).parents[2] / "data" / "exports" / "powershell" / "script" / "design.json"
 PARSER = Parser(Language(tree_sitter_powershell.language()))
-HARMLESS = {"ConvertTo-Json", "ForEach-Object", "Set-StrictMode", "Test-Path"}
+HARMLESS = {
+    "ConvertTo-Json",
+    "ForEach-Object",
+    "Invoke-Command",
+    "Remove-Variable",
+    "Set-StrictMode",
+    "Sort-Object",
+    "Test-Path",
+    "Where-Object",
+    "Write-Warning",
+}
 """Commands beside Get-* that change nothing outside the script."""
 
 
@@ -42,17 +53,25 @@ def test_only_reads() -> None:
     assert changing(source) == set()
     assert changing("Get-ClusterGroup | Remove-ClusterGroup; & $it") == {"Remove-ClusterGroup"}
     assert texts(source, "type_literal") == {
-        "[IO.File]",
-        "[Text.UTF8Encoding]",
-        "[ordered]",
-        "[string]",
+        *("[IO.File]", "[Microsoft.Win32.RegistryKey]"),
+        *("[Text.Encoding]", "[Text.UTF8Encoding]", "[BitConverter]", "[Convert]"),
+        *("[Security.Cryptography.HMACSHA256]", "[Security.Cryptography.RandomNumberGenerator]"),
+        *("[Collections.Generic.Queue[string]]", "[ordered]", "[pscustomobject]"),
+        *("[string]", "[string[]]", "[byte[]]", "[switch]"),
     }
+    # Without a second argument, a key is opened read-only.
+    assert set(re.findall(r"\$(?:machine|key)\.(\w+)", source)) == {
+        *("OpenSubKey", "Close", "GetSubKeyNames", "GetValueNames", "GetValueKind", "GetValue")
+    }
+    assert re.findall(r"OpenSubKey\((.*?)\)", source) == ["$name"]
     assert source.count("[IO.File]::") == source.count("[IO.File]::WriteAllText($file, ") == 1
 
 
 def test_writes_what_is_read() -> None:
     """The example of its output, which the reader is tested with, has just its properties."""
-    keys = texts(SCRIPT.read_text(encoding="utf-8"), "key_expression")
+    # The output of -CompareRegistry is tested on the mock, in run_export_registry.py.
+    source = SCRIPT.read_text(encoding="utf-8")
+    keys = texts(source[source.index("$design = [ordered]") :], "key_expression")
     found: set[str] = set()
 
     def collect(pairs: list[tuple[str, object]]) -> None:

@@ -15,15 +15,15 @@ from clusckpt.testkit.systems.system import FaultKind
 from clusckpt_spec.formats.adapter import Answer, Capabilities, ObserveParams, ResetParams
 from clusckpt_spec.formats.schemas import (
     EVENTS,
-    SCHEMA_FOLDER,
     adapter_schema,
     committed_schema,
 )
 from clusckpt_spec.readings import MSCS_PAGE
+from tests import documents
 
 FILE = "adapter-1.schema.json"
 VALIDATOR = Draft202012Validator(committed_schema(FILE))
-PAGE = (SCHEMA_FOLDER / "adapter-1.md").read_text(encoding="utf-8")
+PAGE = documents.page("reference/adapter-protocol.md")
 SESSION = [
     json.loads(line) for line in PAGE.partition("```text\n")[2].partition("```")[0].splitlines()
 ]

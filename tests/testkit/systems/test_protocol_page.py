@@ -19,10 +19,10 @@ from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events as e
 from clusckpt_spec.formats.adapter import Observable, ObserveParams, ResetParams
 from clusckpt_spec.formats.events import AnyEvent, InternalEvent
-from clusckpt_spec.formats.schemas import SCHEMA_FOLDER
 from clusckpt_spec.readings import KB174070, MSCS_PAGE, WINDOWS_OBSERVED, Reading
+from tests import documents
 
-PAGE = (SCHEMA_FOLDER / "adapter-1.md").read_text(encoding="utf-8")
+PAGE = documents.page("reference/adapter-protocol.md")
 ROWS = [
     [cell.strip() for cell in re.split(r"(?<!\\)\|", line)[1:-1]]
     for line in PAGE.splitlines()

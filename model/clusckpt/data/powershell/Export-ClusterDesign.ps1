@@ -187,7 +187,7 @@ if ($CompareRegistry) {
     [Security.Cryptography.RandomNumberGenerator]::Create().GetBytes($random)
     $secret = [Convert]::ToBase64String($random)
     $design['RegistryHashes'] = @($nodes | ForEach-Object { Get-RegistryHash "$($_.Name)" $roots $secret })
-    Remove-Variable -Name random, secret
+    Remove-Variable -Name 'random', 'secret'
 }
 
 $json = ConvertTo-Json -InputObject $design -Depth 8

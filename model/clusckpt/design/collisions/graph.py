@@ -87,7 +87,7 @@ CollisionGraph: TypeAlias = "nx.DiGraph[Vertex]"
 
 
 def collision_graph(cluster: Cluster) -> CollisionGraph:
-    """Return the graph of a design. model/library.md lists its attributes."""
+    """Return the graph of a design. docs/reference/library.md lists its attributes."""
     graph = checkpoint_graph(
         entry for resource in cluster.resources for entry in roots_of(resource, cluster.platform)
     )

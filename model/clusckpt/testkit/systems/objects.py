@@ -1,4 +1,4 @@
-"""A plain Python object as a system under test. docs/stateful.md describes its methods."""
+"""A plain Python object as a system under test (see docs/how-to/test-with-hypothesis.md)."""
 
 from collections.abc import Callable, Mapping
 from typing import Any, Final, NoReturn, Protocol
