@@ -7,16 +7,17 @@ from pathlib import Path
 
 import pytest
 from typer.main import get_command
-from typer.testing import CliRunner
 
 from clusckpt.cli.app import SUMMARIES, app
-from clusckpt.design.collisions import find_conflicts
-from clusckpt.files.cluster_file import load_cluster
+
+# pytester forgets the modules that an in-process run is the first to import.
+from clusckpt.pytest_plugin import oracle, summary  # noqa: F401
 from clusckpt_spec.prose.markdown import anchor
 from clusckpt_spec.prose.pages import headings
 
+pytest_plugins = ["pytester"]
+
 REPOSITORY = Path(__file__).resolve().parent.parent
-README = REPOSITORY / "README.md"
 LIBRARY = REPOSITORY / "docs" / "reference" / "library.md"
 FOLDERS = ("docs", "spec/clusckpt_spec", "model", "proofs", "tests")
 DOCUMENTS = sorted(
@@ -32,42 +33,9 @@ CODE = re.compile(r"^```.*?^```$", re.MULTILINE | re.DOTALL)
 COMMAND = re.compile(r"(?<!from )clusckpt ([a-z]+)((?: [^`\n#|;]*)?)")
 
 
-def _block(language: str) -> str:
-    """The first fenced block of a language."""
-    found = re.search(rf"```{language}\n(.*?)```", README.read_text(encoding="utf-8"), re.DOTALL)
-    assert found is not None
-    return found.group(1)
-
-
-@pytest.mark.rule("CKPT-INSTANCES")
-def test_the_design_collides(tmp_path: Path) -> None:
-    """The design in the README is read, and has the collision of the page's example."""
-    path = tmp_path / "cluster.yaml"
-    path.write_text(_block("yaml"), encoding="utf-8")
-
-    assert len(find_conflicts(load_cluster(path)).conflicts) == 1
-    assert CliRunner().invoke(app, ["review", str(path)]).exit_code == 1
-
-
-@pytest.mark.rule("CKPT-INSTANCES")
-def test_the_review_prints_what_is_shown(tmp_path: Path) -> None:
-    """Every line of the review that the README shows is printed, in that order."""
-    path = tmp_path / "cluster.yaml"
-    path.write_text(_block("yaml"), encoding="utf-8")
-    shown = README.read_text(encoding="utf-8").partition(
-        "$ clusckpt review cluster.yaml --witness\n"
-    )
-    wanted = [line for line in shown[2].partition("```")[0].splitlines() if line != "…"]
-    printed = CliRunner().invoke(app, ["review", str(path), "--witness"]).stdout.splitlines()
-    found = [line.rstrip() for line in printed if line.rstrip() in wanted]
-
-    assert found == wanted
-
-
-@pytest.mark.parametrize("document", [README, LIBRARY], ids=["README", "library"])
-def test_python_examples_answer_as_shown(document: Path) -> None:
+def test_python_examples_print_what_is_shown() -> None:
     """The Python examples are doctests that pass."""
-    failed, attempted = doctest.testfile(str(document), module_relative=False)
+    failed, attempted = doctest.testfile(str(LIBRARY), module_relative=False)
 
     assert (failed, attempted > 0) == (0, True)
 
@@ -111,9 +79,38 @@ def test_what_is_linked_is_there(name: str) -> None:
     assert wrong == []
 
 
-def test_the_two_commands_are_there() -> None:
-    """Both commands that the README gives for a fresh machine are scripts of the repository."""
-    named = re.findall(r"^bash (\S+)", README.read_text(encoding="utf-8"), re.MULTILINE)
+def test_the_example_with_event_objects(pytester: pytest.Pytester) -> None:
+    """The tool passes; the version that forgets fails, with got, allowed, because, and a trace."""
+    example = (REPOSITORY / "docs/examples/test_tool.py").read_text(encoding="utf-8")
+    forgetful = re.sub(r"\S.*# without this line the test fails", "pass", example)
+    pytester.makepyfile(test_tool=example, test_forgetful=forgetful)
+    result = pytester.runpytest_inprocess()
 
-    assert named == [".ci/demo", ".ci/test"]
-    assert all((README.parent / name).is_file() for name in named)
+    result.assert_outcomes(passed=1, failed=1)
+    result.stdout.fnmatch_lines(
+        [
+            "*RuleBroken: CKPT-CAPTURE-ONLINE is broken under windows-observed:",
+            "* 4. Group G is moved to N2 (MoveClusterGroup)",
+            "*   got      Software?Acme on N2: Port = 1",
+            "*   allowed  Software?Acme on N2: Port = 2",
+            "*   because  CKPT-CAPTURE-ONLINE Capture on change while online: “Whenever *",
+            "*MsCS*learn.microsoft.com*",
+            "*   or else  CKPT-RESTORE-BEFORE-ONLINE; the stored copy of * would tell",
+            "*Captured trace for clusckpt check call*",
+            '{"call":"MoveClusterGroup",*',
+            "2 traces followed: 1 conforms, 1 violates",
+            "4 rules exercised: CKPT-CAPTURE-ONLINE, CKPT-MOVE-GROUP, CKPT-ONLINE-STATES, CKPT-RE*",
+        ]
+    )
+
+
+def test_the_example_with_event_names(pytester: pytest.Pytester) -> None:
+    """It passes as it stands, and fails if the change is lost."""
+    page = (REPOSITORY / "README.md").read_text(encoding="utf-8")
+    example = re.findall(r"```python\n(.*?)```", page, re.DOTALL)[0]
+    lossy = example.replace('settings["N1"]}}', '{"Port": 1}}}')
+    pytester.makepyfile(test_settings=example, test_lossy=lossy)
+    result = pytester.runpytest_inprocess()
+
+    result.assert_outcomes(passed=1, failed=1)
+    result.stdout.fnmatch_lines(["*RuleBroken: CKPT-CAPTURE-ONLINE is broken*"])

@@ -17,10 +17,9 @@ from clusckpt_spec.readings import MSCS_PAGE, READINGS
 
 pytest_plugins = ["pytester"]
 
-MANUAL = Path(__file__).parents[2] / "docs" / "manual.md"
-EXAMPLE = re.findall(r"```python\n(.*?)```", MANUAL.read_text(encoding="utf-8"), re.DOTALL)[0]
+EXAMPLE = (Path(__file__).parents[2] / "docs/examples/test_tool.py").read_text(encoding="utf-8")
 FORGETFUL = re.sub(r"\S.*# without this line the test fails", "pass", EXAMPLE)
-"""The example of the manual, and a version of its tool that forgets to save a change."""
+"""The documented example, and a version of its tool that forgets to save a change."""
 
 DELAYED = """
 def test_a_change_is_captured_later(checkpoint_cluster, checkpoint_oracle):
@@ -78,29 +77,6 @@ def test_the_entry_point() -> None:
     assert entry.value == "clusckpt.pytest_plugin"
 
 
-def test_the_example_of_the_manual(pytester: pytest.Pytester) -> None:
-    """The tool passes; the version that forgets fails, with got, allowed, because, and a trace."""
-    pytester.makepyfile(test_tool=EXAMPLE, test_forgetful=FORGETFUL)
-    result = pytester.runpytest_inprocess()
-
-    result.assert_outcomes(passed=1, failed=1)
-    result.stdout.fnmatch_lines(
-        [
-            "*RuleBroken: CKPT-CAPTURE-ONLINE is broken under windows-observed:",
-            "* 4. Group G is moved to N2 (MoveClusterGroup)",
-            "*   got      Software?Acme on N2: Port = 1",
-            "*   allowed  Software?Acme on N2: Port = 2",
-            "*   because  CKPT-CAPTURE-ONLINE Capture on change while online: “Whenever *",
-            "*MsCS*learn.microsoft.com*",
-            "*   or else  CKPT-RESTORE-BEFORE-ONLINE; the stored copy of * would tell",
-            "*Captured trace for clusckpt check call*",
-            '{"call":"MoveClusterGroup",*',
-            "2 traces followed: 1 conforms, 1 violates",
-            "4 rules exercised: CKPT-CAPTURE-ONLINE, CKPT-MOVE-GROUP, CKPT-ONLINE-STATES, CKPT-RE*",
-        ]
-    )
-
-
 @pytest.mark.parametrize("expected", ["CKPT-CAPTURE-ONLINE", "CKPT-RESTORE-BEFORE-ONLINE"])
 def test_either_rule_may_be_expected(pytester: pytest.Pytester, expected: str) -> None:
     """Where nobody saw the stored copy, a test of a bad system passes with both rules."""
@@ -108,18 +84,6 @@ def test_either_rule_may_be_expected(pytester: pytest.Pytester, expected: str) -
     pytester.makepyfile(FORGETFUL.replace(last, block + last))
 
     pytester.runpytest_inprocess().assert_outcomes(passed=1)
-
-
-def test_the_example_of_the_first_page(pytester: pytest.Pytester) -> None:
-    """It passes as it stands, and fails if the change is lost."""
-    page = (MANUAL.parents[1] / "README.md").read_text(encoding="utf-8")
-    example = re.findall(r"```python\n(.*?)```", page, re.DOTALL)[0]
-    lossy = example.replace('settings["N1"]}}', '{"Port": 1}}}')
-    pytester.makepyfile(test_settings=example, test_lossy=lossy)
-    result = pytester.runpytest_inprocess()
-
-    result.assert_outcomes(passed=1, failed=1)
-    result.stdout.fnmatch_lines(["*RuleBroken: CKPT-CAPTURE-ONLINE is broken*"])
 
 
 def test_an_older_pytest(pytester: pytest.Pytester) -> None:
