@@ -1,78 +1,73 @@
-"""`clusckpt demo`: the tour, on bundled input taken from field incidents."""
+"""`clusckpt demo`: run review, check and prove on bundled examples."""
 
-from dataclasses import replace
 from importlib import resources
 from pathlib import Path
+from time import perf_counter
 from typing import Annotated
 
 import typer
 from rich.console import Console
 
-from clusckpt.cli import check as checking
-from clusckpt.cli import prove as proving
+from clusckpt.cli import check, prove
 from clusckpt.cli.answers import opened
 from clusckpt.cli.judged import show_verdict
 from clusckpt.cli.options import OutputOption
-from clusckpt.cli.slices import with_slice
 from clusckpt.design.review import document_of, read_design, review_design, show_review
 from clusckpt.files.trace_file import trace_file
-from clusckpt_spec.readings import MSCS_PAGE
+from clusckpt_spec.readings import WINDOWS_OBSERVED
 
-CLUSTER = "sql-key-management.yaml"
-"""The design that the demo reviews."""
+DESIGN = "page-example.yaml"
+VIOLATING_TRACE = "rc11-login-mode-flips.jsonl"
+"""The only bundled incident in which the cluster violated a rule."""
 
-Quick = Annotated[bool, typer.Option("--quick", help="Leave the proofs out.")]
+Quick = Annotated[bool, typer.Option("--quick", help="Skip the proofs.")]
 
 
 def demo(
     quick: Quick = False,  # noqa: FBT002 - a command-line switch
     output: OutputOption = None,
 ) -> None:
-    """See review, check and prove at work on real incidents, in under a minute.
+    """Run review, check and prove on bundled examples.
 
-    The demo's own exit status is 0 if everything went as the incidents say it must: the review
-    finds the collision, the traces conform or break the rule that they are known to break, and
-    every obligation holds.
+    The exit status is 0 if each gives its expected result: the review finds the key collision,
+    exactly one incident violates a rule, and every proof obligation holds.
+
+    Example: clusckpt demo --quick
     """
     with (
         resources.as_file(resources.files("clusckpt").joinpath("data")) as data,
         opened(output) as console,
     ):
-        as_told = [_review(console, data), _check(console, data)]
+        as_expected = [_review(console, data), _check(console, data)]
         if not quick:
-            as_told.append(_prove(console))
-    raise typer.Exit(0 if all(as_told) else 1)
+            as_expected.append(_prove(console))
+    raise typer.Exit(0 if all(as_expected) else 1)
 
 
 def _review(console: Console, data: Path) -> bool:
-    """Review the two-instance SQL Server cluster of incident RC17; it must have a finding."""
-    console.rule("1  clusckpt review: do these resources have a key collision?")
-    reviewed = review_design(read_design([data / "clusters" / CLUSTER]))
-    show_review(console, document_of(reviewed, with_witnesses=True))
-    return reviewed.status == 1
+    console.rule("1. clusckpt review: find key collisions in a cluster design")
+    review = review_design(read_design([data / "clusters" / DESIGN]))
+    show_review(console, document_of(review))
+    return review.status == 1
 
 
 def _check(console: Console, data: Path) -> bool:
-    """Replay the incidents; all follow the rules but the one that is known not to."""
-    console.rule("2  clusckpt check: did what happened follow the rules?")
-    judged = []
-    for path in sorted((data / "incidents").glob("*.jsonl")):
-        judged_as = replace(checking.checked(trace_file(path)), path=path.name)
-        one = with_slice(judged_as, None, is_written=False)
-        show_verdict(console, one)
-        judged.append(one)
-    return all(
-        checking.exit_status([one]) == (1 if one.path.startswith(BREAKING) else 0) for one in judged
-    )
-
-
-BREAKING = ("rc11",)
-"""The incidents in which a product broke the rules; in all others it followed them."""
+    console.rule("2. clusckpt check: check traces of published incidents against the rules")
+    results = {
+        path.name: check.checked(trace_file(path))
+        for path in sorted((data / "incidents").glob("*.jsonl"))
+    }
+    statuses = {name: check.exit_status([result]) for name, result in results.items()}
+    failed = {name: status for name, status in statuses.items() if status}
+    console.print(f"{len(results) - len(failed)} of {len(results)} traces conform.")
+    for name in failed:
+        show_verdict(console, results[name])
+    return failed == {VIOLATING_TRACE: 1}
 
 
 def _prove(console: Console) -> bool:
-    """Discharge every obligation under one reading."""
-    console.rule("3  clusckpt prove: why believe the rules say this, for any cluster?")
-    verdicts = list(proving.progressing([MSCS_PAGE], None))
-    proving.show_totals(console, verdicts)
-    return proving.exit_status(verdicts) == 0
+    console.rule("3. clusckpt prove: prove the invariants with Z3 for any cluster size")
+    started = perf_counter()
+    verdicts = list(prove.progressing([WINDOWS_OBSERVED], None))
+    prove.show_totals(console, verdicts, perf_counter() - started)
+    return prove.exit_status(verdicts) == 0
