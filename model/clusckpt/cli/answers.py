@@ -3,15 +3,17 @@
 import json
 import re
 import sys
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from io import TextIOWrapper
 from pathlib import Path
 from typing import Any
 
 from rich.console import Console
+from rich.segment import Segment
 from rich.text import Text
 
+from clusckpt.cli.help import without_padding
 from clusckpt.files.wording import printable
 from clusckpt.files.writing import replaced
 
@@ -25,6 +27,11 @@ class PlainConsole(Console):
     def render_str(self, text: str, **options: Any) -> Text:  # noqa: ANN401 - as rich has them
         """Make text of a string, with every character written out that would not print."""
         return super().render_str(printable(text), **options)
+
+    def _render_buffer(self, buffer: Iterable[Segment]) -> str:
+        # Rich pads tables and wrapped text. `write_exactly` does not come through here.
+        rendered = super()._render_buffer(buffer)
+        return rendered if self.is_terminal else without_padding(rendered)
 
 
 @contextmanager

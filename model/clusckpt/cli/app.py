@@ -12,6 +12,7 @@ from typer.core import TyperCommand, TyperGroup
 from typer.main import get_command
 
 from clusckpt.cli.apart import require_apart
+from clusckpt.cli.help import unpadded_stdout, with_metavar
 from clusckpt.cli.interrupts import INTERRUPTED, interruptible
 from clusckpt.cli.streams import ReaderGone, standard_streams
 from clusckpt.cli.wildcards import expanded
@@ -19,19 +20,29 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.wording import escaped, printable
 from clusckpt_spec.register import UnknownRule
 
-SUMMARIES: Final = {
-    "demo": "See review, check and prove at work on real incidents, in under a minute.",
-    "review": "Find every collision of key names in a cluster design, with a run that shows it.",
-    "check": "Judge traces, and report every line that breaks a rule.",
-    "explain": "Say why a setting came back or is gone, where it still is, and what to do now.",
-    "export": "Write what files say as one cluster, or as a trace that check can judge.",
-    "conform": "Run programs on an implementation, and report the first rule that it breaks.",
-    "gallery": "Run the conformance kit on planted bugs, and on what only looks odd.",
-    "prove": "Prove the rules for any number of nodes, resources and keys.",
-    "rules": "List the rules, or print one with its sentence, source, clauses and tests.",
-    "vectors": "Show the test vectors, or write them to a folder.",
+TASKS: Final = {
+    "Get started": {
+        "demo": "Run review, check and prove on the bundled examples.",
+    },
+    "Review and troubleshoot a cluster": {
+        "review": "Find checkpoint key collisions in a cluster design or export.",
+        "explain": "Diagnose a lost or reverted registry setting and show how to recover it.",
+        "export": "Convert exports and logs to a cluster design or a trace.",
+    },
+    "Test an implementation": {
+        "check": "Check traces against the reference model and report rule violations.",
+        "conform": "Run conformance tests on an implementation through an adapter.",
+        "vectors": "List the test vectors or write them to a folder.",
+        "gallery": "Run the conformance tests on known bugs and valid variants.",
+    },
+    "Explore the specification": {
+        "rules": "List the rules, or show one with its source and tests.",
+        "prove": "Prove the invariants for any cluster size, or check your own.",
+    },
 }
-"""Each command is a function in the module of that name beside this one; the help lists them so."""
+"""The commands by task. Each is a function in the module of the same name in this package."""
+
+SUMMARIES: Final = {name: text for task in TASKS.values() for name, text in task.items()}
 
 
 WRONG_USAGE: Any = typer.BadParameter.__base__
@@ -50,7 +61,20 @@ def _plainly() -> Iterator[None]:
         raise
 
 
-class Commands(TyperGroup):
+class _Help:
+    """Help without Python types or trailing spaces, for the application and its commands."""
+
+    def get_params(self, ctx: Any) -> list[Any]:  # noqa: ANN401 - typer's own types
+        """Return the parameters, including `--help`, each with a metavar."""
+        return [with_metavar(param, ctx) for param in super().get_params(ctx)]  # type: ignore[misc]
+
+    def format_help(self, ctx: Any, formatter: Any) -> None:  # noqa: ANN401 - typer's own types
+        """Print the help."""
+        with unpadded_stdout():
+            super().format_help(ctx, formatter)  # type: ignore[misc]
+
+
+class Commands(_Help, TyperGroup):
     """The commands of the application; `check` need not wait for what `conform` imports."""
 
     def list_commands(self, _: object) -> list[str]:
@@ -76,11 +100,15 @@ class Commands(TyperGroup):
 
     def format_help(self, ctx: Any, formatter: Any) -> None:  # noqa: ANN401 - typer's own types
         """Write the help, for which no command is imported."""
-        self.commands = {name: TyperCommand(name, help=text) for name, text in SUMMARIES.items()}
+        self.commands = {
+            name: TyperCommand(name, help=text, rich_help_panel=task)
+            for task, commands in TASKS.items()
+            for name, text in commands.items()
+        }
         super().format_help(ctx, formatter)
 
 
-class Command(TyperCommand):
+class Command(_Help, TyperCommand):
     """A command; whichever it is, it writes to no file that it reads."""
 
     def invoke(self, ctx: Any) -> Any:  # noqa: ANN401 - typer's own types
@@ -114,9 +142,10 @@ app = typer.Typer(
     pretty_exceptions_enable=False,
     rich_markup_mode="rich",
     help=(
-        "Do the checkpoint rules of a Windows failover cluster allow this?\n\n"
-        "Start with [bold]clusckpt demo[/bold]. Exit status: 0 it holds, 1 a finding or "
-        "violation, 2 unusable input or usage, 3 undecided or solver unknown."
+        "A formal specification and reference model of Windows failover cluster checkpointing.\n\n"
+        "Start with [bold]clusckpt demo[/bold]. Run [bold]clusckpt COMMAND --help[/bold] for a "
+        "command's options.\n\n"
+        "Exit status: 0 passed, 1 finding or violation, 2 invalid input or usage, 3 undecided."
     ),
 )
 

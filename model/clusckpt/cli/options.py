@@ -21,16 +21,17 @@ class Format(StrEnum):
     JSON = "json"
 
 
-FormatOption = Annotated[Format, typer.Option("--format", help="How the answer is written.")]
+FormatOption = Annotated[Format, typer.Option("--format", help="Output format.")]
 OutputOption = Annotated[
     Path | None,
-    typer.Option("--output", help="Write the answer to this file instead of standard output."),
+    typer.Option("--output", metavar="FILE", help="Write to FILE instead of standard output."),
 ]
 ReadingOption = Annotated[
     str,
     typer.Option(
         "--reading",
-        help=f"The reading to judge by: {', '.join(READINGS)}, or the path of a TOML file.",
+        help=f"The reading (interpretation of the rules) to use: {', '.join(READINGS)}, "
+        "or a TOML file.",
     ),
 ]
 

@@ -1,0 +1,78 @@
+"""Help shows metavars instead of Python types, and piped text has no trailing spaces."""
+
+import re
+from importlib import resources
+from io import StringIO
+from pathlib import Path
+
+import pytest
+
+from clusckpt.cli.answers import PlainConsole, write_exactly
+from clusckpt.cli.app import SUMMARIES, TASKS
+from tests.commands import run
+
+DATA = Path(str(resources.files("clusckpt").joinpath("data")))
+TRACE = DATA / "incidents" / "rc11-login-mode-flips.jsonl"
+DESIGN = min((DATA / "clusters").glob("*.yaml"))
+PYTHON_TYPE = re.compile(r"<(list|bool|str|path|file|dir|int|float)\b|<\w+\||\b(TEXT|INTEGER) {2}")
+RUNS = {
+    "demo": [],
+    "review": [DESIGN, "--witness"],
+    "explain": ["--file", TRACE],
+    "export": [DESIGN, "--to", "cluster"],
+    "check": [TRACE, "--reading", "all", "--evidence"],
+    "conform": ["--dry-run"],
+    "vectors": [],
+    "gallery": ["--list"],
+    "rules": ["--table"],
+    "prove": ["--only", "CKPT-NOT-PASSED-TO-DLL", "--reading", "mscs-page"],
+}
+
+
+def padded(text):
+    """Return the lines that end with a space."""
+    return [line for line in text.splitlines() if line.endswith(" ")]
+
+
+@pytest.mark.parametrize("command", ["", *SUMMARIES])
+def test_help_has_no_python_types_or_padding(command):
+    """This holds for the application and for every command."""
+    result = run(*command.split(), "--help")
+
+    assert (result.returncode, "Usage: " in result.stdout) == (0, True)
+    assert not PYTHON_TYPE.search(result.stdout)
+    assert padded(result.stdout) == []
+
+
+def test_help_shows_metavars_and_choices():
+    """A flag has no metavar."""
+    words = " ".join(run("check", "--help").stdout.split())
+
+    for part in ("--output FILE", "--reading NAME", "text|json|junit|html", "--help Show"):
+        assert part in words
+
+
+def test_commands_are_grouped_by_task():
+    """Each heading is followed by its commands."""
+    shown = re.findall(r"^╭─ (.+?) ─|^│ (\w+) ", run("--help").stdout, re.MULTILINE)
+    expected = [entry for task, commands in TASKS.items() for entry in (task, *commands)]
+
+    assert [heading or command for heading, command in shown] == ["Options", *expected]
+
+
+@pytest.mark.parametrize("command", SUMMARIES)
+def test_piped_text_has_no_padding(command):
+    """This holds for the report of every command."""
+    result = run(command, *RUNS[command])
+
+    assert result.returncode in {0, 1, 3}
+    assert result.stdout
+    assert padded(result.stdout + result.stderr) == []
+
+
+def test_exact_output_keeps_trailing_spaces():
+    """In a diff, a blank context line is a single space."""
+    file = StringIO()
+    write_exactly(PlainConsole(file=file), "-a \n \n")
+
+    assert file.getvalue() == "-a \n \n"
