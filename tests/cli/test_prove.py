@@ -144,4 +144,4 @@ def test_a_crashed_worker_is_no_pass(monkeypatch: pytest.MonkeyPatch) -> None:
     status, _, error = _run(*ONE_RULE)
 
     assert status == 3
-    assert "a worker process ended before its work was done" in error
+    assert "a worker process ended unexpectedly" in error

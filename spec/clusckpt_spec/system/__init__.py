@@ -1,4 +1,4 @@
-"""The transition system: the rules as z3 terms over any number of nodes, resources and keys.
+"""The transition system: the rules as Z3 terms over any number of nodes, resources and keys.
 
-Start by reading `state`, then `actions.registry`, then `invariants.page`.
+Read `state` first, then `actions.registry`, then `invariants.page`.
 """

@@ -1,10 +1,10 @@
-"""Control codes and waiting: why no checkpoint code can close a cycle of waits.
+"""The `calls` system: checkpoint control codes cannot cause a deadlock.
 
-"The Cluster service does not pass any of the control codes involved with checkpointing to
-resource DLLs, which means that resource DLLs can use the checkpointing control codes freely
-without risking deadlocks." The cluster service waits for a resource DLL whose entry point it has
-called, and for one to which it has passed a code on; a resource DLL that has issued a code waits
-for the cluster service. A cycle of waits needs a code that was passed on.
+"The Cluster service does not pass any of the control codes involved with checkpointing to resource
+DLLs, which means that resource DLLs can use the checkpointing control codes freely without risking
+deadlocks." The Cluster service waits for a resource DLL after calling one of its entry points or
+forwarding a control code to it. A resource DLL that has issued a control code waits for the Cluster
+service. A cycle in the wait-for graph therefore requires a forwarded code.
 """
 
 from collections.abc import Mapping
@@ -21,7 +21,7 @@ from clusckpt_spec.system.terms import Term
 
 @dataclass(frozen=True)
 class CallState(Symbols):
-    """Who is calling whom."""
+    """The calls in progress between the Cluster service and resource DLLs."""
 
     runs: Symbol = symbol(
         Role.PROPER, "resource -> bool", "runs(r): the DLL of r is inside one of its entry points"
@@ -29,21 +29,21 @@ class CallState(Symbols):
     request: Symbol = symbol(
         Role.PROPER,
         "resource resource -> bool",
-        "request(r, x): the DLL of r has issued a control code for x and waits for the answer",
+        "request(r, x): the DLL of r has issued a control code for x and waits for the result",
     )
     checkpoint_code: Symbol = symbol(
-        Role.PROPER, "resource -> bool", "checkpoint_code(r): the code of r is a checkpoint code"
+        Role.PROPER, "resource -> bool", "checkpoint_code(r): r last issued a checkpoint code"
     )
     passed: Symbol = symbol(
         Role.PROPER,
         "resource resource -> bool",
-        "passed(r, x): the code of r was passed on to the DLL of x, and is waited for there",
+        "passed(r, x): the code issued by r was forwarded to the DLL of x and has not returned",
     )
 
 
 @action(RuleID.NOT_PASSED_TO_DLL, resource="resource")
 def call_entry_point(s: CallState, resource: Term) -> Step:
-    """The cluster service calls an entry point of a resource DLL, such as Online, and waits."""
+    """The Cluster service calls an entry point of a resource DLL, such as Online, and waits."""
     after = s.updated(runs=lambda r: Or(s.runs(r), r == resource))
     return Step(guard=Not(s.runs(resource)), after=after)
 
@@ -62,7 +62,7 @@ def issue_other_code(s: CallState, resource: Term, target: Term) -> Step:
 
 @action(RuleID.NOT_PASSED_TO_DLL, resource="resource", target="resource")
 def pass_on(s: CallState, resource: Term, target: Term) -> Step:
-    """The cluster service passes a code on to the DLL of its target; never a checkpoint code."""
+    """The Cluster service forwards a non-checkpoint control code to the target's DLL."""
     after = s.updated(passed=lambda r, x: Or(s.passed(r, x), And(r == resource, x == target)))
     return Step(
         guard=And(s.request(resource, target), Not(s.checkpoint_code(resource))), after=after
@@ -71,7 +71,7 @@ def pass_on(s: CallState, resource: Term, target: Term) -> Step:
 
 @action(RuleID.NOT_PASSED_TO_DLL, resource="resource", target="resource")
 def answer(s: CallState, resource: Term, target: Term) -> Step:
-    """A code is answered; if it was passed on, only a DLL that is not inside a call can do so."""
+    """A control code returns. A forwarded code needs the target DLL to be outside any call."""
 
     def others(r: Term, x: Term) -> Term:
         return Not(And(r == resource, x == target))
@@ -85,14 +85,14 @@ def answer(s: CallState, resource: Term, target: Term) -> Step:
 
 @action(RuleID.NOT_PASSED_TO_DLL, resource="resource")
 def return_from_entry_point(s: CallState, resource: Term) -> Step:
-    """An entry point returns, once every code that it issued has been answered."""
+    """An entry point returns, after every control code that it issued has returned."""
     (x,) = bound(s, "resource", "x")
     after = s.updated(runs=lambda r: And(s.runs(r), r != resource))
     return Step(guard=And(s.runs(resource), ForAll([x], Not(s.request(resource, x)))), after=after)
 
 
 def answerable(s: CallState, resource: Term, target: Term) -> Term:
-    """Nothing keeps the code of `resource` for `target` from being answered now."""
+    """The control code that `resource` issued for `target` can return now."""
     free = Implies(s.passed(resource, target), Not(s.runs(target)))
     return And(s.request(resource, target), free)
 
@@ -112,13 +112,13 @@ def _issued(s: CallState, resource: Term, target: Term, *, about_checkpoints: bo
 
 @invariant(RuleID.NOT_PASSED_TO_DLL, r="resource", x="resource")
 def checkpoint_code_waits_for_no_dll(s: CallState, r: Term, x: Term) -> Claim:
-    """A resource DLL that has issued a checkpoint code waits for no DLL, hence is in no cycle."""
+    """A DLL that issued a checkpoint code waits for no other DLL, so it is in no wait cycle."""
     return Claim({"checkpoint code": s.checkpoint_code(r)}, Not(s.passed(r, x)))
 
 
 @invariant(RuleID.NOT_PASSED_TO_DLL, r="resource", x="resource")
 def checkpoint_code_is_answerable(s: CallState, r: Term, x: Term) -> Claim:
-    """A checkpoint code can be answered at once, whatever every resource DLL is doing."""
+    """A checkpoint code can always return immediately, whatever any resource DLL is doing."""
     return Claim(
         {"issued": s.request(r, x), "checkpoint code": s.checkpoint_code(r)},
         answerable(s, r, x),
@@ -127,18 +127,18 @@ def checkpoint_code_is_answerable(s: CallState, r: Term, x: Term) -> Claim:
 
 @invariant(RuleID.NOT_PASSED_TO_DLL, r="resource", x="resource", y="resource")
 def one_code_at_a_time(s: CallState, r: Term, x: Term, y: Term) -> Claim:
-    """A resource DLL waits for one code at a time."""
+    """A resource DLL waits for at most one control code at a time."""
     return Claim({"issued": s.request(r, x), "issued too": s.request(r, y)}, x == y)
 
 
 @invariant(RuleID.NOT_PASSED_TO_DLL, r="resource", x="resource")
 def passed_means_issued(s: CallState, r: Term, x: Term) -> Claim:
-    """Only a code that was issued, and that is not a checkpoint code, has been passed on."""
+    """Every forwarded control code was issued and is not a checkpoint code."""
     return Claim({"passed": s.passed(r, x)}, And(s.request(r, x), Not(s.checkpoint_code(r))))
 
 
 def initial(s: CallState) -> Mapping[str, Term]:
-    """Nobody is calling anybody."""
+    """Initially no call is in progress."""
     r, x = bound(s, "resource", "r x")
     silent = Not(Or(s.runs(r), s.request(r, x), s.passed(r, x), s.checkpoint_code(r)))
     return {"silent": ForAll([r, x], silent)}

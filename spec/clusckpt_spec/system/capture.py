@@ -1,9 +1,9 @@
-"""What a change of a registry tree does beside changing it: copies are stored, restores undone.
+"""Side effects of a registry change: captures, pending captures and repeated restores.
 
 CKPT-CAPTURE-ONLINE: "Whenever anything changes on the checkpointed registry tree and the resource
-is online, the Cluster service stores a copy of the tree on the quorum resource." How soon it does
-so is the ambiguity A1; what a change between online and offline is worth, A3; and whether another
-resource's restore is a change, A24.
+is online, the Cluster service stores a copy of the tree on the quorum resource." Three ambiguities
+apply: how soon the copy is stored (A1), how a change is treated while the resource is online
+pending or offline pending (A3), and whether another resource's restore is a change (A24).
 """
 
 from collections.abc import Callable
@@ -16,11 +16,11 @@ from clusckpt_spec.system.state import State, exists, online, pending, running, 
 from clusckpt_spec.system.terms import Term
 
 Changed = Callable[[Term, Term], Term]
-"""Which trees changed: whether that under root `p`, as resource `r` sees it, did."""
+"""A predicate over a resource `r` and a root `p`: whether that tree changed."""
 
 
 def immediate(reading: Reading) -> bool:
-    """Whether a change while online is captured by the change itself (A1)."""
+    """Whether a change while online is captured in the same step (A1)."""
     return reading[AmbiguityID.A1] == "immediate"
 
 
@@ -30,56 +30,57 @@ def delayed(reading: Reading) -> bool:
 
 
 def without_snapshots(s: State, discarded: Changed) -> State:
-    """The state `s` without the snapshots of the `discarded` roots."""
+    """Return `s` without the snapshots of the `discarded` roots."""
     if immediate(s.reading):
         return s
     return s.updated(snapshot=lambda r, p, k: If(discarded(r, p), s.absent(), s.snapshot(r, p, k)))
 
 
 def either_way(reading: Reading) -> bool:
-    """Whether a change between online and offline may be captured or not (A3)."""
+    """Whether capture is optional for a change made in a pending state (A3)."""
     return reading[AmbiguityID.A3] == "either"
 
 
 def severs(reading: Reading) -> bool:
-    """Whether a root that is made anew while its resource is online may go unnoticed (A45)."""
+    """Whether a root recreated while its resource is online may be unmonitored (A45)."""
     return reading[AmbiguityID.A45] != "followed"
 
 
 def may_wait(reading: Reading) -> bool:
-    """Whether there are changes that are captured later, if at all."""
+    """Whether a change can be pending: captured in a later step, or never."""
     open_questions = (AmbiguityID.A3, AmbiguityID.A24, AmbiguityID.A45)
     return not immediate(reading) or "either" in {reading[one] for one in open_questions}
 
 
 def faithful(reading: Reading) -> bool:
-    """Whether a copy and its tree differ only by what waits to be captured.
+    """Whether a copy and its tree differ only by pending changes.
 
-    A failed restore that is survived (A25) leaves a tree that is not the copy, and so do a restore
-    for another resource that does not count as a change (A24) and a root that is made anew (A45).
+    Three things break this: a non-fatal restore failure (A25), a restore for another resource that
+    does not count as a change (A24), and an unmonitored recreated root (A45).
     """
     seen = reading[AmbiguityID.A24] != "not-recaptured" and not severs(reading)
     return seen and reading[AmbiguityID.A25] == "fatal"
 
 
 def exact(reading: Reading) -> bool:
-    """Whether, wherever a resource is online, its copies are its trees: nothing waits or fails."""
+    """Whether the reading is `faithful` and never leaves a change pending."""
     return faithful(reading) and not may_wait(reading)
 
 
 def watched(s: State, after: State, n: Term, changed: Changed, r: Term, p: Term) -> Term:
-    """Root `p` of `r`, which is online on node `n`, is among the trees that changed there.
+    """Resource `r` is online on node `n`, and the tree under its root `p` changed there.
 
-    A tree whose root is gone cannot be copied: the last good copy stays (CKPT-ROOT-DELETED).
+    A tree whose root is deleted cannot be copied, so the last good copy is kept
+    (CKPT-ROOT-DELETED).
     """
     listed = And(online(s, r), s.owner(r) == n, s.checkpoint(r, p))
     return And(listed, changed(r, p), exists(after, n, p))
 
 
 def captured(s: State, after: State, n: Term, changed: Changed) -> State:
-    """The state `after`, with every copy taken, or dirty, that the change on node `n` calls for.
+    """Return `after` with the trees that changed on node `n` captured or marked dirty.
 
-    A copy that had been lost is there again, and counts as what the node has.
+    A capture recreates a lost copy, and the root then counts as restored.
     """
     if not immediate(s.reading):
         return _dirty(s, after, n, lambda r, p: And(changed(r, p), online(s, r)))
@@ -101,7 +102,7 @@ def captured(s: State, after: State, n: Term, changed: Changed) -> State:
 
 
 def capturable(s: State, r: Term, p: Term) -> Term:
-    """Root `p` of `r` changed and may be captured; one that was made anew always may, or never."""
+    """Root `p` of `r` is eligible for capture. A45 decides this for a recreated root."""
     choice = s.reading[AmbiguityID.A45]
     if choice == "either":
         return Or(s.dirty(r, p), s.severed(r, p))
@@ -109,15 +110,15 @@ def capturable(s: State, r: Term, p: Term) -> Term:
 
 
 def followed(s: State, r: Term, p: Term) -> tuple[Term, ...]:
-    """The condition, where a root that is made anew is another key, that this one was not (A45)."""
+    """The condition that the root was not deleted, for readings where that matters (A45)."""
     return (Not(s.severed(r, p)),) if severs(s.reading) else ()
 
 
 def copied(s: State, taken: Changed) -> State:
-    """The state `s`, except that every copy `taken` is the tree as its owner has it.
+    """Return `s` with each copy in `taken` replaced by the tree on its owner.
 
-    Nothing of it waits any more; online, the node has what is stored. An older snapshot is
-    discarded, so it cannot overwrite this copy later.
+    Those roots become clean and, if the resource is online, count as restored. An older snapshot is
+    discarded, so it cannot overwrite the new copy later.
     """
     return without_snapshots(s, taken).updated(
         copy=lambda r, p, k: If(
@@ -134,10 +135,10 @@ def copied(s: State, taken: Changed) -> State:
 
 
 def changed_between(s: State, after: State, n: Term, changed: Changed) -> State:
-    """The state `after`, as the change on node `n` concerns what is not online and not at rest.
+    """Return `after` with the effect of a change on node `n` on resources in a pending state.
 
-    Reading A3: it counts as an offline change, so a restored tree waits to be restored again; or
-    it may be captured or not, and a restored tree may be restored again or not.
+    Under one choice of A3 it is an offline change, so a restored tree must be restored again. Under
+    the other, both the capture and a second restore are optional.
     """
     if either_way(s.reading):
         return _dirty(s, after, n, lambda r, p: And(changed(r, p), between(s, r, p)))
@@ -149,12 +150,12 @@ def changed_between(s: State, after: State, n: Term, changed: Changed) -> State:
 
 
 def between(s: State, r: Term, p: Term) -> Term:
-    """Root `p` of `r` is past its restore and not yet online, or on the way to offline."""
+    """Resource `r` is offline pending, or is online pending with root `p` already restored."""
     return Or(stopping(s, r), And(pending(s, r), s.restored(r, p)))
 
 
 def restored_over(s: State, after: State, n: Term, changed: Changed) -> State:
-    """The state `after` a restore on node `n`, as it concerns resources that are online (A24)."""
+    """Return `after` with the effect of a restore on node `n` on online resources (A24)."""
     choice = s.reading[AmbiguityID.A24]
     if choice == "recaptured":
         return captured(s, after, n, changed)
@@ -164,7 +165,7 @@ def restored_over(s: State, after: State, n: Term, changed: Changed) -> State:
 
 
 def diverging(s: State, after: State, n: Term, changed: Changed) -> State:
-    """The state `after`, in which the trees that changed on node `n` differ from their copies."""
+    """Return `after` with the trees that changed on node `n` marked as diverged."""
 
     def unnoticed(r: Term, p: Term) -> Term:
         return And(running(s, r), s.owner(r) == n, changed(r, p))

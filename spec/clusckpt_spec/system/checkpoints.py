@@ -1,4 +1,4 @@
-"""The specification of checkpoints: all nodes, resources, registries, copies and backups."""
+"""The `checkpoints` system: nodes, resources, registries, stored copies and backups."""
 
 from collections.abc import Mapping
 
@@ -15,7 +15,7 @@ from clusckpt_spec.system.theorems import THEOREMS
 
 
 def axioms(s: State) -> Mapping[str, Term]:
-    """Keys form a forest; `covers` and `alone` mean what they say of the design."""
+    """Keys form a forest, and `covers` and `alone` are consistent with the design."""
     return {
         **forest(s),
         "covers": covered(s),
@@ -24,7 +24,7 @@ def axioms(s: State) -> Mapping[str, Term]:
 
 
 def forest(s: State) -> Mapping[str, Term]:
-    """Keys form a forest: a partial order in which the keys above a key form a chain."""
+    """Keys form a forest: a partial order in which the ancestors of a key form a chain."""
     i, j, k = every = bound(s, "key", "i j k")
     both_ways = And(s.under(j, k), s.under(k, j))
     return {
@@ -41,7 +41,7 @@ def forest(s: State) -> Mapping[str, Term]:
 
 
 def no_conflict(s: State) -> Term:
-    """No conflict involves a resource that is alone."""
+    """A resource marked `alone` is not involved in any conflict."""
     r, q = bound(s, "resource", "r q")
     (k,) = bound(s, "key", "k")
     (n,) = bound(s, "node", "n")
@@ -49,19 +49,19 @@ def no_conflict(s: State) -> Term:
 
 
 def conflict(s: State, r: Term, q: Term, k: Term, n: Term) -> Term:
-    """Two resources may get roots over one key, and one node may host both."""
+    """Two different resources cover the same key and have a possible owner in common."""
     return And(r != q, s.covers(r, k), s.covers(q, k), s.possible(r, n), s.possible(q, n))
 
 
 def covered(s: State) -> Term:
-    """A resource covers every key under a root that it may get."""
+    """A resource covers every key under a root that the design allows for it."""
     (r,) = bound(s, "resource", "r")
     p, k = bound(s, "key", "p k")
     return ForAll([r, p, k], Implies(And(s.claims(r, p), s.under(p, k)), s.covers(r, k)))
 
 
 def initial(s: State) -> Mapping[str, Term]:
-    """A cluster at the start: all nodes up, all resources offline, no checkpoint, no backup."""
+    """Initially all nodes are up, all resources are offline, and no checkpoint or backup exists."""
     r, x = bound(s, "resource", "r x")
     (n,) = bound(s, "node", "n")
     j, k, p = bound(s, "key", "j k p")

@@ -1,12 +1,12 @@
-"""Clauses: actions, which say what can happen, and claims, which say what is always so.
+"""Clauses: actions (the transitions) and claims (invariants and theorems).
 
-An action is a function of a state and some elements (its parameters). It answers a `Step`: when
-it may happen, and the state after it, in which whatever the action does not mention is as before.
-The relation between two states that the proofs use is read off that, so no frame condition can be
-forgotten, and so is the program that runs the action on a finite instance.
+An action is a function of a state and its parameters. It returns a `Step`: a guard and the
+post-state, in which every symbol that the action does not update is unchanged. Both the transition
+relation used in proofs and the executable program for a finite scope are derived from the `Step`,
+so a frame condition cannot be omitted.
 
-A claim keeps its premises apart from its conclusion, so that each premise can be shown to be
-possible (a witness) and to be needed (drop it, and there is a counterexample).
+A claim keeps its premises separate from its conclusion. Each premise can then be shown to be
+satisfiable (by a witness) and necessary (dropping it yields a counterexample).
 """
 
 from collections.abc import Callable, Mapping
@@ -23,7 +23,7 @@ from clusckpt_spec.system.terms import Term, memoized
 
 @dataclass(frozen=True)
 class Step:
-    """When an action may happen, and the state after it."""
+    """The guard of an action and its effect, given as the post-state."""
 
     guard: Term
     after: Symbols
@@ -31,7 +31,7 @@ class Step:
 
 @dataclass(frozen=True)
 class Action:
-    """A named action: its parameters with their sorts, the rules it says, and its clause."""
+    """A named action: its parameters and their sorts, the rules it formalizes, and its clause."""
 
     name: str
     parameters: tuple[tuple[str, str], ...]
@@ -46,17 +46,17 @@ class Action:
         return cleandoc(self.clause.__doc__ or "")
 
     def arguments(self, sorts: Sorts) -> tuple[Term, ...]:
-        """Constants that stand for arbitrary parameters."""
+        """Return uninterpreted constants for the parameters."""
         return tuple(z3.Const(name, sorts.named(sort)) for name, sort in self.parameters)
 
     def relation(self, before: Symbols, after: Symbols) -> Term:
-        """The constraint that `after` is `before` with this action done, for its arguments."""
+        """Return the transition relation between `before` and `after`, for `arguments`."""
         step = self.clause(before, *self.arguments(before.sorts))
         return z3.And(step.guard, *equalities(step.after, after))
 
 
 def equalities(left: Symbols, right: Symbols) -> list[Term]:
-    """That two states agree in every symbol that may change, one term a symbol."""
+    """Return one equation per mutable symbol, stating that two states agree on it."""
     terms = []
     for entry in changing(type(left)):
         bound = variables(left.sorts, entry)
@@ -71,14 +71,14 @@ def _equation(left: Term, right: Term, *bound: Term) -> Term:
 
 
 def always(_: Reading) -> bool:
-    """Under every reading."""
+    """Return true for every reading."""
     return True
 
 
 def action(
     *rules: RuleID, when: Callable[[Reading], bool] = always, **parameters: str
 ) -> Callable[[Callable[..., Step]], Action]:
-    """Make an action of a clause; `parameters` gives the sort of each of its parameters."""
+    """Decorate a clause as an action. `parameters` gives the sort of each parameter."""
 
     def make(clause: Callable[..., Step]) -> Action:
         return Action(clause.__name__, tuple(parameters.items()), rules, clause, when)
@@ -88,27 +88,27 @@ def action(
 
 @dataclass(frozen=True)
 class Claim:
-    """Named premises and a conclusion, about some elements."""
+    """Named premises and a conclusion, with free variables."""
 
     premises: Mapping[str, Term]
     conclusion: Term
 
     def formula(self, *, without: str | None = None) -> Term:
-        """Premises imply the conclusion; `without` drops the premise of that name."""
+        """Return the implication from premises to conclusion, omitting the premise `without`."""
         kept = [term for name, term in self.premises.items() if name != without]
         return z3.Implies(z3.And(*kept), self.conclusion) if kept else self.conclusion
 
 
 @dataclass(frozen=True)
 class Invariant:
-    """A claim about every reachable state, for all elements of the given sorts."""
+    """A claim that holds in every reachable state, for all values of its variables."""
 
     name: str
     rules: tuple[RuleID, ...]
     variables: tuple[tuple[str, str], ...]
     clause: Callable[..., Claim]
     when: Callable[[Reading], bool] = always
-    """Whether a reading promises it."""
+    """Whether the invariant is claimed under a reading."""
 
     @property
     def purpose(self) -> str:
@@ -116,21 +116,21 @@ class Invariant:
         return cleandoc(self.clause.__doc__ or "")
 
     def bound(self, s: Symbols) -> tuple[Term, ...]:
-        """The variables that the claim is about."""
+        """Return the variables of the claim."""
         return tuple(bound(s, sort, name)[0] for name, sort in self.variables)
 
     def claim(self, s: Symbols) -> Claim:
-        """The claim, about the variables of `bound`."""
+        """Return the claim, with the variables of `bound` free."""
         return self.clause(s, *self.bound(s))
 
     def formula(self, s: Symbols, *, without: str | None = None) -> Term:
-        """The closed formula, for all elements."""
+        """Return the universally closed formula."""
         return z3.ForAll(list(self.bound(s)), self.claim(s).formula(without=without))
 
 
 @dataclass(frozen=True)
 class ActionTheorem:
-    """A claim about one action: what holds between the states before and after it."""
+    """A claim that relates the pre-state and post-state of one action."""
 
     name: str
     rules: tuple[RuleID, ...]
@@ -138,7 +138,7 @@ class ActionTheorem:
     variables: tuple[tuple[str, str], ...]
     clause: Callable[..., Claim]
     when: Callable[[Reading], bool] = always
-    """Whether a reading promises it."""
+    """Whether the theorem is claimed under a reading."""
 
     @property
     def purpose(self) -> str:
@@ -146,7 +146,7 @@ class ActionTheorem:
         return cleandoc(self.clause.__doc__ or "")
 
     def claim(self, before: Symbols, after: Symbols) -> Claim:
-        """The claim about arbitrary elements and the arguments of the action."""
+        """Return the claim, with its variables and the action's arguments free."""
         arguments = self.action.arguments(before.sorts)
         elements = tuple(bound(before, sort, name)[0] for name, sort in self.variables)
         return self.clause(before, after, *arguments, *elements)
@@ -154,7 +154,7 @@ class ActionTheorem:
 
 @dataclass(frozen=True)
 class StepTheorem:
-    """A claim about every action but for the ones it names: what no step ever does."""
+    """A claim that relates the pre-state and post-state of all actions but `except_for`."""
 
     name: str
     rules: tuple[RuleID, ...]
@@ -162,7 +162,7 @@ class StepTheorem:
     clause: Callable[..., Claim]
     except_for: tuple[Action, ...] = ()
     when: Callable[[Reading], bool] = always
-    """Whether a reading promises it."""
+    """Whether the theorem is claimed under a reading."""
 
     @property
     def purpose(self) -> str:
@@ -170,7 +170,7 @@ class StepTheorem:
         return cleandoc(self.clause.__doc__ or "")
 
     def claim(self, before: Symbols, after: Symbols) -> Claim:
-        """The claim about arbitrary elements, between the states before and after any action."""
+        """Return the claim over a pre-state and a post-state, with its variables free."""
         elements = tuple(bound(before, sort, name)[0] for name, sort in self.variables)
         return self.clause(before, after, *elements)
 
@@ -178,7 +178,7 @@ class StepTheorem:
 def invariant(
     *rules: RuleID, when: Callable[[Reading], bool] = always, **variables: str
 ) -> Callable[[Callable[..., Claim]], Invariant]:
-    """Make an invariant of a clause; `variables` gives the sort of each element it is about."""
+    """Decorate a clause as an invariant. `variables` gives the sort of each variable."""
 
     def make(clause: Callable[..., Claim]) -> Invariant:
         return Invariant(clause.__name__, rules, tuple(variables.items()), clause, when)
@@ -192,9 +192,9 @@ def theorem(
     when: Callable[[Reading], bool] = always,
     **variables: str,
 ) -> Callable[[Callable[..., Claim]], ActionTheorem]:
-    """Make a theorem about one action of a clause over the states before and after it.
+    """Decorate a two-state clause as a theorem about one action.
 
-    It exists under a reading only if the action does.
+    The theorem exists only under readings that have the action.
     """
 
     def make(clause: Callable[..., Claim]) -> ActionTheorem:
@@ -216,7 +216,7 @@ def step_theorem(
     when: Callable[[Reading], bool] = always,
     **variables: str,
 ) -> Callable[[Callable[..., Claim]], StepTheorem]:
-    """Make a theorem about every action of a clause over the states before and after it."""
+    """Decorate a two-state clause as a theorem about every action."""
 
     def make(clause: Callable[..., Claim]) -> StepTheorem:
         named = tuple(variables.items())

@@ -1,9 +1,9 @@
-"""Collisions: the schedule by which any conflict costs a resource its data.
+"""Completeness of the collision theorem: every conflict has a schedule that loses data.
 
-The other half of the collision theorem. `invariants.instances` shows that without a conflict
-nobody else's data reach a resource; this is how, with any conflict whatever, they do. The
-schedule is parametric: two arbitrary resources, a key under a root of each, a node that may host
-both. It starts where no resource has a checkpoint yet.
+`invariants.instances` proves soundness: without a conflict, a resource never receives another
+resource's data. This module defines the schedule for the converse. It is parametric in two
+resources, a key under a root of each, and a node that can host both. It starts from an initial
+state, which has no checkpoints.
 """
 
 from collections.abc import Mapping
@@ -27,7 +27,7 @@ from clusckpt_spec.system.symbols import Sorts
 from clusckpt_spec.system.terms import Term
 
 COLLISION_RULE = RuleID.INSTANCES
-"""The rule that the theorem is about."""
+"""The rule that the collision theorem formalizes."""
 
 _SORTS = {
     "loser": "resource",
@@ -43,7 +43,7 @@ _SORTS = {
 
 @dataclass(frozen=True)
 class Planned:
-    """One step of a schedule: an action, and the names of the elements that it is done with."""
+    """One step of a schedule: an action and the names of its arguments."""
 
     action: Action
     arguments: tuple[str, ...]
@@ -51,11 +51,11 @@ class Planned:
 
 @dataclass(frozen=True)
 class Collision:
-    """The schedule under one reading, by who has to move to the shared node first.
+    """The collision schedule for one reading and one choice of resources to move first.
 
-    `loser` loses its data to `winner`: `own_root` and `other_root` are their roots, `contested` a
-    key under both, `shared` a node that may host both, `source` the owner of `winner` where a
-    product replicates to other nodes only, and `ours` the data that `loser` has.
+    `loser` loses its data to `winner`. `own_root` and `other_root` are their roots, `contested` is
+    a key under both, and `shared` is a node that can host both. `source` is the owner of `winner`
+    under readings that only replicate to other nodes. `ours` is the original data of `loser`.
     """
 
     reading: Reading
@@ -64,12 +64,12 @@ class Collision:
 
     @cached_property
     def elements(self) -> Mapping[str, Term]:
-        """The elements by their names: constants about which nothing is known."""
+        """The parameters of the schedule by name, as uninterpreted constants."""
         return {name: z3.Const(name, self.sorts.named(sort)) for name, sort in _SORTS.items()}
 
     @property
     def host(self) -> str:
-        """Where `winner` is hosted: on the shared node, or where it is replicated from."""
+        """The owner of `winner`: the shared node, or the source of replication."""
         return "shared" if restores(self.reading) else "source"
 
     @property
@@ -97,7 +97,7 @@ class Collision:
         )
 
     def premises(self, s: State) -> Mapping[str, Term]:
-        """What is assumed of the first state, beside that it is initial."""
+        """The assumptions about the first state, in addition to the initial condition."""
         e = SimpleNamespace(**self.elements)
         host = self.elements[self.host]
         found = {
@@ -118,7 +118,7 @@ class Collision:
         return found
 
     def goal(self, start: State, end: State) -> Mapping[str, Term]:
-        """`loser` is online with what had been there for `winner`, and not with what it left."""
+        """`loser` is online with the data of `winner` instead of its own."""
         e = SimpleNamespace(**self.elements)
         theirs = start.registry(self.elements[self.host], e.contested)
         return {
@@ -137,4 +137,4 @@ class Collision:
 
 
 MOVERS: tuple[tuple[str, ...], ...] = ((), ("loser",), ("winner",), ("loser", "winner"))
-"""Who is elsewhere at the start, and is moved: nobody, either, or both."""
+"""The resources that must be moved first: neither, either one, or both."""

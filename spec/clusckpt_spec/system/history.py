@@ -1,11 +1,11 @@
-"""History: what the theorems speak of and no action depends on.
+"""Updates of the history variables, which properties refer to and no guard depends on.
 
-`inconsistent`, `seen`, `unchanged` and `diverged` follow every action in the same way; some
-actions say more about them.
+Every action updates `inconsistent`, `seen`, `unchanged` and `diverged` in the same way. Some
+actions add updates of their own.
 
-`mine` follows writes, adds and the restore of a database, and deliberately does
-not follow another resource's restore: that difference is what the collision theorem is about.
-`origin` and `copy_origin` say the same of where data come from, whatever waits or fails.
+`mine` tracks writes, checkpoint additions and database restores. It deliberately ignores a restore
+for another resource: the collision theorem is about that difference. `origin` and `copy_origin`
+track where data came from, even when captures are delayed or restores fail.
 """
 
 from collections.abc import Callable
@@ -22,9 +22,9 @@ Keys = Callable[[Term], Term]
 
 
 def left_there(s: State, after: State, n: Term, changed: Changed, touched: Keys) -> State:
-    """`mine` after somebody wrote the keys `touched` on node `n`.
+    """Return `after` with `mine` updated for a write to the keys `touched` on node `n`.
 
-    If the root had been gone, the whole tree is what the write left there.
+    If the root did not exist before the write, the update covers the entire tree.
     """
 
     def rewritten(r: Term, p: Term, k: Term) -> Term:
@@ -37,7 +37,7 @@ def left_there(s: State, after: State, n: Term, changed: Changed, touched: Keys)
 
 
 def recorded(s: State, after: State) -> State:
-    """The state `after`, with the histories that follow every action."""
+    """Return `after` with the history updates that all actions share."""
 
     def last_seen(r: Term, p: Term, k: Term) -> Term:
         n = after.owner(r)
@@ -57,7 +57,7 @@ def recorded(s: State, after: State) -> State:
 
 
 def disagreement(s: State, r: Term) -> Term:
-    """Two copies of `r` hold different things for a key that both cover (A22)."""
+    """Two stored copies of `r` have different data for a key that both cover (A22)."""
     p, q, k = bound(s, "key", "p q k")
     both = And(s.stored(r, p), s.stored(r, q), s.under(p, k), s.under(q, k))
     return Exists([p, q, k], And(both, s.copy(r, p, k) != s.copy(r, q, k)))

@@ -1,8 +1,8 @@
-"""Independence: what a stored copy depends on.
+"""Noninterference: a stored copy depends only on the registry of the resource's owner.
 
-"The stored copy never depends on a node that does not own the resource" speaks of two runs at
-once. So a state gets a twin, which is the same but for the registries, and those are the same on
-the owner; whatever happens in both, the copies of the resource stay the same.
+This property relates two runs, so it is proved by self-composition. A state is paired with a twin
+that differs only in the registries of other nodes. Any action that is enabled in both leaves the
+resource with the same stored copies in both.
 """
 
 import z3
@@ -18,11 +18,11 @@ INDEPENDENCE = "copy_depends_on_its_owner_only"
 """The name of the theorem."""
 
 RULES = (RuleID.CAPTURE_ONLINE, RuleID.KB_CAPTURE_AT_ADD, RuleID.KB_SAVE_AT_OFFLINE)
-"""The rules that take copies."""
+"""The rules that store copies."""
 
 
 def twin(s: State) -> State:
-    """The same state with other registries, and other blocked keys in them."""
+    """Return the same state with fresh symbols for the registries and blocked keys."""
     node, key = s.sorts.node, s.sorts.key
     return s.updated(
         registry=z3.Function("registry_twin", node, key, s.sorts.data),
@@ -39,10 +39,10 @@ def alike(s: State, other: State, r: Term) -> Term:
 
 
 def independent(s: State, other: State, action: Action) -> Term:
-    """An action that happens in a state and in its twin leaves the same copies in both.
+    """An action enabled in a state and in its twin produces the same copies in both.
 
-    So it does with what is stored, restored, saved and dirty, and with the registry of the node
-    that was the owner: what comes next finds the two alike again.
+    The two post-states also agree on `stored`, `restored`, `saved` and `dirty`, and on the registry
+    of the node that was the owner, so the argument can be repeated for the next step.
     """
     r, p, k = _elements(s)
     arguments = action.arguments(s.sorts)

@@ -1,11 +1,11 @@
-"""Running the clauses: the z3 terms of an action, compiled to a Python function.
+"""Compile the Z3 terms of an action to a Python function, for execution in a finite scope.
 
-The term that is proved is the term that is run. A concrete state is a tuple with one table per
-symbol that changes; a table is nested tuples indexed by element numbers (a bare element for a
-symbol without arguments). History symbols can be left out, because nothing depends on them.
+The executed term is the same term that is proved. A concrete state is a tuple with one table per
+mutable symbol. A table is nested tuples indexed by element number, or a single element for a symbol
+without arguments. History symbols can be omitted, because no other symbol depends on them.
 
-Elements become their numbers, a symbol becomes a table that is indexed, and a quantifier becomes
-`all` or `any` over the numbers of its sort.
+An element compiles to its number, a symbol application to a table lookup, and a quantifier to `all`
+or `any` over the elements of its sort.
 """
 
 import re
@@ -40,7 +40,7 @@ _INFIX = {
     z3.Z3_OP_IFF: " == ",
     z3.Z3_OP_DISTINCT: " != ",
 }
-# A conjunction or disjunction of nothing has no operands to join.
+# An empty conjunction or disjunction has no operands to join.
 _PATTERNS = {
     z3.Z3_OP_TRUE: "True",
     z3.Z3_OP_FALSE: "False",
@@ -64,7 +64,7 @@ def source(term: Term) -> str:
 
 @memoized
 def _source(term: Term, enclosing: tuple[str, ...]) -> str:
-    """The same inside quantifiers, whose variables `enclosing` names."""
+    """Python source text for a term inside quantifiers that bind the variables `enclosing`."""
     if z3.is_quantifier(term):
         return _quantified(term, enclosing)
     if z3.is_var(term):
@@ -98,7 +98,7 @@ def _quantified(term: Term, enclosing: tuple[str, ...]) -> str:
 
 
 LONGEST_UNROLLED: Final = 1_000
-"""A loop is written out up to so many characters: that runs faster, and compiles slower."""
+"""The maximum characters in an unrolled loop, which runs faster but compiles more slowly."""
 
 _UNROLLED = {"all": (" and ", ""), "any": (" or ", ""), "tuple": (", ", ",")}
 
@@ -122,15 +122,15 @@ Concrete = tuple[Table, ...]
 _NEXT = "_next"
 
 Instance = tuple[str, tuple[int, ...]]
-"""An action by name with the element numbers of its parameters."""
+"""A ground action: its name and the element numbers of its arguments."""
 
 
 @dataclass(frozen=True)
 class Program:
-    """The actions, compiled for one scope and one meaning of the rigid symbols.
+    """The actions, compiled for one scope and one interpretation of the rigid symbols.
 
-    `rigid` gives the table of each rigid symbol by name; with `history`, states also have the
-    tables of the history symbols.
+    `rigid` maps each rigid symbol's name to its table. If `history` is true, states also include
+    the tables of the history symbols.
     """
 
     specification: Specification
@@ -141,7 +141,7 @@ class Program:
 
     @cached_property
     def compilation(self) -> "Compilation":
-        """The compiled clauses, which programs that differ in rigid symbols only share."""
+        """The compiled clauses, shared by programs that differ only in their rigid symbols."""
         return compilation(self.specification, self.reading, self.scope, self.history)
 
     @property
@@ -151,7 +151,7 @@ class Program:
 
     @property
     def state(self) -> Symbols:
-        """The z3 symbols that stand for the tables of a concrete state."""
+        """The Z3 symbols that correspond to the tables of a concrete state."""
         return self.compilation.state
 
     @cached_property
@@ -164,44 +164,44 @@ class Program:
         )
 
     def size(self, sort: str) -> int:
-        """How many elements the sort of that name has."""
+        """Return the number of elements in the named sort."""
         return int(self.compilation.sorts.named(sort).num_constructors())
 
     def concrete(self, **tables: Table) -> Concrete:
-        """A state from its tables; every symbol must be given."""
+        """Build a state from its tables. Every symbol must be given."""
         return tuple(tables[entry.name] for entry in self.symbols)
 
     def uniform(self, name: str, element: Table) -> Table:
-        """The table of a symbol that has the same element everywhere."""
+        """Return a constant table for the named symbol."""
         entry = next(entry for entry in self.symbols if entry.name == name)
         for sort in reversed(entry.domain):
             element = (element,) * self.size(sort)
         return element
 
     def step(self, concrete: Concrete, instance: Instance) -> Concrete | None:
-        """The state after an action, or None where its guard does not hold."""
+        """Return the post-state of an action, or None if its guard is false."""
         name, arguments = instance
         return self._function(name)(concrete, *arguments)
 
     def steps(self, concrete: Concrete) -> Iterator[tuple[Instance, Concrete]]:
-        """Every action that may happen, with the state after it."""
+        """Yield every enabled action with its post-state."""
         for instance, function in self._every_function:
             after = function(concrete, *instance[1])
             if after is not None:
                 yield instance, after
 
     def predicate(self, formula: Term, *names: str) -> Callable[..., bool]:
-        """Compile a formula about the symbols of `state` and the constants called `names`."""
+        """Compile a formula over the symbols of `state` and the constants in `names`."""
         return self._evaluated(self.compilation.code(names, source(formula)))
 
     @property
     def next_state(self) -> Symbols:
-        """The z3 symbols that stand for the tables of the state after a step."""
+        """The Z3 symbols that correspond to the tables of the post-state."""
         state = self.state
         return declare(type(state), state.sorts, self.reading, _NEXT)
 
     def step_predicate(self, formula: Term, *names: str) -> Callable[..., bool]:
-        """Compile a formula about `state`, `next_state` and the constants called `names`."""
+        """Compile a formula over `state`, `next_state` and the constants in `names`."""
         return self._evaluated(self.compilation.code(names, source(formula), ("", _NEXT)))
 
     @cached_property
@@ -214,16 +214,16 @@ class Program:
 
     def _evaluated(self, code: CodeType) -> Callable[..., Any]:
         names = dict(self.rigid)
-        exec(code, names)  # noqa: S102 - made from our own clauses, never from what was read
+        exec(code, names)  # noqa: S102 - compiled from clauses, never from input data
         function: Callable[..., Any] = names["clause"]
         return function
 
 
 class Compilation:
-    """The clauses of a specification as Python code, for any meaning of the rigid symbols."""
+    """A specification's clauses as Python code, for any interpretation of the rigid symbols."""
 
     def __init__(self, specification: Specification, state: Symbols, *, history: bool) -> None:
-        """Take the clauses over the symbols of `state`; each is compiled when first used."""
+        """Prepare the clauses over the symbols of `state`. Each is compiled on first use."""
         left_out = {Role.RIGID} if history else {Role.RIGID, Role.HISTORY}
         every = declarations(specification.state_type)
         self.symbols = tuple(entry for entry in every if entry.role not in left_out)
@@ -233,13 +233,13 @@ class Compilation:
         self._compiled: dict[str, CodeType] = {}
 
     def action(self, name: str) -> CodeType:
-        """The state after an action, or None where its guard does not hold."""
+        """Return code that computes an action's post-state, or None if its guard is false."""
         if name not in self._compiled:
             self._compiled[name] = self._translated(self._actions[name])
         return self._compiled[name]
 
     def code(self, names: tuple[str, ...], body: str, marks: tuple[str, ...] = ("",)) -> CodeType:
-        """A function of concrete states, one for each mark of symbols, and of `names`."""
+        """Compile a function of one concrete state per suffix in `marks`, and of `names`."""
         head = f"def clause({', '.join((*(f'state{mark}' for mark in marks), *names))}):"
         unpacked = [
             f"[{', '.join(entry.name + mark for entry in self.symbols)}] = state{mark}"
@@ -254,7 +254,7 @@ class Compilation:
         return self.code(names, f"({', '.join(tables)},) if {source(step.guard)} else None")
 
     def _table(self, after: Symbols, entry: Declaration) -> str:
-        """Source text for the table of one symbol in the state after an action."""
+        """Source text for the post-state table of one symbol."""
         symbol = getattr(after, entry.name)
         if symbol is getattr(self.state, entry.name):
             return entry.name
@@ -272,6 +272,6 @@ def compilation(
     scope: Scope,
     history: bool,  # noqa: FBT001 - part of the cache's key
 ) -> Compilation:
-    """The compiled clauses of a specification, made once."""
+    """Return the compiled clauses of a specification, cached."""
     state = declare(specification.state_type, enumerated(scope), reading)
     return Compilation(specification, state, history=history)

@@ -1,11 +1,10 @@
-"""Progress: what happens in the end, if what can always happen does happen some time.
+"""Liveness properties, proved under weak fairness.
 
-Safety says what never goes wrong; a cluster that never captures anything is safe. Where a capture
-may wait (A1), the documents promise that it comes. The rule for that is the classical one for weak
-fairness (Lamport, The Temporal Logic of Actions, rule WF1): as long as something waits, no step
-ends the waiting but by reaching the goal, and one action, which can happen all the while, reaches
-it. If that action is treated fairly, the goal is reached, however many nodes, resources and keys
-there are.
+A cluster that never captures anything satisfies the safety properties. If captures are delayed
+(A1), the sources promise that they eventually happen. The proofs use rule WF1 (Lamport, The
+Temporal Logic of Actions): while the waiting condition holds, every step preserves it or reaches
+the goal, and one helpful action is enabled and reaches the goal. Weak fairness of that action then
+implies that the goal is reached, for any number of nodes, resources and keys.
 """
 
 from collections.abc import Callable
@@ -32,7 +31,7 @@ from clusckpt_spec.system.terms import Term
 
 @dataclass(frozen=True)
 class Progress:
-    """What waits, what it leads to, and the action, with its elements, that fairness is for."""
+    """A leads-to property: `waiting` leads to `goal` under weak fairness of `helpful`."""
 
     name: str
     purpose: str
@@ -41,16 +40,16 @@ class Progress:
     waiting: Callable[..., Term]
     goal: Callable[..., Term]
     helpful: Action
-    """Its parameters are the first variables, in order."""
+    """The weakly fair action. Its parameters are the first variables, in order."""
     when: Callable[[Reading], bool]
 
     def elements(self, s: Symbols) -> tuple[Term, ...]:
-        """The elements that it is about."""
+        """Return the free variables of the property."""
         return tuple(bound(s, sort, name)[0] for name, sort in self.variables)
 
 
 def comes(reading: Reading) -> bool:
-    """Whether a capture that waits is promised to come (A1), and is not optional."""
+    """Whether a pending capture is guaranteed to happen eventually (A1)."""
     return may_wait(reading) and reading[AmbiguityID.A1] == "eventual"
 
 
@@ -69,10 +68,10 @@ def _captured(s: State, r: Term, p: Term) -> Term:
 captured_in_the_end = Progress(
     name="captured_in_the_end",
     purpose=cleandoc(
-        """A change while online is captured in the end: at some time the copy is the tree.
+        """A change while online is eventually captured: at some point the copy equals the tree.
 
-        Unless the resource stops, or the checkpoint or its root is gone, before that. This is for a
-        capture in one step; `read_in_the_end` and `stored_in_the_end` are for one in two steps.
+        This holds unless the resource stops, or the checkpoint or its root is removed, first. It
+        covers a one-step capture; `read_in_the_end` and `stored_in_the_end` cover a two-step one.
         """
     ),
     rules=(RuleID.CAPTURE_ONLINE, RuleID.KB_CAPTURE_ONLINE),
@@ -115,7 +114,7 @@ stored_in_the_end = replace(
     captured_in_the_end,
     name="stored_in_the_end",
     purpose=cleandoc(
-        """A snapshot is eventually stored, or replaced by a newer copy, and frees its root.
+        """A snapshot is eventually stored or superseded by a newer copy, so another can be read.
 
         With `read_in_the_end`, a change reaches the quorum after at most three fair steps: the
         store of an older snapshot, a read, and its store.
@@ -128,4 +127,4 @@ stored_in_the_end = replace(
 )
 
 PROGRESS = (captured_in_the_end, read_in_the_end, stored_in_the_end)
-"""All of them."""
+"""All liveness properties."""

@@ -1,4 +1,4 @@
-"""Asking z3, so that Ctrl-C ends the question."""
+"""Run a Z3 check that Ctrl-C can interrupt."""
 
 import signal
 from concurrent.futures import Future
@@ -8,24 +8,24 @@ from typing import Final
 import z3
 
 LOOKS_UP_AFTER_S: Final = 0.1
-"""How long Ctrl-C may have to wait on Windows, where it interrupts no waiting."""
+"""The polling interval in seconds. On Windows, Ctrl-C does not interrupt a blocking wait."""
 
 
 def solved(solver: z3.Solver | z3.Optimize) -> z3.CheckSatResult:
-    """What a solver says of its assertions.
+    """Check a solver's assertions and return the result.
 
-    Left to itself, z3 takes Ctrl-C as a wish to know no more, and nobody else hears of it. So it
-    works in a thread of its own, and is interrupted from here.
+    By default Z3 swallows Ctrl-C and returns unknown. The check therefore runs in its own thread,
+    and this thread interrupts it and re-raises `KeyboardInterrupt`.
     """
     if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
-        return solver.check()  # whoever started this process ends it
+        return solver.check()  # the parent process handles Ctrl-C
     solver.set(ctrl_c=False)
     found: Future[z3.CheckSatResult] = Future()
 
     def ask() -> None:
         try:
             found.set_result(solver.check())
-        except Exception as error:  # noqa: BLE001 - raised again below; else the wait never ends
+        except Exception as error:  # noqa: BLE001 - re-raised below, or the wait never ends
             found.set_exception(error)
 
     asking = Thread(target=ask)
@@ -34,7 +34,7 @@ def solved(solver: z3.Solver | z3.Optimize) -> z3.CheckSatResult:
         while asking.is_alive():
             asking.join(LOOKS_UP_AFTER_S)
     except KeyboardInterrupt:
-        while asking.is_alive():  # more than once: it forgets what came before it began
+        while asking.is_alive():  # repeat: Z3 ignores an interrupt sent before the check starts
             solver.ctx.interrupt()
             asking.join(LOOKS_UP_AFTER_S)
         raise

@@ -1,7 +1,7 @@
-"""The state of a cluster and its checkpoints, and the words that clauses are written in.
+"""State variables of the `checkpoints` system, and the helper predicates that clauses use.
 
-Start here. A checkpoint has two halves: an entry in the list of its resource (`checkpoint`, kept
-in the cluster database) and the data (`stored` and `copy`, kept on the quorum resource).
+A checkpoint has two parts: an entry in the resource's checkpoint list (`checkpoint`, kept in the
+cluster database) and the data (`stored` and `copy`, kept on the quorum resource).
 """
 
 from dataclasses import dataclass
@@ -24,10 +24,10 @@ from clusckpt_spec.system.terms import Term
 
 @dataclass(frozen=True)
 class State(Symbols):
-    """A state of the cluster; each field is a symbol with its signature and meaning."""
+    """A cluster state. Each field is a symbol with a signature and a description."""
 
     under: Symbol = symbol(
-        Role.RIGID, "key key -> bool", "under(p, k): key k is p itself or lies somewhere below p"
+        Role.RIGID, "key key -> bool", "under(p, k): key k is p or a descendant of p"
     )
     possible: Symbol = symbol(
         Role.RIGID, "resource node -> bool", "possible(r, n): node n is a possible owner of r"
@@ -35,30 +35,34 @@ class State(Symbols):
     claims: Symbol = symbol(
         Role.RIGID,
         "resource key -> bool",
-        "claims(r, p): the design may ever give root p to r; the collision theorem speaks of it",
+        "claims(r, p): the design allows p as a root of r; used by the collision theorem",
     )
     covers: Symbol = symbol(
-        Role.RIGID, "resource key -> bool", "covers(r, k): key k is at or below a root r may get"
+        Role.RIGID,
+        "resource key -> bool",
+        "covers(r, k): key k is at or below a root that the design allows for r",
     )
     alone: Symbol = symbol(
-        Role.RIGID, "resource -> bool", "alone(r): no conflict of the design involves r"
+        Role.RIGID, "resource -> bool", "alone(r): r is not involved in any conflict in the design"
     )
     absent: Symbol = symbol(Role.RIGID, "-> data", "the key does not exist")
     empty: Symbol = symbol(Role.RIGID, "-> data", "the key exists and has no values")
 
-    up: Symbol = symbol(Role.PROPER, "node -> bool", "up(n): node n takes part in the cluster")
+    up: Symbol = symbol(
+        Role.PROPER, "node -> bool", "up(n): node n is an active member of the cluster"
+    )
     registry: Symbol = symbol(
-        Role.PROPER, "node key -> data", "registry(n, k): what key k holds on node n"
+        Role.PROPER, "node key -> data", "registry(n, k): the data of key k on node n"
     )
     blocked: Symbol = symbol(
         Role.PROPER,
         "node key -> bool",
-        "blocked(n, k): on node n, a handle or the rights of key k keep it from being replaced",
+        "blocked(n, k): an open handle or permissions prevent replacing key k on node n",
     )
     status: Symbol = symbol(Role.PROPER, "resource -> status", "status(r): the state of r")
     owner: Symbol = symbol(Role.PROPER, "resource -> node", "owner(r): the node that hosts r")
     checkpoint: Symbol = symbol(
-        Role.PROPER, "resource key -> bool", "checkpoint(r, p): root p is in the list of r"
+        Role.PROPER, "resource key -> bool", "checkpoint(r, p): root p is in r's checkpoint list"
     )
     stored: Symbol = symbol(
         Role.PROPER, "resource key -> bool", "stored(r, p): the quorum has a copy of root p of r"
@@ -66,35 +70,35 @@ class State(Symbols):
     copy: Symbol = symbol(
         Role.PROPER,
         "resource key key -> data",
-        "copy(r, p, k): what key k holds in the stored copy of root p of r",
+        "copy(r, p, k): the data of key k in the stored copy of root p of r",
     )
     restored: Symbol = symbol(
         Role.PROPER,
         "resource key -> bool",
-        "restored(r, p): the owner has had the copy of root p since r began to come online",
+        "restored(r, p): the copy of root p has reached the owner since r began to come online",
     )
     saved: Symbol = symbol(
         Role.PROPER,
         "resource key -> bool",
-        "saved(r, p): the copy of root p has been saved since r began to go offline",
+        "saved(r, p): root p has been saved since r began to go offline",
     )
     dirty: Symbol = symbol(
         Role.PROPER,
         "resource key -> bool",
-        "dirty(r, p): the tree under root p changed and may still be captured, later",
+        "dirty(r, p): the tree under root p has a pending change that may still be captured",
     )
     snapshot: Symbol = symbol(
         Role.PROPER,
         "resource key key -> data",
-        "snapshot(r, p, k): key k as a capture of root p has read it, until that is stored",
+        "snapshot(r, p, k): the data of key k that a capture of root p has read but not stored",
     )
     severed: Symbol = symbol(
         Role.PROPER,
         "resource key -> bool",
-        "severed(r, p): root p was deleted while r was online, so a key made there is another one",
+        "severed(r, p): root p was deleted while r was online; a recreated root is a new key",
     )
 
-    backed_up: Symbol = symbol(Role.BACKUP, "-> bool", "there is a backup of the database")
+    backed_up: Symbol = symbol(Role.BACKUP, "-> bool", "a backup of the cluster database exists")
     backup_exists: Symbol = symbol(
         Role.BACKUP, "resource -> bool", "backup_exists(r): r is in the backup"
     )
@@ -111,42 +115,42 @@ class State(Symbols):
     inconsistent: Symbol = symbol(
         Role.HISTORY,
         "resource -> bool",
-        "inconsistent(r): two copies of r have once disagreed about a key that both cover (A22)",
+        "inconsistent(r): two copies of r have at some time differed on a shared key (A22)",
     )
     seen: Symbol = symbol(
         Role.HISTORY,
         "resource key key -> data",
-        "seen(r, p, k): key k under root p as it last was while r was online, or at the add",
+        "seen(r, p, k): the last data of key k while r was online, or when root p was added",
     )
     mine: Symbol = symbol(
         Role.HISTORY,
         "resource key key -> data",
-        "mine(r, p, k): key k under root p as last left there other than by another's restore",
+        "mine(r, p, k): the last data of key k under root p, ignoring other resources' restores",
     )
     diverged: Symbol = symbol(
         Role.HISTORY,
         "resource key -> bool",
-        "diverged(r, p): the tree under root p may differ from its copy, and no capture waits",
+        "diverged(r, p): the tree under root p may differ from its copy with no capture pending",
     )
     origin: Symbol = symbol(
         Role.HISTORY,
         "node key resource -> bool",
-        "origin(n, k, x): what key k holds on node n was put there by a restore for x",
+        "origin(n, k, x): the data of key k on node n was written by a restore for x",
     )
     copy_origin: Symbol = symbol(
         Role.HISTORY,
         "resource key key resource -> bool",
-        "copy_origin(r, p, k, x): copy(r, p, k) was taken of what a restore for x had put there",
+        "copy_origin(r, p, k, x): copy(r, p, k) was captured from data restored for x",
     )
     snapshot_origin: Symbol = symbol(
         Role.HISTORY,
         "resource key key resource -> bool",
-        "snapshot_origin(r, p, k, x): snapshot(r, p, k) was read from what a restore for x wrote",
+        "snapshot_origin(r, p, k, x): snapshot(r, p, k) was read from data restored for x",
     )
     unchanged: Symbol = symbol(
         Role.HISTORY,
         "resource key key -> bool",
-        "unchanged(r, p, k): copy(r, p, k) has been what it is since the backup",
+        "unchanged(r, p, k): copy(r, p, k) has not changed since the backup",
     )
     backup_inconsistent: Symbol = symbol(
         Role.HISTORY, "resource -> bool", "inconsistent(r) at the time of the backup"
@@ -165,7 +169,7 @@ class State(Symbols):
 
 
 NEVER: Term = BoolVal(val=False)
-"""What is so of nothing."""
+"""The constant false."""
 
 
 def online(s: State, r: Term) -> Term:
@@ -174,17 +178,17 @@ def online(s: State, r: Term) -> Term:
 
 
 def pending(s: State, r: Term) -> Term:
-    """Resource `r` is coming online: accepted, and not yet online."""
+    """Resource `r` is online pending: the request is accepted but not complete."""
     return s.status(r) == ONLINE_PENDING
 
 
 def stopping(s: State, r: Term) -> Term:
-    """Resource `r` is going offline: accepted, and not yet offline."""
+    """Resource `r` is offline pending: the request is accepted but not complete."""
     return s.status(r) == OFFLINE_PENDING
 
 
 def running(s: State, r: Term) -> Term:
-    """Resource `r` is online, on its way there, or on its way from there."""
+    """Resource `r` is online, online pending or offline pending."""
     return Or(online(s, r), pending(s, r), stopping(s, r))
 
 
@@ -199,15 +203,15 @@ def exists(s: State, n: Term, k: Term) -> Term:
 
 
 def in_flight(s: State, r: Term, p: Term) -> Term:
-    """A snapshot of root `p` of `r` has been read and is not yet stored."""
+    """A snapshot of root `p` of `r` has been read but not yet stored."""
     return s.snapshot(r, p, p) != s.absent()
 
 
 def above(s: State, j: Term, k: Term) -> Term:
-    """Key `j` lies strictly above key `k`."""
+    """Key `j` is a proper ancestor of key `k`."""
     return And(s.under(j, k), j != k)
 
 
 def overlap(s: State, p: Term, q: Term) -> Term:
-    """The trees under `p` and `q` share a key; in a forest, one root then lies under the other."""
+    """The trees under `p` and `q` share a key: one root is at or below the other."""
     return Or(s.under(p, q), s.under(q, p))

@@ -1,7 +1,7 @@
-"""Theorems about every action: what no step of a cluster ever does, whoever makes it.
+"""Step theorems: two-state properties that hold for every action.
 
-An action says in its clause what it does. These say it from the other side: what must have happened
-for a copy, a tree, a status or a backup to have changed at all.
+A clause states what one action changes. These theorems state the converse: the only ways in which a
+stored copy, a tree, a status or the backup can change.
 """
 
 from z3 import And, Exists, ForAll, If, Implies, Not, Or
@@ -48,9 +48,9 @@ from clusckpt_spec.system.terms import Term
 
 @step_theorem(RuleID.CAPTURE_ONLINE, RuleID.KB_CAPTURE_ONLINE, r="resource", p="key")
 def copy_is_some_past_tree(s: State, t: State, r: Term, p: Term) -> Claim:
-    """A copy changes as a whole: it becomes its owner's tree, its snapshot, or its backup.
+    """A copy changes atomically, to its owner's tree, its snapshot or its backup.
 
-    So every copy is the tree at one past moment, and never a mixture of several.
+    Every copy is therefore the tree at a single past moment, never a mixture of several.
     """
     (k,) = bound(s, "key", "k")
 
@@ -70,9 +70,9 @@ def copy_is_some_past_tree(s: State, t: State, r: Term, p: Term) -> Claim:
 
 @step_theorem(RuleID.CAPTURE_ONLINE, when=delayed, r="resource", p="key")
 def snapshot_is_newer_than_the_copy(s: State, t: State, r: Term, p: Term) -> Claim:
-    """A snapshot is the owner's tree at one moment, and no copy is stored while it is in flight.
+    """A snapshot is the owner's tree at one moment; no copy is stored while it is in flight.
 
-    So a late store never overwrites a newer copy.
+    A late store therefore never overwrites a newer copy.
     """
     (k,) = bound(s, "key", "k")
     source = If(in_flight(s, r, p), s.snapshot(r, p, k), s.registry(s.owner(r), k))
@@ -91,13 +91,13 @@ def snapshot_is_newer_than_the_copy(s: State, t: State, r: Term, p: Term) -> Cla
     k="key",
 )
 def copies_rest_with_their_resource(s: State, t: State, r: Term, p: Term, k: Term) -> Claim:
-    """While a resource is at rest, nothing that anybody does to a registry reaches its copies."""
+    """While a resource is not running, registry changes do not affect its stored copies."""
     same = And(t.stored(r, p) == s.stored(r, p), t.copy(r, p, k) == s.copy(r, p, k))
     return Claim({"at rest": Not(running(s, r))}, same)
 
 
 def never_follows(reading: Reading) -> bool:
-    """Whether nothing is captured of a root that was made anew while its resource is online."""
+    """Whether a root recreated while its resource is online is never captured (A45)."""
     return reading[AmbiguityID.A45] == "not-followed"
 
 
@@ -110,10 +110,10 @@ def never_follows(reading: Reading) -> bool:
     k="key",
 )
 def good_copy_outlives_its_root(s: State, t: State, r: Term, p: Term, k: Term) -> Claim:
-    """Once the root of an online resource was deleted, nothing that is written there is copied.
+    """After the root of an online resource is deleted, data written there is never copied.
 
-    Neither by a later capture nor by an orderly offline: the next online restores what was
-    captured last (A45). Only a snapshot from before the deletion can still be stored.
+    Neither a later capture nor an orderly offline stores it, so the next online restores the last
+    captured copy (A45). Only a snapshot read before the deletion can still be stored.
     """
     stored_late = And(in_flight(s, r, p), t.copy(r, p, k) == s.snapshot(r, p, k))
     nothing_read = Implies(in_flight(t, r, p), in_flight(s, r, p))
@@ -125,7 +125,7 @@ def good_copy_outlives_its_root(s: State, t: State, r: Term, p: Term, k: Term) -
 
 @step_theorem(RuleID.TREE_REPLACED, except_for=(write, delete_tree), n="node", k="key")
 def registry_changes_under_roots_only(s: State, t: State, n: Term, k: Term) -> Claim:
-    """Only people change keys that lie under no stored root; missing keys above one are created."""
+    """The cluster changes keys only under stored roots, and creates their missing ancestors."""
     (r,) = bound(s, "resource", "r")
     (p,) = bound(s, "key", "p")
     created = And(above(s, k, p), Not(exists(s, n, k)), t.registry(n, k) == s.empty())
@@ -141,7 +141,7 @@ def registry_changes_under_roots_only(s: State, t: State, n: Term, k: Term) -> C
     p="key",
 )
 def comes_online_restored(s: State, t: State, r: Term, p: Term) -> Claim:
-    """No step makes a resource online while a stored copy has not reached its node."""
+    """No step brings a resource online before all its stored copies have been restored."""
     came = And(Not(online(s, r)), online(t, r))
     return Claim({"comes online": came, "stored": s.stored(r, p)}, s.restored(r, p))
 
@@ -164,7 +164,7 @@ def comes_online_restored(s: State, t: State, r: Term, p: Term) -> Claim:
     p="key",
 )
 def restored_until_offline(s: State, t: State, r: Term, p: Term) -> Claim:
-    """What was restored counts as restored until its resource goes offline or its copy is gone."""
+    """A root stays marked restored until its resource stops or its stored copy is removed."""
     awake = Or(pending(t, r), online(t, r))
     return Claim({}, t.restored(r, p) == And(s.restored(r, p), awake, t.stored(r, p)))
 
@@ -173,7 +173,7 @@ def restored_until_offline(s: State, t: State, r: Term, p: Term) -> Claim:
     RuleID.KB_SAVE_AT_OFFLINE, except_for=(save,), when=saves_in_between, r="resource", p="key"
 )
 def saved_until_offline(s: State, t: State, r: Term, p: Term) -> Claim:
-    """What was saved counts as saved as long as its resource goes offline and its copy is there."""
+    """A root stays marked saved while its resource is offline pending and its copy exists."""
     return Claim({}, t.saved(r, p) == And(s.saved(r, p), stopping(t, r), t.stored(r, p)))
 
 
@@ -186,7 +186,7 @@ def saved_until_offline(s: State, t: State, r: Term, p: Term) -> Claim:
     r="resource",
 )
 def states_follow_one_another(s: State, t: State, r: Term) -> Claim:
-    """A resource changes its state along the documented ways only; a crash makes it offline."""
+    """A resource changes state only by a documented transition; a crash takes it offline."""
     was, then = s.status(r), t.status(r)
     ways = Or(
         And(resting(s, r), Or(then == ONLINE_PENDING, then == DELETED)),
@@ -201,7 +201,7 @@ def states_follow_one_another(s: State, t: State, r: Term) -> Claim:
 
 @step_theorem(RuleID.IN_BACKUP, except_for=(backup,), r="resource", p="key", k="key")
 def backup_stays_as_made(s: State, t: State, r: Term, p: Term, k: Term) -> Claim:
-    """Nothing that happens after a backup changes what it holds."""
+    """The contents of the backup change only when a new backup is made."""
     return Claim(
         {},
         And(
@@ -228,4 +228,4 @@ STEP_THEOREMS = (
     states_follow_one_another,
     backup_stays_as_made,
 )
-"""All of them."""
+"""The step theorems of the `checkpoints` system."""

@@ -1,12 +1,12 @@
-"""Sorts and symbols: what exists, in any number or few, and the facts that a state consists of.
+"""Sorts and symbols: the vocabulary of a transition system.
 
-Rigid symbols describe the cluster and never change. Proper and backup symbols are the state.
-History symbols only record what happened, so that a rule such as "what was left there" can be
-said at all; no guard and no other symbol ever depends on one (a test asserts it).
+Rigid symbols describe the cluster and never change. Proper and backup symbols are the state
+variables. History symbols are auxiliary variables: they record the past so that properties can
+refer to it. No guard and no other kind of symbol depends on one (a test asserts this).
 
-The same clauses are built over any sorts. Over uninterpreted ones a proof holds for any number of
-nodes, resources and keys; over enumerated sorts of two or three elements the solver finds
-witnesses and counterexamples, and the clauses can be run.
+The same clauses are built over any sorts. Over uninterpreted sorts, a proof holds for any number of
+nodes, resources and keys. Over enumerated sorts (a finite scope), the solver finds witnesses and
+counterexamples, and the clauses can be executed.
 """
 
 from collections.abc import Callable
@@ -23,7 +23,7 @@ from clusckpt_spec.system.terms import Sort, Term, memoized
 
 @dataclass(frozen=True, slots=True)
 class Scope:
-    """How many elements each sort has in a finite instance, `data` counting absent and empty."""
+    """A finite scope: the size of each sort. `data` includes absent and empty."""
 
     node: int
     resource: int
@@ -35,8 +35,8 @@ class Scope:
 class Sorts:
     """The sorts that a system is built over.
 
-    `node` and `resource` are the cluster's; `key` is a registry key, identified by its path, and
-    a checkpoint root is a key; `data` is what one key holds, all its values together.
+    `node` and `resource` are cluster nodes and resources. `key` is a registry key, identified by
+    its path; a checkpoint root is a key. `data` is all the values of one key, taken as a unit.
     """
 
     node: Sort
@@ -46,7 +46,7 @@ class Sorts:
     scope: Scope | None
 
     def named(self, name: str) -> Sort:
-        """The sort with a lower-case name, `status` and `bool` included."""
+        """Return the sort with this lower-case name, including `status` and `bool`."""
         if name == "bool":
             return z3.BoolSort()
         return STATUS if name == "status" else getattr(self, name)
@@ -60,14 +60,14 @@ OFFLINE, ONLINE_PENDING, ONLINE, FAILED, DELETED, OFFLINE_PENDING = _STATUS_CONS
 
 @cache
 def unbounded() -> Sorts:
-    """Uninterpreted sorts, for proofs."""
+    """Return uninterpreted sorts, for proofs."""
     node, resource, key, data = map(z3.DeclareSort, ("Node", "Resource", "Key", "Data"))
     return Sorts(node, resource, key, data, scope=None)
 
 
 @cache
 def enumerated(scope: Scope) -> Sorts:
-    """Sorts with as many elements as `scope` says, for witnesses and counterexamples."""
+    """Return enumerated sorts of the sizes in `scope`, for witnesses and counterexamples."""
     return Sorts(
         node=_enumeration("Node", "n", scope.node),
         resource=_enumeration("Resource", "r", scope.resource),
@@ -84,25 +84,25 @@ def _enumeration(name: str, prefix: str, size: int) -> Sort:
 
 
 Symbol = Callable[..., Any]
-"""A function from elements to a term: a declared z3 symbol, or the state after some change."""
+"""A function from elements to a term: a declared Z3 symbol, or its value after an update."""
 
 
 class Role(StrEnum):
-    """What a symbol is for."""
+    """The role of a symbol in a transition system."""
 
     RIGID = "rigid"
     """Describes the cluster; never changes."""
     PROPER = "proper"
-    """Part of the state."""
+    """A state variable."""
     BACKUP = "backup"
-    """Part of the state: what the backup of the cluster database holds."""
+    """A state variable for the contents of the cluster database backup."""
     HISTORY = "history"
-    """Records what happened, for the claims only."""
+    """A history variable, used only by invariants and theorems."""
 
 
 @dataclass(frozen=True, slots=True)
 class Declaration:
-    """A symbol's name, role, signature and meaning, as `spec/README.md` prints them."""
+    """A symbol's name, role, signature and description, as printed in the specification."""
 
     name: str
     role: Role
@@ -112,19 +112,19 @@ class Declaration:
 
 
 def symbol(role: Role, signature: str, meaning: str) -> Any:  # noqa: ANN401 - as dataclasses.field
-    """Declare a symbol as a field of a state; `signature` is like `resource key -> bool`."""
+    """Declare a symbol as a state field, with a `signature` such as `resource key -> bool`."""
     return field(metadata={"role": role, "signature": signature, "meaning": meaning})
 
 
 @dataclass(frozen=True)
 class Symbols:
-    """A state, before or after an action: the reading, the sorts, and in subclasses the symbols."""
+    """A pre-state or post-state: the reading, the sorts and, in subclasses, the symbols."""
 
     reading: Reading
     sorts: Sorts
 
     def updated(self, **symbols: Symbol) -> Self:
-        """The state in which the named symbols have changed and all others have not."""
+        """Return a state with the named symbols replaced and all others unchanged."""
         changed: dict[str, Any] = {**symbols}
         return replace(self, **changed)
 
@@ -134,7 +134,7 @@ StateType = TypeVar("StateType", bound=Symbols)
 
 @memoized
 def declarations(state_type: type[Symbols]) -> tuple[Declaration, ...]:
-    """Every symbol of a kind of state, in order."""
+    """Return the symbols of a state type, in declaration order."""
     return tuple(
         _declaration(one.name, **one.metadata) for one in fields(state_type) if one.metadata
     )
@@ -149,14 +149,14 @@ def _declaration(name: str, role: Role, signature: str, meaning: str) -> Declara
 
 @memoized
 def changing(state_type: type[Symbols]) -> tuple[Declaration, ...]:
-    """The symbols that actions may change: all but the rigid ones."""
+    """Return the mutable (non-rigid) symbols of a state type."""
     return tuple(entry for entry in declarations(state_type) if entry.role is not Role.RIGID)
 
 
 def declare(
     state_type: type[StateType], sorts: Sorts, reading: Reading, suffix: str = ""
 ) -> StateType:
-    """A state of fresh z3 symbols; `suffix` marks the ones that change, e.g. `_next`."""
+    """Return a state of fresh Z3 symbols. Mutable symbols get `suffix`, such as `_next`."""
     symbols = {
         entry.name: _function(entry, sorts, "" if entry.role is Role.RIGID else suffix)
         for entry in declarations(state_type)
@@ -165,7 +165,7 @@ def declare(
 
 
 class _Function(z3.FuncDeclRef):  # type: ignore[misc]
-    """A z3 function, which clauses apply to the same few variables again and again."""
+    """A Z3 function with memoized calls, because clauses repeat the same applications."""
 
     __call__ = memoized(z3.FuncDeclRef.__call__)
 
@@ -177,7 +177,7 @@ def _function(entry: Declaration, sorts: Sorts, suffix: str) -> Symbol:
 
 
 def bound(s: Symbols, sort: str, names: str) -> tuple[Term, ...]:
-    """Variables of one sort to quantify over, from names separated by blanks."""
+    """Return variables of one sort to quantify over, given space-separated names."""
     return tuple(_constant(name, s.sorts.named(sort)) for name in names.split())
 
 
@@ -203,7 +203,7 @@ _NAMES = {
 
 @cache
 def variables(sorts: Sorts, entry: Declaration) -> tuple[Term, ...]:
-    """Variables over the domain of a symbol, named as its meaning names them."""
+    """Return variables for a symbol's domain, named as in its description."""
     names = _NAMES[entry.domain]
     return tuple(
         z3.Const(name, sorts.named(sort)) for name, sort in zip(names, entry.domain, strict=True)

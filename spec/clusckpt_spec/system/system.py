@@ -15,7 +15,7 @@ from clusckpt_spec.system.terms import Term
 
 @dataclass(frozen=True)
 class Specification:
-    """What a system consists of, for any reading and over any sorts."""
+    """The parts of a transition system, independent of reading and sorts."""
 
     name: str
     state_type: type[Symbols]
@@ -31,19 +31,19 @@ class Specification:
         return tuple(action for action in self.actions if action.when(reading))
 
     def invariants_under(self, reading: Reading) -> tuple[Invariant, ...]:
-        """The invariants that a reading promises; they are inductive together."""
+        """The invariants claimed under a reading. Their conjunction is inductive."""
         return tuple(entry for entry in self.invariants if entry.when(reading))
 
     def theorems_under(self, reading: Reading) -> tuple[ActionTheorem, ...]:
-        """The theorems that a reading promises."""
+        """The single-action theorems claimed under a reading."""
         return tuple(entry for entry in self.theorems if entry.when(reading))
 
     def step_theorems_under(self, reading: Reading) -> tuple[StepTheorem, ...]:
-        """The theorems about every action that a reading promises."""
+        """The step theorems claimed under a reading."""
         return tuple(entry for entry in self.step_theorems if entry.when(reading))
 
     def concerned(self, theorem: StepTheorem, reading: Reading) -> tuple[Action, ...]:
-        """The actions of a reading that a theorem about every action speaks of."""
+        """The actions that a step theorem applies to under a reading."""
         every = self.actions_under(reading)
         return tuple(action for action in every if action not in theorem.except_for)
 
@@ -58,38 +58,38 @@ class TransitionSystem:
 
     @cached_property
     def before(self) -> Symbols:
-        """The symbols of the state before an action, and of any single state."""
+        """The pre-state symbols, also used for single-state formulas."""
         return declare(self.specification.state_type, self.sorts, self.reading)
 
     @cached_property
     def after(self) -> Symbols:
-        """The symbols of the state after an action."""
+        """The post-state symbols."""
         return declare(self.specification.state_type, self.sorts, self.reading, "_next")
 
     @cached_property
     def axioms(self) -> Mapping[str, Term]:
-        """What is true of every cluster, by name."""
+        """The axioms, by name."""
         return self.specification.axioms(self.before)
 
     @cached_property
     def initial(self) -> Term:
-        """The constraint that `before` is a state in which a cluster may start."""
+        """The initial condition, over `before`."""
         return z3.And(*self.specification.initial(self.before).values())
 
     @cached_property
     def invariant(self) -> Term:
-        """All invariants of the state `before`."""
+        """The conjunction of all invariants, over `before`."""
         promised = self.specification.invariants_under(self.reading)
         return z3.And(*(entry.formula(self.before) for entry in promised))
 
     @cached_property
     def invariants_after(self) -> Mapping[str, Term]:
-        """Each invariant of the state `after`, by name."""
+        """Each invariant over `after`, by name."""
         promised = self.specification.invariants_under(self.reading)
         return {entry.name: entry.formula(self.after) for entry in promised}
 
     @cached_property
     def relations(self) -> Mapping[str, Term]:
-        """The relation of every action, between `before` and `after`."""
+        """The transition relation of each action, over `before` and `after`."""
         actions = self.specification.actions_under(self.reading)
         return {action.name: action.relation(self.before, self.after) for action in actions}

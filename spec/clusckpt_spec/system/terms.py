@@ -1,7 +1,7 @@
-"""Terms of z3: worked on once each, and grounded.
+"""Utilities for Z3 terms: memoization and grounding.
 
-Actions, readings and obligations have most of their terms in common, and every look at a term from
-Python is several calls into z3. Without remembering, these take longer than the solver does.
+Actions, readings and obligations share most of their terms, and inspecting a term from Python takes
+several calls into Z3. Without memoization, those calls take longer than solving.
 """
 
 from collections.abc import Callable
@@ -21,11 +21,11 @@ Arguments = TypeVarTuple("Arguments")
 Answer = TypeVar("Answer")
 
 MOST_MEMOIZED: Final = 50_000
-"""So many answers of a function are remembered; then all are forgotten."""
+"""The maximum number of cached results per function. A full cache is cleared."""
 
 
 def memoized(function: Callable[[*Arguments], Answer]) -> Callable[[*Arguments], Answer]:
-    """`functools.cache` for a function of terms, of which `==` would make an equation.
+    """Like `functools.cache`, for arguments that are terms, where `==` builds an equation.
 
     >>> children = memoized(z3.ExprRef.children)
     >>> children(z3.Not(z3.Bool("a"))) is children(z3.Not(z3.Bool("a")))
@@ -37,7 +37,7 @@ def memoized(function: Callable[[*Arguments], Answer]) -> Callable[[*Arguments],
 
     @wraps(function)
     def remembering(*arguments: *Arguments) -> Answer:
-        # z3 has equal terms at one address. They are kept, so that no other one gets it.
+        # Equal Z3 terms share an address. The cache keeps them alive, so it is not reused.
         key = tuple([one.ast.value if isinstance(one, z3.AstRef) else (one,) for one in arguments])
         found = known.get(key)
         if found is None:
@@ -51,13 +51,13 @@ def memoized(function: Callable[[*Arguments], Answer]) -> Callable[[*Arguments],
 
 @memoized
 def elements(sort: Sort) -> tuple[Term, ...]:
-    """The elements of an enumerated sort, in order."""
+    """Return the elements of an enumerated sort, in order."""
     return tuple(sort.constructor(position)() for position in range(sort.num_constructors()))
 
 
 @memoized
 def ground(term: Term) -> Term:
-    """The same formula without quantifiers; every quantified sort must be enumerated.
+    """Expand the quantifiers of a formula. Every quantified sort must be enumerated.
 
     >>> from clusckpt_spec.system.symbols import Scope, enumerated
     >>> node = enumerated(Scope(node=2, resource=1, key=1, data=2)).node
@@ -80,7 +80,7 @@ def ground(term: Term) -> Term:
 
 @memoized
 def has_quantifier(term: Term) -> bool:
-    """Whether a quantifier stands anywhere in a term."""
+    """Whether a term contains a quantifier."""
     return z3.is_quantifier(term) or any(map(has_quantifier, term.children()))
 
 

@@ -1,7 +1,7 @@
-"""Theorems about single actions: what the rules promise of an add, a restore, an offline, a backup.
+"""Theorems about single actions, such as adding a checkpoint, restore, offline and backup.
 
-What an action does stands in its clause, and is held against the reference model. Here is what
-follows from it in the states that can occur, and one theorem for each rule that has no invariant.
+The clause of an action defines its effect, and is compared with the reference model. These theorems
+state consequences in reachable states. Each rule without an invariant also has one.
 """
 
 from collections.abc import Mapping
@@ -35,13 +35,13 @@ from clusckpt_spec.system.terms import Term
 
 
 def not_severed(s: State, r: Term, p: Term) -> Mapping[str, Term]:
-    """The premise, where a root that is made anew is not followed, that this was not (A45)."""
+    """For readings that may not monitor a recreated root, the premise that it is original (A45)."""
     return {"not made anew": Not(s.severed(r, p))} if severs(s.reading) else {}
 
 
 @theorem(RuleID.KB_CAPTURE_AT_ADD, RuleID.ADD_REGISTRY, about=add_checkpoint, k="key")
 def add_takes_the_first_copy(s: State, t: State, resource: Term, root: Term, k: Term) -> Claim:
-    """The first copy is the tree as the owner has it at the add, in any state of the resource."""
+    """The first copy is the owner's tree when the checkpoint is added, in any resource state."""
     tree = s.registry(s.owner(resource), k)
     return Claim(
         {"covered": s.under(root, k)},
@@ -58,7 +58,7 @@ def add_takes_the_first_copy(s: State, t: State, resource: Term, root: Term, k: 
     k="key",
 )
 def restore_brings_the_copy(s: State, t: State, resource: Term, root: Term, k: Term) -> Claim:
-    """A restore makes the tree on the owner the stored copy, key by key, whatever was there."""
+    """After a restore, the owner's tree equals the stored copy, whatever it held before."""
     tree = t.registry(s.owner(resource), k)
     return Claim({"covered": s.under(root, k)}, tree == s.copy(resource, root, k))
 
@@ -67,14 +67,14 @@ def restore_brings_the_copy(s: State, t: State, resource: Term, root: Term, k: T
 def failed_restore_changes_no_data(
     s: State, t: State, resource: Term, root: Term, key: Term, n: Term, p: Term, k: Term
 ) -> Claim:
-    """A restore that fails leaves every registry and the stored copies as they are."""
+    """A failed restore changes no registry and none of the resource's stored copies."""
     same_copy = t.copy(resource, p, k) == s.copy(resource, p, k)
     return Claim({}, And(t.registry(n, k) == s.registry(n, k), same_copy))
 
 
 @theorem(RuleID.RESTORE_BEFORE_ONLINE, about=complete_online, when=missing_is_fatal, p="key")
 def online_needs_every_copy(s: State, t: State, resource: Term, p: Term) -> Claim:
-    """Where a missing copy is fatal, no online passes over it (A27)."""
+    """If a missing copy is fatal, coming online requires a restored copy of every root (A27)."""
     there = And(s.stored(resource, p), s.restored(resource, p))
     return Claim({"listed": s.checkpoint(resource, p)}, there)
 
@@ -83,7 +83,7 @@ def online_needs_every_copy(s: State, t: State, resource: Term, p: Term) -> Clai
 def restore_spares_other_instances(
     s: State, t: State, resource: Term, root: Term, r: Term, p: Term, k: Term
 ) -> Claim:
-    """Without a conflict, a restore for one resource changes no tree of another that runs."""
+    """A restore changes no tree of another running resource that has no conflict."""
     n = s.owner(r)
     return Claim(
         {
@@ -99,10 +99,10 @@ def restore_spares_other_instances(
 
 @theorem(RuleID.CAPTURE_ONLINE, RuleID.FAILOVER, about=crash, r="resource", p="key", k="key")
 def crash_loses_only_what_waits(s: State, t: State, node: Term, r: Term, p: Term, k: Term) -> Claim:
-    """A crash loses the changes that no capture has taken yet, and none that one has.
+    """A crash loses only the changes that have not been captured.
 
-    The copy of a tree of which nothing waits is that tree, and the crash leaves it so; of any
-    other tree it is what was captured last (`copy_is_some_past_tree`).
+    If a tree has no pending change, its copy still equals that tree after the crash. Any other copy
+    keeps its last captured contents (`copy_is_some_past_tree`).
     """
     return Claim(
         {
@@ -120,7 +120,7 @@ def crash_loses_only_what_waits(s: State, t: State, node: Term, r: Term, p: Term
 
 @theorem(RuleID.KB_SAVE_AT_OFFLINE, about=begin_offline, when=exact, p="key", k="key")
 def offline_finds_all_captured(s: State, t: State, resource: Term, p: Term, k: Term) -> Claim:
-    """Where every change is captured at once, an offline loses nothing, saved or not."""
+    """If every change is captured immediately, going offline loses nothing, even with no save."""
     n = s.owner(resource)
     return Claim(
         {
@@ -135,7 +135,7 @@ def offline_finds_all_captured(s: State, t: State, resource: Term, p: Term, k: T
 
 @theorem(RuleID.KB_SAVE_AT_OFFLINE, about=begin_offline, when=saves_at_once, p="key", k="key")
 def offline_saves_every_tree(s: State, t: State, resource: Term, p: Term, k: Term) -> Claim:
-    """An orderly offline leaves in every copy the tree as it is then, inconsistent or not."""
+    """An orderly offline stores the current tree of each root, even if copies had differed."""
     n = s.owner(resource)
     return Claim(
         {
@@ -150,7 +150,7 @@ def offline_saves_every_tree(s: State, t: State, resource: Term, p: Term, k: Ter
 
 @theorem(RuleID.KB_SAVE_AT_OFFLINE, about=complete_offline, when=saves_in_between, p="key")
 def every_tree_was_saved(s: State, t: State, resource: Term, p: Term) -> Claim:
-    """An orderly offline is complete once every tree that there is has been saved."""
+    """An orderly offline completes only after every existing, monitored tree has been saved."""
     return Claim(
         {
             "checkpointed": s.checkpoint(resource, p),
@@ -170,7 +170,7 @@ def every_tree_was_saved(s: State, t: State, resource: Term, p: Term) -> Claim:
     k="key",
 )
 def tree_that_is_gone_is_not_saved(s: State, t: State, resource: Term, p: Term, k: Term) -> Claim:
-    """An orderly offline waits for no tree that is gone, and leaves its last copy."""
+    """An orderly offline completes without saving a deleted tree, and keeps its last copy."""
     return Claim(
         {
             "checkpointed": s.checkpoint(resource, p),
@@ -183,9 +183,9 @@ def tree_that_is_gone_is_not_saved(s: State, t: State, resource: Term, p: Term, 
 
 @theorem(RuleID.KB_SAVE_AT_OFFLINE, about=complete_offline, when=saves_in_between, p="key", k="key")
 def offline_loses_nothing(s: State, t: State, resource: Term, p: Term, k: Term) -> Claim:
-    """After an orderly offline every copy is the tree, unless that changed after it was saved.
+    """After an orderly offline, each copy equals its tree unless that changed after the save.
 
-    Where Windows was seen not to follow a root that is made anew, it is so for the others (A45).
+    If the reading does not monitor a recreated root, this holds for the other roots (A45).
     """
     n = s.owner(resource)
     return Claim(
@@ -203,13 +203,13 @@ def offline_loses_nothing(s: State, t: State, resource: Term, p: Term, k: Term) 
 
 @theorem(RuleID.DELETED_WITH_RESOURCE, about=delete, n="node", k="key")
 def delete_touches_no_registry(s: State, t: State, resource: Term, n: Term, k: Term) -> Claim:
-    """Deleting a resource deletes its checkpoints and leaves every registry as it is (A32)."""
+    """Deleting a resource and its checkpoints leaves every registry unchanged (A32)."""
     return Claim({}, t.registry(n, k) == s.registry(n, k))
 
 
 @theorem(RuleID.IN_BACKUP, about=backup, r="resource", p="key", k="key", x="resource")
 def backup_takes_everything(s: State, t: State, r: Term, p: Term, k: Term, x: Term) -> Claim:
-    """A backup holds every resource, list and copy as it is, and what is known of them."""
+    """A backup records every resource, checkpoint list and copy, and their history variables."""
     lists = And(
         t.backup_checkpoint(r, p) == s.checkpoint(r, p),
         t.backup_stored(r, p) == s.stored(r, p),
@@ -258,4 +258,4 @@ THEOREMS = (
     backup_takes_everything,
     database_comes_back_as_backed_up,
 )
-"""All of them."""
+"""The single-action theorems of the `checkpoints` system."""

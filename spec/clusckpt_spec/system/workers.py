@@ -1,4 +1,4 @@
-"""Worker processes: portions of work on all cores, ended when the work is interrupted."""
+"""Run tasks in a pool of worker processes, and terminate them on interruption."""
 
 import multiprocessing
 import signal
@@ -15,25 +15,25 @@ Outcome = TypeVar("Outcome")
 
 
 class WorkerCrashed(RuntimeError):
-    """Raised when a worker process has ended before its work: nothing is known of that work."""
+    """Raised when a worker process exits before finishing, so its result is unknown."""
 
     def __str__(self) -> str:
-        """Say what that means, and what to do."""
+        """Return the error message, with a suggested fix."""
         return (
-            "a worker process ended before its work was done (killed, or out of memory?), "
-            "so nothing is shown; run it again, with --jobs 1 to need less memory"
+            "a worker process ended unexpectedly (killed or out of memory), so there is no "
+            "result; run the command again, with --jobs 1 to use less memory"
         )
 
 
 def in_parallel(
     work: Callable[[Portion], Outcome], portions: Sequence[Portion], jobs: int
 ) -> Generator[tuple[int, Outcome], None, None]:
-    """Do the work, yielding each outcome with the number of its portion as it comes.
+    """Apply `work` to each portion, and yield `(index, result)` pairs as they complete.
 
-    With one job, or one portion, no process is started and the order is that of the portions.
+    With one job or one portion, no process is started and results are yielded in order.
 
     Raises:
-        WorkerCrashed: if a worker process has ended before its work.
+        WorkerCrashed: if a worker process exits before finishing.
     """
     if jobs <= 1 or len(portions) <= 1:
         yield from ((number, work(portion)) for number, portion in enumerate(portions))
@@ -49,21 +49,21 @@ def in_parallel(
 
 
 def side_by_side(jobs: int) -> int:
-    """How many of so many processes can be waited for: on Windows 61, whatever the machine has."""
+    """Limit the number of processes to 61 on Windows, the most that a pool can wait for."""
     return min(jobs, 61) if sys.platform == "win32" else jobs
 
 
 @contextmanager
 def uninterrupted() -> Iterator[None]:
-    """Ctrl-C waits until this is done, and never reaches processes that begin meanwhile.
+    """Defer Ctrl-C until the block ends, and block it in processes started inside the block.
 
-    It is meant for all of a group, and the process that began the others ends them. Windows cannot
-    make it wait.
+    Ctrl-C is sent to the entire process group, but only the parent should handle it, by terminating
+    the workers. Windows cannot defer the signal.
     """
     if sys.platform == "win32":
         yield
         return
-    # With the first process begins one of Python's own, after which no signal would wait any more.
+    # Start the resource tracker first: starting it inside the block would unblock SIGINT.
     resource_tracker.ensure_running()
     signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGINT])
     try:
@@ -73,20 +73,20 @@ def uninterrupted() -> Iterator[None]:
 
 
 def ignore_interrupts() -> None:
-    """What a process does first that another one ends: for Windows, as `uninterrupted` says."""
+    """Ignore Ctrl-C in a worker process. Needed on Windows; see `uninterrupted`."""
     signal.signal(signal.SIGINT, signal.SIG_IGN)
 
 
 @contextmanager
 def _pool(jobs: int) -> Iterator[ProcessPoolExecutor]:
-    # A fork would copy the locks of this process's threads; a new process starts clean anywhere.
+    # A fork would copy the locks of this process's threads; spawn is safe on every platform.
     others = set(multiprocessing.active_children())
     context = multiprocessing.get_context("spawn")
     pool = ProcessPoolExecutor(jobs, context, initializer=ignore_interrupts)
     try:
         yield pool
     except BaseException:
-        # Ctrl-C, a fault, or a reader who wants no more: nobody waits for what is under way.
+        # After Ctrl-C, an error or a closed generator, do not wait for running tasks.
         while left := set(multiprocessing.active_children()) - others:
             for worker in left:
                 worker.terminate()

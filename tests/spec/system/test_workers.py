@@ -23,7 +23,7 @@ def test_one_job_starts_no_process() -> None:
 
 def test_a_crash_is_an_error() -> None:
     """A process that ends before its work is no outcome at all."""
-    with pytest.raises(WorkerCrashed, match="so nothing is shown"):
+    with pytest.raises(WorkerCrashed, match="so there is no result"):
         list(in_parallel(os._exit, [3, 3], 2))
 
 

@@ -1,6 +1,6 @@
 """The actions of the transition system, one module per subject.
 
-Start by reading `registry`: the rule that the whole project is about is there.
+Read `registry` first: it has the central rule, that a change while online is captured.
 """
 
 from clusckpt_spec.system.actions.checkpoints import (
@@ -66,6 +66,6 @@ ACTIONS: tuple[Action, ...] = (
     lose_copy,
     recreate,
 )
-"""Everything that can happen."""
+"""All actions of the `checkpoints` system."""
 
 __all__ = ["ACTIONS"]

@@ -1,4 +1,4 @@
-"""The checkpoints of a resource: added, removed, captured, lost, and made anew by a tool."""
+"""Actions that add, remove, capture, lose and recreate the checkpoints of a resource."""
 
 from z3 import And, ForAll, If, Implies, Not, Or
 
@@ -21,10 +21,10 @@ from clusckpt_spec.system.terms import Term
 
 @action(RuleID.ADD_REGISTRY, RuleID.KB_CAPTURE_AT_ADD, resource="resource", root="key")
 def add_checkpoint(s: State, resource: Term, root: Term) -> Step:
-    """A root joins the list, and the tree as the owner has it is the first copy (A4, A5).
+    """A root is added to the checkpoint list; the owner's tree is its first copy (A4, A5).
 
-    The root must exist there, unless the copy of an absent tree will do (A6), and be one that the
-    design may ever give to the resource. On an online resource there is nothing left to restore.
+    The design must allow the root for this resource. The root must exist on the owner, unless the
+    reading accepts an absent tree (A6). If the resource is online, the root counts as restored.
     """
     node = s.owner(resource)
 
@@ -57,7 +57,7 @@ def add_checkpoint(s: State, resource: Term, root: Term) -> Step:
 
 @action(RuleID.DELETE_REGISTRY, resource="resource", root="key")
 def remove_checkpoint(s: State, resource: Term, root: Term) -> Step:
-    """A root leaves the list and its copy is dropped, in any state of the resource (A33)."""
+    """A root and its stored copy are removed, in any state of the resource (A33)."""
 
     def kept(r: Term, p: Term) -> Term:
         return Not(And(r == resource, p == root))
@@ -90,9 +90,9 @@ def remove_checkpoint(s: State, resource: Term, root: Term) -> Step:
     root="key",
 )
 def capture(s: State, resource: Term, root: Term) -> Step:
-    """A tree that changed is copied as it is now: one capture for all changes so far (A1).
+    """A changed tree is copied in one step, which covers all changes so far (A1).
 
-    What becomes of a root that was deleted and made anew is the ambiguity A45.
+    Ambiguity A45 decides whether a root that was deleted and recreated is captured.
     """
     node = s.owner(resource)
     after = copied(s, lambda r, p: And(r == resource, p == root))
@@ -102,7 +102,7 @@ def capture(s: State, resource: Term, root: Term) -> Step:
 
 @action(RuleID.CAPTURE_ONLINE, when=delayed, resource="resource", root="key")
 def take_snapshot(s: State, resource: Term, root: Term) -> Step:
-    """A capture reads a changed tree, to store it later. A root has one snapshot at most (A1)."""
+    """A capture reads a changed tree to store it later. A root has at most one snapshot (A1)."""
     node = s.owner(resource)
 
     def read(r: Term, p: Term, k: Term) -> Term:
@@ -126,7 +126,7 @@ def take_snapshot(s: State, resource: Term, root: Term) -> Step:
 
 @action(RuleID.CAPTURE_ONLINE, when=delayed, resource="resource", root="key")
 def store_snapshot(s: State, resource: Term, root: Term) -> Step:
-    """The snapshot becomes the stored copy. The root stays dirty if its tree differs by now."""
+    """The snapshot becomes the stored copy. The root stays dirty if its tree now differs."""
     current = snapshot_is_current(s, resource, root)
 
     def own(r: Term, p: Term) -> Term:
@@ -160,7 +160,7 @@ def snapshot_is_current(s: State, r: Term, p: Term) -> Term:
 
 @action(RuleID.RESTORE_BEFORE_ONLINE, resource="resource", root="key")
 def lose_copy(s: State, resource: Term, root: Term) -> Step:
-    """The file of a stored copy is lost from the quorum; the list still has the checkpoint."""
+    """The file of a stored copy is lost from the quorum. The checkpoint stays in the list."""
 
     def kept(r: Term, p: Term) -> Term:
         return Not(And(r == resource, p == root))
@@ -176,7 +176,7 @@ def lose_copy(s: State, resource: Term, root: Term) -> Step:
 
 @action(RuleID.KB_CAPTURE_AT_ADD, resource="resource")
 def recreate(s: State, resource: Term) -> Step:
-    """The recovery tool makes every copy anew from the tree as the owner has it, in any state."""
+    """The recovery tool recreates the copies from the owner's trees, in any resource state."""
     node = s.owner(resource)
 
     def remade(r: Term, p: Term) -> Term:

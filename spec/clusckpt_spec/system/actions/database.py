@@ -13,7 +13,7 @@ from clusckpt_spec.system.terms import Term
 
 @action(RuleID.IN_BACKUP)
 def backup(s: State) -> Step:
-    """The database is backed up with every checkpoint and its copy; an older backup is replaced."""
+    """The database is backed up with all checkpoints and copies, replacing any older backup."""
     (n,) = bound(s, "node", "n")
     after = recorded(s, s).updated(
         backed_up=lambda: BoolVal(True),  # noqa: FBT003 - the z3 constant true
@@ -32,10 +32,10 @@ def backup(s: State) -> Step:
 
 @action(RuleID.RESTORE_DATABASE, RuleID.IN_BACKUP, node="node")
 def restore_database(s: State, node: Term) -> Step:
-    """The database is restored on the only active node; what the backup holds is there again.
+    """The database is restored from the backup on the only active node.
 
-    The cluster service starts anew, so every resource of the backup is offline; no registry is
-    touched until a resource comes online.
+    The Cluster service restarts, so every resource in the backup is offline. No registry changes
+    until a resource comes online.
     """
     (n,) = bound(s, "node", "n")
 

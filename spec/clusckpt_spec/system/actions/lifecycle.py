@@ -1,6 +1,6 @@
-"""The life of a resource: created, coming online, going offline, failing, deleted.
+"""The resource lifecycle: create, online, offline, fail and delete.
 
-What happens between the acceptance of an online and the online itself is in `restore`.
+The steps between accepting and completing an online request are in `restore`.
 """
 
 from z3 import And, Exists, ForAll, If, Implies, Not, Or
@@ -25,7 +25,7 @@ from clusckpt_spec.system.terms import Term
 
 @action(RuleID.ONLINE_STATES, resource="resource")
 def begin_online(s: State, resource: Term) -> Step:
-    """A resource is accepted to come online on its owner; nothing has been restored yet."""
+    """A resource becomes online pending on its owner. Nothing has been restored yet."""
     n = s.owner(resource)
     return Step(
         guard=And(resting(s, resource), s.up(n), s.possible(resource, n)),
@@ -40,10 +40,11 @@ def saves(reading: Reading) -> bool:
 
 @action(RuleID.OFFLINE_STATES, RuleID.KB_SAVE_AT_OFFLINE, resource="resource")
 def begin_offline(s: State, resource: Term) -> Step:
-    """An online resource is accepted to go offline.
+    """An online resource becomes offline pending.
 
-    If nothing that changes from now on counts (A3), its trees are saved at once, where A2 asks
-    for that. Otherwise they are saved one by one, and what is dirty may still be captured.
+    If the reading saves at offline (A2) and ignores later changes (A3), all trees are saved in this
+    step. If later changes may count, any saves are separate steps, and dirty roots may still be
+    captured.
     """
 
     def saved(r: Term, p: Term) -> Term:
@@ -57,23 +58,23 @@ def begin_offline(s: State, resource: Term) -> Step:
 
 
 def can_be_saved(s: State, r: Term, p: Term) -> Term:
-    """Root `p` of `r` is there, and is the key that was there when `r` came online (A45)."""
+    """Root `p` of `r` is listed, exists on the owner, and is still monitored (A45)."""
     return And(s.checkpoint(r, p), exists(s, s.owner(r), p), *followed(s, r, p))
 
 
 def saves_at_once(reading: Reading) -> bool:
-    """Whether all checkpoints are saved when the resource is accepted to go offline (A2, A3)."""
+    """Whether all checkpoints are saved when the offline request is accepted (A2, A3)."""
     return saves(reading) and not either_way(reading)
 
 
 def saves_in_between(reading: Reading) -> bool:
-    """Whether checkpoints are saved one by one while the resource goes offline (A2, A3)."""
+    """Whether checkpoints are saved one by one while the resource is offline pending (A2, A3)."""
     return saves(reading) and either_way(reading)
 
 
 @action(RuleID.KB_SAVE_AT_OFFLINE, when=saves_in_between, resource="resource", root="key")
 def save(s: State, resource: Term, root: Term) -> Step:
-    """One checkpoint of a resource that is going offline is saved as its tree is now."""
+    """The current tree of one checkpoint is saved while its resource is offline pending."""
 
     def taken(r: Term, p: Term) -> Term:
         return And(r == resource, p == root)
@@ -86,7 +87,7 @@ def save(s: State, resource: Term, root: Term) -> Step:
 
 @action(RuleID.OFFLINE_STATES, RuleID.KB_SAVE_AT_OFFLINE, resource="resource")
 def complete_offline(s: State, resource: Term) -> Step:
-    """The resource DLL's Offline has run; every tree that there is has been saved by then (A2)."""
+    """The resource DLL's Offline completes, after every save that the reading requires (A2)."""
     (p,) = bound(s, "key", "p")
     guard = stopping(s, resource)
     if saves_in_between(s.reading):
@@ -97,21 +98,21 @@ def complete_offline(s: State, resource: Term) -> Step:
 
 @action(RuleID.OFFLINE_STATES, resource="resource")
 def terminate(s: State, resource: Term) -> Step:
-    """The resource DLL's Terminate has run instead of Offline: nothing more is saved (A2)."""
+    """The resource DLL's Terminate runs instead of Offline. Nothing more is saved (A2)."""
     return Step(guard=stopping(s, resource), after=recorded(s, with_status(s, resource, OFFLINE)))
 
 
 @action(RuleID.ONLINE_STATES, RuleID.OFFLINE_STATES, resource="resource")
 def fail(s: State, resource: Term) -> Step:
-    """A resource that is online, or on its way there or from there, fails; nothing is saved."""
+    """A resource that is online, online pending or offline pending fails. Nothing is saved."""
     return Step(guard=running(s, resource), after=recorded(s, with_status(s, resource, FAILED)))
 
 
 @action(RuleID.DELETED_WITH_RESOURCE, RuleID.DELETE_STATES, resource="resource")
 def delete(s: State, resource: Term) -> Step:
-    """An offline or failed resource is deleted, and with it its checkpoints and their copies.
+    """An offline or failed resource is deleted, with its checkpoints and stored copies.
 
-    Some node must be active to answer the request.
+    At least one node must be active to handle the request.
     """
     (n,) = bound(s, "node", "n")
     after = with_status(s, resource, DELETED).updated(
@@ -125,13 +126,13 @@ def delete(s: State, resource: Term) -> Step:
 
 @action(RuleID.DELETED_WITH_RESOURCE, resource="resource")
 def create(s: State, resource: Term) -> Step:
-    """A resource that was deleted is created again, offline and without checkpoints."""
+    """A deleted resource is created again, offline and without checkpoints."""
     guard = And(s.status(resource) == DELETED, s.up(s.owner(resource)))
     return Step(guard=guard, after=recorded(s, with_status(s, resource, OFFLINE)))
 
 
 def with_status(s: State, resource: Term, status: Term) -> State:
-    """The state in which a resource has a new status, and nothing is under way for it."""
+    """Return the state with a new status for a resource and its in-progress work cleared."""
     return without_snapshots(s, lambda r, _: r == resource).updated(
         status=lambda r: If(r == resource, status, s.status(r)),
         restored=lambda r, p: And(s.restored(r, p), r != resource),

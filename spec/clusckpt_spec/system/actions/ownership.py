@@ -1,4 +1,4 @@
-"""Which node hosts a resource: move, node crash, failover, and a node that joins again."""
+"""Actions that affect resource ownership: move, node crash, failover and node join."""
 
 from z3 import And, If, Not, Or
 
@@ -13,10 +13,10 @@ from clusckpt_spec.system.terms import Term
 
 @action(RuleID.MOVE_GROUP, resource="resource", node="node")
 def move(s: State, resource: Term, node: Term) -> Step:
-    """An offline or failed resource is given to another active possible owner.
+    """An offline or failed resource moves to another active possible owner.
 
-    The group of a deleted resource can go to any active node; its owner still counts, because
-    a restored database brings the resource back.
+    The group of a deleted resource can move to any active node. Its owner still matters, because a
+    database restore can bring the resource back.
     """
     return Step(
         guard=And(s.up(s.owner(resource)), _can_take(s, resource, node)),
@@ -26,7 +26,7 @@ def move(s: State, resource: Term, node: Term) -> Step:
 
 @action(RuleID.FAILOVER, resource="resource", node="node")
 def failover(s: State, resource: Term, node: Term) -> Step:
-    """A resource whose owner is down is given to an active possible owner."""
+    """A resource whose owner is down moves to an active possible owner."""
     return Step(
         guard=And(Not(s.up(s.owner(resource))), _can_take(s, resource, node)),
         after=recorded(s, _given_to(s, resource, node)),
@@ -35,7 +35,7 @@ def failover(s: State, resource: Term, node: Term) -> Step:
 
 @action(RuleID.FAILOVER, node="node")
 def crash(s: State, node: Term) -> Step:
-    """A node stops at once: its resources are offline and nothing was saved; its registry stays."""
+    """A node crashes. Its running resources go offline without a save; its registry is kept."""
 
     def stopped(r: Term) -> Term:
         return And(s.owner(r) == node, running(s, r))
@@ -53,7 +53,7 @@ def crash(s: State, node: Term) -> Step:
 
 @action(RuleID.FAILOVER, node="node")
 def join(s: State, node: Term) -> Step:
-    """A node that was down takes part again, with the registry it has."""
+    """A node that was down rejoins the cluster with its registry unchanged."""
     after = s.updated(up=lambda n: Or(s.up(n), n == node))
     return Step(guard=Not(s.up(node)), after=recorded(s, after))
 

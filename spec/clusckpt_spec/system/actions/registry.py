@@ -1,4 +1,4 @@
-"""Registry writes: by applications, administrators and set-up programs alike, on any node."""
+"""Registry changes on any node, by applications, administrators or setup programs."""
 
 from z3 import And, ForAll, If, Implies, Not, Or
 
@@ -20,7 +20,7 @@ from clusckpt_spec.system.terms import Term
     data="data",
 )
 def write(s: State, node: Term, key: Term, data: Term) -> Step:
-    """A key of a node is created, or what it holds is changed."""
+    """A key is created on a node, or its data is changed."""
     (j,) = bound(s, "key", "j")
     changes = And(data != s.absent(), data != s.registry(node, key))
     return Step(
@@ -43,11 +43,11 @@ def write(s: State, node: Term, key: Term, data: Term) -> Step:
     key="key",
 )
 def delete_tree(s: State, node: Term, key: Term) -> Step:
-    """A key of a node is deleted with everything under it.
+    """A key and all its subkeys are deleted on a node.
 
-    If a root of an online resource was in that tree, what is made in its place is another key,
-    and perhaps not followed (A45). A restore for another resource deletes no root in this sense:
-    how much it counts for is the ambiguity A24.
+    If the deleted tree contains a root of an online resource, a key recreated at that path is a new
+    key and may not be monitored (A45). A restore for another resource does not delete a root in
+    this sense; ambiguity A24 decides its effect.
     """
 
     def lost(r: Term, p: Term) -> Term:
@@ -68,7 +68,7 @@ def delete_tree(s: State, node: Term, key: Term) -> Step:
 
 @action(RuleID.RESTORE_BEFORE_ONLINE, node="node", key="key")
 def block(s: State, node: Term, key: Term) -> Step:
-    """A process opens a key of a node, or its rights are taken away: it cannot be replaced."""
+    """A process opens a key, or its permissions are removed, so it cannot be replaced."""
     after = s.updated(blocked=lambda n, k: Or(s.blocked(n, k), And(n == node, k == key)))
     guard = And(exists(s, node, key), Not(s.blocked(node, key)))
     return Step(guard=guard, after=recorded(s, after))
@@ -76,15 +76,15 @@ def block(s: State, node: Term, key: Term) -> Step:
 
 @action(RuleID.RESTORE_BEFORE_ONLINE, node="node", key="key")
 def unblock(s: State, node: Term, key: Term) -> Step:
-    """Nothing keeps a key of a node from being replaced any more."""
+    """A blocked key on a node becomes replaceable again."""
     after = s.updated(blocked=lambda n, k: And(s.blocked(n, k), Not(And(n == node, k == key))))
     return Step(guard=s.blocked(node, key), after=recorded(s, after))
 
 
 def _changed(s: State, node: Term, changed: Changed, touched: Keys, registry: Symbol) -> State:
-    """The state with the new registry, the copies that follow from it, and the history.
+    """Return the state with the new registry, the resulting captures and updated history.
 
-    A key that is gone has no handles and no rights left.
+    A deleted key has no handles or permissions, so it is not blocked.
     """
     after = s.updated(
         registry=registry,

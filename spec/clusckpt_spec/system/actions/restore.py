@@ -1,4 +1,4 @@
-"""Restore: stored copies reach the owner before a resource is online, or fail to."""
+"""Actions that restore stored copies before a resource comes online, and their failures."""
 
 from z3 import And, ForAll, If, Implies, Not, Or
 
@@ -21,7 +21,7 @@ from clusckpt_spec.system.terms import Term
 
 
 def restores(reading: Reading) -> bool:
-    """Whether the copies are restored at an online, and not on all nodes all the time."""
+    """Whether copies are restored before online, rather than replicated continuously."""
     return reading.product.restore_when == "before-online"
 
 
@@ -36,11 +36,11 @@ def restores(reading: Reading) -> bool:
     root="key",
 )
 def restore(s: State, resource: Term, root: Term) -> Step:
-    """One stored copy of a resource that is coming online replaces the tree on its owner.
+    """One stored copy of an online pending resource replaces the tree on its owner.
 
-    Keys above the root that are missing are created empty. Where copies of nested roots of one
-    resource differ, what was restored last stays (A22). Whether other resources on that node see
-    a change like any other is the ambiguity A24.
+    Missing ancestors of the root are created empty. If the copies of nested roots of one resource
+    differ, the last restore wins (A22). Ambiguity A24 decides whether the restore counts as a
+    change for other resources on that node.
     """
     (k,) = bound(s, "key", "k")
     node = s.owner(resource)
@@ -67,9 +67,9 @@ def restore(s: State, resource: Term, root: Term) -> Step:
 
 
 def with_copy(s: State, resource: Term, root: Term, node: Term, k: Term) -> Term:
-    """What key `k` of a node holds once a copy has replaced the tree under a root there.
+    """The data of key `k` on a node after a stored copy replaces the tree under a root.
 
-    The copy of an absent tree (A6) takes the tree away and creates nothing above it.
+    Restoring the copy of an absent tree (A6) deletes the tree and creates no ancestors.
     """
     created = And(above(s, k, root), Not(exists(s, node, k)))
     made = And(created, s.copy(resource, root, root) != s.absent())
@@ -81,7 +81,7 @@ def with_copy(s: State, resource: Term, root: Term, node: Term, k: Term) -> Term
 
 
 def origin_after_restore(s: State, resource: Term, root: Term, node: Term) -> Symbol:
-    """Whose restore put there what is on a node, once a copy has replaced the tree there."""
+    """The value of `origin` after a stored copy replaces a tree on a node."""
 
     def origin(n: Term, k: Term, x: Term) -> Term:
         replaced = And(n == node, s.under(root, k))
@@ -92,7 +92,7 @@ def origin_after_restore(s: State, resource: Term, root: Term, node: Term) -> Sy
 
 @action(RuleID.RESTORE_BEFORE_ONLINE, when=restores, resource="resource", root="key", key="key")
 def fail_restore(s: State, resource: Term, root: Term, key: Term) -> Step:
-    """A restore fails because of a key in the tree; the online fails, or goes on (A25)."""
+    """A restore fails on a blocked key. The resource fails or continues to come online (A25)."""
 
     def own(r: Term, p: Term) -> Term:
         return And(r == resource, p == root)
@@ -108,13 +108,13 @@ def fail_restore(s: State, resource: Term, root: Term, key: Term) -> Step:
 
 
 def missing_is_fatal(reading: Reading) -> bool:
-    """Whether a resource cannot come online without all of its copies (A27)."""
+    """Whether a missing stored copy prevents a resource from coming online (A27)."""
     return restores(reading) and reading[AmbiguityID.A27] == "fatal"
 
 
 @action(RuleID.RESTORE_BEFORE_ONLINE, when=missing_is_fatal, resource="resource", root="key")
 def miss_copy(s: State, resource: Term, root: Term) -> Step:
-    """A checkpoint is listed and its copy is missing, so the online fails (A27)."""
+    """A listed checkpoint has no stored copy, so the resource fails to come online (A27)."""
     listed = And(s.checkpoint(resource, root), Not(s.stored(resource, root)))
     return Step(
         guard=And(pending(s, resource), listed),
@@ -124,9 +124,9 @@ def miss_copy(s: State, resource: Term, root: Term) -> Step:
 
 @action(RuleID.RESTORE_BEFORE_ONLINE, RuleID.OFFLINE_OVERWRITTEN, resource="resource")
 def complete_online(s: State, resource: Term) -> Step:
-    """The resource DLL's Online runs; every stored copy has been restored by then.
+    """The resource DLL's Online runs, after every restore that the reading requires.
 
-    Where the copy is missing, the resource makes the tree that it finds its own (A27).
+    If a stored copy is missing, the resource adopts the tree that is on its owner (A27).
     """
     (p,) = bound(s, "key", "p")
     waited = s.checkpoint if missing_is_fatal(s.reading) else s.stored
@@ -146,7 +146,7 @@ def complete_online(s: State, resource: Term) -> Step:
 
 
 def replicates(reading: Reading) -> bool:
-    """Whether other nodes get a tree without hosting the resource (A31, live replication)."""
+    """Whether trees are copied to nodes that do not own the resource (A31, live replication)."""
     return not restores(reading) or reading[AmbiguityID.A31] == "eager"
 
 
@@ -158,7 +158,7 @@ def replicates(reading: Reading) -> bool:
     node="node",
 )
 def replicate(s: State, resource: Term, root: Term, node: Term) -> Step:
-    """A stored copy replaces the tree on an active possible owner that is not the owner now."""
+    """A stored copy replaces the tree on an active possible owner other than the owner."""
     other = And(node != s.owner(resource), s.possible(resource, node), s.up(node))
 
     def changed(_: Term, p: Term) -> Term:
@@ -176,7 +176,7 @@ def replicate(s: State, resource: Term, root: Term, node: Term) -> Step:
 
 
 def _awaits_restore(s: State, resource: Term, root: Term) -> Term:
-    """The copy is still to be restored; where A3 says so, also after a change since it was."""
+    """The copy is not yet restored or, if A3 allows it, the tree changed after its restore."""
     waits = Not(s.restored(resource, root))
     if either_way(s.reading):
         waits = Or(waits, s.dirty(resource, root))

@@ -1,7 +1,7 @@
-"""The fourth system, small as well: key containers that follow a resource from node to node.
+"""The `containers` system: key containers that follow a resource between nodes.
 
-Start by reading `state`, then `copies`. A container has an entry in a list, a copy and a restore
-before online, like a root; but it is one thing and not a tree, and nobody watches it for changes.
+Read `state` first, then `copies`. Like a root, a container has a list entry and a stored copy, and
+is restored before online. Unlike a root, it is not a tree and is not monitored for changes.
 """
 
 from clusckpt_spec.system.containers.specification import CONTAINERS

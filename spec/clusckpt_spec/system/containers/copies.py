@@ -1,7 +1,8 @@
-"""Keys and their copies: generated on a node, taken at an add, put back, replicated, dropped.
+"""Actions that generate keys, and that store, restore, replicate and remove their copies.
 
-The page: "Only exportable, machine-level keysets can be used for cluster crypto checkpoints". That
-a container is captured when it changes, no document asks for; no reading here has it so (A39).
+Microsoft's "Checkpointing" page: "Only exportable, machine-level keysets can be used for cluster
+crypto checkpoints". No source requires a container to be captured when it changes, and no built-in
+reading does so (A39).
 """
 
 from z3 import And, If, Not, Or
@@ -23,16 +24,16 @@ from clusckpt_spec.system.terms import Term
 
 
 def overwritten(reading: Reading) -> bool:
-    """Whether a change before the resource is online counts as an offline change (A3)."""
+    """Whether a change while online pending counts as an offline change (A3)."""
     return reading[AmbiguityID.A3] == "overwritten"
 
 
 @action(RuleID.CRYPTO_CONTAINERS, node="node", container="key", data="data")
 def generate_keys(s: ContainerState, node: Term, container: Term, data: Term) -> Step:
-    """Keys are generated in a container of a node, which is created if it is not there.
+    """Keys are generated in a container on a node. The container is created if necessary.
 
-    No copy follows (A39). What changes before a resource is online counts as an offline change
-    where A3 says so, and is to be overwritten again.
+    The change is not captured (A39). If A3 treats a change while online pending as an offline
+    change, the container must be restored again.
     """
     after = _with_keys(s, node, container, data)
     changes = Or(Not(s.has_container(node, container)), s.keys(node, container) != data)
@@ -41,9 +42,10 @@ def generate_keys(s: ContainerState, node: Term, container: Term, data: Term) ->
 
 @action(RuleID.ADD_CRYPTO, RuleID.CRYPTO_CONTAINERS, resource="resource", container="key")
 def add_crypto_checkpoint(s: ContainerState, resource: Term, container: Term) -> Step:
-    """A container joins the list, and its keys as the host has them are the copy (A4, A5).
+    """A container is added to the list; its keys on the host become the stored copy (A4, A5).
 
-    It must be there, with keys that can be exported. Online, nothing is left to restore.
+    The container must exist and have exportable keys. If the resource is online, the container
+    counts as restored.
     """
     n = s.host(resource)
 
@@ -62,7 +64,10 @@ def add_crypto_checkpoint(s: ContainerState, resource: Term, container: Term) ->
 
 @action(RuleID.ADD_CRYPTO, resource="resource", container="key")
 def refuse_crypto_checkpoint(s: ContainerState, resource: Term, container: Term) -> Step:
-    """The add is answered NTE_BAD_KEYSET or NTE_BAD_KEY, and the list is as before (A41)."""
+    """Adding a container fails with NTE_BAD_KEYSET or NTE_BAD_KEY and stores no copy.
+
+    Ambiguity A41 decides whether the list stays unchanged.
+    """
     after = s
     if s.reading[AmbiguityID.A41] == "listed-without-copy":
         after = s.updated(
@@ -77,7 +82,7 @@ def refuse_crypto_checkpoint(s: ContainerState, resource: Term, container: Term)
 
 @action(RuleID.DELETE_CRYPTO, resource="resource", container="key")
 def remove_crypto_checkpoint(s: ContainerState, resource: Term, container: Term) -> Step:
-    """A container leaves the list and its copy is dropped, in any state of the resource (A33)."""
+    """A container's list entry and stored copy are removed, in any resource state (A33)."""
 
     def kept(r: Term, p: Term) -> Term:
         return Not(And(r == resource, p == container))
@@ -100,7 +105,7 @@ def remove_crypto_checkpoint(s: ContainerState, resource: Term, container: Term)
     container="key",
 )
 def restore_container(s: ContainerState, resource: Term, container: Term) -> Step:
-    """One stored copy replaces the keys in the host's container of that name, or creates it."""
+    """One stored copy replaces the keys of the container on the host, or creates it."""
     n = s.host(resource)
     after = _with_keys(s, n, container, s.crypto_copy(resource, container))
     after = _changed_before_online(s, after, n, container)
@@ -123,7 +128,7 @@ def restore_container(s: ContainerState, resource: Term, container: Term) -> Ste
     container="key",
 )
 def fail_container_restore(s: ContainerState, resource: Term, container: Term) -> Step:
-    """A restore fails, as when the container may not be written; the online fails or not (A25)."""
+    """A restore fails, for example on a read-only container. The resource may fail (A25)."""
     after = in_phase(s, resource, FAILED)
     if s.reading[AmbiguityID.A25] != "fatal":
         after = s.updated(
@@ -142,7 +147,7 @@ def fail_container_restore(s: ContainerState, resource: Term, container: Term) -
     node="node",
 )
 def replicate_container(s: ContainerState, resource: Term, container: Term, node: Term) -> Step:
-    """A stored copy reaches an active node that does not host the resource (A31)."""
+    """A stored copy is replicated to an active node that does not host the resource (A31)."""
     after = _with_keys(s, node, container, s.crypto_copy(resource, container))
     other = And(node != s.host(resource), s.active(node))
     return Step(guard=And(s.crypto_stored(resource, container), other), after=after)
@@ -170,7 +175,7 @@ def _with_keys(s: ContainerState, node: Term, container: Term, data: Term) -> Co
 def _changed_before_online(
     s: ContainerState, after: ContainerState, node: Term, container: Term
 ) -> ContainerState:
-    """The state `after` a change, in which what it changed waits to be restored again (A3)."""
+    """Return `after` with the changed container marked as needing another restore (A3)."""
     if not overwritten(s.reading):
         return after
 

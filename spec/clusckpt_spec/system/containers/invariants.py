@@ -1,4 +1,4 @@
-"""What is always true of key containers, their copies and their restores."""
+"""Invariants of key containers, their stored copies and their restores."""
 
 from z3 import And, Not, Or
 
@@ -21,17 +21,17 @@ from clusckpt_spec.system.terms import Term
 
 
 def put_back_until_online(reading: Reading) -> bool:
-    """Whether what was restored stays restored until the resource is online.
+    """Whether a restored container keeps the stored keys until the resource is online.
 
-    Restores must succeed (A25), a change before the online is overwritten again (A3), and no copy
-    of another resource arrives otherwise than by a restore (A31).
+    This requires that restore failures are fatal (A25), that a change while online pending is
+    overwritten again (A3), and that copies reach a node only by a restore (A31).
     """
     fatal = reading[AmbiguityID.A25] == "fatal"
     return fatal and overwritten(reading) and not replicates(reading)
 
 
 def list_unchanged(reading: Reading) -> bool:
-    """Whether an add that fails leaves the list as it is (A41)."""
+    """Whether a failed add leaves the list unchanged (A41)."""
     return reading[AmbiguityID.A41] == "list-unchanged"
 
 
@@ -43,7 +43,7 @@ def list_unchanged(reading: Reading) -> bool:
     p="key",
 )
 def containers_restored_before_online(s: ContainerState, r: Term, p: Term) -> Claim:
-    """On a resource that is online, every stored container has been restored on its host."""
+    """While a resource is online, every stored container has been restored on its host."""
     return Claim({"online": online(s, r), "stored": s.crypto_stored(r, p)}, s.crypto_restored(r, p))
 
 
@@ -56,7 +56,7 @@ def containers_restored_before_online(s: ContainerState, r: Term, p: Term) -> Cl
     p="key",
 )
 def restored_container_is_the_copy(s: ContainerState, r: Term, p: Term) -> Claim:
-    """Until the resource is online, a container that was restored has the keys of the copy."""
+    """While a resource is online pending, a restored container has the keys of its copy."""
     n = s.host(r)
     return Claim(
         {"coming online": pending(s, r), "restored": s.crypto_restored(r, p)},
@@ -66,7 +66,7 @@ def restored_container_is_the_copy(s: ContainerState, r: Term, p: Term) -> Claim
 
 @invariant(RuleID.ADD_CRYPTO, RuleID.CRYPTO_CONTAINERS, r="resource", p="key")
 def copies_can_be_exported(s: ContainerState, r: Term, p: Term) -> Claim:
-    """No stored copy has keys that cannot be exported."""
+    """The keys in every stored copy are exportable."""
     return Claim({"stored": s.crypto_stored(r, p)}, s.exportable(s.crypto_copy(r, p)))
 
 
@@ -78,31 +78,31 @@ def copies_can_be_exported(s: ContainerState, r: Term, p: Term) -> Claim:
     p="key",
 )
 def listed_container_has_a_copy(s: ContainerState, r: Term, p: Term) -> Claim:
-    """Every container on a list has a stored copy: an add takes one, or it lists nothing."""
+    """Every listed container has a stored copy: an add does both or neither."""
     return Claim({"listed": s.crypto_checkpoint(r, p)}, s.crypto_stored(r, p))
 
 
 @invariant(RuleID.DELETE_CRYPTO, RuleID.DELETED_WITH_RESOURCE, r="resource", p="key")
 def only_listed_containers_are_stored(s: ContainerState, r: Term, p: Term) -> Claim:
-    """The quorum has no copy of a container that is not on the list."""
+    """Every container with a stored copy is in the checkpoint list."""
     return Claim({"stored": s.crypto_stored(r, p)}, s.crypto_checkpoint(r, p))
 
 
 @invariant(RuleID.DELETED_WITH_RESOURCE, RuleID.CRYPTO_CONTAINERS, r="resource", p="key")
 def deleted_resource_has_no_containers(s: ContainerState, r: Term, p: Term) -> Claim:
-    """A deleted resource has no container, neither on a list nor as a copy on the quorum."""
+    """A deleted resource has no listed container, and therefore no stored copy."""
     return Claim({"deleted": s.phase(r) == DELETED}, Not(s.crypto_checkpoint(r, p)))
 
 
 @invariant(RuleID.FAILOVER, RuleID.MOVE_GROUP, r="resource")
 def host_of_the_running_is_active(s: ContainerState, r: Term) -> Claim:
-    """A resource that is online, or on its way there or from there, is on an active node."""
+    """The host of a running resource is an active node."""
     return Claim({"running": running(s, r)}, s.active(s.host(r)))
 
 
 @invariant(RuleID.CRYPTO_CONTAINERS, RuleID.RESTORE_BEFORE_ONLINE, r="resource", p="key")
 def containers_restored_for_the_running(s: ContainerState, r: Term, p: Term) -> Claim:
-    """Nothing counts as restored without a copy, nor for a resource that is not going to run."""
+    """A restored container has a stored copy, and its resource is online or online pending."""
     runs = Or(online(s, r), pending(s, r))
     return Claim({"restored": s.crypto_restored(r, p)}, And(s.crypto_stored(r, p), runs))
 
@@ -115,7 +115,7 @@ def containers_restored_for_the_running(s: ContainerState, r: Term, p: Term) -> 
     p="key",
 )
 def containers_saved_for_the_stopping(s: ContainerState, r: Term, p: Term) -> Claim:
-    """Only what is listed counts as saved, and only while its resource is going offline."""
+    """A container marked saved is in the list, and its resource is offline pending."""
     return Claim(
         {"saved": s.crypto_saved(r, p)},
         And(s.crypto_checkpoint(r, p), stopping(s, r)),
@@ -123,7 +123,7 @@ def containers_saved_for_the_stopping(s: ContainerState, r: Term, p: Term) -> Cl
 
 
 def saves_nothing_in_between(reading: Reading) -> bool:
-    """Whether no container is saved while its resource goes offline (A2, A3)."""
+    """Whether the reading has no separate save step while offline pending (A2, A3)."""
     return not saves_in_between(reading)
 
 
@@ -135,7 +135,7 @@ def saves_nothing_in_between(reading: Reading) -> bool:
     p="key",
 )
 def containers_are_not_saved_in_between(s: ContainerState, r: Term, p: Term) -> Claim:
-    """Where containers are saved at once or never, none ever counts as saved on the way."""
+    """If the reading has no separate save step, no container is marked saved."""
     return Claim({}, Not(s.crypto_saved(r, p)))
 
 
@@ -151,4 +151,4 @@ CONTAINER_INVARIANTS = (
     containers_saved_for_the_stopping,
     containers_are_not_saved_in_between,
 )
-"""All of them."""
+"""All invariants of the `containers` system."""

@@ -1,6 +1,6 @@
-"""The life of a resource with key containers: online, offline, failed, moved, deleted.
+"""The lifecycle of a resource with key containers: online, offline, fail, move and delete.
 
-The same as in `checkpoints`, as far as containers notice it.
+These are the actions of `checkpoints`, reduced to their effect on containers.
 """
 
 from collections.abc import Callable
@@ -33,19 +33,19 @@ from clusckpt_spec.system.symbols import (
 from clusckpt_spec.system.terms import Term
 
 Taken = Callable[[Term, Term], Term]
-"""Which containers of which resources are saved."""
+"""A predicate over a resource and a container: whether it is saved."""
 
 
 @action(RuleID.CRYPTO_CONTAINERS, RuleID.ONLINE_STATES, resource="resource")
 def accept_online(s: ContainerState, resource: Term) -> Step:
-    """A resource is accepted to come online on its host; no container has been restored yet."""
+    """A resource becomes online pending on its host. No container has been restored yet."""
     guard = And(resting(s, resource), s.active(s.host(resource)))
     return Step(guard=guard, after=in_phase(s, resource, ONLINE_PENDING))
 
 
 @action(RuleID.CRYPTO_CONTAINERS, RuleID.RESTORE_BEFORE_ONLINE, resource="resource")
 def run_online(s: ContainerState, resource: Term) -> Step:
-    """The resource DLL's Online runs; every stored copy has been restored by then (A27)."""
+    """The resource DLL's Online runs, after every restore that the reading requires (A27)."""
     (p,) = bound(s, "key", "p")
     waited = s.crypto_checkpoint if missing_is_fatal(s.reading) else s.crypto_stored
     guard = pending(s, resource)
@@ -58,7 +58,7 @@ def run_online(s: ContainerState, resource: Term) -> Step:
 
 @action(RuleID.KB_SAVE_AT_OFFLINE, RuleID.CRYPTO_CONTAINERS, resource="resource")
 def accept_offline(s: ContainerState, resource: Term) -> Step:
-    """An online resource is accepted to go offline, and its containers are saved (A2, A3)."""
+    """An online resource becomes offline pending, and may save its containers (A2, A3)."""
 
     def taken(r: Term, p: Term) -> Term:
         return And(r == resource, s.crypto_checkpoint(r, p))
@@ -76,7 +76,7 @@ def accept_offline(s: ContainerState, resource: Term) -> Step:
     container="key",
 )
 def save_container(s: ContainerState, resource: Term, container: Term) -> Step:
-    """One container of a resource that is going offline is saved, if its keys can be exported."""
+    """One container of an offline pending resource is saved, if its keys are exportable."""
 
     def taken(r: Term, p: Term) -> Term:
         return And(r == resource, p == container)
@@ -90,7 +90,7 @@ def save_container(s: ContainerState, resource: Term, container: Term) -> Step:
 
 @action(RuleID.KB_SAVE_AT_OFFLINE, RuleID.OFFLINE_STATES, resource="resource")
 def run_offline(s: ContainerState, resource: Term) -> Step:
-    """The resource DLL's Offline has run; every container that is there was saved by then (A2)."""
+    """The resource DLL's Offline completes, after every save that the reading requires (A2)."""
     (p,) = bound(s, "key", "p")
     guard = stopping(s, resource)
     if saves_in_between(s.reading):
@@ -101,33 +101,33 @@ def run_offline(s: ContainerState, resource: Term) -> Step:
 
 @action(RuleID.OFFLINE_STATES, RuleID.CRYPTO_CONTAINERS, resource="resource")
 def run_terminate(s: ContainerState, resource: Term) -> Step:
-    """The resource DLL's Terminate has run instead of Offline: nothing more is saved (A2)."""
+    """The resource DLL's Terminate runs instead of Offline. Nothing more is saved (A2)."""
     return Step(guard=stopping(s, resource), after=in_phase(s, resource, OFFLINE))
 
 
 @action(RuleID.OFFLINE_STATES, RuleID.CRYPTO_CONTAINERS, resource="resource")
 def fail_resource(s: ContainerState, resource: Term) -> Step:
-    """A resource that is online, or on its way there or from there, fails; nothing is saved."""
+    """A resource that is online, online pending or offline pending fails. Nothing is saved."""
     return Step(guard=running(s, resource), after=in_phase(s, resource, FAILED))
 
 
 @action(RuleID.MOVE_GROUP, RuleID.CRYPTO_CONTAINERS, resource="resource", node="node")
 def move_resource(s: ContainerState, resource: Term, node: Term) -> Step:
-    """A resource at rest is given to another active node, with its lists and without its keys."""
+    """An offline or failed resource moves to another active node. No keys are copied."""
     guard = And(resting(s, resource), s.active(s.host(resource)), s.active(node))
     return Step(guard=And(guard, s.host(resource) != node), after=_given(s, resource, node))
 
 
 @action(RuleID.FAILOVER, RuleID.CRYPTO_CONTAINERS, resource="resource", node="node")
 def fail_over(s: ContainerState, resource: Term, node: Term) -> Step:
-    """A resource whose host has stopped is given to an active node."""
+    """A resource whose host is down moves to an active node."""
     guard = And(resting(s, resource), Not(s.active(s.host(resource))), s.active(node))
     return Step(guard=guard, after=_given(s, resource, node))
 
 
 @action(RuleID.FAILOVER, RuleID.CRYPTO_CONTAINERS, node="node")
 def stop_node(s: ContainerState, node: Term) -> Step:
-    """A node stops at once: its resources are offline, nothing was saved, its containers stay."""
+    """A node crashes. Its running resources go offline without a save; containers are kept."""
 
     def stopped(r: Term) -> Term:
         return And(s.host(r) == node, running(s, r))
@@ -143,14 +143,14 @@ def stop_node(s: ContainerState, node: Term) -> Step:
 
 @action(RuleID.FAILOVER, node="node")
 def start_node(s: ContainerState, node: Term) -> Step:
-    """A node that had stopped takes part again, with the containers that it has."""
+    """A node that was down rejoins the cluster with its containers unchanged."""
     after = s.updated(active=lambda n: Or(s.active(n), n == node))
     return Step(guard=Not(s.active(node)), after=after)
 
 
 @action(RuleID.DELETED_WITH_RESOURCE, RuleID.CRYPTO_CONTAINERS, resource="resource")
 def delete_resource(s: ContainerState, resource: Term) -> Step:
-    """A resource at rest is deleted, with its list and its copies; no node loses a container."""
+    """An offline or failed resource is deleted with its list and copies. Nodes keep their keys."""
     (n,) = bound(s, "node", "n")
     after = in_phase(s, resource, DELETED).updated(
         crypto_checkpoint=lambda r, p: And(s.crypto_checkpoint(r, p), r != resource),
@@ -161,7 +161,7 @@ def delete_resource(s: ContainerState, resource: Term) -> Step:
 
 @action(RuleID.DELETED_WITH_RESOURCE, resource="resource")
 def create_resource(s: ContainerState, resource: Term) -> Step:
-    """A resource that was deleted is created again, offline and without checkpoints."""
+    """A deleted resource is created again, offline and without checkpoints."""
     guard = And(s.phase(resource) == DELETED, s.active(s.host(resource)))
     return Step(guard=guard, after=in_phase(s, resource, OFFLINE))
 
@@ -171,7 +171,7 @@ def _there(s: ContainerState, r: Term, p: Term) -> Term:
 
 
 def _stored(s: ContainerState, taken: Taken) -> ContainerState:
-    """The state with a fresh copy of every container taken whose keys can be exported."""
+    """Return `s` with a new copy of each container in `taken` that has exportable keys."""
 
     def good(r: Term, p: Term) -> Term:
         return And(taken(r, p), can_be_stored(s, s.host(r), p))

@@ -1,4 +1,4 @@
-"""The specification of key containers: what is given, and how a cluster starts."""
+"""The `containers` system: its initial condition, actions and properties."""
 
 from collections.abc import Mapping
 
@@ -37,7 +37,7 @@ from clusckpt_spec.system.terms import Term
 
 
 def initial(s: ContainerState) -> Mapping[str, Term]:
-    """All nodes are active, with whatever containers they have; nothing is listed or stored."""
+    """Initially all nodes are active, with arbitrary containers, and no checkpoint exists."""
     (r,) = bound(s, "resource", "r")
     (p,) = bound(s, "key", "p")
     (n,) = bound(s, "node", "n")

@@ -1,8 +1,9 @@
-r"""The state of key containers: what nodes have, what is listed, and what is stored of it.
+"""State variables of the `containers` system: containers, list entries and stored copies.
 
-Here a key is a key container, by provider type, provider and name, and data are the keys in it.
-Which names of containers are equal is in `lists`. Left out is what `checkpoints` says of roots and
-what is no different here: possible owners, backups, and copies that are lost.
+In this system a key is a key container, identified by provider type, provider and name, and its
+data is the cryptographic keys in it. The `lists` system models equality of container names.
+Possible owners, backups and lost copies work as they do for roots in `checkpoints`, and are not
+modelled again.
 """
 
 from dataclasses import dataclass
@@ -25,14 +26,14 @@ from clusckpt_spec.system.terms import Term
 
 @dataclass(frozen=True)
 class ContainerState(Symbols):
-    """Nodes with their key containers, resources with their crypto checkpoints and copies."""
+    """The key containers of each node, and the crypto checkpoints of each resource."""
 
     exportable: Symbol = symbol(
-        Role.RIGID, "data -> bool", "exportable(d): keys d were made so that they can be exported"
+        Role.RIGID, "data -> bool", "exportable(d): the keys d were created as exportable"
     )
 
     active: Symbol = symbol(
-        Role.PROPER, "node -> bool", "active(n): node n takes part in the cluster"
+        Role.PROPER, "node -> bool", "active(n): node n is an active member of the cluster"
     )
     has_container: Symbol = symbol(
         Role.PROPER, "node key -> bool", "has_container(n, k): node n has the key container k"
@@ -40,14 +41,14 @@ class ContainerState(Symbols):
     keys: Symbol = symbol(
         Role.PROPER,
         "node key -> data",
-        "keys(n, k): the keys in container k of node n, if it is there",
+        "keys(n, k): the keys in container k on node n, if it exists",
     )
     phase: Symbol = symbol(Role.PROPER, "resource -> status", "phase(r): the state of r")
     host: Symbol = symbol(Role.PROPER, "resource -> node", "host(r): the node that hosts r")
     crypto_checkpoint: Symbol = symbol(
         Role.PROPER,
         "resource key -> bool",
-        "crypto_checkpoint(r, p): container p is on the list of r",
+        "crypto_checkpoint(r, p): container p is in r's checkpoint list",
     )
     crypto_stored: Symbol = symbol(
         Role.PROPER,
@@ -62,12 +63,12 @@ class ContainerState(Symbols):
     crypto_restored: Symbol = symbol(
         Role.PROPER,
         "resource key -> bool",
-        "crypto_restored(r, p): the host has had the copy of p since r began to come online",
+        "crypto_restored(r, p): the copy of p has reached the host since r began to come online",
     )
     crypto_saved: Symbol = symbol(
         Role.PROPER,
         "resource key -> bool",
-        "crypto_saved(r, p): container p has had its save since r began to go offline",
+        "crypto_saved(r, p): the save step for container p has run since r began to go offline",
     )
 
 
@@ -77,17 +78,17 @@ def online(s: ContainerState, r: Term) -> Term:
 
 
 def pending(s: ContainerState, r: Term) -> Term:
-    """Resource `r` is coming online: accepted, and not yet online."""
+    """Resource `r` is online pending: the request is accepted but not complete."""
     return s.phase(r) == ONLINE_PENDING
 
 
 def stopping(s: ContainerState, r: Term) -> Term:
-    """Resource `r` is going offline: accepted, and not yet offline."""
+    """Resource `r` is offline pending: the request is accepted but not complete."""
     return s.phase(r) == OFFLINE_PENDING
 
 
 def running(s: ContainerState, r: Term) -> Term:
-    """Resource `r` is online, on its way there, or on its way from there."""
+    """Resource `r` is online, online pending or offline pending."""
     return Or(online(s, r), pending(s, r), stopping(s, r))
 
 
@@ -97,12 +98,12 @@ def resting(s: ContainerState, r: Term) -> Term:
 
 
 def can_be_stored(s: ContainerState, n: Term, k: Term) -> Term:
-    """Node `n` has container `k`, and its keys can be exported."""
+    """Container `k` exists on node `n` and has exportable keys."""
     return And(s.has_container(n, k), s.exportable(s.keys(n, k)))
 
 
 def in_phase(s: ContainerState, resource: Term, phase: Term) -> ContainerState:
-    """The state in which a resource has a new phase, and nothing is under way for it."""
+    """Return the state with a new phase for a resource and its in-progress work cleared."""
     return s.updated(
         phase=lambda r: If(r == resource, phase, s.phase(r)),
         crypto_restored=lambda r, p: And(s.crypto_restored(r, p), r != resource),

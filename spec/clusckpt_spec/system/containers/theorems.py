@@ -1,4 +1,4 @@
-"""What no step ever does to the copies of key containers, whoever makes it."""
+"""Step theorems about the stored copies of key containers."""
 
 from z3 import And, BoolVal, Not, Or
 
@@ -12,7 +12,7 @@ from clusckpt_spec.system.terms import Term
 
 
 def unwatched(reading: Reading) -> bool:
-    """Whether nobody watches containers for changes (A39)."""
+    """Whether containers are not monitored for changes (A39)."""
     return reading[AmbiguityID.A39] == "not-monitored"
 
 
@@ -24,9 +24,10 @@ def unwatched(reading: Reading) -> bool:
     p="key",
 )
 def copies_are_taken_of_the_host(s: ContainerState, t: ContainerState, r: Term, p: Term) -> Claim:
-    """A copy is new only at an add, or at an offline that saves; it is what the host has then.
+    """A container is copied only when added or saved at offline, and always from its host.
 
-    So it depends on no other node, and a change while online is in it only if one of these follows.
+    The copy therefore depends on no other node, and includes a change made while online only if one
+    of those two events follows the change.
     """
     new = Or(Not(s.crypto_stored(r, p)), t.crypto_copy(r, p) != s.crypto_copy(r, p))
     added = And(Not(s.crypto_checkpoint(r, p)), t.crypto_checkpoint(r, p))
@@ -37,7 +38,7 @@ def copies_are_taken_of_the_host(s: ContainerState, t: ContainerState, r: Term, 
 
 
 def _saving(s: ContainerState, t: ContainerState, r: Term) -> Term:
-    """The resource is going offline, in the step in which the reading has it saved."""
+    """This is a step of going offline in which the reading saves containers."""
     if saves_at_once(s.reading):
         return And(online(s, r), stopping(t, r))
     if saves_in_between(s.reading):
@@ -53,10 +54,10 @@ def _saving(s: ContainerState, t: ContainerState, r: Term) -> Term:
     p="key",
 )
 def saves_last_until_offline(s: ContainerState, t: ContainerState, r: Term, p: Term) -> Claim:
-    """What was saved on the way to offline needs no other save, for as long as it is listed."""
+    """A container stays marked saved while it is listed and its resource is offline pending."""
     goes_on = And(stopping(t, r), t.crypto_checkpoint(r, p))
     return Claim({"saved": s.crypto_saved(r, p), "goes on": goes_on}, t.crypto_saved(r, p))
 
 
 CONTAINER_STEP_THEOREMS = (copies_are_taken_of_the_host, saves_last_until_offline)
-"""All of them."""
+"""All step theorems of the `containers` system."""

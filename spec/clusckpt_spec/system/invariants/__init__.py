@@ -1,4 +1,4 @@
-"""The invariants of the transition system. Start by reading `page`."""
+"""The invariants of the transition system. Read `page` first."""
 
 from clusckpt_spec.system.clause import Invariant
 from clusckpt_spec.system.invariants.auxiliary import AUXILIARY
@@ -7,6 +7,6 @@ from clusckpt_spec.system.invariants.page import PAGE
 from clusckpt_spec.system.invariants.shape import SHAPE
 
 INVARIANTS: tuple[Invariant, ...] = (*PAGE, *INSTANCES, *AUXILIARY, *SHAPE)
-"""All of them; they are inductive together."""
+"""All invariants of the `checkpoints` system. Their conjunction is inductive."""
 
 __all__ = ["AUXILIARY", "INSTANCES", "INVARIANTS", "PAGE", "SHAPE"]

@@ -1,4 +1,4 @@
-"""What the proof of the page's rules needs beside them: agreement of copies, and the backup's."""
+"""Auxiliary invariants that make the main ones inductive: copy agreement and backups."""
 
 from collections.abc import Mapping
 
@@ -14,13 +14,13 @@ from clusckpt_spec.system.terms import Term
 
 
 def not_replicated_over(s: State, r: Term, p: Term) -> Mapping[str, Term]:
-    """The premise, where products replicate to any node, that none did so over this tree."""
+    """For readings with live replication, the premise that this tree has not diverged."""
     return {} if restores(s.reading) else {"not diverged": Not(s.diverged(r, p))}
 
 
 @invariant(RuleID.CAPTURE_ONLINE, RuleID.KB_SAVE_AT_OFFLINE, r="resource", p="key", k="key")
 def seen_while_online(s: State, r: Term, p: Term, k: Term) -> Claim:
-    """What was last seen of a tree while its resource was online is what is there, if it is."""
+    """While a resource is online and its root exists, `seen` equals the tree on the owner."""
     n = s.owner(r)
     return Claim(
         {
@@ -34,7 +34,7 @@ def seen_while_online(s: State, r: Term, p: Term, k: Term) -> Claim:
 
 @invariant(RuleID.KB_SAVE_AT_OFFLINE, when=saves_in_between, r="resource", p="key", k="key")
 def saved_is_the_tree(s: State, r: Term, p: Term, k: Term) -> Claim:
-    """On the way to offline, a copy that was saved is the tree, unless that changed since."""
+    """While offline pending, a saved copy equals the tree unless the tree changed afterwards."""
     return Claim(
         {
             "saved": s.saved(r, p),
@@ -48,7 +48,7 @@ def saved_is_the_tree(s: State, r: Term, p: Term, k: Term) -> Claim:
 
 @invariant(RuleID.RESTORE_BEFORE_ONLINE, r="resource", p="key", q="key", k="key")
 def consistent_copies_agree(s: State, r: Term, p: Term, q: Term, k: Term) -> Claim:
-    """Two copies of a consistent resource agree about every key that both cover."""
+    """Two copies of a consistent resource agree on every key that both cover."""
     return Claim(
         {
             "stored": And(s.stored(r, p), s.stored(r, q)),
@@ -61,7 +61,7 @@ def consistent_copies_agree(s: State, r: Term, p: Term, q: Term, k: Term) -> Cla
 
 @invariant(RuleID.RESTORE_DATABASE, r="resource", p="key", q="key", k="key")
 def backup_copies_agree(s: State, r: Term, p: Term, q: Term, k: Term) -> Claim:
-    """Two copies in the backup agree, if the resource was consistent then."""
+    """Two copies in the backup agree if the resource was consistent at backup time."""
     return Claim(
         {
             "stored": And(s.backup_stored(r, p), s.backup_stored(r, q)),
@@ -74,7 +74,7 @@ def backup_copies_agree(s: State, r: Term, p: Term, q: Term, k: Term) -> Claim:
 
 @invariant(RuleID.RESTORE_DATABASE, when=exact, r="resource", p="key", k="key")
 def backup_is_as_seen_then(s: State, r: Term, p: Term, k: Term) -> Claim:
-    """A copy in the backup is the tree as it had last been seen at the time of the backup."""
+    """A copy in the backup equals the tree recorded in `seen` at backup time."""
     return Claim(
         {
             "stored": s.backup_stored(r, p),
@@ -87,7 +87,7 @@ def backup_is_as_seen_then(s: State, r: Term, p: Term, k: Term) -> Claim:
 
 @invariant(RuleID.RESTORE_DATABASE, RuleID.INSTANCES, when=exact, r="resource", p="key", k="key")
 def backup_holds_own_data(s: State, r: Term, p: Term, k: Term) -> Claim:
-    """Without a conflict, a copy in the backup is what the resource had left there then."""
+    """Without a conflict, a copy in the backup equals the resource's own data at backup time."""
     return Claim(
         {
             "stored": s.backup_stored(r, p),

@@ -1,9 +1,10 @@
-"""Instances: without a conflict, nobody else's data reach a resource, under any reading.
+"""Soundness of the collision theorem: without a conflict, resources never exchange data.
 
-The collision theorem. `origin` and `copy_origin` follow where data come from: a restore for a
-resource marks what it puts on a node, a write takes the mark away, and a capture carries it into
-the copy. What an add, or the recovery tool, finds on a node becomes the resource's own. So it
-holds also where captures wait and failed restores are survived, and data may be older ones.
+`origin` and `copy_origin` track where data came from. A restore tags the data that it writes with
+its resource, a write clears the tag, and a capture carries the tag into the copy. Data copied by
+adding a checkpoint or by the recovery tool counts as the resource's own. The invariants therefore
+hold under every reading, including those where delayed captures or non-fatal restore failures leave
+stale data.
 """
 
 from z3 import And, Not
@@ -17,7 +18,7 @@ from clusckpt_spec.system.terms import Term
 
 @invariant(RuleID.INSTANCES, r="resource", q="resource", i="key", j="key", n="node")
 def alone_means_apart(s: State, r: Term, q: Term, i: Term, j: Term, n: Term) -> Claim:
-    """A resource without a conflict shares no tree with another that a node may host as well."""
+    """Without a conflict, two resources with a common possible owner have disjoint trees."""
     return Claim(
         {
             "no conflict": s.alone(r),
@@ -31,13 +32,13 @@ def alone_means_apart(s: State, r: Term, q: Term, i: Term, j: Term, n: Term) -> 
 
 @invariant(RuleID.INSTANCES, n="node", k="key", x="resource")
 def origin_is_a_possible_owner(s: State, n: Term, k: Term, x: Term) -> Claim:
-    """Data are put on a node only for a resource that it can host, where that may get a root."""
+    """Data restored for a resource appears only on its possible owners, in keys it covers."""
     return Claim({"origin": s.origin(n, k, x)}, And(s.covers(x, k), s.possible(x, n)))
 
 
 @invariant(RuleID.INSTANCES, r="resource", p="key", k="key", x="resource")
 def tree_is_nobody_elses(s: State, r: Term, p: Term, k: Term, x: Term) -> Claim:
-    """Without a conflict, what a running resource has under its roots was put there by no other."""
+    """Without a conflict, a running resource's trees hold no data restored for another one."""
     return Claim(
         {
             "running": running(s, r),
@@ -52,7 +53,7 @@ def tree_is_nobody_elses(s: State, r: Term, p: Term, k: Term, x: Term) -> Claim:
 
 @invariant(RuleID.INSTANCES, r="resource", p="key", k="key", x="resource")
 def copy_is_nobody_elses(s: State, r: Term, p: Term, k: Term, x: Term) -> Claim:
-    """Without a conflict, no copy of a resource was taken of what another's restore put there."""
+    """Without a conflict, no stored copy contains data restored for another resource."""
     return Claim(
         {
             "stored": s.stored(r, p),
@@ -66,7 +67,7 @@ def copy_is_nobody_elses(s: State, r: Term, p: Term, k: Term, x: Term) -> Claim:
 
 @invariant(RuleID.INSTANCES, RuleID.RESTORE_DATABASE, r="resource", p="key", k="key", x="resource")
 def backup_is_nobody_elses(s: State, r: Term, p: Term, k: Term, x: Term) -> Claim:
-    """Without a conflict, no copy in the backup was taken of another's data."""
+    """Without a conflict, no copy in the backup contains data restored for another resource."""
     return Claim(
         {
             "stored": s.backup_stored(r, p),
@@ -92,4 +93,4 @@ INSTANCES = (
     backup_is_nobody_elses,
     snapshot_is_nobody_elses,
 )
-"""All of them."""
+"""The invariants of the collision theorem."""

@@ -1,8 +1,9 @@
-"""The rules of the page as invariants, in the page's order.
+"""The rules of Microsoft's "Checkpointing" page as invariants, in the order of that page.
 
-"The copy" of a root is on the quorum; "the tree" is what the owner's registry has under it. The
-premise `consistent` says that no two copies of the resource have ever disagreed about a key that
-both cover: the documents do not say which of them is restored last (A22).
+The "copy" of a root is the stored copy on the quorum resource. The "tree" is the owner's registry
+at and below the root. The premise `consistent` states that no two copies of the resource have ever
+differed on a key that both cover. It is needed because the sources do not specify which copy is
+restored last (A22).
 """
 
 from collections.abc import Mapping
@@ -19,35 +20,36 @@ from clusckpt_spec.system.terms import Term
 
 
 def nothing_waits(s: State, r: Term, p: Term) -> Mapping[str, Term]:
-    """The premise, where changes may wait, that none of this tree does (A1, A3, A24)."""
+    """For readings with pending changes, the premise that this tree has none (A1, A3, A24)."""
     return {"nothing waits": Not(s.dirty(r, p))} if may_wait(s.reading) else {}
 
 
 def not_diverged(s: State, r: Term, p: Term) -> Mapping[str, Term]:
-    """The premise, where a tree can differ from its copy unnoticed, that this does not (A24, A25).
+    """For readings that are not `faithful`, the premise that this tree has not diverged.
 
-    A restore that failed and was survived leaves such a tree, and so does what a product that
-    restores nothing at an online finds there.
+    A tree can diverge through a restore for another resource (A24), a non-fatal restore failure
+    (A25), or coming online under a reading that restores nothing at that point.
     """
     return {} if faithful(s.reading) else {"not diverged": Not(s.diverged(r, p))}
 
 
 def consistent(s: State, r: Term) -> Mapping[str, Term]:
-    """The premise, where copies are restored one over the other, that they agree (A22)."""
+    """For readings that restore before online, the premise that nested copies agree (A22)."""
     return {"consistent": Not(s.inconsistent(r))} if restores(s.reading) else {}
 
 
 def at_once(s: State, name: str, premise: Term) -> Mapping[str, Term]:
-    """A premise that is needed only where captures are part of the change, and nothing waits."""
+    """A premise that is needed only under readings with no pending changes."""
     return {} if may_wait(s.reading) else {name: premise}
 
 
 @invariant(RuleID.CAPTURE_ONLINE, RuleID.KB_CAPTURE_ONLINE, r="resource", p="key", k="key")
 def captured_while_online(s: State, r: Term, p: Term, k: Term) -> Claim:
-    """While a resource is online, the copy of each of its roots is the tree on its node.
+    """While a resource is online, the stored copy of each root equals the tree on its owner.
 
-    Where changes may wait to be captured, this holds for a root of which none does; a root that
-    is gone is such a change. Where a failed restore is survived, it holds for the others.
+    If the reading allows pending changes, this holds for roots that have none; deleting the root
+    counts as a pending change. If a restore can fail without failing the resource, this holds for
+    roots that have not diverged.
     """
     n = s.owner(r)
     return Claim(
@@ -68,7 +70,7 @@ def captured_while_online(s: State, r: Term, p: Term, k: Term) -> Claim:
     RuleID.CAPTURE_ONLINE, RuleID.OFFLINE_OVERWRITTEN, when=exact, r="resource", p="key", k="key"
 )
 def copy_is_as_last_seen(s: State, r: Term, p: Term, k: Term) -> Claim:
-    """The copy is the tree as it last was while the resource was online, or at the add."""
+    """A copy equals the tree as it last was while online, or when the checkpoint was added."""
     return Claim(
         {
             "stored": s.stored(r, p),
@@ -81,7 +83,7 @@ def copy_is_as_last_seen(s: State, r: Term, p: Term, k: Term) -> Claim:
 
 @invariant(RuleID.OFFLINE_OVERWRITTEN, when=exact, r="resource", p="key", k="key")
 def offline_change_overwritten(s: State, r: Term, p: Term, k: Term) -> Claim:
-    """A restored tree is as it last was while the resource was online; no offline change stays."""
+    """A restored tree equals the tree as it last was while online: offline changes are lost."""
     return Claim(
         {
             "coming online": pending(s, r),
@@ -101,7 +103,7 @@ def offline_change_overwritten(s: State, r: Term, p: Term, k: Term) -> Claim:
     p="key",
 )
 def restored_before_online(s: State, r: Term, p: Term) -> Claim:
-    """On a resource that is online, every stored copy has been restored on its node."""
+    """While a resource is online, every stored copy has been restored on its owner."""
     return Claim({"online": online(s, r), "stored": s.stored(r, p)}, s.restored(r, p))
 
 
@@ -115,9 +117,9 @@ def restored_before_online(s: State, r: Term, p: Term) -> Claim:
     k="key",
 )
 def restored_is_the_copy(s: State, r: Term, p: Term, k: Term) -> Claim:
-    """Before the resource is online, a restored tree on its node is the copy, key by key.
+    """While a resource is online pending, each restored tree equals its copy, key by key.
 
-    Where changes may wait to be captured, it stays so for as long as none does.
+    If the reading allows pending changes, this also holds online, while the root has none.
     """
     return Claim(
         {
@@ -134,13 +136,13 @@ def restored_is_the_copy(s: State, r: Term, p: Term, k: Term) -> Claim:
 
 @invariant(RuleID.DELETED_WITH_RESOURCE, r="resource", p="key")
 def deleted_leaves_no_checkpoint(s: State, r: Term, p: Term) -> Claim:
-    """A deleted resource has no checkpoint, neither in a list nor as a copy on the quorum."""
+    """A deleted resource has no listed checkpoint, and therefore no stored copy."""
     return Claim({"deleted": s.status(r) == DELETED}, Not(s.checkpoint(r, p)))
 
 
 @invariant(RuleID.IN_BACKUP, r="resource", p="key", k="key")
 def backup_holds_the_checkpoint(s: State, r: Term, p: Term, k: Term) -> Claim:
-    """A checkpoint that has not changed since the backup is in the backup as it is."""
+    """A checkpoint that is unchanged since the backup is in the backup with the same data."""
     return Claim(
         {"unchanged": s.unchanged(r, p, k)},
         And(
@@ -153,7 +155,7 @@ def backup_holds_the_checkpoint(s: State, r: Term, p: Term, k: Term) -> Claim:
 
 @invariant(RuleID.INSTANCES, when=exact, r="resource", p="key", k="key")
 def own_data_while_online(s: State, r: Term, p: Term, k: Term) -> Claim:
-    """Without a conflict, a resource that is online finds what it last left there itself."""
+    """Without a conflict, the trees of an online resource contain its own latest data."""
     n = s.owner(r)
     return Claim(
         {
@@ -170,7 +172,7 @@ def own_data_while_online(s: State, r: Term, p: Term, k: Term) -> Claim:
 
 @invariant(RuleID.INSTANCES, when=exact, r="resource", p="key", k="key")
 def own_data_in_copy(s: State, r: Term, p: Term, k: Term) -> Claim:
-    """Without a conflict, the copy of a resource is what it last left there itself."""
+    """Without a conflict, the stored copies of a resource contain its own latest data."""
     return Claim(
         {
             "stored": s.stored(r, p),

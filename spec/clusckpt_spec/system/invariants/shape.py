@@ -1,4 +1,4 @@
-"""Shape: what makes a state a state of a cluster at all; the other invariants stand on these."""
+"""Well-formedness invariants of a cluster state. The other invariants depend on them."""
 
 from z3 import And, Not, Or
 
@@ -13,19 +13,19 @@ from clusckpt_spec.system.terms import Term
 
 
 def add_needs_the_key(reading: Reading) -> bool:
-    """Whether an add fails where there is no key, so that every copy has its root (A6)."""
+    """Whether adding a checkpoint fails if the root does not exist (A6)."""
     return reading[AmbiguityID.A6] == "fails"
 
 
 @invariant(RuleID.TREE_REPLACED, n="node", j="key", k="key")
 def registry_is_a_tree(s: State, n: Term, j: Term, k: Term) -> Claim:
-    """Above a key that exists, every key exists."""
+    """Every ancestor of an existing key exists."""
     return Claim({"exists": exists(s, n, k), "above": s.under(j, k)}, exists(s, n, j))
 
 
 @invariant(RuleID.TREE_REPLACED, r="resource", p="key", j="key", k="key")
 def copy_is_a_tree(s: State, r: Term, p: Term, j: Term, k: Term) -> Claim:
-    """A stored copy is a tree: between its root and a key that it holds, it holds every key."""
+    """A stored copy is a tree: it contains every key between its root and any of its keys."""
     return Claim(
         {
             "stored": s.stored(r, p),
@@ -38,7 +38,7 @@ def copy_is_a_tree(s: State, r: Term, p: Term, j: Term, k: Term) -> Claim:
 
 @invariant(RuleID.ROOT_DELETED, when=add_needs_the_key, r="resource", p="key")
 def copy_has_its_root(s: State, r: Term, p: Term) -> Claim:
-    """Every stored copy holds its root: a tree without its root was never copied."""
+    """Every stored copy contains its root: an absent tree is never copied."""
     return Claim({"stored": s.stored(r, p)}, s.copy(r, p, p) != s.absent())
 
 
@@ -57,32 +57,32 @@ def backup_copy_is_a_tree(s: State, r: Term, p: Term, j: Term, k: Term) -> Claim
 
 @invariant(RuleID.IN_BACKUP, when=add_needs_the_key, r="resource", p="key")
 def backup_copy_has_its_root(s: State, r: Term, p: Term) -> Claim:
-    """Every copy in the backup holds its root."""
+    """Every copy in the backup contains its root."""
     return Claim({"stored": s.backup_stored(r, p)}, s.backup_copy(r, p, p) != s.absent())
 
 
 @invariant(RuleID.FAILOVER, RuleID.MOVE_GROUP, r="resource")
 def hosted_by_active_possible_owner(s: State, r: Term) -> Claim:
-    """A resource that is online, or on its way there or from there, is on an active owner."""
+    """The owner of a running resource is an active node and a possible owner."""
     n = s.owner(r)
     return Claim({"running": running(s, r)}, And(s.up(n), s.possible(r, n)))
 
 
 @invariant(RuleID.DELETE_REGISTRY, r="resource", p="key")
 def stored_means_listed(s: State, r: Term, p: Term) -> Claim:
-    """The quorum has no copy of a root that is not in the list."""
+    """Every root with a stored copy is in the checkpoint list."""
     return Claim({"stored": s.stored(r, p)}, s.checkpoint(r, p))
 
 
 @invariant(RuleID.INSTANCES, r="resource", p="key")
 def listed_means_claimed(s: State, r: Term, p: Term) -> Claim:
-    """A resource is only ever given roots that the design gives it."""
+    """Every root in a checkpoint list is one that the design allows for the resource."""
     return Claim({"listed": s.checkpoint(r, p)}, s.claims(r, p))
 
 
 @invariant(RuleID.RESTORE_BEFORE_ONLINE, r="resource", p="key")
 def restored_only_while_running(s: State, r: Term, p: Term) -> Claim:
-    """Nothing counts as restored for a resource that is at rest, nor without a copy."""
+    """A restored root has a stored copy, and its resource is online or online pending."""
     return Claim(
         {"restored": s.restored(r, p)},
         And(s.stored(r, p), Or(online(s, r), pending(s, r))),
@@ -91,7 +91,7 @@ def restored_only_while_running(s: State, r: Term, p: Term) -> Claim:
 
 @invariant(RuleID.CAPTURE_ONLINE, when=may_wait, r="resource", p="key")
 def dirty_only_while_running(s: State, r: Term, p: Term) -> Claim:
-    """Nothing waits to be captured for a resource that is at rest, nor for a root off the list."""
+    """A dirty root is in the checkpoint list, and its resource is running."""
     return Claim({"dirty": s.dirty(r, p)}, And(s.checkpoint(r, p), running(s, r)))
 
 
@@ -118,60 +118,60 @@ def nothing_is_in_flight(s: State, r: Term, p: Term, k: Term) -> Claim:
 
 @invariant(RuleID.ROOT_DELETED, when=severs, r="resource", p="key")
 def severed_only_while_running(s: State, r: Term, p: Term) -> Claim:
-    """Only a resource that is online, or goes offline, has roots that were deleted meanwhile."""
+    """A severed root is in the list, and its resource is online or offline pending."""
     awake = Or(online(s, r), stopping(s, r))
     return Claim({"severed": s.severed(r, p)}, And(s.checkpoint(r, p), awake))
 
 
 @invariant(RuleID.KB_SAVE_AT_OFFLINE, when=saves_in_between, r="resource", p="key")
 def saved_only_while_stopping(s: State, r: Term, p: Term) -> Claim:
-    """Only a resource that is going offline has checkpoints that were saved for that."""
+    """A root marked saved has a stored copy, and its resource is offline pending."""
     return Claim({"saved": s.saved(r, p)}, And(s.stored(r, p), stopping(s, r)))
 
 
 def nothing_can_wait(reading: Reading) -> bool:
-    """Whether no change ever waits to be captured."""
+    """Whether the reading never leaves a change pending."""
     return not may_wait(reading)
 
 
 def nothing_is_saved_alone(reading: Reading) -> bool:
-    """Whether no checkpoint is ever saved on the way to offline."""
+    """Whether the reading has no separate save step while offline pending."""
     return not saves_in_between(reading)
 
 
 @invariant(RuleID.CAPTURE_ONLINE, when=nothing_can_wait, r="resource", p="key")
 def nothing_waits_to_be_captured(s: State, r: Term, p: Term) -> Claim:
-    """Where captures are part of the change, none waits."""
+    """If every capture happens in the same step as the change, no root is dirty."""
     return Claim({}, Not(s.dirty(r, p)))
 
 
 @invariant(RuleID.KB_SAVE_AT_OFFLINE, when=nothing_is_saved_alone, r="resource", p="key")
 def nothing_is_saved_in_between(s: State, r: Term, p: Term) -> Claim:
-    """Where nothing is saved on the way to offline, nothing counts as saved."""
+    """If the reading has no separate save step, no root is marked saved."""
     return Claim({}, Not(s.saved(r, p)))
 
 
 @invariant(RuleID.RESTORE_BEFORE_ONLINE, when=faithful, r="resource", p="key")
 def nothing_diverges(s: State, r: Term, p: Term) -> Claim:
-    """Where a failed restore is fatal, and every change noticed, no tree diverges."""
+    """If restore failures are fatal and every change is monitored, no tree diverges."""
     return Claim({}, Not(s.diverged(r, p)))
 
 
 @invariant(RuleID.IN_BACKUP, r="resource", p="key", k="key")
 def unchanged_means_listed(s: State, r: Term, p: Term, k: Term) -> Claim:
-    """What is unchanged since a backup is in the list."""
+    """A checkpoint that is unchanged since the backup is still in the checkpoint list."""
     return Claim({"unchanged": s.unchanged(r, p, k)}, s.checkpoint(r, p))
 
 
 @invariant(RuleID.IN_BACKUP, r="resource", p="key")
 def backup_lists_what_it_stores(s: State, r: Term, p: Term) -> Claim:
-    """The backup has no copy of a root that is not in its list."""
+    """Every root with a copy in the backup is in the backup's checkpoint list."""
     return Claim({"stored": s.backup_stored(r, p)}, s.backup_checkpoint(r, p))
 
 
 @invariant(RuleID.IN_BACKUP, RuleID.DELETED_WITH_RESOURCE, r="resource", p="key")
 def backup_lists_are_sound(s: State, r: Term, p: Term) -> Claim:
-    """The backup has checkpoints only of resources that it contains, and only claimed roots."""
+    """The backup lists checkpoints only for its own resources, with roots the design allows."""
     return Claim(
         {"listed": s.backup_checkpoint(r, p)},
         And(s.backup_exists(r), s.claims(r, p)),

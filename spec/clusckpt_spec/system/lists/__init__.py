@@ -1,8 +1,8 @@
-"""The third system, small as well: the lists of checkpoints, as control codes see and change them.
+"""The `lists` system: checkpoint lists, as control codes read and change them.
 
-Start by reading `state`, then `codes`. It is about names: which of them are equal, which
-name one key, what a list has. Where the copies are and when they are restored is in `checkpoints`
-and in `containers`.
+Read `state` first, then `codes`. This system models names: which are equal, which refer to the same
+key, and which are in a list. The `checkpoints` and `containers` systems model stored copies and
+restores.
 """
 
 from clusckpt_spec.system.lists.specification import LISTS

@@ -1,12 +1,12 @@
-"""The control codes for registry checkpoints and key containers: what joins, what leaves.
+"""The control codes that add, delete and list registry and crypto checkpoints.
 
-[MS-CMRP] 3.1.1.1.1.1: a path can be one of the alternate registry "as long as the same path in the
-native registry has not already been checkpointed", and the namespace is "common to both". There is
-one code that deletes and one that lists, for all that the three have added.
+[MS-CMRP] 3.1.1.1.1.1: a path in the alternate registry can be checkpointed "as long as the same
+path in the native registry has not already been checkpointed", and the namespace is "common to
+both". One delete code and one list code serve all three add codes.
 
-What a second add of a container answers, and the deletion of one that is not listed, is not
-published (A19); neither changes anything. That a container must be there with keys that can be
-exported is in `containers`.
+The status codes for adding a container twice and for deleting an unlisted container are not
+published (A19); neither call changes anything. The requirement that a container exists and has
+exportable keys is modelled in `containers`.
 """
 
 from collections.abc import Callable
@@ -30,27 +30,27 @@ from clusckpt_spec.system.symbols import Symbol, bound
 from clusckpt_spec.system.terms import Term
 
 Named = Callable[[Term], Term]
-"""Which keys a path names, each by a path of the native view."""
+"""The keys that a path refers to, as a predicate over native-view paths."""
 
 
 def common_namespace(reading: Reading) -> bool:
-    """Whether a path can be listed only once, for whatever view (A10)."""
+    """Whether a path can be listed only once across all registry views (A10)."""
     return reading[AmbiguityID.A10] == "common-namespace"
 
 
 def since_2008(reading: Reading) -> bool:
-    """Whether the codes for the two views exist (A43)."""
+    """Whether the 32-bit and 64-bit control codes exist (A43)."""
     return reading[AmbiguityID.A43] != "before-2008"
 
 
 def deletes_every_kind(reading: Reading) -> bool:
-    """Whether the one delete code takes entries of all three add codes (A11)."""
+    """Whether the delete code removes entries made by any of the three add codes (A11)."""
     return reading[AmbiguityID.A11] == "all-three-kinds"
 
 
 @action(RuleID.ADD_REGISTRY, RuleID.NAMES_CASELESS, resource="resource", path="key")
 def list_root(s: ListState, resource: Term, path: Term) -> Step:
-    """The plain code adds a path that no listed one equals; it names a key natively (A13)."""
+    """The plain add code adds a native-view path that equals no listed path (A13)."""
     named = _natively(s, path)
     after = _added(s, resource, path, named).updated(
         entry_plain=_with(s.entry_plain, resource, path)
@@ -66,7 +66,7 @@ def list_root(s: ListState, resource: Term, path: Term) -> Step:
     path="key",
 )
 def list_root_64bit(s: ListState, resource: Term, path: Term) -> Step:
-    """The 64-bit code adds a path of the native view, as the plain code does (A13)."""
+    """The 64-bit add code adds a native-view path, like the plain add code (A13)."""
     named = _natively(s, path)
     after = _added(s, resource, path, named).updated(
         entry_64bit=_with(s.entry_64bit, resource, path)
@@ -82,7 +82,10 @@ def list_root_64bit(s: ListState, resource: Term, path: Term) -> Step:
     path="key",
 )
 def list_root_32bit(s: ListState, resource: Term, path: Term) -> Step:
-    """The 32-bit code adds a path of the 32-bit view; without one it is the plain code (A14)."""
+    """The 32-bit add code adds a path in the 32-bit view.
+
+    If the host has no such view, the call acts as the plain add code or is refused (A14).
+    """
     two = s.second_view(resource)
 
     def named(k: Term) -> Term:
@@ -103,15 +106,15 @@ def list_root_32bit(s: ListState, resource: Term, path: Term) -> Step:
 
 @action(RuleID.ADD_REGISTRY, RuleID.NAMES_CASELESS, resource="resource", path="key")
 def refuse_listed_root(s: ListState, resource: Term, path: Term) -> Step:
-    """An add code is answered ERROR_ALREADY_EXISTS (183), and nothing changes."""
+    """Adding a listed path returns ERROR_ALREADY_EXISTS (183) and changes nothing."""
     return Step(guard=And(s.present(resource), equals_listed_root(s, resource, path)), after=s)
 
 
 @action(RuleID.DELETE_REGISTRY, RuleID.NAMES_CASELESS, resource="resource", path="key")
 def unlist_root(s: ListState, resource: Term, path: Term) -> Step:
-    """The delete code takes off the list what equals the path, of the kinds that it covers (A11).
+    """The delete code removes the matching entries of the kinds that it covers (A11).
 
-    Where a path can be listed once for each registry (A10), both entries go.
+    If a path can be listed once per registry view (A10), both entries are removed.
     """
     (q,) = bound(s, "key", "q")
 
@@ -135,16 +138,16 @@ def unlist_root(s: ListState, resource: Term, path: Term) -> Step:
 
 @action(RuleID.DELETE_REGISTRY, RuleID.NAMES_CASELESS, resource="resource", path="key")
 def refuse_unlisted_root(s: ListState, resource: Term, path: Term) -> Step:
-    """The delete code is answered ERROR_FILE_NOT_FOUND (2), and nothing changes."""
+    """Deleting an unlisted path returns ERROR_FILE_NOT_FOUND (2) and changes nothing."""
     absent = Not(equals_listed_root(s, resource, path))
     return Step(guard=And(s.present(resource), absent), after=s)
 
 
 @action(RuleID.GET_REGISTRY, resource="resource")
 def list_roots(s: ListState, resource: Term) -> Step:
-    """The list code answers the paths as they were added, in any order, by whichever code (A12).
+    """The list code returns the paths as they were added, for the add codes it covers (A12).
 
-    An answer is a set here: which order it comes in (A15) and how it is written are left out.
+    The result is modelled as a set, without its order (A15) or encoding.
     """
     union = s.reading[AmbiguityID.A12] == "union-of-kinds"
 
@@ -157,7 +160,7 @@ def list_roots(s: ListState, resource: Term) -> Step:
 
 @action(RuleID.TYPE_GET_REGISTRY)
 def list_roots_of_type(s: ListState) -> Step:
-    """The code for a resource type is not supported: whatever it answers, it lists nothing."""
+    """The resource type code for listing roots is not supported and returns no names."""
     after = s.updated(answered_for_type=lambda _: BoolVal(False))  # noqa: FBT003 - z3's false
     return Step(guard=BoolVal(True), after=after)  # noqa: FBT003 - the z3 constant true
 
@@ -167,7 +170,7 @@ def _natively(s: ListState, path: Term) -> Named:
 
 
 def _free(s: ListState, resource: Term, path: Term, *, alternate: bool) -> Term:
-    """No listed path keeps the path from being added (A10)."""
+    """No listed path prevents this path from being added (A10)."""
     (q,) = bound(s, "key", "q")
     counts = registry_entry if alternate or common_namespace(s.reading) else native_entry
     equal = Exists([q], And(counts(s, resource, q), alike(s, q, path)))
@@ -175,7 +178,7 @@ def _free(s: ListState, resource: Term, path: Term, *, alternate: bool) -> Term:
 
 
 def _added(s: ListState, resource: Term, path: Term, named: Named) -> ListState:
-    """The entry stands for the keys that its path names; which list has it, the caller says."""
+    """Record the keys that a new entry refers to. The caller adds the entry to a list."""
 
     def here(r: Term, p: Term) -> Term:
         return And(r == resource, p == path)
@@ -192,7 +195,7 @@ def _with(entry: Symbol, resource: Term, path: Term) -> Symbol:
 
 @action(RuleID.ADD_CRYPTO, resource="resource", name="key")
 def list_container(s: ListState, resource: Term, name: Term) -> Step:
-    """The crypto code adds a name that no listed one equals (A9, A20)."""
+    """The crypto add code adds a container name that equals no listed name (A9, A20)."""
     after = s.updated(
         entry_crypto=lambda r, p: Or(s.entry_crypto(r, p), And(r == resource, p == name))
     )
@@ -203,19 +206,19 @@ def list_container(s: ListState, resource: Term, name: Term) -> Step:
 
 @action(RuleID.ADD_CRYPTO, resource="resource", name="key")
 def refuse_listed_container(s: ListState, resource: Term, name: Term) -> Step:
-    """A second add of a container fails with a code that is not published, and nothing changes."""
+    """Adding a listed container fails with an unpublished status code and changes nothing."""
     return Step(guard=And(s.present(resource), equals_listed_container(s, resource, name)), after=s)
 
 
 @action(RuleID.ADD_CRYPTO_EX, when=since_2008, resource="resource", name="key")
 def send_extended_crypto_code(s: ListState, resource: Term, name: Term) -> Step:  # noqa: ARG001
-    """The extended code is published as "TBD": whatever it answers, no effect of it is known."""
+    """The extended crypto code is documented only as "TBD" and has no known effect."""
     return Step(guard=s.present(resource), after=s)
 
 
 @action(RuleID.DELETE_CRYPTO, resource="resource", name="key")
 def unlist_container(s: ListState, resource: Term, name: Term) -> Step:
-    """The delete code takes the container off the list whose name equals the one given."""
+    """The crypto delete code removes the listed container with a matching name."""
 
     def kept(r: Term, p: Term) -> Term:
         return Not(And(r == resource, alike_containers(s, p, name)))
@@ -228,7 +231,7 @@ def unlist_container(s: ListState, resource: Term, name: Term) -> Step:
 
 @action(RuleID.DELETE_CRYPTO, resource="resource", name="key")
 def refuse_unlisted_container(s: ListState, resource: Term, name: Term) -> Step:
-    """Nothing changes if no listed container has that name; the code is not published (A19)."""
+    """Deleting an unlisted container changes nothing; the status code is not published (A19)."""
     return Step(
         guard=And(s.present(resource), Not(equals_listed_container(s, resource, name))), after=s
     )
@@ -236,7 +239,7 @@ def refuse_unlisted_container(s: ListState, resource: Term, name: Term) -> Step:
 
 @action(RuleID.GET_CRYPTO, resource="resource")
 def list_containers(s: ListState, resource: Term) -> Step:
-    """The list code answers the names of containers as they were added, in any order (A15)."""
+    """The crypto list code returns container names as they were added, in any order (A15)."""
 
     def shown(r: Term, p: Term) -> Term:
         return If(r == resource, s.entry_crypto(r, p), s.answered_crypto(r, p))
@@ -246,14 +249,14 @@ def list_containers(s: ListState, resource: Term) -> Step:
 
 @action(RuleID.TYPE_GET_CRYPTO)
 def list_containers_of_type(s: ListState) -> Step:
-    """The code for a resource type is not supported: whatever it answers, it lists nothing."""
+    """The resource type code for listing containers is not supported and returns no names."""
     after = s.updated(answered_for_type=lambda _: BoolVal(False))  # noqa: FBT003 - z3's false
     return Step(guard=BoolVal(True), after=after)  # noqa: FBT003 - the z3 constant true
 
 
 @action(RuleID.DELETED_WITH_RESOURCE, resource="resource")
 def delete_with_lists(s: ListState, resource: Term) -> Step:
-    """A resource is deleted, and both of its lists with it."""
+    """A resource is deleted with both of its checkpoint lists."""
 
     def without(entry: Symbol) -> Symbol:
         return lambda r, p: And(entry(r, p), r != resource)
@@ -271,6 +274,6 @@ def delete_with_lists(s: ListState, resource: Term) -> Step:
 
 @action(RuleID.DELETED_WITH_RESOURCE, resource="resource")
 def create_without_entries(s: ListState, resource: Term) -> Step:
-    """A resource is created, with nothing on its lists."""
+    """A resource is created with empty checkpoint lists."""
     after = s.updated(present=lambda r: Or(s.present(r), r == resource))
     return Step(guard=Not(s.present(resource)), after=after)

@@ -1,4 +1,4 @@
-"""What is always true of the lists: no name twice, no entry of another's making, no lost one."""
+"""Invariants of the checkpoint lists: no duplicate, spurious or lost entries."""
 
 from z3 import And, Not, Or
 
@@ -24,7 +24,7 @@ from clusckpt_spec.system.terms import Term
     q="key",
 )
 def no_root_is_listed_twice(s: ListState, r: Term, p: Term, q: Term) -> Claim:
-    """No two paths on the list of a resource are equal without case, whatever their views."""
+    """No two paths in a resource's list compare equal (A9), even in different views."""
     return Claim(
         {
             "listed": registry_entry(s, r, p),
@@ -43,14 +43,14 @@ def no_root_is_listed_twice(s: ListState, r: Term, p: Term, q: Term) -> Claim:
     p="key",
 )
 def one_code_for_an_entry(s: ListState, r: Term, p: Term) -> Claim:
-    """A path is on the list by one add code only: the views share one namespace."""
+    """A listed path was added by only one add code, because the views share a namespace."""
     plain, wide, narrow = s.entry_plain(r, p), s.entry_64bit(r, p), s.entry_32bit(r, p)
     return Claim({}, Not(Or(And(plain, wide), And(plain, narrow), And(wide, narrow))))
 
 
 @invariant(RuleID.ADD_CRYPTO, RuleID.NAMES_CASELESS, r="resource", p="key", q="key")
 def no_container_is_listed_twice(s: ListState, r: Term, p: Term, q: Term) -> Claim:
-    """No two names on the list of a resource are equal as names of containers."""
+    """No two container names in a resource's list compare equal."""
     return Claim(
         {
             "listed": s.entry_crypto(r, p),
@@ -69,7 +69,7 @@ def no_container_is_listed_twice(s: ListState, r: Term, p: Term, q: Term) -> Cla
     p="key",
 )
 def list_is_what_stands(s: ListState, r: Term, p: Term) -> Claim:
-    """The list has exactly the paths that were added and not deleted since, spelled as added."""
+    """The list contains exactly the paths added and not since deleted, spelled as added."""
     return Claim({}, registry_entry(s, r, p) == s.standing(r, p))
 
 
@@ -82,7 +82,7 @@ def list_is_what_stands(s: ListState, r: Term, p: Term) -> Claim:
     k="key",
 )
 def native_entry_is_for_its_path(s: ListState, r: Term, p: Term, k: Term) -> Claim:
-    """An entry of the plain or the 64-bit code is for the key that its path names natively."""
+    """A plain or 64-bit entry refers to the key at its path in the native view."""
     return Claim({"native": native_entry(s, r, p)}, s.root_of(r, p, k) == s.caseless(p, k))
 
 
@@ -94,7 +94,7 @@ def native_entry_is_for_its_path(s: ListState, r: Term, p: Term, k: Term) -> Cla
     k="key",
 )
 def narrow_entry_is_for_its_alias(s: ListState, r: Term, p: Term, k: Term) -> Claim:
-    """An entry of the 32-bit code is for the key that its alias names natively."""
+    """A 32-bit entry refers to the key at its alias in the native view."""
     return Claim({"32-bit": s.entry_32bit(r, p)}, s.root_of(r, p, k) == s.alias(p, k))
 
 
@@ -110,7 +110,7 @@ def narrow_entry_is_for_its_alias(s: ListState, r: Term, p: Term, k: Term) -> Cl
 def alias_and_path_are_for_one_key(
     s: ListState, r: Term, x: Term, p: Term, q: Term, k: Term
 ) -> Claim:
-    """A path added in the 32-bit view and its alias, added natively, are for one key."""
+    """A 32-bit entry and a native entry for its alias refer to the same key."""
     return Claim(
         {
             "32-bit": s.entry_32bit(r, p),
@@ -123,7 +123,7 @@ def alias_and_path_are_for_one_key(
 
 @invariant(RuleID.DELETED_WITH_RESOURCE, r="resource", p="key")
 def deleted_resource_lists_nothing(s: ListState, r: Term, p: Term) -> Claim:
-    """A deleted resource has no entry of either kind."""
+    """A deleted resource has no registry or crypto checkpoint entries."""
     return Claim(
         {"deleted": Not(s.present(r))}, Not(Or(registry_entry(s, r, p), s.entry_crypto(r, p)))
     )
@@ -131,7 +131,7 @@ def deleted_resource_lists_nothing(s: ListState, r: Term, p: Term) -> Claim:
 
 @invariant(RuleID.TYPE_GET_REGISTRY, RuleID.TYPE_GET_CRYPTO, p="key")
 def resource_types_list_nothing(s: ListState, p: Term) -> Claim:
-    """No answer to a list code for a resource type has ever had a name in it."""
+    """A list code sent to a resource type never returns a name."""
     return Claim({}, Not(s.answered_for_type(p)))
 
 
@@ -146,4 +146,4 @@ LIST_INVARIANTS = (
     deleted_resource_lists_nothing,
     resource_types_list_nothing,
 )
-"""All of them."""
+"""All invariants of the `lists` system."""

@@ -1,4 +1,4 @@
-"""The specification of lists: what is given about names, and how every list starts."""
+"""The `lists` system: axioms about names, the initial condition and the actions."""
 
 from collections.abc import Mapping
 
@@ -32,7 +32,7 @@ from clusckpt_spec.system.terms import Term
 
 
 def axioms(s: ListState) -> Mapping[str, Term]:
-    """What is given about names: equality without case, aliases, names of containers."""
+    """Axioms for case-insensitive equality, aliases and container names."""
     p, q, k, j = bound(s, "key", "p q k j")
     one_alias = Implies(And(s.alias(p, k), s.alias(p, j)), s.caseless(k, j))
     same_spelling = And(s.caseless(p, q), s.caseless(k, j))
@@ -58,7 +58,7 @@ def _equivalence(s: ListState, name: str, related: Symbol) -> Mapping[str, Term]
 
 
 def initial(s: ListState) -> Mapping[str, Term]:
-    """Nothing is on a list, and no list has been answered."""
+    """Initially all lists are empty, and no list code has returned a name."""
     (r,) = bound(s, "resource", "r")
     (p,) = bound(s, "key", "p")
     entry = Or(registry_entry(s, r, p), s.entry_crypto(r, p), s.standing(r, p))

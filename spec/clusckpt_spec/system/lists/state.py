@@ -1,9 +1,9 @@
-r"""The lists of checkpoints as control codes see them: names, kinds of entry, answers.
+r"""State variables of the `lists` system: names, kinds of entry and list results.
 
-Here a key is a name as it is spelled: the path of a root, or `Type\Name\Key` of a key container.
-Two spellings are two keys; which of them name one thing is given, by `caseless`, `alias` and
-`one_container`. Names that a call does not accept at all (A7, A8, A21) are left out, and so are
-nodes: any active owner answers alike.
+In this system a key is a name as spelled: the path of a root, or `Type\Name\Key` for a key
+container. Two spellings are two keys. The rigid symbols `caseless`, `alias` and `one_container`
+define which spellings refer to the same thing. Invalid names (A7, A8, A21) are not modelled.
+Neither are nodes, because every active owner returns the same result.
 """
 
 from dataclasses import dataclass
@@ -17,7 +17,7 @@ from clusckpt_spec.system.terms import Term
 
 @dataclass(frozen=True)
 class ListState(Symbols):
-    """What is on the lists of every resource, and what the list codes answered last."""
+    """The checkpoint lists of every resource, and the last result of each list code."""
 
     caseless: Symbol = symbol(
         Role.RIGID, "key key -> bool", "caseless(p, k): names p and k differ at most in case"
@@ -25,49 +25,48 @@ class ListState(Symbols):
     alias: Symbol = symbol(
         Role.RIGID,
         "key key -> bool",
-        "alias(p, k): path k names in the native view what p names in the 32-bit view, as "
-        r"Software\Wow6432Node\X does for Software\X; a path that both views share is its own",
+        "alias(p, k): native path k is the key that p refers to in the 32-bit view, as "
+        r"Software\Wow6432Node\X is for Software\X; a path shared by both views is its own alias",
     )
     one_container: Symbol = symbol(
         Role.RIGID,
         "key key -> bool",
-        "one_container(p, k): p and k name one key container; they differ at most in case, or one "
-        "leaves out the default provider that the other has",
+        "one_container(p, k): p and k refer to the same key container; they differ only in case "
+        "or in whether they spell out the default provider",
     )
     second_view: Symbol = symbol(
         Role.RIGID,
         "resource -> bool",
-        "second_view(r): what hosts r has a 32-bit view of the registry beside the native one",
+        "second_view(r): the host of r has a 32-bit registry view as well as the native one",
     )
 
     present: Symbol = symbol(
-        Role.PROPER, "resource -> bool", "present(r): r has been created and not been deleted"
+        Role.PROPER, "resource -> bool", "present(r): r has been created and not deleted"
     )
     entry_plain: Symbol = symbol(
         Role.PROPER,
         "resource key -> bool",
-        "entry_plain(r, p): the list of r has path p, added with the plain code",
+        "entry_plain(r, p): path p is in r's list and was added with the plain code",
     )
     entry_64bit: Symbol = symbol(
         Role.PROPER,
         "resource key -> bool",
-        "entry_64bit(r, p): the list of r has path p, added with the 64-bit code",
+        "entry_64bit(r, p): path p is in r's list and was added with the 64-bit code",
     )
     entry_32bit: Symbol = symbol(
         Role.PROPER,
         "resource key -> bool",
-        "entry_32bit(r, p): the list of r has path p, added in the 32-bit view",
+        "entry_32bit(r, p): path p is in r's list and was added in the 32-bit view",
     )
     entry_crypto: Symbol = symbol(
         Role.PROPER,
         "resource key -> bool",
-        "entry_crypto(r, p): the list of r has the key container that was added as p",
+        "entry_crypto(r, p): a key container is in r's list under the name p",
     )
     root_of: Symbol = symbol(
         Role.PROPER,
         "resource key key -> bool",
-        "root_of(r, p, k): the entry p of r, while it is there, is for the key that path k names "
-        "in the native view",
+        "root_of(r, p, k): entry p of r, while it is listed, refers to the key at native path k",
     )
 
     standing: Symbol = symbol(
@@ -78,47 +77,47 @@ class ListState(Symbols):
     answered: Symbol = symbol(
         Role.HISTORY,
         "resource key -> bool",
-        "answered(r, p): the last answer to a list code for the roots of r has path p",
+        "answered(r, p): path p was in the last result of listing the roots of r",
     )
     answered_crypto: Symbol = symbol(
         Role.HISTORY,
         "resource key -> bool",
-        "answered_crypto(r, p): the last answer to a list code for the containers of r has p",
+        "answered_crypto(r, p): p was in the last result of listing the containers of r",
     )
     answered_for_type: Symbol = symbol(
         Role.HISTORY,
         "key -> bool",
-        "answered_for_type(p): the last answer to a list code for a resource type has p",
+        "answered_for_type(p): p was in the last result of a list code for a resource type",
     )
 
 
 def native_entry(s: ListState, r: Term, p: Term) -> Term:
-    """The list of `r` has path `p`, of the native registry."""
+    """Path `p` is in the list of `r`, in the native view."""
     return Or(s.entry_plain(r, p), s.entry_64bit(r, p))
 
 
 def registry_entry(s: ListState, r: Term, p: Term) -> Term:
-    """The list of `r` has path `p`, of whatever view."""
+    """Path `p` is in the list of `r`, in any view."""
     return Or(s.entry_plain(r, p), s.entry_64bit(r, p), s.entry_32bit(r, p))
 
 
 def alike(s: ListState, p: Term, q: Term) -> Term:
-    """Two paths are compared as equal (A9)."""
+    """Two paths compare equal (A9)."""
     return s.caseless(p, q) if s.reading[AmbiguityID.A9] == "case-insensitive" else p == q
 
 
 def alike_containers(s: ListState, p: Term, q: Term) -> Term:
-    """Two names of key containers are compared as equal: as strings, or as what they name (A20)."""
+    """Two container names compare equal, as strings or by the container they refer to (A20)."""
     return alike(s, p, q) if s.reading[AmbiguityID.A20] == "distinct" else s.one_container(p, q)
 
 
 def equals_listed_root(s: ListState, r: Term, p: Term) -> Term:
-    """Some path on the list of `r`, of whatever view, equals `p`."""
+    """A path in the list of `r`, in any view, compares equal to `p`."""
     (q,) = bound(s, "key", "q")
     return Exists([q], And(registry_entry(s, r, q), alike(s, q, p)))
 
 
 def equals_listed_container(s: ListState, r: Term, p: Term) -> Term:
-    """Some name on the list of `r` equals `p` as the name of a container."""
+    """A container name in the list of `r` compares equal to `p`."""
     (q,) = bound(s, "key", "q")
     return Exists([q], And(s.entry_crypto(r, q), alike_containers(s, q, p)))

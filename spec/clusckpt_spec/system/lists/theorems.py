@@ -1,4 +1,4 @@
-"""What a list code answers, what a deletion takes, and which code does nothing."""
+"""Theorems about the list codes, the delete code and the extended crypto code."""
 
 from z3 import And, If, Not
 
@@ -27,7 +27,7 @@ from clusckpt_spec.system.terms import Term
 def deletion_goes_by_equal_paths(
     s: ListState, t: ListState, resource: Term, path: Term, r: Term, p: Term
 ) -> Claim:
-    """A deletion takes what equals the path, whatever its case and its view, and nothing else."""
+    """The delete code removes exactly the entries that compare equal to the path, in any view."""
     gone = And(r == resource, alike(s, p, path))
     kept = registry_entry(t, r, p) == And(registry_entry(s, r, p), Not(gone))
     return Claim({}, And(equals_listed_root(s, resource, path), kept))
@@ -35,7 +35,7 @@ def deletion_goes_by_equal_paths(
 
 @theorem(RuleID.GET_REGISTRY, about=list_roots, when=common_namespace, r="resource", p="key")
 def answer_is_what_stands(s: ListState, t: ListState, resource: Term, r: Term, p: Term) -> Claim:
-    """The answer has exactly the paths that were added and not deleted since (A12)."""
+    """The list code returns exactly the paths that were added and not since deleted (A12)."""
     stands = s.standing(resource, p)
     if s.reading[AmbiguityID.A12] != "union-of-kinds":
         stands = And(stands, s.entry_plain(resource, p))
@@ -47,7 +47,7 @@ def answer_is_what_stands(s: ListState, t: ListState, resource: Term, r: Term, p
 def answer_has_the_containers(
     s: ListState, t: ListState, resource: Term, r: Term, p: Term
 ) -> Claim:
-    """The answer has exactly the containers on the list, and other answers stay as they were."""
+    """The crypto list code returns exactly the listed containers; other results are unchanged."""
     shown = If(r == resource, s.entry_crypto(r, p), s.answered_crypto(r, p))
     return Claim({}, And(s.present(resource), t.answered_crypto(r, p) == shown))
 
@@ -56,7 +56,7 @@ def answer_has_the_containers(
 def extended_code_lists_nothing(
     s: ListState, t: ListState, resource: Term, name: Term, r: Term, p: Term
 ) -> Claim:
-    """The extended code, sent for a resource that is there, changes neither of its lists."""
+    """The extended crypto code requires an existing resource and changes no checkpoint list."""
     roots = registry_entry(t, r, p) == registry_entry(s, r, p)
     same = And(roots, t.entry_crypto(r, p) == s.entry_crypto(r, p))
     return Claim({}, And(s.present(resource), same))
@@ -68,4 +68,4 @@ LIST_THEOREMS = (
     answer_has_the_containers,
     extended_code_lists_nothing,
 )
-"""All of them."""
+"""All theorems of the `lists` system."""
