@@ -62,8 +62,9 @@ def test_what_is_not_in_the_trace_is_told() -> None:
 
     assert result.exit_code == 0
     assert result.stderr == (
-        f"{PUBLISHED}:1: not read: a line that belongs to no entry of a log, and 1 more line like "
-        f"it\n{PUBLISHED}:3: not saved, but left out: it names no key and no container\n"
+        f"{PUBLISHED}:1: not read: the line is not part of a log entry, and 1 more similar "
+        f'line\n{PUBLISHED}:3: skipped "not saved" entry: the entry names no key or key '
+        "container\n"
     )
 
 
@@ -89,9 +90,7 @@ def test_an_empty_trace_is_never_written(inputs: list[Path]) -> None:
     result = _run("export", *inputs, "--to", "trace")
 
     assert isinstance(result.exception, UnusableInput)
-    assert result.exception.came == (
-        "files that say nothing of what became of a checkpoint of this cluster"
-    )
+    assert result.exception.came == ("no log entries about this cluster's checkpoints")
     assert result.stdout == ""
 
 
@@ -108,7 +107,7 @@ def test_inputs_are_missing() -> None:
     result = _run("export", "--to", "cluster")
 
     assert result.exit_code == 2
-    assert "INPUTS: missing; allowed: any number of files" in result.stderr
+    assert "FILE: --to cluster needs at least one file" in result.stderr
 
 
 def test_what_is_assumed_is_told(tmp_path: Path) -> None:
@@ -118,6 +117,6 @@ def test_what_is_assumed_is_told(tmp_path: Path) -> None:
     result = _run("export", table, "--to", "cluster")
 
     assert result.stderr == (
-        f"assumed: {table}:2: no command is shown, so these lists are taken for the whole ones: "
+        f"assumed: {table}:2: no command is shown, so these lists are assumed to be complete: "
         "checkpoints\n"
     )

@@ -42,14 +42,23 @@ def test_a_cmdlet_is_its_event(fields: dict[str, object], event: AnyEvent) -> No
 @pytest.mark.parametrize(
     ("call", "advice"),
     [
-        ("Restart-Computer", "write MoveClusterGroup for each group that the node gave away"),
-        ("Stop-ClusterNode", "write MoveClusterGroup for each group that the node gave away"),
-        ("Reboot", "write MoveClusterGroup for each group that the node gave away"),
-        ("NodeShutdown", "write MoveClusterGroup for each group that the node gave away"),
-        ("Start-ClusterGroup", "write OnlineClusterResource for each resource of the group"),
-        ("Add-ClusterCheckpoint", 'write ClusterResourceControl with the "resource", the "code"'),
-        ("New-Item", "write RegCreateKeyEx; for New-Item -Force on a key that was there"),
-        ("OnlineClusterResourse", 'write "OnlineClusterResource" if you meant that'),
+        (
+            "Restart-Computer",
+            "for a clean shutdown, use MoveClusterGroup for each group that moved",
+        ),
+        (
+            "Stop-ClusterNode",
+            "for a clean shutdown, use MoveClusterGroup for each group that moved",
+        ),
+        ("Reboot", "for a clean shutdown, use MoveClusterGroup for each group that moved"),
+        ("NodeShutdown", "for a clean shutdown, use MoveClusterGroup for each group that moved"),
+        (
+            "Start-ClusterGroup",
+            "use one OnlineClusterResource event for each resource in the group",
+        ),
+        ("Add-ClusterCheckpoint", 'use ClusterResourceControl with the "resource", the "code"'),
+        ("New-Item", "use RegCreateKeyEx; New-Item -Force deletes an existing key"),
+        ("OnlineClusterResourse", 'did you mean "OnlineClusterResource"?'),
         ("Sing", "see docs/reference/formats.md for the format"),
     ],
 )

@@ -36,8 +36,8 @@ def test_key_twice(view: View) -> None:
         (
             ("resources", 4, "registry_checkpoints", 1, "key"),
             Fault(
-                r'the key "SOFTWARE\a" a second time (first as "Software\A")',
-                "each key once on a resource, whatever its case and view "
+                r'duplicate key "SOFTWARE\a" (first defined as "Software\A")',
+                "each key at most once per resource, ignoring case and registry view "
                 "(CKPT-ADD-REGISTRY: ERROR_ALREADY_EXISTS 183; A10)",
                 "remove one of the two checkpoints",
             ),
@@ -53,8 +53,8 @@ def test_crypto_checkpoint_twice() -> None:
         (
             ("resources", 0, "crypto_checkpoints", 1),
             Fault(
-                r'the crypto checkpoint "1\P\K" a second time',
-                "each crypto checkpoint once on a resource",
+                r'duplicate crypto checkpoint "1\P\K"',
+                "each crypto checkpoint at most once per resource",
                 "remove one of the two checkpoints",
             ),
         )

@@ -39,7 +39,7 @@ def test_no_nodes() -> None:
             Fault(
                 "a cluster without nodes",
                 "at least one node",
-                "name the nodes; without them no checkpoint can collide with another",
+                "list the nodes; collisions cannot be analyzed without them",
             ),
         )
     ]
@@ -55,10 +55,10 @@ def test_repeated_names() -> None:
     )
 
     assert faults_of(cluster) == {
-        ("nodes", 1): 'the node "n1" a second time (first as "N1")',
-        ("groups", 1, "name"): 'the group "g" a second time (first as "G")',
-        ("resources", 1, "name"): 'the resource "r" a second time (first as "R")',
-        ("resources", 1, "id"): 'the resource id "AB" a second time (first as "ab")',
+        ("nodes", 1): 'duplicate node "n1" (first defined as "N1")',
+        ("groups", 1, "name"): 'duplicate group "g" (first defined as "G")',
+        ("resources", 1, "name"): 'duplicate resource "r" (first defined as "R")',
+        ("resources", 1, "id"): 'duplicate resource id "AB" (first defined as "ab")',
     }
 
 
@@ -67,9 +67,9 @@ def test_empty_names() -> None:
     cluster = cluster_of(Resource("", "G"), nodes=("N1", ""), groups=(Group("G"), Group("")))
 
     assert faults_of(cluster) == {
-        ("nodes", 1): 'the node name ""',
-        ("groups", 1, "name"): 'the group name ""',
-        ("resources", 0, "name"): 'the resource name ""',
+        ("nodes", 1): 'invalid node name ""',
+        ("groups", 1, "name"): 'invalid group name ""',
+        ("resources", 0, "name"): 'invalid resource name ""',
     }
 
 
@@ -81,10 +81,10 @@ def test_unknown_names() -> None:
     )
 
     assert faults_of(cluster) == {
-        ("groups", 0, "owner"): 'the unknown node "N8"',
-        ("resources", 0, "group"): 'the unknown group "X"',
-        ("resources", 0, "possible_owners", 1): 'the unknown node "N9"',
-        ("resources", 0, "dependencies", 0): 'the unknown resource "Y"',
+        ("groups", 0, "owner"): 'unknown node "N8"',
+        ("resources", 0, "group"): 'unknown group "X"',
+        ("resources", 0, "possible_owners", 1): 'unknown node "N9"',
+        ("resources", 0, "dependencies", 0): 'unknown resource "Y"',
     }
 
 
@@ -93,9 +93,9 @@ def test_preferred_owners() -> None:
     cluster = cluster_of(groups=(Group("G", preferred_owners=("n2", "N9", "N2")),))
 
     assert faults_of(cluster) == {
-        ("groups", 0, "preferred_owners", 1): 'the unknown node "N9"',
+        ("groups", 0, "preferred_owners", 1): 'unknown node "N9"',
         ("groups", 0, "preferred_owners", 2): (
-            'the preferred owner "N2" a second time (first as "n2")'
+            'duplicate preferred owner "N2" (first defined as "n2")'
         ),
     }
 
@@ -109,7 +109,7 @@ def test_possible_owners() -> None:
     assert faults_of(cluster) == {
         ("resources", 0, "possible_owners"): 'no possible owners for the resource "R"',
         ("resources", 1, "possible_owners", 1): (
-            'the possible owner "n1" a second time (first as "N1")'
+            'duplicate possible owner "n1" (first defined as "N1")'
         ),
     }
 
@@ -122,9 +122,9 @@ def test_dependencies_stay_in_the_group() -> None:
         (
             ("resources", 1, "dependencies", 0),
             Fault(
-                'the dependency "r", which is in another group',
-                'dependencies inside the group "H"',
-                "remove the dependency, or put both resources into one group",
+                'dependency "r" in another group',
+                'dependencies within the group "H"',
+                "remove the dependency, or put both resources in the same group",
             ),
         )
     ]
@@ -135,7 +135,7 @@ def test_dependency_twice() -> None:
     cluster = cluster_of(Resource("R", "G"), Resource("Q", "G", dependencies=("R", "r")))
 
     assert faults_of(cluster) == {
-        ("resources", 1, "dependencies", 1): 'the dependency "r" a second time (first as "R")'
+        ("resources", 1, "dependencies", 1): 'duplicate dependency "r" (first defined as "R")'
     }
 
 
@@ -150,15 +150,14 @@ def test_dependencies_form_no_cycle() -> None:
         (
             ("resources", 0, "dependencies"),
             Fault(
-                'dependencies that form a cycle: "R", "Q", "R"',
-                "a resource comes online after all its dependencies (MsCS/resource-dependencies)",
+                'dependency cycle: "R", "Q", "R"',
+                "no cycles, because a resource comes online after all its dependencies "
+                "(MsCS/resource-dependencies)",
                 "remove one of these dependencies",
             ),
         )
     ]
-    assert faults_of(alone) == {
-        ("resources", 0, "dependencies"): 'dependencies that form a cycle: "R", "R"'
-    }
+    assert faults_of(alone) == {("resources", 0, "dependencies"): 'dependency cycle: "R", "R"'}
 
 
 def test_long_chain_of_dependencies() -> None:

@@ -103,109 +103,101 @@ def test_dump_and_parse(nodes: list[str], group: str, resource: str) -> None:
             "clusckpt-cluster/1",
             "clusckpt-cluster/2",
             (
-                'FILE:1: got the format "clusckpt-cluster/2" at format; '
-                'allowed: "clusckpt-cluster/1"; '
-                "next: check that this is the file you meant to read, and its version"
+                'FILE:1: got unexpected format "clusckpt-cluster/2" at format; allowed: '
+                '"clusckpt-cluster/1"; next: check the file name and the format version'
             ),
         ),
         (
             "format: clusckpt-cluster/1",
             "",
             (
-                'FILE:2: got an object without the field "format"; allowed: "clusckpt-cluster/1"; '
-                "next: check that this is the file you meant to read, and its version"
+                'FILE:2: got missing field "format"; allowed: "clusckpt-cluster/1"; next: check '
+                "the file name and the format version"
             ),
         ),
         (
             "owner: N1",
             "owner: N3",
             (
-                'FILE:4: got the unknown node "N3" at groups[0].owner; '
-                'allowed: a node of the cluster: "N1", "N2"; '
-                "next: correct the name, or add the node to the cluster"
+                'FILE:4: got unknown node "N3" at groups[0].owner; allowed: a node of the '
+                'cluster: "N1", "N2"; next: correct the name, or add the node to the cluster'
             ),
         ),
         (
             "    group: G",
             "    group: X",
             (
-                'FILE:7: got the unknown group "X" at resources[0].group; '
-                'allowed: a group of the cluster: "G"; '
-                "next: correct the name, or add the group to the cluster"
+                'FILE:7: got unknown group "X" at resources[0].group; allowed: a group of the '
+                'cluster: "G"; next: correct the name, or add the group to the cluster'
             ),
         ),
         (
             "possible_owners: [N1]",
             "possible_owners: []",
             (
-                'FILE:8: got no possible owners for the resource "R" '
-                "at resources[0].possible_owners; allowed: at least one node; "
-                "or no such field if the possible owners are not known; "
-                "next: name the nodes that can host the resource, or remove the field"
+                'FILE:8: got no possible owners for the resource "R" at '
+                "resources[0].possible_owners; allowed: at least one node, or no such field if "
+                "the possible owners are unknown; next: list the nodes that can host the "
+                "resource, or remove the field"
             ),
         ),
         (
             "possible_owners",
             "possible_owner",
             (
-                'FILE:8: got the unknown field "possible_owner" at resources[0].possible_owner; '
+                'FILE:8: got unknown field "possible_owner" at resources[0].possible_owner; '
                 'allowed: the fields "name", "group", "id", "type", "possible_owners", '
                 '"dependencies", "registry_checkpoints", "crypto_checkpoints", "not_known", '
-                '"required_keys"; '
-                'next: write "possible_owners" if you meant that'
+                '"required_keys"; next: did you mean "possible_owners"?'
             ),
         ),
         (
             r"key: Software\Example",
             r"key: \Software\Example",
             (
-                r'FILE:10: got the key "\Software\Example" with a leading backslash at '
-                r"resources[0].registry_checkpoints[0].key; "
-                r"allowed: a key below HKEY_LOCAL_MACHINE such as Software\Example "
-                r"(CKPT-ADD-REGISTRY: Do not use a leading backslash); "
-                r'next: write "Software\Example"'
+                r'FILE:10: got leading backslash in key "\Software\Example" at '
+                "resources[0].registry_checkpoints[0].key; allowed: a key relative to "
+                r"HKEY_LOCAL_MACHINE, such as Software\Example (CKPT-ADD-REGISTRY: Do not use a "
+                r'leading backslash); next: use "Software\Example"'
             ),
         ),
         (
             r"key: Software\Other",
             r"key: software\example",
             (
-                r'FILE:11: got the key "software\example" a second time '
-                r'(first as "Software\Example") '
-                r"at resources[0].registry_checkpoints[1].key; "
-                r"allowed: each key once on a resource, whatever its case and view "
-                r"(CKPT-ADD-REGISTRY: ERROR_ALREADY_EXISTS 183; A10); "
-                r"next: remove one of the two checkpoints"
+                r'FILE:11: got duplicate key "software\example" (first defined as '
+                r'"Software\Example") at resources[0].registry_checkpoints[1].key; allowed: each '
+                "key at most once per resource, ignoring case and registry view "
+                "(CKPT-ADD-REGISTRY: ERROR_ALREADY_EXISTS 183; A10); next: remove one of the two "
+                "checkpoints"
             ),
         ),
         (
             'view: "32"',
             "view: 32",
             (
-                "FILE:12: got 32 at resources[0].registry_checkpoints[1].view; "
-                'allowed: "32", "64", "native"; '
-                "next: write text in double quotes, also where it looks like a number "
-                "or like yes or no"
+                "FILE:12: got invalid value 32 at resources[0].registry_checkpoints[1].view; "
+                'allowed: "32", "64", "native"; next: put the value in double quotes; unquoted '
+                "numbers, yes and no are not read as text"
             ),
         ),
         (
             r"- 1\\MyKey",
             r"- PROV_RSA_FULL\\MyKey",
             (
-                r'FILE:14: got the crypto checkpoint "PROV_RSA_FULL\\MyKey" at '
-                r"resources[0].crypto_checkpoints[0]; "
-                r"allowed: Type\Name\Key with a decimal provider type (CKPT-ADD-CRYPTO); "
-                r"next: write it like 1\Microsoft Base Cryptographic Provider v1.0\MyKey; "
-                r"Name may be empty"
+                r'FILE:14: got invalid crypto checkpoint "PROV_RSA_FULL\\MyKey" at '
+                r"resources[0].crypto_checkpoints[0]; allowed: Type\Name\Key with a decimal "
+                r"provider type (CKPT-ADD-CRYPTO); next: for example, 1\Microsoft Base "
+                r"Cryptographic Provider v1.0\MyKey; Name may be empty"
             ),
         ),
         (
             "nodes: [N1, N2]",
             "nodes: [N1, n1]",
             (
-                'FILE:2: got the node "n1" a second time (first as "N1") at nodes[1]; '
-                "allowed: each node once; case does not tell names apart (CKPT-NAMES-CASELESS); "
-                "next: remove or rename one of the two"
+                'FILE:2: got duplicate node "n1" (first defined as "N1") at nodes[1]; allowed: '
+                "each node at most once; names are case-insensitive (CKPT-NAMES-CASELESS); next: "
+                "remove or rename one of the two"
             ),
         ),
     ],
@@ -219,17 +211,17 @@ def test_one_fault(tmp_path: Path, old: str, new: str, message: str) -> None:
 @pytest.mark.parametrize(
     ("raw", "message"),
     [
-        (b"", "FILE: got an empty file; "),
-        (b"MZ\x90\x00\x03", "FILE:1: got bytes that are not UTF-8; "),
-        (b'{"format": "clusckpt-cluster/1",', "FILE:1: got text that ends inside a JSON value "),
+        (b"", "FILE: got empty file; "),
+        (b"MZ\x90\x00\x03", "FILE:1: got invalid UTF-8 data; "),
+        (b'{"format": "clusckpt-cluster/1",', "FILE:1: got truncated JSON "),
         (b"[" * 100, "FILE:1: got lists and objects nested deeper than 32 levels; "),
         (b"[" * 100_000, "FILE:1: got lists and objects nested deeper than 32 levels; "),
         (b"a: " + b"[" * 100_000, "FILE:1: got lists and objects nested deeper than 32 levels; "),
-        (b"x" * 10_000_000, 'FILE:1: got "xxx'),
-        (b'{"a": 1, "a": 2}', 'FILE:1: got the key "a" a second time in one object; '),
-        (YAML.replace("R", "Größe").encode("cp1252"), "FILE:6: got bytes that are not UTF-8; "),
-        (b"- 1", "FILE:1: got a list of 1; "),
-        (b"# nothing", "FILE: got null; "),
+        (b"x" * 10_000_000, 'FILE:1: got invalid value "xxx'),
+        (b'{"a": 1, "a": 2}', 'FILE:1: got duplicate key "a"; '),
+        (YAML.replace("R", "Größe").encode("cp1252"), "FILE:6: got invalid UTF-8 data; "),
+        (b"- 1", "FILE:1: got invalid value (a list of length 1); "),
+        (b"# nothing", "FILE: got invalid value null; "),
     ],
 )
 def test_malformed(tmp_path: Path, raw: bytes, message: str) -> None:
@@ -244,7 +236,7 @@ def test_cluster_without_lines() -> None:
         parse_cluster(plain, FileLine("an export"))
 
     assert str(refused.value) == (
-        "an export: got a cluster without nodes at nodes; allowed: at least one node; "
-        "next: name the nodes; without them no checkpoint can collide with another"
+        "an export: got a cluster without nodes at nodes; allowed: at least one node; next: list "
+        "the nodes; collisions cannot be analyzed without them"
     )
     assert parse_cluster(plain | {"nodes": ["N1"]}, FileLine("an export")).nodes == ("N1",)

@@ -37,37 +37,47 @@ def test_every_field_is_read() -> None:
 
 
 DIGITS = "two hexadecimal digits for each byte"
-COMPLETE = "complete or remove the odd digit"
-NUMBER = "a whole number from 0 to 4294967295 or null"
+COMPLETE = "check for a missing or extra digit"
+NUMBER = "an integer from 0 to 4294967295 or null"
 CORRECT = "correct the value; see docs/reference/formats.md for the format"
 
 
 @pytest.mark.parametrize(
     ("fields", "came", "allowed", "advice"),
     [
-        ({"output_size": -1}, "-1 at output_size", NUMBER, CORRECT),
+        ({"output_size": -1}, "invalid value -1 at output_size", NUMBER, CORRECT),
         (
             {"input_bytes": "4g"},
-            '"4g" at input_bytes',
+            'invalid value "4g" at input_bytes',
             "text that matches ^[0-9A-Fa-f]*$ or null",
             CORRECT,
         ),
-        ({"input_bytes": "410"}, 'the bytes "410" at input_bytes', DIGITS, COMPLETE),
+        ({"input_bytes": "410"}, 'invalid hexadecimal data "410" at input_bytes', DIGITS, COMPLETE),
         (
             {"input": "A", "input_bytes": "4100"},
-            'the input of a control code in both "input" and "input_bytes" at input_bytes',
-            "one of the two: the string, or the bytes of the buffer",
+            'both "input" and "input_bytes" in one control call at input_bytes',
+            "either the string or the bytes of the input buffer",
             "remove one of the two fields",
         ),
         (
             {"host_node": "N3"},
-            'the unknown node "N3" at host_node',
+            'unknown node "N3" at host_node',
             'a node of the cluster: "N1", "N2"',
             "correct the name, or add the node to the cluster",
         ),
-        ({"access": "Write"}, '"Write" at access', '"All", "Read"', CORRECT),
-        ({"observed": {"bytes_returned": -2}}, "-2 at observed.bytes_returned", NUMBER, CORRECT),
-        ({"observed": {"output": "0"}}, 'the bytes "0" at observed.output', DIGITS, COMPLETE),
+        ({"access": "Write"}, 'invalid value "Write" at access', '"All", "Read"', CORRECT),
+        (
+            {"observed": {"bytes_returned": -2}},
+            "invalid value -2 at observed.bytes_returned",
+            NUMBER,
+            CORRECT,
+        ),
+        (
+            {"observed": {"output": "0"}},
+            'invalid hexadecimal data "0" at observed.output',
+            DIGITS,
+            COMPLETE,
+        ),
     ],
 )
 def test_bad_fields(fields: dict[str, object], came: str, allowed: str, advice: str) -> None:

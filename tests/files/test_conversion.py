@@ -9,10 +9,8 @@ from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.trace import Header, Observation
 
 SEE = "see docs/reference/formats.md for the format"
-QUOTES = "write text in double quotes, also where it looks like a number or like yes or no"
-VALUE = (
-    'text or a whole number from 0 to 4294967295 or an object with the fields "type", "hex" or null'
-)
+QUOTES = "put the value in double quotes; unquoted numbers, yes and no are not read as text"
+VALUE = 'text or an integer from 0 to 4294967295 or an object with the fields "type", "hex" or null'
 
 
 def cluster_with(**fields: object) -> dict[str, object]:
@@ -44,56 +42,56 @@ def test_document_that_fits() -> None:
         (
             [],
             (
-                "got a list of 0; allowed: an object with the fields "
+                "got invalid value (a list of length 0); allowed: an object with the fields "
                 f'"format", "nodes", "groups", "resources"; next: correct the value; {SEE}'
             ),
         ),
         (
             cluster_with(nodes="N1"),
-            'got "N1" at nodes; allowed: a list; next: put it in brackets: a list of one',
+            (
+                'got invalid value "N1" at nodes; allowed: a list; next: put the value in square '
+                "brackets to make it a list"
+            ),
         ),
         (
             cluster_with(nodes=["N1", False]),
-            f"got false at nodes[1]; allowed: text; next: {QUOTES}",
+            f"got invalid value false at nodes[1]; allowed: text; next: {QUOTES}",
         ),
         (
             cluster_with(groups=[{"owner": "N1"}]),
             (
-                'got an object without the field "name" at groups[0]; '
-                f'allowed: an object with the fields "name"; next: add the field; {SEE}'
+                'got missing field "name" at groups[0]; allowed: an object with the fields '
+                f'"name"; next: add the field; {SEE}'
             ),
         ),
         (
             cluster_with(groups=[{"name": "G", "ownr": "N1"}]),
             (
-                'got the unknown field "ownr" at groups[0].ownr; '
-                'allowed: the fields "name", "owner", "preferred_owners"; '
-                'next: write "owner" if you meant that'
+                'got unknown field "ownr" at groups[0].ownr; allowed: the fields "name", "owner", '
+                '"preferred_owners"; next: did you mean "owner"?'
             ),
         ),
         (
             cluster_with(**{"a` - at `$.nodes": 1}),
             (
-                'got the unknown field "a` - at `$.nodes" at a` - at `$.nodes; allowed: the fields '
-                '"format", "nodes", "groups", "resources", "name", "platform", "not_known"; '
-                f"next: remove the field; {SEE}"
+                'got unknown field "a` - at `$.nodes" at a` - at `$.nodes; allowed: the fields '
+                '"format", "nodes", "groups", "resources", "name", "platform", "not_known"; next: '
+                f"remove the field; {SEE}"
             ),
         ),
         (
             cluster_with(**{"a` - at `$.nodes[9][...]": 1}),
             (
-                'got the unknown field "a` - at `$.nodes[9][...]" at a` - at `$.nodes[9][...]; '
-                'allowed: the fields "format", "nodes", "groups", "resources", "name", "platform", '
-                '"not_known"; '
-                f"next: remove the field; {SEE}"
+                'got unknown field "a` - at `$.nodes[9][...]" at a` - at `$.nodes[9][...]; '
+                'allowed: the fields "format", "nodes", "groups", "resources", "name", '
+                f'"platform", "not_known"; next: remove the field; {SEE}'
             ),
         ),
         (
             cluster_with(groups=[{"name": "G", "name`x": 1}]),
             (
-                'got the unknown field "name`x" at groups[0].name`x; '
-                'allowed: the fields "name", "owner", "preferred_owners"; '
-                'next: write "name" if you meant that'
+                'got unknown field "name`x" at groups[0].name`x; allowed: the fields "name", '
+                '"owner", "preferred_owners"; next: did you mean "name"?'
             ),
         ),
         (
@@ -108,8 +106,8 @@ def test_document_that_fits() -> None:
                 ]
             ),
             (
-                "got 32 at resources[1].registry_checkpoints[1].view; "
-                f'allowed: "32", "64", "native"; next: {QUOTES}'
+                "got invalid value 32 at resources[1].registry_checkpoints[1].view; allowed: "
+                f'"32", "64", "native"; next: {QUOTES}'
             ),
         ),
     ],
@@ -124,41 +122,46 @@ def test_cluster_that_does_not_fit(content: object, message: str) -> None:
     [
         (
             {"states": {"A": "Online", "B": 3, "C": 4}},
-            f"got 3 at states.B; allowed: text; next: {QUOTES}",
+            f"got invalid value 3 at states.B; allowed: text; next: {QUOTES}",
         ),
         (
             {"registry": {"N1": {"a": {"x": 1}, "b": {"x": 1, "y": []}}, "N2": {"a": {"z": 2.5}}}},
-            f"got a list of 0 at registry.N1.b.y; allowed: {VALUE}; next: correct the value; {SEE}",
+            (
+                f"got invalid value (a list of length 0) at registry.N1.b.y; allowed: {VALUE}; "
+                f"next: correct the value; {SEE}"
+            ),
         ),
         (
             {"registry": {"N1": {"a": {"x": -1}}}},
-            f"got -1 at registry.N1.a.x; allowed: {VALUE}; next: correct the value; {SEE}",
+            (
+                f"got invalid value -1 at registry.N1.a.x; allowed: {VALUE}; next: correct the "
+                f"value; {SEE}"
+            ),
         ),
         (
             {"registry": {"N1": {"a": {"x": {"type": "REG_SZ"}}}}},
             (
-                'got an object without the field "hex" at registry.N1.a.x; '
-                f"allowed: {VALUE}; next: add the field; {SEE}"
+                f'got missing field "hex" at registry.N1.a.x; allowed: {VALUE}; next: add the '
+                f"field; {SEE}"
             ),
         ),
         (
             {"registry": {"N1": {"a": {"x": {"type": "REG_SZ", "hex": "", "size": 0}}}}},
             (
-                'got the unknown field "size" at registry.N1.a.x.size; '
-                'allowed: the fields "type", "hex"; '
-                f"next: remove the field; {SEE}"
+                'got unknown field "size" at registry.N1.a.x.size; allowed: the fields "type", '
+                f'"hex"; next: remove the field; {SEE}'
             ),
         ),
         (
             {"stored": {"R": {"a]": {"b": {"c": "ok"}}, "a.b[0]": {"c": "no"}}}},
             (
-                'got "no" at stored.R.a.b[0].c; allowed: an object or null; '
-                f"next: correct the value; {SEE}"
+                'got invalid value "no" at stored.R.a.b[0].c; allowed: an object or null; next: '
+                f"correct the value; {SEE}"
             ),
         ),
         (
             {"checkpoints": {"R": ["a", 7]}},
-            f"got 7 at checkpoints.R[1]; allowed: text; next: {QUOTES}",
+            f"got invalid value 7 at checkpoints.R[1]; allowed: text; next: {QUOTES}",
         ),
     ],
 )
@@ -172,7 +175,9 @@ def test_entry_among_many_is_found() -> None:
     states: dict[str, object] = {f"R{number}": "Online" for number in range(100_000)}
     states["R77777"] = None
 
-    assert message_of({"states": states}, Observation).startswith("a: got null at states.R77777;")
+    assert message_of({"states": states}, Observation).startswith(
+        "a: got invalid value null at states.R77777;"
+    )
 
 
 def test_entry_inside_an_embedded_document() -> None:
@@ -183,4 +188,6 @@ def test_entry_inside_an_embedded_document() -> None:
         "registry": {"N1": {"Software": {"a": 1, "b": True}}},
     }
 
-    assert message_of(content, Header).startswith("a: got true at registry.N1.Software.b;")
+    assert message_of(content, Header).startswith(
+        "a: got invalid value true at registry.N1.Software.b;"
+    )

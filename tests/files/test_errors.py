@@ -14,9 +14,9 @@ def test_message_with_a_line() -> None:
 
 def test_message_without_a_line() -> None:
     """When the whole file is meant, the message gives no line."""
-    error = UnusableInput("a.json", None, "an empty file", "text", "export it again")
+    error = UnusableInput("a.json", None, "empty file", "text", "export it again")
 
-    assert str(error) == "a.json: got an empty file; allowed: text; next: export it again"
+    assert str(error) == "a.json: got empty file; allowed: text; next: export it again"
 
 
 def test_hostile_file_name_stays_on_one_line() -> None:

@@ -29,8 +29,8 @@ from clusckpt_spec.formats.trace import Observation
             Observation,
             ("registry", "N1", "Software", "Mode"),
             (
-                "text or a whole number from 0 to 4294967295 or "
-                'an object with the fields "type", "hex" or null'
+                'text or an integer from 0 to 4294967295 or an object with the fields "type", '
+                '"hex" or null'
             ),
         ),
         (Observation, ("registry", "N1", "Software", "Mode", "hex"), "text that matches "),

@@ -91,7 +91,7 @@ def test_a_key_with_and_without_the_hive_is_there_twice() -> None:
         parse_trace(trace(KEY, crash), "a trace")
 
     assert refused.value.came.startswith(
-        r'the key "HKLM\Software\Acme", which is "Software\Acme" under another name'
+        r'duplicate key "HKLM\Software\Acme" (an alias of "Software\Acme")'
     )
 
 

@@ -12,14 +12,13 @@ from clusckpt.files.json_text import json_steps, parse_json
 from clusckpt.files.syntax import assemble
 
 DEEP = (
-    "got lists and objects nested deeper than 32 levels; "
-    "allowed: at most 32 levels; the formats need fewer than 10; "
-    "next: check that the file is what you meant to read"
+    "got lists and objects nested deeper than 32 levels; allowed: at most 32 levels; the formats "
+    "need fewer than 10; next: check that this is the right file"
 )
-TWICE = "a second time in one object; allowed: each key once; next: remove one of the two"
+TWICE = "allowed: unique keys within an object; next: remove one of the two"
 NUMBERS = (
-    "allowed: finite numbers; whole numbers from -9223372036854775808 to 18446744073709551615; "
-    "next: correct the number, or write text in double quotes"
+    "allowed: a finite number; integers must be from -9223372036854775808 to "
+    "18446744073709551615; next: correct the number, or put it in double quotes if it is text"
 )
 
 
@@ -77,26 +76,25 @@ def test_deep_line() -> None:
 @pytest.mark.parametrize(
     ("text", "message"),
     [
-        ('{"a": 1,\n"a": 2}', f'2: got the key "a" {TWICE}'),
-        ('{"b": {"a": 1,\n\n"\\u0061": 2}, "b": 3}', f'3: got the key "a" {TWICE}'),
-        ("[1,\nNaN]", f'2: got the number "NaN"; {NUMBERS}'),
-        ("[-Infinity]", f'1: got the number "-Infinity"; {NUMBERS}'),
-        ("[1e400]", f'1: got the number "1e400"; {NUMBERS}'),
-        ("[18446744073709551616]", f'1: got the number "18446744073709551616"; {NUMBERS}'),
+        ('{"a": 1,\n"a": 2}', f'2: got duplicate key "a"; {TWICE}'),
+        ('{"b": {"a": 1,\n\n"\\u0061": 2}, "b": 3}', f'3: got duplicate key "a"; {TWICE}'),
+        ("[1,\nNaN]", f'2: got unsupported number "NaN"; {NUMBERS}'),
+        ("[-Infinity]", f'1: got unsupported number "-Infinity"; {NUMBERS}'),
+        ("[1e400]", f'1: got unsupported number "1e400"; {NUMBERS}'),
+        ("[18446744073709551616]", f'1: got unsupported number "18446744073709551616"; {NUMBERS}'),
         (
             "[" + "9" * 100_000 + "]",
-            f'1: got the number "{"9" * 80}…" (100000 characters); {NUMBERS}',
+            f'1: got unsupported number "{"9" * 80}…" (100000 characters); {NUMBERS}',
         ),
         (
             "[0." + "9" * 100_000 + "]",
-            f'1: got the number "0.{"9" * 78}…" (100002 characters); {NUMBERS}',
+            f'1: got unsupported number "0.{"9" * 78}…" (100002 characters); {NUMBERS}',
         ),
         (
             '["x",\n"\\ud800"]',
             (
-                r'2: got half of a surrogate pair in "\ud800"; '
-                r"allowed: text of complete Unicode characters; "
-                r"next: correct the escape \uD800 to \uDFFF that has no partner"
+                r'2: got unpaired surrogate in "\ud800"; allowed: valid Unicode text; next: '
+                r"complete or remove the unpaired escape in the range \uD800 to \uDFFF"
             ),
         ),
     ],
@@ -110,8 +108,8 @@ def test_what_the_formats_do_not_allow(text: str, message: str) -> None:
 def test_number_with_more_behind_it(word: str) -> None:
     """What only begins as a number that is not allowed is refused as what it is."""
     assert message_of(f"[{word}]") == (
-        f'a.json:1: got the bare word "{word}"; allowed: JSON (RFC 8259) without comments; '
-        "next: put text in double quotes"
+        f'a.json:1: got unquoted text "{word}"; allowed: JSON (RFC 8259) without comments; next: '
+        "put text in double quotes"
     )
 
 
@@ -161,9 +159,8 @@ def test_number_of_values_is_limited(monkeypatch: pytest.MonkeyPatch) -> None:
 
     assert parse_json("[1,2,3,4]", "a.json") == [1, 2, 3, 4]
     assert message_of("[1,2,3,4,5]") == (
-        "a.json:1: got a JSON document with 4 commas; "
-        "allowed: at most 3 commas, and so a bounded number of values; "
-        "next: check that the file is what you meant to read"
+        "a.json:1: got a JSON document with 4 commas; allowed: at most 3 commas (this limits the "
+        "number of values); next: check that this is the right file"
     )
 
 
@@ -178,39 +175,36 @@ def test_surrogate_pair() -> None:
         (
             '{"nodes": ["N1"\n',
             (
-                "2: got text that ends inside a JSON value (Expecting ',' delimiter); "
-                "allowed: complete JSON; next: check that the file was copied completely"
+                "2: got truncated JSON (Expecting ',' delimiter); allowed: complete JSON; next: "
+                "check that the file was copied completely"
             ),
         ),
         (
             '{"nodes": [\n"N1',
             (
-                "2: got text that ends inside a JSON value (Unterminated string starting at); "
-                "allowed: complete JSON; next: check that the file was copied completely"
+                "2: got truncated JSON (Unterminated string starting at); allowed: complete JSON; "
+                "next: check that the file was copied completely"
             ),
         ),
         (
             '{"nodes":\n  N1}',
             (
-                "2: got text that is not JSON (Expecting value, column 3); "
-                "allowed: JSON (RFC 8259) without comments; "
-                "next: correct the text at that place"
+                "2: got invalid JSON (Expecting value, column 3); allowed: JSON (RFC 8259) "
+                "without comments; next: fix the syntax at that position"
             ),
         ),
         (
             r'{"key": "Software\Example"}',
             (
-                r"1: got text that is not JSON (Invalid \escape, column 18); "
-                r"allowed: JSON (RFC 8259) without comments; "
-                r"next: write each backslash in text twice"
+                r"1: got invalid JSON (Invalid \escape, column 18); allowed: JSON (RFC 8259) "
+                "without comments; next: escape each backslash in a string as \\\\"
             ),
         ),
         (
             "{} {}",
             (
-                "1: got text that is not JSON (Extra data, column 4); "
-                "allowed: JSON (RFC 8259) without comments; "
-                "next: correct the text at that place"
+                "1: got invalid JSON (Extra data, column 4); allowed: JSON (RFC 8259) without "
+                "comments; next: fix the syntax at that position"
             ),
         ),
     ],

@@ -6,7 +6,7 @@ from clusckpt.files.key_checks import crypto_fault, key_fault
 from clusckpt.files.sources import Fault
 from clusckpt_spec.register.record import RuleID
 
-KEY = r"a key below HKEY_LOCAL_MACHINE such as Software\Example"
+KEY = r"a key relative to HKEY_LOCAL_MACHINE, such as Software\Example"
 CRYPTO = r"Type\Name\Key with a decimal provider type (CKPT-ADD-CRYPTO)"
 
 
@@ -32,51 +32,53 @@ def test_well_written_keys(key: str) -> None:
 @pytest.mark.parametrize(
     ("key", "fault"),
     [
-        ("", Fault("an empty key", KEY, "write the key that is meant")),
+        ("", Fault("empty key", KEY, "specify the registry key")),
         (
             "\\\\Software",
             Fault(
-                r'the key "\\Software" with a leading backslash',
+                r'leading backslash in key "\\Software"',
                 f"{KEY} (CKPT-ADD-REGISTRY: Do not use a leading backslash)",
-                'write "Software"',
+                'use "Software"',
             ),
         ),
         (
             "Software\\Example\\",
             Fault(
-                'the key "Software\\Example\\" with an empty component',
-                f"{KEY}; nothing is published about others (A8)",
-                "remove the trailing or the doubled backslash",
+                r'empty component in key "Software\Example\"',
+                f"{KEY}; other forms are undocumented (A8)",
+                "remove the trailing or doubled backslash",
             ),
         ),
         (
             r"Software\\Example",
             Fault(
-                r'the key "Software\\Example" with an empty component',
-                f"{KEY}; nothing is published about others (A8)",
-                "remove the trailing or the doubled backslash",
+                r'empty component in key "Software\\Example"',
+                f"{KEY}; other forms are undocumented (A8)",
+                "remove the trailing or doubled backslash",
             ),
         ),
         (
             "Software\new",
             Fault(
-                r'the key "Software\u000aew" with a control character in it',
-                f"{KEY}, of printable characters (SysInfo/structure-of-the-registry)",
-                "write each backslash twice in JSON and in double quotes, once elsewhere",
+                r'control character in key "Software\u000aew"',
+                f"{KEY}, with printable characters only (SysInfo/structure-of-the-registry)",
+                "double each backslash in JSON and in double-quoted strings; use single "
+                "backslashes elsewhere",
             ),
         ),
         (
             "Software\0",
             Fault(
-                r'the key "Software\u0000" with a control character in it',
-                f"{KEY}, of printable characters (SysInfo/structure-of-the-registry)",
-                "write each backslash twice in JSON and in double quotes, once elsewhere",
+                r'control character in key "Software\u0000"',
+                f"{KEY}, with printable characters only (SysInfo/structure-of-the-registry)",
+                "double each backslash in JSON and in double-quoted strings; use single "
+                "backslashes elsewhere",
             ),
         ),
         (
             r"hklm\Software",
             Fault(
-                r'the key "hklm\Software" that names the hive',
+                r'hive prefix in key "hklm\Software"',
                 f"{KEY}, without the hive (CKPT-ADD-REGISTRY, A8)",
                 r'remove "hklm\" from the key',
             ),
@@ -84,7 +86,7 @@ def test_well_written_keys(key: str) -> None:
         (
             "HKEY_LOCAL_MACHINE",
             Fault(
-                'the key "HKEY_LOCAL_MACHINE" that names the hive',
+                'hive prefix in key "HKEY_LOCAL_MACHINE"',
                 f"{KEY}, without the hive (CKPT-ADD-REGISTRY, A8)",
                 'remove "HKEY_LOCAL_MACHINE" from the key',
             ),
@@ -128,16 +130,17 @@ def test_well_written_crypto_checkpoints(checkpoint: str) -> None:
 def test_badly_written_crypto_checkpoints(checkpoint: str) -> None:
     """A missing part and a type that is not decimal are refused."""
     assert crypto_fault(checkpoint) == Fault(
-        f'the crypto checkpoint "{checkpoint}"',
+        f'invalid crypto checkpoint "{checkpoint}"',
         CRYPTO,
-        r"write it like 1\Microsoft Base Cryptographic Provider v1.0\MyKey; Name may be empty",
+        r"for example, 1\Microsoft Base Cryptographic Provider v1.0\MyKey; Name may be empty",
     )
 
 
 def test_control_character_in_a_key_container() -> None:
     """A backslash that became a line break is explained, with the word of the caller."""
     assert crypto_fault("1\\Provider\new", "key container") == Fault(
-        r'the key container "1\Provider\u000aew"',
+        r'invalid key container "1\Provider\u000aew"',
         CRYPTO,
-        "write each backslash twice in JSON and in double quotes, once elsewhere",
+        "double each backslash in JSON and in double-quoted strings; use single backslashes "
+        "elsewhere",
     )

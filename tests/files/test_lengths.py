@@ -15,7 +15,7 @@ from clusckpt.files.trace_file import load_trace
 
 LONGEST, TOO_LONG = "k" * 255, "k" * 256
 COUNTED_TWICE = "\N{MUSICAL SYMBOL G CLEF}" * 128
-SAID = '" (256 characters) of a key'
+SAID = '" (256 characters)'
 ALLOWED = "at most 255 characters between two backslashes (SysInfo/registry-element-size-limits)"
 ADD = "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT"
 
@@ -58,19 +58,19 @@ def test_a_part_of_a_key(tmp_path: Path, place: str) -> None:
     load = load_cluster if place == "design" else load_trace
     path.write_text(written(place, f"Software\\{LONGEST}\\{LONGEST}"), encoding="utf-8")
     load(path)
-    for part, said in ((TOO_LONG, SAID), (COUNTED_TWICE, "of a key")):
+    for part, said in ((TOO_LONG, SAID), (COUNTED_TWICE, "overlong key component")):
         path.write_text(written(place, f"Software\\{part}"), encoding="utf-8")
         with pytest.raises(UnusableInput) as refusal:
             load(path)
 
         assert said in refusal.value.came
         assert refusal.value.allowed == ALLOWED
-        assert refusal.value.advice == "write the key as the registry has it"
+        assert refusal.value.advice == "use the key name as it appears in the registry"
 
 
 def test_a_key_in_an_option() -> None:
     """What is told on the command line keeps to it, too."""
-    with pytest.raises(BadParameter, match=r"256 characters\) of a key"):
+    with pytest.raises(BadParameter, match=r"overlong key component .*256 characters\)"):
         checked_key(TOO_LONG)
 
 
@@ -81,7 +81,7 @@ def test_a_key_in_a_reading(tmp_path: Path) -> None:
         'format = "clusckpt-reading/1"\nname = "ours"\nsummary = "Ours."\nbase = "vcs-regrep"\n'
         f"reasons = {{exclude-keys = 'main.cf'}}\nproduct = {{exclude-keys = ['{TOO_LONG}']}}\n"
     )
-    with pytest.raises(UnusableInput, match=r"256 characters\) of a key"):
+    with pytest.raises(UnusableInput, match=r"overlong key component .*256 characters\)"):
         load_reading(path)
 
 
@@ -99,7 +99,8 @@ def test_the_name_of_a_value(tmp_path: Path, call: str) -> None:
         with pytest.raises(UnusableInput) as refusal:
             load_trace(path)
 
-        assert "(16384 characters) of a value" in refusal.value.came
+        assert refusal.value.came.startswith("overlong value name")
+        assert "(16384 characters)" in refusal.value.came
         assert refusal.value.allowed == (
             "at most 16383 characters (SysInfo/registry-element-size-limits)"
         )

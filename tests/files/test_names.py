@@ -12,8 +12,8 @@ def of_nodes(names: list[str]) -> list[tuple[tuple[str | int, ...], str]]:
 def test_repeated() -> None:
     """Each further spelling of a name is reported with the first one."""
     fault = Fault(
-        'the node "n1" a second time (first as "N1")',
-        "each node once; case does not tell names apart (CKPT-NAMES-CASELESS)",
+        'duplicate node "n1" (first defined as "N1")',
+        "each node at most once; names are case-insensitive (CKPT-NAMES-CASELESS)",
         "remove or rename one of the two",
     )
     expected: list[Found] = [(("nodes", 2), fault)]
@@ -28,9 +28,9 @@ def test_faulty() -> None:
 
     assert [location for location, _ in found] == [("nodes", 1), ("nodes", 2), ("nodes", 3)]
     assert found[1][1] == Fault(
-        r'the node name "N\u000a2"',
-        "a name of at least one character, without control characters",
-        "write the name of the node",
+        r'invalid node name "N\u000a2"',
+        "a non-empty name without control characters",
+        "correct the node name",
     )
 
 
@@ -46,15 +46,15 @@ def test_known_names() -> None:
         (
             ("nodes", 0),
             Fault(
-                'the unknown node "N12"',
+                'unknown node "N12"',
                 'a node of the cluster: "N1", "Größe"',
-                'write "N1" if you meant that',
+                'did you mean "N1"?',
             ),
         ),
         (
             ("nodes", 1),
             Fault(
-                'the unknown node "X"',
+                'unknown node "X"',
                 'a node of the cluster: "N1", "Größe"',
                 "correct the name, or add the node to the cluster",
             ),

@@ -45,25 +45,25 @@ def test_bad_observation() -> None:
     found = {location: fault.came for location, fault in observation_faults(observation, NAMES)}
 
     assert found == {
-        ("states", "Q"): 'the unknown resource "Q"',
-        ("states", "R"): 'the state "ONLINE"',
-        ("owners", "H"): 'the unknown group "H"',
-        ("owners", "G"): 'the unknown node "N3"',
-        ("registry", "N4"): 'the unknown node "N4"',
-        ("registry", "N4", ""): "an empty key",
-        ("containers", "N5"): 'the unknown node "N5"',
-        ("containers", "N5", "K"): 'the key container "K"',
-        ("stored", "S"): 'the unknown resource "S"',
-        ("stored", "S", r"A\\B"): r'the key "A\\B" with an empty component',
-        ("checkpoints", "T"): 'the unknown resource "T"',
-        ("output",): 'the bytes "0"',
-        ("groups", "H"): 'the unknown group "H"',
-        ("groups", "G"): 'the state "online"',
-        ("logged", 0, "resource"): 'the unknown resource "Q"',
-        ("logged", 1, "id"): "the event -1",
-        ("backup_files", "p"): 'the backup "p" a second time (first as "P")',
-        ("backup_files", "P", 1): 'the file "A" a second time (first as "a")',
-        ("backup_files", "p", 0): 'the file name ""',
+        ("states", "Q"): 'unknown resource "Q"',
+        ("states", "R"): 'unknown state "ONLINE"',
+        ("owners", "H"): 'unknown group "H"',
+        ("owners", "G"): 'unknown node "N3"',
+        ("registry", "N4"): 'unknown node "N4"',
+        ("registry", "N4", ""): "empty key",
+        ("containers", "N5"): 'unknown node "N5"',
+        ("containers", "N5", "K"): 'invalid key container "K"',
+        ("stored", "S"): 'unknown resource "S"',
+        ("stored", "S", r"A\\B"): r'empty component in key "A\\B"',
+        ("checkpoints", "T"): 'unknown resource "T"',
+        ("output",): 'invalid hexadecimal data "0"',
+        ("groups", "H"): 'unknown group "H"',
+        ("groups", "G"): 'unknown state "online"',
+        ("logged", 0, "resource"): 'unknown resource "Q"',
+        ("logged", 1, "id"): "invalid event ID -1",
+        ("backup_files", "p"): 'duplicate backup "p" (first defined as "P")',
+        ("backup_files", "P", 1): 'duplicate file "A" (first defined as "a")',
+        ("backup_files", "p", 0): 'invalid file name ""',
     }
 
 
@@ -72,10 +72,10 @@ def test_state() -> None:
     ((_, fault),) = observation_faults(Observation(states={"R": "Pendin"}), NAMES)
 
     assert fault == Fault(
-        'the state "Pendin"',
+        'unknown state "Pendin"',
         '"Initializing", "Online", "Offline", "Failed", "Pending", "OnlinePending", '
         '"OfflinePending"',
-        'write "Pending" if you meant that',
+        'did you mean "Pending"?',
     )
 
 
@@ -84,7 +84,7 @@ def test_state_of_a_group() -> None:
     ((_, fault),) = observation_faults(Observation(groups={"G": "Partial Online"}), NAMES)
 
     assert fault == Fault(
-        'the state "Partial Online"',
+        'unknown state "Partial Online"',
         '"Unknown", "Online", "Offline", "Failed", "PartialOnline", "Pending"',
-        'write "PartialOnline" if you meant that',
+        'did you mean "PartialOnline"?',
     )

@@ -155,160 +155,150 @@ SEE = "see docs/reference/formats.md for the format"
             'A1 = "optional"',
             'A1 = "eventualy"',
             (
-                'FILE:6: got the unknown choice "eventualy" for A1 (Must a change made while '
-                "online be captured, and how soon?) at choices.A1; "
-                'allowed: "immediate", "eventual", "optional"; '
-                'next: write "eventual" if you meant that'
+                'FILE:6: got unknown choice "eventualy" for A1 (Must a change made while online '
+                'be captured, and how soon?) at choices.A1; allowed: "immediate", "eventual", '
+                '"optional"; next: did you mean "eventual"?'
             ),
         ),
         (
             'A1 = "optional"',
             'A46 = "optional"',
             (
-                'FILE:6: got the unknown ambiguity "A46" at choices.A46; allowed: A1 to A45; '
-                "next: spell it as spec/README.md does; every ambiguity is explained there"
+                'FILE:6: got unknown ambiguity "A46" at choices.A46; allowed: A1 to A45; next: '
+                "see spec/README.md for the list of ambiguities"
             ),
         ),
         (
             'A1 = "Seen in our log."\n',
             "",
             (
-                'FILE:6: got "A1" without a reason at choices.A1; allowed: a reason, with its '
-                "source, for each choice and for each field of the product; "
-                "next: add A1 to the table [reasons]"
+                'FILE:6: got missing reason for "A1" at choices.A1; allowed: a reason, with its '
+                "source, for each entry in [choices] and [product]; next: add A1 to the [reasons] "
+                "table"
             ),
         ),
         (
             'exclude-keys = "ExcludeKeys in our main.cf."',
             'exclude-keys = " "',
             (
-                'FILE:13: got "exclude-keys" without a reason at product.exclude-keys; allowed: a '
-                "reason, with its source, for each choice and for each field of the product; "
-                "next: add exclude-keys to the table [reasons]"
+                'FILE:13: got missing reason for "exclude-keys" at product.exclude-keys; allowed: '
+                "a reason, with its source, for each entry in [choices] and [product]; next: add "
+                "exclude-keys to the [reasons] table"
             ),
         ),
         (
             "[reasons]\n",
             '[reasons]\nA2 = "Why?"\n',
             (
-                'FILE:8: got a reason for "A2", which the file does not decide at reasons.A2; '
-                'allowed: reasons for what it decides: "A1", "restore-same-node", "exclude-keys"; '
-                "next: decide it too, or remove the reason"
+                'FILE:8: got unused reason for "A2" at reasons.A2; allowed: reasons only for '
+                'entries in [choices] and [product]: "A1", "restore-same-node", "exclude-keys"; '
+                "next: add the matching entry, or remove the reason"
             ),
         ),
         (
             'name = "ours"',
             'name = "mscs-page"',
             (
-                'FILE:2: got the name "mscs-page", which a shipped reading has at name; '
-                f"allowed: a name other than {SHIPPED}; "
-                "next: give the reading a name of its own"
+                'FILE:2: got reserved name "mscs-page" (used by a built-in reading) at name; '
+                f"allowed: a name other than {SHIPPED}; next: choose another name for the reading"
             ),
         ),
         (
             'name = "ours"',
             'name = "Our Reading"',
             (
-                'FILE:2: got "Our Reading" at name; '
-                "allowed: text that matches ^[a-z0-9][a-z0-9-]{0,59}$; "
-                f"next: correct the value; {SEE}"
+                'FILE:2: got invalid value "Our Reading" at name; allowed: text that matches '
+                f"^[a-z0-9][a-z0-9-]{{0,59}}$; next: correct the value; {SEE}"
             ),
         ),
         (
             'name = "ours"',
             'name = "ours\\n"',
             (
-                r'FILE:2: got the name "ours\u000a" at name; '
-                "allowed: small letters, digits and hyphens; "
-                "next: give the reading a name of its own"
+                r'FILE:2: got invalid reading name "ours\u000a" at name; allowed: lowercase '
+                "letters, digits and hyphens; next: choose another name for the reading"
             ),
         ),
         (
             'summary = "What our logs show."',
             'summary = ""',
             (
-                'FILE:3: got the summary "" at summary; allowed: one line of 1 to 100 characters; '
-                "next: say on one line what the reading follows"
+                'FILE:3: got invalid summary "" at summary; allowed: one line of 1 to 100 '
+                "characters; next: describe the reading in one line"
             ),
         ),
         (
             'base = "vcs-regrep"',
             'base = "vcs-regrpe"',
             (
-                'FILE:4: got the unknown base "vcs-regrpe" at base; '
-                f"allowed: a shipped reading: {SHIPPED}; "
-                'next: write "vcs-regrep" if you meant that'
+                'FILE:4: got unknown base reading "vcs-regrpe" at base; allowed: a built-in '
+                f'reading: {SHIPPED}; next: did you mean "vcs-regrep"?'
             ),
         ),
         (
             'base = "vcs-regrep"\n',
             "",
             (
-                'FILE: got an object without the field "base"; '
-                'allowed: an object with the fields "format", "name", "summary", "base"; '
-                f"next: add the field; {SEE}"
+                'FILE: got missing field "base"; allowed: an object with the fields "format", '
+                f'"name", "summary", "base"; next: add the field; {SEE}'
             ),
         ),
         (
             'base = "vcs-regrep"\n',
             'base = "vcs-regrep"\nauthor = "me"\n',
             (
-                'FILE:5: got the unknown field "author" at author; allowed: the fields "format", '
-                '"name", "summary", "base", "choices", "reasons", "product"; '
-                f"next: remove the field; {SEE}"
+                'FILE:5: got unknown field "author" at author; allowed: the fields "format", '
+                '"name", "summary", "base", "choices", "reasons", "product"; next: remove the '
+                f"field; {SEE}"
             ),
         ),
         (
             "clusckpt-reading/1",
             "clusckpt-reading/2",
             (
-                'FILE:1: got the format "clusckpt-reading/2" at format; '
-                'allowed: "clusckpt-reading/1"; '
-                "next: check that this is the file you meant to read, and its version"
+                'FILE:1: got unexpected format "clusckpt-reading/2" at format; allowed: '
+                '"clusckpt-reading/1"; next: check the file name and the format version'
             ),
         ),
         (
             "restore-same-node = false",
             "restore-same-nodes = false",
             (
-                'FILE:12: got the unknown field "restore-same-nodes" at '
-                "product.restore-same-nodes; "
+                'FILE:12: got unknown field "restore-same-nodes" at product.restore-same-nodes; '
                 'allowed: the fields "restore-when", "restore-same-node", "restore-force", '
-                '"exclude-keys", "ignore-subkeys", "most-checkpoints"; '
-                'next: write "restore-same-node" if you meant that'
+                '"exclude-keys", "ignore-subkeys", "most-checkpoints"; next: did you mean '
+                '"restore-same-node"?'
             ),
         ),
         (
             "restore-same-node = false",
             'restore-same-node = "no"',
             (
-                'FILE:12: got "no" at product.restore-same-node; allowed: true or false; '
-                f"next: correct the value; {SEE}"
+                'FILE:12: got invalid value "no" at product.restore-same-node; allowed: true or '
+                f"false; next: correct the value; {SEE}"
             ),
         ),
         (
             "restore-same-node = false",
             "most-checkpoints = 0",
             (
-                "FILE:12: got 0 at product.most-checkpoints; "
-                "allowed: a whole number from 1 to 4294967295; "
-                f"next: correct the value; {SEE}"
+                "FILE:12: got invalid value 0 at product.most-checkpoints; allowed: an integer "
+                f"from 1 to 4294967295; next: correct the value; {SEE}"
             ),
         ),
         (
             "restore-same-node = false",
             'restore-when = "later"',
             (
-                'FILE:12: got "later" at product.restore-when; '
-                'allowed: "before-online", "continuous"; '
-                f"next: correct the value; {SEE}"
+                'FILE:12: got invalid value "later" at product.restore-when; allowed: '
+                f'"before-online", "continuous"; next: correct the value; {SEE}'
             ),
         ),
         (
             "exclude-keys = ['Software\\Acme\\Cache']",
             "exclude-keys = ['Software', 2020-01-01]",
             (
-                "FILE:13: got 2020-01-01 at product.exclude-keys[1]; allowed: text; "
+                "FILE:13: got invalid value 2020-01-01 at product.exclude-keys[1]; allowed: text; "
                 f"next: correct the value; {SEE}"
             ),
         ),
@@ -316,28 +306,29 @@ SEE = "see docs/reference/formats.md for the format"
             "exclude-keys = ['Software\\Acme\\Cache']",
             "exclude-keys = ['\\Software\\Acme']",
             (
-                r'FILE:13: got the key "\Software\Acme" with a leading backslash at '
-                r"product.exclude-keys[0]; allowed: a key below HKEY_LOCAL_MACHINE such as "
-                r"Software\Example (CKPT-ADD-REGISTRY: Do not use a leading backslash); "
-                r'next: write "Software\Acme"'
+                r'FILE:13: got leading backslash in key "\Software\Acme" at '
+                "product.exclude-keys[0]; allowed: a key relative to HKEY_LOCAL_MACHINE, such as "
+                r"Software\Example (CKPT-ADD-REGISTRY: Do not use a leading backslash); next: use "
+                r'"Software\Acme"'
             ),
         ),
         (
             "restore-same-node = false",
             'restore-when = "continuous"',
             (
-                'FILE:12: got "restore-when" without a reason at product.restore-when; allowed: a '
-                "reason, with its source, for each choice and for each field of the product; "
-                "next: add restore-when to the table [reasons]"
+                'FILE:12: got missing reason for "restore-when" at product.restore-when; allowed: '
+                "a reason, with its source, for each entry in [choices] and [product]; next: add "
+                "restore-when to the [reasons] table"
             ),
         ),
         (
             'A1 = "optional"',
             'A1 = "immediate"',
             (
-                'FILE:5: got the choice "may-mix" of the base "vcs-regrep" for A40 at choices.A40; '
-                'allowed: "atomic", because A1 is "immediate": the copy is part of the change; '
-                "next: choose what fits together, with a reason: spec/README.md, A40"
+                'FILE:5: got conflicting choice "may-mix" inherited from "vcs-regrep" for A40 at '
+                'choices.A40; allowed: "atomic", because A1 is "immediate": the copy is part of '
+                "the change; next: select compatible choices and give a reason for each; see A40 "
+                "in spec/README.md"
             ),
         ),
     ],
@@ -351,17 +342,20 @@ def test_one_fault(tmp_path: Path, old: str, new: str, message: str) -> None:
 @pytest.mark.parametrize(
     ("raw", "message"),
     [
-        (b"", "FILE: got an empty file; allowed: a reading in clusckpt-reading/1; "),
-        (b"MZ\x90\x00\x03", "FILE:1: got bytes that are not UTF-8; "),
-        (b"\x00\x01", "FILE:1: got a NUL character "),
-        (b"[" * 100, "FILE:1: got text that is not TOML "),
-        (b"a = " + b"[" * 1900, "FILE: got lists and tables nested too deep "),
+        (b"", "FILE: got empty file; allowed: a reading in clusckpt-reading/1; "),
+        (b"MZ\x90\x00\x03", "FILE:1: got invalid UTF-8 data; "),
+        (b"\x00\x01", "FILE:1: got NUL character "),
+        (b"[" * 100, "FILE:1: got invalid TOML "),
+        (b"a = " + b"[" * 1900, "FILE: got arrays or tables nested too deeply; "),
         (b"x" * 70_000, "FILE: got a TOML document of 70000 characters; "),
         (b"# a comment\n" * 10_000, "FILE: got a TOML document of 120000 characters; "),
-        (b'{"format": "clusckpt-reading/1"}', "FILE:1: got text that is not TOML "),
-        (b"# nothing", 'FILE: got an object without the field "format"; '),
-        (b'format = "clusckpt-cluster/1"', 'FILE:1: got the format "clusckpt-cluster/1" at format'),
-        (TEXT.encode() + b"choices = 1\n", 'FILE:14: got the unknown field "choices" at product.'),
+        (b'{"format": "clusckpt-reading/1"}', "FILE:1: got invalid TOML "),
+        (b"# nothing", 'FILE: got missing field "format"; '),
+        (
+            b'format = "clusckpt-cluster/1"',
+            'FILE:1: got unexpected format "clusckpt-cluster/1" at format',
+        ),
+        (TEXT.encode() + b"choices = 1\n", 'FILE:14: got unknown field "choices" at product.'),
     ],
 )
 def test_malformed(tmp_path: Path, raw: bytes, message: str) -> None:

@@ -35,13 +35,13 @@ def test_bad_tree() -> None:
 
     assert found == {
         ("registry", "N1", r"SOFTWARE\a"): (
-            r'the key "SOFTWARE\a" a second time (first as "Software\A")'
+            r'duplicate key "SOFTWARE\a" (first defined as "Software\A")'
         ),
         ("registry", "N1", r"Software\A", "MODE"): (
-            'the value "MODE" a second time (first as "Mode")'
+            'duplicate value "MODE" (first defined as "Mode")'
         ),
-        ("registry", "N1", r"Software\A", "Raw"): 'the bytes "0"',
-        ("registry", "N1", r"\Software"): r'the key "\Software" with a leading backslash',
+        ("registry", "N1", r"Software\A", "Raw"): 'invalid hexadecimal data "0"',
+        ("registry", "N1", r"\Software"): r'leading backslash in key "\Software"',
     }
 
 
@@ -65,9 +65,9 @@ def test_unknown_type() -> None:
     fault = value_fault(RawValue("REG_SZ\n", "00"))
 
     assert fault == Fault(
-        r'the type "REG_SZ\u000a"',
+        r'unknown registry type "REG_SZ\u000a"',
         f"one of {', '.join(RegistryType.__members__)}",
-        "write the type by its name",
+        "use the name of the type",
     )
 
 
@@ -82,7 +82,7 @@ def test_containers() -> None:
     found = list(container_faults(("containers", "N1"), [r"1\P\K", r"1\\K", "K"]))
 
     assert [location for location, _ in found] == [("containers", "N1", "K")]
-    assert found[0][1].came == 'the key container "K"'
+    assert found[0][1].came == 'invalid key container "K"'
     assert container_fault(r"1\\K") is None
 
 
@@ -104,12 +104,12 @@ def test_stored_copies() -> None:
 
     assert found == {
         ("stored", "R", r"software\a"): (
-            r'the root "software\a" a second time (first as "Software\A")'
+            r'duplicate root "software\a" (first defined as "Software\A")'
         ),
         ("stored", "R", r"Software\A", r"Software\A\\B"): (
-            r'the key "Software\A\\B" with an empty component'
+            r'empty component in key "Software\A\\B"'
         ),
-        ("stored", "R", ""): "an empty key",
+        ("stored", "R", ""): "empty key",
     }
 
 
@@ -121,7 +121,7 @@ def test_one_key_under_two_names() -> None:
     assert [(location, fault.came) for location, fault in found] == [
         (
             ("registry", "N1", names[1]),
-            rf'the key "{names[1]}", which is "{names[0]}" under another name',
+            f'duplicate key "{names[1]}" (an alias of "{names[0]}")',
         )
     ]
 
@@ -132,6 +132,6 @@ def test_one_container_under_two_names() -> None:
     found = list(container_faults(("containers", "N1"), [r"1\\K", r"1\\k", named, r"1\P\K"]))
 
     assert [(location[-1], fault.came) for location, fault in found] == [
-        (r"1\\k", r'the key container "1\\k" a second time (first as "1\\K")'),
-        (named, rf'the key container "{named}", which is "1\\K" under another name'),
+        (r"1\\k", r'duplicate key container "1\\k" (first defined as "1\\K")'),
+        (named, rf'duplicate key container "{named}" (an alias of "1\\K")'),
     ]

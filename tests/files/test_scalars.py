@@ -21,9 +21,9 @@ def test_refused_numbers(number: float) -> None:
         checked_number(number, "1e999", "a.json", 4)
 
     assert str(refused.value) == (
-        'a.json:4: got the number "1e999"; allowed: finite numbers; '
-        "whole numbers from -9223372036854775808 to 18446744073709551615; "
-        "next: correct the number, or write text in double quotes"
+        'a.json:4: got unsupported number "1e999"; allowed: a finite number; integers must be '
+        "from -9223372036854775808 to 18446744073709551615; next: correct the number, or put it "
+        "in double quotes if it is text"
     )
 
 
@@ -40,7 +40,6 @@ def test_text() -> None:
 
     assert checked_text("ä\N{GRINNING FACE}", "a.json", 2) == "ä\N{GRINNING FACE}"
     assert str(refused.value) == (
-        r'a.json:2: got half of a surrogate pair in "a\ud800"; '
-        r"allowed: text of complete Unicode characters; "
-        r"next: correct the escape \uD800 to \uDFFF that has no partner"
+        r'a.json:2: got unpaired surrogate in "a\ud800"; allowed: valid Unicode text; next: '
+        r"complete or remove the unpaired escape in the range \uD800 to \uDFFF"
     )

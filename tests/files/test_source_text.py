@@ -17,13 +17,11 @@ from clusckpt.files.source_text import (
 
 TEXT = "nodes: [Größe, N2]\r\n"
 NOT_TEXT = (
-    "allowed: text in UTF-8 or UTF-16, not in a code page of Windows such as 1252; "
-    "next: save the file again as UTF-8 text (Windows PowerShell: "
-    "Get-Content OLD | Out-File -Encoding utf8 NEW)"
+    "allowed: UTF-8 or UTF-16 text, not a Windows code page such as 1252; next: save the file as "
+    "UTF-8 (Windows PowerShell: Get-Content OLD | Out-File -Encoding utf8 NEW)"
 )
 NOT_READABLE = (
-    "allowed: a file that exists and can be read; "
-    "next: check the name of the file and the permission to read it"
+    "allowed: a file that exists and can be read; next: check the file name and its permissions"
 )
 
 
@@ -56,15 +54,15 @@ def test_declared_code_page(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("raw", "message"),
     [
-        (b"nodes:\n- N1\n- Gr\xfc\xdfe\n", f":3: got bytes that are not UTF-8; {NOT_TEXT}"),
-        ("a\nb".encode("utf-16")[:-1], f":2: got bytes that are not UTF-16; {NOT_TEXT}"),
+        (b"nodes:\n- N1\n- Gr\xfc\xdfe\n", f":3: got invalid UTF-8 data; {NOT_TEXT}"),
+        ("a\nb".encode("utf-16")[:-1], f":2: got invalid UTF-16 data; {NOT_TEXT}"),
         (
             b"a\0\n\0b",
-            f":2: got bytes that are not UTF-16-LE; {NOT_TEXT}",
+            f":2: got invalid UTF-16-LE data; {NOT_TEXT}",
         ),
         (
             b"a\n\x7fELF\x00\x00",
-            f":2: got a NUL character (only binary contents have one); {NOT_TEXT}",
+            f":2: got NUL character (the file appears to be binary); {NOT_TEXT}",
         ),
     ],
 )
@@ -87,9 +85,8 @@ def test_empty(tmp_path: Path, raw: bytes) -> None:
         read_source_text(path)
 
     assert str(refused.value) == (
-        f"{path}: got an empty file; "
-        "allowed: a cluster, a trace or the output of Get-ClusterCheckpoint; "
-        "next: check that the export which wrote the file succeeded"
+        f"{path}: got empty file; allowed: a cluster, a trace or the output of "
+        "Get-ClusterCheckpoint; next: check that the command that wrote the file succeeded"
     )
 
 
@@ -138,7 +135,7 @@ def test_size_is_limited(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Non
     monkeypatch.setattr(source_text, "FILE_LIMIT", 8)
     accepted = read_source_text(path)
     monkeypatch.setattr(source_text, "FILE_LIMIT", 7)
-    with pytest.raises(UnusableInput, match="got a file of more than 7 bytes"):
+    with pytest.raises(UnusableInput, match="got a file larger than 7 bytes"):
         read_source_text(path)
 
     assert accepted == "12345678"
@@ -147,7 +144,7 @@ def test_size_is_limited(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Non
 
 def test_archive() -> None:
     """What Windows shows as a folder, and a workbook, are named for what they are."""
-    with pytest.raises(UnusableInput, match=r"got a ZIP archive .*; next: unpack the archive"):
+    with pytest.raises(UnusableInput, match=r"got a ZIP archive .*; next: extract the archive"):
         decoded_text(b"PK\3\4\x14\0", "a.zip")
 
 
@@ -168,5 +165,5 @@ def test_a_small_file_takes_little_memory(tmp_path):
 def test_the_limit_applies_to_a_stream_without_a_size(monkeypatch):
     """Pipes and devices report a size of zero."""
     monkeypatch.setattr(source_text, "FILE_LIMIT", 100_000)
-    with pytest.raises(UnusableInput, match="more than 100000 bytes"):
+    with pytest.raises(UnusableInput, match="larger than 100000 bytes"):
         read_source_text("/dev/zero")

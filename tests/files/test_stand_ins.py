@@ -128,7 +128,10 @@ def test_the_bytes_of_a_buffer_are_refused() -> None:
 
     with pytest.raises(UnusableInput) as refused:
         StandIns().line(line, "t.jsonl")
-    assert str(refused.value).startswith("t.jsonl:2: got bytes_returned; allowed: lines without")
+    assert str(refused.value).startswith(
+        "t.jsonl:2: got buffer data that cannot be pseudonymized (bytes_returned); allowed: a "
+        "trace without"
+    )
 
 
 def test_answers_with_stand_ins(tmp_path: Path) -> None:

@@ -40,8 +40,8 @@ def test_key_twice() -> None:
         assemble(steps, "a.yaml")
 
     assert str(refused.value) == (
-        'a.yaml:3: got the key "name" a second time in one object; allowed: each key once; '
-        "next: remove one of the two"
+        'a.yaml:3: got duplicate key "name"; allowed: unique keys within an object; next: remove '
+        "one of the two"
     )
 
 
@@ -52,8 +52,8 @@ def test_key_that_is_not_text(key: Step) -> None:
         assemble([Step("mapping", 1), key], "a.yaml")
 
     assert str(refused.value) == (
-        "a.yaml:2: got a key that is not text; allowed: field names and other keys as text; "
-        "next: put the key in double quotes"
+        "a.yaml:2: got non-string key; allowed: field names and other keys as strings; next: put "
+        "the key in double quotes"
     )
 
 
@@ -65,7 +65,6 @@ def test_depth() -> None:
 
     assert isinstance(assemble([*deep, Step("scalar", 1, 1)], "a.yaml"), list)
     assert str(refused.value) == (
-        "a.yaml:9: got lists and objects nested deeper than 32 levels; "
-        "allowed: at most 32 levels; the formats need fewer than 10; "
-        "next: check that the file is what you meant to read"
+        "a.yaml:9: got lists and objects nested deeper than 32 levels; allowed: at most 32 "
+        "levels; the formats need fewer than 10; next: check that this is the right file"
     )

@@ -33,10 +33,10 @@ def test_last_line_without_a_break(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("raw", "message"),
     [
-        (b"a\nb\xff\nc", ":2: got bytes that are not text in the encoding of the file"),
-        (b"\xff\xfea\0\n\0\0\xd8\n\0", ":2: got bytes that are not text in the encoding of the"),
-        (b"a\nb\0\n", ":2: got a NUL character"),
-        ("ab".encode("utf-16")[:-1], ": got a file that ends inside a UTF-16 character"),
+        (b"a\nb\xff\nc", ":2: got bytes that are invalid in the file's encoding"),
+        (b"\xff\xfea\0\n\0\0\xd8\n\0", ":2: got bytes that are invalid in the file's encoding"),
+        (b"a\nb\0\n", ":2: got NUL character"),
+        ("ab".encode("utf-16")[:-1], ": got truncated UTF-16 character at the end of the file"),
     ],
 )
 def test_not_text(tmp_path: Path, raw: bytes, message: str) -> None:
@@ -63,7 +63,7 @@ def test_line_length_is_limited(tmp_path: Path, monkeypatch: pytest.MonkeyPatch)
     """One character more than the limit is refused, and the limit itself is not."""
     monkeypatch.setattr(module, "LINE_LIMIT", 4)
     accepted = lines_of(tmp_path / "a", b"1234\r\n1234")
-    with pytest.raises(UnusableInput, match=":2: got a line of more than 4 characters"):
+    with pytest.raises(UnusableInput, match=":2: got a line longer than 4 characters"):
         lines_of(tmp_path / "a", b"1\n12345\n")
 
     assert accepted == [(1, "1234"), (2, "1234")]
@@ -74,7 +74,7 @@ def test_endless_line_is_refused_at_once() -> None:
     """A device that never ends a line is refused after the limit, not read for ever."""
     with (
         text_lines("/dev/zero") as numbered,
-        pytest.raises(UnusableInput, match=":1: got a line of more than 16777216 characters"),
+        pytest.raises(UnusableInput, match=":1: got a line longer than 16777216 characters"),
     ):
         next(numbered)
 
@@ -103,9 +103,8 @@ def test_disk_that_fails_later(monkeypatch: pytest.MonkeyPatch) -> None:
 
     assert first == (1, "12345")
     assert str(refused.value) == (
-        "a: got a file that cannot be read (Input/output error); "
-        "allowed: a file that exists and can be read; "
-        "next: check the name of the file and the permission to read it"
+        "a: got a file that cannot be read (Input/output error); allowed: a file that exists and "
+        "can be read; next: check the file name and its permissions"
     )
 
 

@@ -79,13 +79,13 @@ def test_no_line_is_better_than_a_wrong_one() -> None:
 @pytest.mark.parametrize(
     ("text", "message"),
     [
-        ("a = \n", "FILE:1: got text that is not TOML (Invalid value, column 5); "),
-        ('a = 1\nb = "\\q"', "FILE:2: got text that is not TOML ("),
-        ("[a]\nb = 1\n[a]\n", "FILE:3: got text that is not TOML (Cannot declare ('a',) twice, "),
-        ("a = 1\na = 2", "FILE: got text that is not TOML (Cannot overwrite a value"),
-        ("{", "FILE:1: got text that is not TOML (Invalid statement, column 1); "),
-        ("a = " + "[" * 1900, "FILE: got lists and tables nested too deep to be read; "),
-        ("a = [" + "[\n" * 20_000, "FILE: got lists and tables nested too deep to be read; "),
+        ("a = \n", "FILE:1: got invalid TOML (Invalid value, column 5); "),
+        ('a = 1\nb = "\\q"', "FILE:2: got invalid TOML ("),
+        ("[a]\nb = 1\n[a]\n", "FILE:3: got invalid TOML (Cannot declare ('a',) twice, "),
+        ("a = 1\na = 2", "FILE: got invalid TOML (Cannot overwrite a value"),
+        ("{", "FILE:1: got invalid TOML (Invalid statement, column 1); "),
+        ("a = " + "[" * 1900, "FILE: got arrays or tables nested too deeply; "),
+        ("a = [" + "[\n" * 20_000, "FILE: got arrays or tables nested too deeply; "),
         ("a" * 2001, "FILE:1: got a line of 2001 characters; "),
         ("\n" * (TEXT_LIMIT + 1), f"FILE: got a TOML document of {TEXT_LIMIT + 1} characters; "),
     ],
@@ -99,9 +99,9 @@ def test_refused(text: str, message: str) -> None:
 def test_message_says_what_to_do() -> None:
     """The message is complete: what came, what is allowed, what to do next."""
     assert message_of("a = 1\nb") == (
-        "FILE: got text that is not TOML (Expected '=' after a key in a key/value pair); "
-        "allowed: TOML 1.0; "
-        "next: correct the text at that place; a name stands once, and text stands in quotes"
+        "FILE: got invalid TOML (Expected '=' after a key in a key/value pair); allowed: TOML "
+        "1.0; next: fix the syntax at that position; keys must be unique and strings must be "
+        "quoted"
     )
 
 

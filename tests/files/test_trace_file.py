@@ -129,7 +129,7 @@ def test_lines_are_read_as_they_are_asked_for(tmp_path: Path) -> None:
     path.write_text(f'{HEADER}\n{{"call": "NodeCrash", "node": "N1"}}\nbroken')
     with open_trace(path) as trace:
         first = next(trace.lines)
-        with pytest.raises(UnusableInput, match=":3: got text that is not JSON"):
+        with pytest.raises(UnusableInput, match=":3: got invalid JSON"):
             next(trace.lines)
 
     assert trace.header.cluster == CLUSTER
@@ -149,26 +149,29 @@ def test_endless_trace_takes_no_memory(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("raw", "message"),
     [
-        (b"", "FILE: got an empty file; "),
-        (b"\n", "FILE: got an empty file; "),
-        (b"MZ\x90\x00\x03", "FILE:1: got bytes that are not text in the encoding of the file; "),
-        (b"\x7fELF\x00", "FILE:1: got a NUL character "),
-        (HEADER[:-1].encode(), "FILE:1: got text that ends inside a JSON value "),
-        (TEXT[:-3].encode(), "FILE:5: got text that ends inside a JSON value "),
-        (b"[" * 100, "FILE:1: got lists and objects nested deeper than 32 levels, on the first "),
+        (b"", "FILE: got empty file; "),
+        (b"\n", "FILE: got empty file; "),
+        (b"MZ\x90\x00\x03", "FILE:1: got bytes that are invalid in the file's encoding; "),
+        (b"\x7fELF\x00", "FILE:1: got NUL character "),
+        (HEADER[:-1].encode(), "FILE:1: got truncated JSON "),
+        (TEXT[:-3].encode(), "FILE:5: got truncated JSON "),
+        (
+            b"[" * 100,
+            "FILE:1: got lists and objects nested deeper than 32 levels instead of a trace ",
+        ),
         (
             f"{HEADER}\n".encode() + b'{"call":' * 100_000,
             "FILE:2: got lists and objects nested deeper than 32 levels; ",
         ),
-        (f"{HEADER}\n".encode() + b"x" * 10_000_000, "FILE:2: got text that is not JSON "),
-        (f"{HEADER}\n".encode() + b"x" * 17_000_000, "FILE:2: got a line of more than 16777216 "),
+        (f"{HEADER}\n".encode() + b"x" * 10_000_000, "FILE:2: got invalid JSON "),
+        (f"{HEADER}\n".encode() + b"x" * 17_000_000, "FILE:2: got a line longer than 16777216 "),
         (
             f'{HEADER}\n{{"call": "NodeCrash", "call": "NodeJoin", "node": "N1"}}'.encode(),
-            'FILE:2: got the key "call" a second time in one object; ',
+            'FILE:2: got duplicate key "call"; ',
         ),
-        (TEXT.encode("cp1252"), "FILE:1: got bytes that are not text in the encoding of the file"),
-        (b"nodes: [N1]", "FILE:1: got text that is not JSON "),
-        (b"[1]", "FILE:1: got a list of 1, on the first line, which is no header; "),
+        (TEXT.encode("cp1252"), "FILE:1: got bytes that are invalid in the file's encoding"),
+        (b"nodes: [N1]", "FILE:1: got invalid JSON "),
+        (b"[1]", "FILE:1: got invalid value (a list of length 1) instead of a trace header; "),
     ],
 )
 def test_malformed(tmp_path: Path, raw: bytes, message: str) -> None:
@@ -182,40 +185,38 @@ def test_malformed(tmp_path: Path, raw: bytes, message: str) -> None:
         (
             {"format": "clusckpt-trace/2"},
             (
-                'the format "clusckpt-trace/2" at format; allowed: "clusckpt-trace/1"; '
-                "next: check that this is the file you meant to read, and its version"
+                'unexpected format "clusckpt-trace/2" at format; allowed: "clusckpt-trace/1"; '
+                "next: check the file name and the format version"
             ),
         ),
         (
             {"nodes": []},
             (
-                'the unknown field "nodes" at nodes; allowed: the fields "format", "cluster", '
-                '"title", "source", "incident", "outcome", "registry", "containers", '
-                '"missing", "skew"; '
-                "next: remove the field; see docs/reference/formats.md for the format"
+                'unknown field "nodes" at nodes; allowed: the fields "format", "cluster", '
+                '"title", "source", "incident", "outcome", "registry", "containers", "missing", '
+                '"skew"; next: remove the field; see docs/reference/formats.md for the format'
             ),
         ),
         (
             {"registry": {"N3": {}}},
             (
-                'the unknown node "N3" at registry.N3; allowed: a node of the cluster: "N1", "N2"; '
+                'unknown node "N3" at registry.N3; allowed: a node of the cluster: "N1", "N2"; '
                 "next: correct the name, or add the node to the cluster"
             ),
         ),
         (
             {"cluster": json.loads(HEADER)["cluster"] | {"groups": [{"name": "H"}]}},
             (
-                'the unknown group "G" at cluster.resources[0].group; '
-                'allowed: a group of the cluster: "H"; '
-                "next: correct the name, or add the group to the cluster"
+                'unknown group "G" at cluster.resources[0].group; allowed: a group of the '
+                'cluster: "H"; next: correct the name, or add the group to the cluster'
             ),
         ),
         (
             {"cluster": json.loads(HEADER)["cluster"] | {"nodes": ["N1", "N1"]}},
             (
-                'the node "N1" a second time (first as "N1") at cluster.nodes[1]; '
-                "allowed: each node once; case does not tell names apart (CKPT-NAMES-CASELESS); "
-                "next: remove or rename one of the two"
+                'duplicate node "N1" (first defined as "N1") at cluster.nodes[1]; allowed: each '
+                "node at most once; names are case-insensitive (CKPT-NAMES-CASELESS); next: "
+                "remove or rename one of the two"
             ),
         ),
     ],

@@ -92,9 +92,9 @@ def test_no_status(returned: object) -> None:
 
     assert message.startswith("a.jsonl:5: got ")
     assert (
-        "at returned; allowed: a status of 32 bits as a number, or one of "
+        "at returned; allowed: a 32-bit status code, or one of "
         + ", ".join(Status.__members__)
-        + "; next: write"
+        + "; next: use"
     ) in message
 
 
@@ -102,7 +102,7 @@ def test_misspelt_status() -> None:
     """A status that is nearly right is recognised."""
     message = message_of(crash(returned="ERROR_ALREADY_EXIST"))
 
-    assert message.endswith('; next: write "ERROR_ALREADY_EXISTS" if you meant that')
+    assert message.endswith('; next: did you mean "ERROR_ALREADY_EXISTS"?')
 
 
 def test_status_number() -> None:
@@ -118,71 +118,73 @@ def test_status_number() -> None:
     [
         (
             "[]",
-            f"a list of 0; allowed: one JSON object on each line; next: {SEE}",
+            f"invalid value (a list of length 0); allowed: one JSON object per line; next: {SEE}",
         ),
         (
             "{}",
-            f'an object without the field "call"; allowed: {ALL_CALLS}; next: {SEE}',
+            f'missing field "call"; allowed: {ALL_CALLS}; next: {SEE}',
         ),
         (
             '{"call": "OnlineClusterResourse", "resource": "R"}',
             (
-                'the unknown call "OnlineClusterResourse" at call; '
-                f'allowed: {ALL_CALLS}; next: write "OnlineClusterResource" if you meant that'
+                f'unknown call "OnlineClusterResourse" at call; allowed: {ALL_CALLS}; next: did '
+                'you mean "OnlineClusterResource"?'
             ),
         ),
         (
             '{"call": ["NodeCrash"]}',
-            f"the unknown call a list of 1 at call; allowed: {ALL_CALLS}; next: {SEE}",
+            f"invalid value (a list of length 1) at call; allowed: {ALL_CALLS}; next: {SEE}",
         ),
         (
             '{"call": "NodeCrash"}',
             (
-                'an object without the field "node"; '
-                f'allowed: an object with the fields "call", "node"; next: add the field; {SEE}'
+                'missing field "node"; allowed: an object with the fields "call", "node"; next: '
+                f"add the field; {SEE}"
             ),
         ),
         (
             crash(group="G"),
             (
-                'the unknown field "group" at group; allowed: the fields "call", "node"; '
-                f"next: remove the field; {SEE}"
+                'unknown field "group" at group; allowed: the fields "call", "node"; next: remove '
+                f"the field; {SEE}"
             ),
         ),
         (
             crash(node=1),
             (
-                "1 at node; allowed: text; next: write text in double quotes, "
-                "also where it looks like a number or like yes or no"
+                "invalid value 1 at node; allowed: text; next: put the value in double quotes; "
+                "unquoted numbers, yes and no are not read as text"
             ),
         ),
         (
             crash(node="N3"),
             (
-                'the unknown node "N3" at node; allowed: a node of the cluster: "N1", "N2"; '
-                "next: correct the name, or add the node to the cluster"
+                'unknown node "N3" at node; allowed: a node of the cluster: "N1", "N2"; next: '
+                "correct the name, or add the node to the cluster"
             ),
         ),
         (
             crash(observed={"states": {"R": "online"}}),
             (
-                'the state "online" at observed.states.R; allowed: "Initializing", "Online", '
-                '"Offline", "Failed", "Pending", "OnlinePending", "OfflinePending"; '
-                'next: write "Online" if you meant that'
+                'unknown state "online" at observed.states.R; allowed: "Initializing", "Online", '
+                '"Offline", "Failed", "Pending", "OnlinePending", "OfflinePending"; next: did you '
+                'mean "Online"?'
             ),
         ),
         (
             crash(observed={"registry": {"N1": {"Software": {"a": 1, "b": []}}}}),
             (
-                "a list of 0 at observed.registry.N1.Software.b; "
-                "allowed: text or a whole number from 0 to 4294967295 or "
-                'an object with the fields "type", "hex" or null; '
-                f"next: correct the value; {SEE}"
+                "invalid value (a list of length 0) at observed.registry.N1.Software.b; allowed: "
+                'text or an integer from 0 to 4294967295 or an object with the fields "type", '
+                f'"hex" or null; next: correct the value; {SEE}'
             ),
         ),
         (
             crash(observed=[]),
-            f"a list of 0 at observed; allowed: an object; next: correct the value; {SEE}",
+            (
+                "invalid value (a list of length 0) at observed; allowed: an object; next: correct "
+                f"the value; {SEE}"
+            ),
         ),
     ],
 )
@@ -198,7 +200,7 @@ def test_what_a_line_creates_can_be_named() -> None:
     )
     create = {"call": "CreateClusterResource", "resource": "New", "group": "G"}
     online = json.dumps({"call": "OnlineClusterResource", "resource": "NEW"})
-    with pytest.raises(UnusableInput, match="the unknown resource"):
+    with pytest.raises(UnusableInput, match="unknown resource"):
         parse_line(online, "a.jsonl", 2, names)
     observed = json.dumps(create | {"observed": {"states": {"New": "Offline"}}})
 

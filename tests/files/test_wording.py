@@ -44,7 +44,7 @@ def test_long_text_is_cut() -> None:
         (7, "7"),
         (2.5, "2.5"),
         ({"a": 1}, "an object with 1 fields"),
-        ([1, 2], "a list of 2"),
+        ([1, 2], "a list of length 2"),
     ],
 )
 def test_shown(value: object, expected: str) -> None:
@@ -70,7 +70,7 @@ def test_closest() -> None:
 
 def test_did_you_mean() -> None:
     """The advice names the closest name, or else what the caller says."""
-    assert did_you_mean("NodeCrsh", ["NodeCrash"], "x") == 'write "NodeCrash" if you meant that'
+    assert did_you_mean("NodeCrsh", ["NodeCrash"], "x") == 'did you mean "NodeCrash"?'
     assert did_you_mean("Backup", ["NodeCrash"], "look it up") == "look it up"
 
 

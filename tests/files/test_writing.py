@@ -15,7 +15,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.writing import make_folder, replaced, write_file
 
 POSIX = pytest.mark.skipif(sys.platform == "win32", reason="Windows has no such files")
-ALLOWED = "a path in a folder that can be written to, on a disk with room"
+ALLOWED = "a path in a writable folder with enough free space"
 
 WRITING = {"write_text", "write_bytes"}
 APART = {

@@ -11,17 +11,16 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.yaml_text import parse_yaml
 
 ONE_DOCUMENT = (
-    "allowed: one YAML document without anchors, aliases, tags and merge keys; "
-    "next: write the value out at each place; put text that starts with &, * or ! in quotes"
+    "allowed: a single YAML document without anchors, aliases, tags or merge keys; next: repeat "
+    "the value in full; quote text that starts with &, * or !"
 )
 NUMBERS = (
-    "allowed: finite numbers; whole numbers from -9223372036854775808 to 18446744073709551615; "
-    "next: correct the number, or write text in double quotes"
+    "allowed: a finite number; integers must be from -9223372036854775808 to "
+    "18446744073709551615; next: correct the number, or put it in double quotes if it is text"
 )
 DEEP = (
-    "got lists and objects nested deeper than 32 levels; "
-    "allowed: at most 32 levels; the formats need fewer than 10; "
-    "next: check that the file is what you meant to read"
+    "got lists and objects nested deeper than 32 levels; allowed: at most 32 levels; the formats "
+    "need fewer than 10; next: check that this is the right file"
 )
 
 
@@ -56,67 +55,69 @@ def test_plain_values(text: str, expected: object) -> None:
 @pytest.mark.parametrize(
     ("text", "message"),
     [
-        ("a: &x 1\n", f"1: got the anchor &x; {ONE_DOCUMENT}"),
-        ("a: 1\nb: *x\n", f"2: got the alias *x; {ONE_DOCUMENT}"),
-        ("a: &x [1]\n", f"1: got the anchor &x; {ONE_DOCUMENT}"),
+        ("a: &x 1\n", f"1: got YAML anchor &x; {ONE_DOCUMENT}"),
+        ("a: 1\nb: *x\n", f"2: got YAML alias *x; {ONE_DOCUMENT}"),
+        ("a: &x [1]\n", f"1: got YAML anchor &x; {ONE_DOCUMENT}"),
         (
             "a: !!python/object/apply:os.system [ls]\n",
-            '1: got the tag "tag:yaml.org,2002:python/object/apply:os.system"; ' + ONE_DOCUMENT,
+            '1: got YAML tag "tag:yaml.org,2002:python/object/apply:os.system"; ' + ONE_DOCUMENT,
         ),
-        ("a: ! b\n", f'1: got the tag "!"; {ONE_DOCUMENT}'),
-        ("a: !!str b\n", f'1: got the tag "tag:yaml.org,2002:str"; {ONE_DOCUMENT}'),
-        ("a:\n  <<: {b: 1}\n", f"2: got the merge key <<; {ONE_DOCUMENT}"),
+        ("a: ! b\n", f'1: got YAML tag "!"; {ONE_DOCUMENT}'),
+        ("a: !!str b\n", f'1: got YAML tag "tag:yaml.org,2002:str"; {ONE_DOCUMENT}'),
+        ("a:\n  <<: {b: 1}\n", f"2: got YAML merge key <<; {ONE_DOCUMENT}"),
         ("a: 1\n---\nb: 1\n", f"2: got a second YAML document; {ONE_DOCUMENT}"),
-        ("a: .inf\n", f'1: got the number ".inf"; {NUMBERS}'),
-        ("a: .NaN\n", f'1: got the number ".NaN"; {NUMBERS}'),
-        ("a: 0x_\n", f'1: got the number "0x_"; {NUMBERS}'),
-        ("a: 99999999999999999999\n", f'1: got the number "99999999999999999999"; {NUMBERS}'),
+        ("a: .inf\n", f'1: got unsupported number ".inf"; {NUMBERS}'),
+        ("a: .NaN\n", f'1: got unsupported number ".NaN"; {NUMBERS}'),
+        ("a: 0x_\n", f'1: got unsupported number "0x_"; {NUMBERS}'),
+        (
+            "a: 99999999999999999999\n",
+            f'1: got unsupported number "99999999999999999999"; {NUMBERS}',
+        ),
         (
             "a: " + "1:" * 50_000 + "1\n",
-            f'1: got the number "{"1:" * 40}…" (100001 characters); {NUMBERS}',
+            f'1: got unsupported number "{"1:" * 40}…" (100001 characters); {NUMBERS}',
         ),
         (
             "a: 1\nb: 2\na: 3\n",
             (
-                '3: got the key "a" a second time in one object; '
-                "allowed: each key once; next: remove one of the two"
+                '3: got duplicate key "a"; allowed: unique keys within an object; next: remove '
+                "one of the two"
             ),
         ),
         (
             "a: 1\n'a': 2\n",
             (
-                '2: got the key "a" a second time in one object; '
-                "allowed: each key once; next: remove one of the two"
+                '2: got duplicate key "a"; allowed: unique keys within an object; next: remove '
+                "one of the two"
             ),
         ),
         (
             "no: 1\n",
             (
-                "1: got a key that is not text; allowed: field names and other keys as text; "
-                "next: put the key in double quotes"
+                "1: got non-string key; allowed: field names and other keys as strings; next: put "
+                "the key in double quotes"
             ),
         ),
         (
             "? [a]\n: 1\n",
             (
-                "1: got a key that is not text; allowed: field names and other keys as text; "
-                "next: put the key in double quotes"
+                "1: got non-string key; allowed: field names and other keys as strings; next: put "
+                "the key in double quotes"
             ),
         ),
         (
             "a: 1\nb: c: d\n",
             (
-                "2: got text that is neither JSON nor YAML "
-                "(mapping values are not allowed in this context); allowed: JSON, or YAML 1.1; "
-                "next: correct the text at that place; put text with special characters in quotes"
+                "2: got invalid JSON or YAML (mapping values are not allowed in this context); "
+                "allowed: JSON or YAML 1.1; next: fix the syntax at that position; quote text "
+                "that contains special characters"
             ),
         ),
         (
             'a: "Software\\Xample"\n',
             (
-                "1: got text that is neither JSON nor YAML (found unknown escape character); "
-                "allowed: JSON, or YAML 1.1; "
-                "next: write each backslash in double quotes twice, or leave the quotes out"
+                "1: got invalid JSON or YAML (found unknown escape character); allowed: JSON or "
+                "YAML 1.1; next: double each backslash inside double quotes, or remove the quotes"
             ),
         ),
     ],
@@ -129,7 +130,7 @@ def test_what_the_formats_do_not_allow(text: str, message: str) -> None:
 @pytest.mark.parametrize("text", ["a: \x01", "a: [", "a: 'b", "\t- a", "%YAML 9.0\n---\na"])
 def test_not_yaml(text: str) -> None:
     """Other text that is not YAML is refused as such."""
-    assert "got text that is neither JSON nor YAML (" in message_of(text)
+    assert "got invalid JSON or YAML (" in message_of(text)
 
 
 @pytest.mark.parametrize("levels", [100, 100_000])
@@ -149,8 +150,8 @@ def test_number_of_values_is_limited(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(yaml_text, "VALUE_LIMIT", 1000)
 
     assert message_of("- a\n" * 1001) == (
-        "a.yaml:999: got more than 1000 values in one YAML document; "
-        "allowed: at most 1000 values; next: write the document as JSON, which may be longer"
+        "a.yaml:999: got more than 1000 values in one YAML document; allowed: at most 1000 "
+        "values; next: convert the document to JSON, which has a higher limit"
     )
     assert parse_yaml("- a\n" * 990, "a.yaml") == ["a"] * 990
 

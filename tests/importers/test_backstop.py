@@ -141,4 +141,4 @@ def test_many_mentions_are_counted(tmp_path):
     blocking, *others = read_facts(saved(tmp_path, text)).unread
 
     assert (blocking.line, blocking.decides, len(others)) == (1001, True, MAX_REPORTED)
-    assert others[-1].reason.endswith("and 990 more lines like it")
+    assert others[-1].reason.endswith("and 990 more similar lines")

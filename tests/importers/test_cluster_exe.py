@@ -61,25 +61,28 @@ def test_what_is_there_in_the_end() -> None:
 @pytest.mark.parametrize(
     ("command", "reason"),
     [
-        ('cluster res "SQL Server" /checkpoints', "no published document shows what it prints"),
-        ("cluster resource /Checkpoint", "no published document shows what it prints"),
-        ('cluster res "X" /addcheck:%KEY%', "it holds a variable"),
-        ("cluster res /addcheck:Software\\A", "it names no resource"),
-        ('cluster res "" /addcheck:Software\\A', "it names no resource"),
-        ('cluster res "X" /addcheck:', "it names no checkpoint"),
-        ("cluster res X /addcheck:Software\\A B", "it has blanks outside quotes"),
+        (
+            'cluster res "SQL Server" /checkpoints',
+            "the output format of this command is undocumented",
+        ),
+        ("cluster resource /Checkpoint", "the output format of this command is undocumented"),
+        ('cluster res "X" /addcheck:%KEY%', "the command contains a variable"),
+        ("cluster res /addcheck:Software\\A", "the command names no resource"),
+        ('cluster res "" /addcheck:Software\\A', "the command names no resource"),
+        ('cluster res "X" /addcheck:', "the command names no checkpoint"),
+        ("cluster res X /addcheck:Software\\A B", "the argument has spaces outside quotes"),
         (
             'cluster res X /addcheck:"Software\\A,B"',
-            "it has commas or other text beside its quotes",
+            "the argument has commas or other text outside quotes",
         ),
-        ('cluster res X /addcheck:"Software\\A', "a quote in it does not end"),
-        ("cluster C2 res X /addcheck:Software\\A", 'it is for another cluster than "C1"'),
+        ('cluster res X /addcheck:"Software\\A', "the command has an unclosed quote"),
+        ("cluster C2 res X /addcheck:Software\\A", 'the command targets a cluster other than "C1"'),
         (
             "cluster res X /addcryptocheck:RSA\\P\\K",
             (
-                'the crypto checkpoint "RSA\\P\\K"; allowed: Type\\Name\\Key with a decimal '
-                "provider type (CKPT-ADD-CRYPTO); next: write it like 1\\Microsoft Base "
-                "Cryptographic Provider v1.0\\MyKey; Name may be empty"
+                r'invalid crypto checkpoint "RSA\P\K"; expected Type\Name\Key with a decimal '
+                r"provider type (CKPT-ADD-CRYPTO) (for example, 1\Microsoft Base Cryptographic "
+                r"Provider v1.0\MyKey; Name may be empty)"
             ),
         ),
     ],
@@ -115,9 +118,9 @@ def test_only_a_listing() -> None:
         read("C:\\>cluster res /checkpoints\n\nListing\n")
 
     assert str(refused.value) == (
-        "a.cmd:1: got nothing that can be used: no published document shows what it prints; "
-        "allowed: commands of cluster.exe that add checkpoints; next: save the key HKLM\\Cluster "
-        "with: reg.exe export HKLM\\Cluster cluster.reg"
+        "a.cmd:1: got no usable data: the output format of this command is undocumented; allowed: "
+        "cluster.exe commands that add checkpoints; next: export the cluster database instead: "
+        r"reg.exe export HKLM\Cluster cluster.reg"
     )
 
 

@@ -62,8 +62,8 @@ def test_table_without_the_columns_of_crypto_checkpoints():
 @pytest.mark.parametrize(
     ("number", "cause"),
     [
-        ("41", ".csv:2: nothing that can be used: the column Name is missing"),
-        ("42", ".yaml:4: text that is neither JSON nor YAML (a tab in the indentation)"),
+        ("41", ".csv:2: no usable data: the column Name is missing"),
+        ("42", ".yaml:4: invalid JSON or YAML (tab in the indentation)"),
     ],
 )
 def test_refusal_names_the_cause(number, cause):

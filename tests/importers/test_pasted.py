@@ -128,7 +128,7 @@ def test_blanks_in_a_cluster(written: str, line: int) -> None:
     assert facts.resources == own(OWN).resources
     assert own(OWN).assumed == ()
     assert facts.assumed == (
-        (f'a.yaml:{line}: "SOFTWARE\\A\\u00a0B", with U+00A0, is taken for "SOFTWARE\\A B"'),
+        (rf'a.yaml:{line}: "SOFTWARE\A\u00a0B" contains U+00A0 and is read as "SOFTWARE\A B"'),
     )
 
 

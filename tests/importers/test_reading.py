@@ -12,7 +12,7 @@ DATA = Path(__file__).parents[1] / "data"
 PUBLISHED = DATA / "powershell-outputs.txt"
 CLUSTER = '{"format": "clusckpt-cluster/1", "nodes": ["N1"], "groups": [], "resources": []}'
 HEADER = f'{{"format": "clusckpt-trace/1", "cluster": {CLUSTER}}}'
-NEXT = "next: name a file in one of these formats; see docs/reference/formats.md for the format"
+NEXT = "next: pass a file in one of these formats; see docs/reference/formats.md for the format"
 
 
 def refused(path: Path, text: str) -> str:
@@ -77,21 +77,21 @@ def test_trace(tmp_path: Path, text: str) -> None:
 def test_no_format(tmp_path: Path, text: str) -> None:
     """What no reader recognises is refused with the formats that can be read."""
     assert refused(tmp_path / "a", text) == (
-        f": got text in none of the formats that can be read; allowed: {readable()}; {NEXT}"
+        f": got unrecognized file format; allowed: {readable()}; {NEXT}"
     )
 
 
 def test_another_format_of_ours(tmp_path: Path) -> None:
     """Another format of the project is refused where it is named."""
     assert refused(tmp_path / "a", '{\n"format": "clusckpt-vectors/1"}') == (
-        ':2: got the format "clusckpt-vectors/1" at format; allowed: "clusckpt-cluster/1"; '
-        "next: check that this is the file you meant to read, and its version"
+        ':2: got unexpected format "clusckpt-vectors/1" at format; allowed: "clusckpt-cluster/1"; '
+        "next: check the file name and the format version"
     )
 
 
 def test_empty(tmp_path: Path) -> None:
     """An empty file is refused as such."""
-    assert refused(tmp_path / "a", " \n").startswith(": got an empty file; allowed: ")
+    assert refused(tmp_path / "a", " \n").startswith(": got empty file; allowed: ")
 
 
 def test_cluster_without_its_format(tmp_path: Path) -> None:
@@ -101,5 +101,5 @@ def test_cluster_without_its_format(tmp_path: Path) -> None:
     )
 
     assert refused(tmp_path / "a.yaml", text).startswith(
-        ':1: got an object without the field "format"; allowed: "clusckpt-cluster/1"; '
+        ':1: got missing field "format"; allowed: "clusckpt-cluster/1"; '
     )

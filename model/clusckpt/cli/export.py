@@ -39,8 +39,8 @@ SCRIPT = resources.files("clusckpt").joinpath("data", "powershell", "Export-Clus
 Inputs = Annotated[
     list[Path] | None,
     typer.Argument(
-        help="Files about one cluster, in every form that review reads; for a trace also its "
-        "cluster logs, and exports of its event logs as XML, CSV or text.",
+        help="Files that describe one cluster, in any format that review reads. For a trace, add "
+        "cluster logs or event log exports (XML, CSV or text).",
         show_default=False,
     ),
 ]
@@ -48,13 +48,18 @@ TargetOption = Annotated[
     Target,
     typer.Option(
         "--to",
-        help="What to write: clusckpt-trace/1, clusckpt-cluster/1, or the PowerShell script that "
-        "collects a design, which needs no inputs.",
+        help="Output type: trace (clusckpt-trace/1), cluster (clusckpt-cluster/1), or script "
+        "(a read-only PowerShell script that collects a cluster design; takes no FILE).",
     ),
 ]
 SkewOption = Annotated[
     float,
-    typer.Option("--skew", min=0, help="How far the clocks of two nodes may disagree, in seconds."),
+    typer.Option(
+        "--skew",
+        min=0,
+        metavar="SECONDS",
+        help="Maximum clock difference between nodes, for --to trace.",
+    ),
 ]
 
 
@@ -65,15 +70,15 @@ def export(
     skew: SkewOption = SKEW,
     stand_ins: StandInsOption = None,
 ) -> None:
-    """Write what INPUTS say as one cluster, or as a trace that check can judge.
+    """Convert cluster exports and logs to a design or a trace, or write the collector script.
 
-    A trace begins with the cluster and tells what the logs show of its checkpoints: saves, and
-    restores that failed. What could not be read, or belongs to no checkpoint, is listed on standard
-    error.
+    A trace contains the cluster design and the checkpoint saves and failed restores found in the
+    logs. Pass it to clusckpt check. Unreadable lines and log entries that match no checkpoint are
+    listed on standard error.
 
     Example: clusckpt export cluster.yaml cluster.log System.xml --to trace --output trace.jsonl
 
-    To begin with: clusckpt export --to script --output Export-ClusterDesign.ps1
+    To get the collector script: clusckpt export --to script --output Export-ClusterDesign.ps1
     """
     if to is Target.SCRIPT:
         written = SCRIPT.read_text(encoding="utf-8-sig")
@@ -82,8 +87,8 @@ def export(
         written = _exported(inputs, to, skew, replacing)
         keep(replacing, stand_ins)
     else:
-        message = "missing; allowed: any number of files about one cluster"
-        raise typer.BadParameter(message, param_hint="INPUTS")
+        message = f"--to {to} needs at least one file that describes the cluster"
+        raise typer.BadParameter(message, param_hint="FILE")
     with opened(output) as console:
         write = write_exactly if to is Target.SCRIPT else write_json_text
         write(console, written)
@@ -123,11 +128,11 @@ def _retold(given: ReviewInput, skew: float, console: Console) -> Trace:
     trace, left_out = trace_of(cluster, logs, skew)
     for one in left_out:
         place = _place(one.log, one.sighting.line)
-        console.print(f"{place}: {one.sighting.kind}, but left out: {one.reason}")
+        console.print(f'{place}: skipped "{one.sighting.kind}" entry: {one.reason}')
     if not trace.lines:
-        came = "files that say nothing of what became of a checkpoint of this cluster"
-        allowed = "its design, with a log of a save or a restore of one of its checkpoints"
-        advice = "check that the design and the logs are of the same cluster, and from one time"
+        came = "no log entries about this cluster's checkpoints"
+        allowed = "a cluster design, and a log with a save or restore of one of its checkpoints"
+        advice = "check that the design and the logs come from the same cluster and period"
         raise UnusableInput(given.files[0], None, came, allowed, advice)
     if found := next(header_faults(trace.header), None):
         raise FileLine(given.files[0]).refusal(*found)

@@ -12,8 +12,9 @@ StandInsOption = Annotated[
     Path | None,
     typer.Option(
         "--stand-ins",
-        help="Write stand-ins for the names of nodes, domains, groups, resources and keys. This "
-        "file keeps which is which; do not give it away. A name has the same one every time.",
+        metavar="FILE",
+        help="Replace node, domain, group, resource and key names with pseudonyms. FILE stores "
+        "the pseudonym mapping and is reused on later runs. Keep it private.",
     ),
 ]
 

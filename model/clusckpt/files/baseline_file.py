@@ -36,12 +36,12 @@ def baseline_faults(baseline: Baseline) -> Iterator[Found]:
     yield from repeated("fingerprint", named)
     for place, one in enumerate(baseline.accepted):
         if not one.reason.strip():
-            allowed = "why the finding is accepted, in words"
-            fault = Fault("a blank reason", allowed, "write the reason, or remove the entry")
+            allowed = "a reason why the finding is accepted"
+            fault = Fault("blank reason", allowed, "add a reason, or remove the entry")
             yield ("accepted", place, "reason"), fault
         try:
             date.fromisoformat(one.until)
         except ValueError:
-            came = f"the date {quoted(one.until)}, which no calendar has"
-            fault = Fault(came, "a day such as 2027-06-30", "correct the date")
+            came = f"invalid date {quoted(one.until)}"
+            fault = Fault(came, "a calendar date such as 2027-06-30", "correct the date")
             yield ("accepted", place, "until"), fault

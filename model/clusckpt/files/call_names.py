@@ -29,19 +29,19 @@ _CMDLETS: Final[Mapping[str, type[AnyEvent]]] = MappingProxyType(
 )
 
 _CHECKPOINT: Final = (
-    'write ClusterResourceControl with the "resource", the "code" '
+    'use ClusterResourceControl with the "resource", the "code" '
     'CLUSCTL_RESOURCE_{}_REGISTRY_CHECKPOINT and the key as "input"'
 )
 
 _INSTEAD: Final[Mapping[str, str]] = MappingProxyType(
     {
-        "startclustergroup": "write OnlineClusterResource for each resource of the group",
-        "stopclustergroup": "write OfflineClusterResource for each resource of the group",
+        "startclustergroup": "use one OnlineClusterResource event for each resource in the group",
+        "stopclustergroup": "use one OfflineClusterResource event for each resource in the group",
         "addclustercheckpoint": _CHECKPOINT.format("ADD"),
         "removeclustercheckpoint": _CHECKPOINT.format("DELETE"),
         "newitem": (
-            "write RegCreateKeyEx; for New-Item -Force on a key that was there, which deletes it, "
-            "write RegDeleteTree before that"
+            "use RegCreateKeyEx; New-Item -Force deletes an existing key, so in that case put "
+            "RegDeleteTree first"
         ),
     }
 )
@@ -54,9 +54,9 @@ _STOPS: Final = re.compile(
 """Words for a node that somebody stops, or stops and starts."""
 
 _IN_ORDER: Final = (
-    "write MoveClusterGroup for each group that the node gave away in order, or "
-    "OfflineClusterResource for each resource that went offline with it, then NodeCrash, and "
-    "NodeJoin once it was back; if it stopped at once, write NodeCrash alone"
+    "for a clean shutdown, use MoveClusterGroup for each group that moved, or "
+    "OfflineClusterResource for each resource that went offline, then NodeCrash, and NodeJoin if "
+    "the node restarted; for an abrupt stop, use NodeCrash alone"
 )
 
 
@@ -73,7 +73,7 @@ def written_instead(call: str) -> str | None:
     """What to write for something that is no single event; None if nobody knows what is meant.
 
     >>> written_instead("Stop-ClusterGroup")
-    'write OfflineClusterResource for each resource of the group'
+    'use one OfflineClusterResource event for each resource in the group'
     """
     return _INSTEAD.get(_plain(call)) or (_IN_ORDER if _STOPS.search(call) else None)
 

@@ -44,7 +44,7 @@ def _registry_faults(resource: Resource, at: Location) -> Iterator[Found]:
             yield location, fault
     for location, fault in repeated("key", named):
         allowed = (
-            "each key once on a resource, whatever its case and view "
+            "each key at most once per resource, ignoring case and registry view "
             "(CKPT-ADD-REGISTRY: ERROR_ALREADY_EXISTS 183; A10)"
         )
         yield location, fault._replace(allowed=allowed, advice="remove one of the two checkpoints")
@@ -62,8 +62,8 @@ def _crypto_faults(resource: Resource, at: Location) -> Iterator[Found]:
         if fault := crypto_fault(checkpoint):
             yield location, fault
         if checkpoint in seen:
-            came = f"the crypto checkpoint {quoted(checkpoint)} a second time"
-            allowed = "each crypto checkpoint once on a resource"
+            came = f"duplicate crypto checkpoint {quoted(checkpoint)}"
+            allowed = "each crypto checkpoint at most once per resource"
             yield location, Fault(came, allowed, "remove one of the two checkpoints")
         seen.add(checkpoint)
 
@@ -103,7 +103,7 @@ def _name_faults(cluster: Cluster) -> Iterator[Found]:
         ],
     }
     if not cluster.nodes and "nodes" not in cluster.not_known:
-        advice = "name the nodes; without them no checkpoint can collide with another"
+        advice = "list the nodes; collisions cannot be analyzed without them"
         yield ("nodes",), Fault("a cluster without nodes", "at least one node", advice)
     for kind, named in kinds.items():
         yield from faulty(kind, named)
@@ -137,8 +137,8 @@ def _possible_owner_faults(resource: Resource, at: Location, nodes: KnownNames) 
             (*at, "possible_owners"),
             Fault(
                 f"no possible owners for the resource {quoted(resource.name)}",
-                "at least one node; or no such field if the possible owners are not known",
-                "name the nodes that can host the resource, or remove the field",
+                "at least one node, or no such field if the possible owners are unknown",
+                "list the nodes that can host the resource, or remove the field",
             ),
         )
     named: Named = [
@@ -162,9 +162,9 @@ def _dependency_faults(
             yield (
                 location,
                 Fault(
-                    f"the dependency {quoted(name)}, which is in another group",
-                    f"dependencies inside the group {quoted(resource.group)}",
-                    "remove the dependency, or put both resources into one group",
+                    f"dependency {quoted(name)} in another group",
+                    f"dependencies within the group {quoted(resource.group)}",
+                    "remove the dependency, or put both resources in the same group",
                 ),
             )
 
@@ -186,8 +186,9 @@ def _cycle_faults(cluster: Cluster) -> Iterator[Found]:
         yield (
             ("resources", places[cycle[0]], "dependencies"),
             Fault(
-                f"dependencies that form a cycle: {listed(names)}",
-                "a resource comes online after all its dependencies (MsCS/resource-dependencies)",
+                f"dependency cycle: {listed(names)}",
+                "no cycles, because a resource comes online after all its dependencies "
+                "(MsCS/resource-dependencies)",
                 "remove one of these dependencies",
             ),
         )

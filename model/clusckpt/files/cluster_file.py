@@ -63,9 +63,9 @@ def check_format(content: object, expected: str, source: Source) -> None:
     """
     if not isinstance(content, dict) or content.get("format") == expected:
         return
-    advice = "check that this is the file you meant to read, and its version"
+    advice = "check the file name and the format version"
     if "format" in content:
-        came = f"the format {shown(content['format'])}"
+        came = f"unexpected format {shown(content['format'])}"
         raise source.refusal(("format",), Fault(came, quoted(expected), advice))
-    fault = Fault('an object without the field "format"', quoted(expected), advice)
+    fault = Fault('missing field "format"', quoted(expected), advice)
     raise source.refusal((), fault)

@@ -12,7 +12,7 @@ from typing import TypeVar, cast
 import msgspec
 
 from clusckpt.files.sources import Fault, Found, Location, Source, value_at
-from clusckpt.files.wording import did_you_mean, listed, quoted, shown
+from clusckpt.files.wording import did_you_mean, invalid, listed, quoted
 
 
 @cache
@@ -60,12 +60,12 @@ def expectation(described: msgspec.inspect.Type) -> str:
         case msgspec.inspect.StrType(pattern=str() as pattern):
             return f"text that matches {pattern}"
         case msgspec.inspect.IntType(ge=int() as least, le=int() as most):
-            return f"a whole number from {least} to {most}"
+            return f"an integer from {least} to {most}"
         case msgspec.inspect.StructType():
             needed = [name for name in fields_of(described) if name not in _optional(described)]
             return f"an object with the fields {listed(needed)}" if needed else "an object"
         case _:
-            return _PLAIN.get(type(described), "a value of the format")
+            return _PLAIN.get(type(described), "a value that the format allows")
 
 
 def _optional(described: msgspec.inspect.StructType) -> set[str]:
@@ -74,7 +74,7 @@ def _optional(described: msgspec.inspect.StructType) -> set[str]:
 
 _PLAIN: dict[type[msgspec.inspect.Type], str] = {
     msgspec.inspect.StrType: "text",
-    msgspec.inspect.IntType: "a whole number",
+    msgspec.inspect.IntType: "an integer",
     msgspec.inspect.BoolType: "true or false",
     msgspec.inspect.NoneType: "null",
     msgspec.inspect.DictType: "an object",
@@ -142,8 +142,12 @@ def plain(value: object, source: Source) -> object:
     try:
         return msgspec.to_builtins(value, builtin_types=(bytes,), str_keys=True)
     except (TypeError, ValueError, RecursionError) as error:
-        allowed = "texts, numbers, lists and mappings, as in a file"
-        fault = Fault(f"what no file can hold ({error})", allowed, "write what is meant by it")
+        allowed = "strings, numbers, lists and mappings"
+        fault = Fault(
+            f"a value that cannot be serialized ({error})",
+            allowed,
+            "convert the value to one of these types",
+        )
         raise source.refusal((), fault) from error
 
 
@@ -153,12 +157,12 @@ def _found(message: str, content: object, kind: type) -> Found:
     expected = type_at(kind, location)
     allowed = expectation(expected)
     if missing := _MISSING.match(message):
-        came = f"an object without the field {quoted(missing.group(1))}"
+        came = f"missing field {quoted(missing.group(1))}"
         return location, Fault(came, allowed, f"add the field; {DESCRIPTION}")
     if message.startswith(_UNKNOWN):
         return _unknown_field(message, content, kind, location)
     value = value_at(content, location)
-    return location, Fault(shown(value), allowed, _advice(value, allowed))
+    return location, Fault(invalid(value), allowed, _advice(value, allowed))
 
 
 def _unknown_field(message: str, content: object, kind: type, at: Location) -> Found:
@@ -167,7 +171,7 @@ def _unknown_field(message: str, content: object, kind: type, at: Location) -> F
     name = max(_unknown_names(message, content, kind, location), key=len, default="")
     fields = fields_of(type_at(kind, location))
     advice = did_you_mean(name, fields, f"remove the field; {DESCRIPTION}")
-    fault = Fault(f"the unknown field {quoted(name)}", f"the fields {listed(fields)}", advice)
+    fault = Fault(f"unknown field {quoted(name)}", f"the fields {listed(fields)}", advice)
     return (*location, name), fault
 
 
@@ -179,11 +183,11 @@ def _unknown_names(message: str, content: object, kind: type, at: Location) -> l
 
 
 def _advice(value: object, allowed: str) -> str:
-    wants_text = allowed.startswith(("text", '"')) and "number" not in allowed
+    wants_text = allowed.startswith(("text", '"')) and "integer" not in allowed
     if wants_text and isinstance(value, (bool, int, float)):
-        return "write text in double quotes, also where it looks like a number or like yes or no"
+        return "put the value in double quotes; unquoted numbers, yes and no are not read as text"
     if allowed == "a list" and isinstance(value, str):
-        return "put it in brackets: a list of one"
+        return "put the value in square brackets to make it a list"
     return f"correct the value; {DESCRIPTION}"
 
 

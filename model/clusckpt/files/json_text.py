@@ -34,7 +34,7 @@ _SURROGATE_ESCAPE = re.compile(r"\\u[dD][89a-fA-F]")
 _NUMBER = re.compile(r"-?(?:0|[1-9][0-9]*)(?P<fraction>\.[0-9]+)?(?P<exponent>[eE][-+]?[0-9]+)?")
 _CONSTANTS = {"NaN", "Infinity", "-Infinity"}
 _ALLOWED = "JSON (RFC 8259) without comments"
-_BACKSLASHES = "write each backslash in text twice"
+_BACKSLASHES = "escape each backslash in a string as \\\\"
 _WORDS: dict[str, Scalar] = {"true": True, "false": False, "null": None}
 
 
@@ -116,7 +116,7 @@ def _scalar(lexeme: str, path: str, line: int) -> Scalar:
         raise refused_number(lexeme, path, line)
     number = _NUMBER.fullmatch(lexeme)
     if number is None:
-        came = f"the bare word {quoted(lexeme)}"
+        came = f"unquoted text {quoted(lexeme)}"
         raise UnusableInput(path, line, came, _ALLOWED, "put text in double quotes")
     if number["fraction"] or number["exponent"]:
         return checked_number(float(lexeme), lexeme, path, line)
@@ -145,8 +145,8 @@ def _refuse_size(text: str, path: str, first_line: int) -> None:
             path,
             first_line,
             f"a JSON document with {commas} commas",
-            f"at most {COMMA_LIMIT} commas, and so a bounded number of values",
-            "check that the file is what you meant to read",
+            f"at most {COMMA_LIMIT} commas (this limits the number of values)",
+            "check that this is the right file",
         )
 
 
@@ -169,16 +169,16 @@ def _not_json(error: json.JSONDecodeError, path: str, first_line: int) -> Unusab
         return UnusableInput(
             path,
             line,
-            f"text that ends inside a JSON value ({error.msg})",
+            f"truncated JSON ({error.msg})",
             "complete JSON",
             "check that the file was copied completely",
         )
     return UnusableInput(
         path,
         line,
-        f"text that is not JSON ({error.msg}, column {error.colno})",
+        f"invalid JSON ({error.msg}, column {error.colno})",
         _ALLOWED,
-        _BACKSLASHES if "escape" in error.msg else "correct the text at that place",
+        _BACKSLASHES if "escape" in error.msg else "fix the syntax at that position",
     )
 
 

@@ -28,12 +28,14 @@ from clusckpt.files.wording import did_you_mean, listed, quoted
 from clusckpt_spec.formats.values import RawValue, RegistryType, WrittenValue
 
 CONTROL_CHARACTER = re.compile("[\x00-\x1f\x7f]")
-WRITE_BACKSLASHES = "write each backslash twice in JSON and in double quotes, once elsewhere"
+WRITE_BACKSLASHES = (
+    "double each backslash in JSON and in double-quoted strings; use single backslashes elsewhere"
+)
 
 _DECIMAL = re.compile("[0-9]+")
-_KEY_ALLOWED = r"a key below HKEY_LOCAL_MACHINE such as Software\Example"
+_KEY_ALLOWED = r"a key relative to HKEY_LOCAL_MACHINE, such as Software\Example"
 _CRYPTO_EXAMPLE = (
-    r"write it like 1\Microsoft Base Cryptographic Provider v1.0\MyKey; Name may be empty"
+    r"for example, 1\Microsoft Base Cryptographic Provider v1.0\MyKey; Name may be empty"
 )
 
 
@@ -55,33 +57,33 @@ def spelling_fault(key: str) -> Fault | None:
     r"""Find what is wrong with the way a registry key is written; None if nothing is.
 
     >>> print(spelling_fault(r"\Software\Example").came)
-    the key "\Software\Example" with a leading backslash
+    leading backslash in key "\Software\Example"
     >>> spelling_fault(r"Software\Example") is None
     True
     """
     if key == "":
-        return Fault("an empty key", _KEY_ALLOWED, "write the key that is meant")
+        return Fault("empty key", _KEY_ALLOWED, "specify the registry key")
     if key.startswith("\\"):
         return Fault(
-            f"the key {quoted(key)} with a leading backslash",
+            f"leading backslash in key {quoted(key)}",
             f"{_KEY_ALLOWED} (CKPT-ADD-REGISTRY: Do not use a leading backslash)",
-            f"write {quoted(key.lstrip(chr(92)))}",
+            f"use {quoted(key.lstrip(chr(92)))}",
         )
     if CONTROL_CHARACTER.search(key):
         return Fault(
-            f"the key {quoted(key)} with a control character in it",
-            f"{_KEY_ALLOWED}, of printable characters (SysInfo/structure-of-the-registry)",
+            f"control character in key {quoted(key)}",
+            f"{_KEY_ALLOWED}, with printable characters only (SysInfo/structure-of-the-registry)",
             WRITE_BACKSLASHES,
         )
     if "" in key.split("\\"):
         return Fault(
-            f"the key {quoted(key)} with an empty component",
-            f"{_KEY_ALLOWED}; nothing is published about others (A8)",
-            "remove the trailing or the doubled backslash",
+            f"empty component in key {quoted(key)}",
+            f"{_KEY_ALLOWED}; other forms are undocumented (A8)",
+            "remove the trailing or doubled backslash",
         )
     if prefix := HIVE.match(key):
         return Fault(
-            f"the key {quoted(key)} that names the hive",
+            f"hive prefix in key {quoted(key)}",
             f"{_KEY_ALLOWED}, without the hive (CKPT-ADD-REGISTRY, A8)",
             f"remove {quoted(prefix.group())} from the key",
         )
@@ -100,10 +102,10 @@ def length_fault(key: str) -> Fault | None:
     if part is None:
         return None
     return Fault(
-        f"the part {quoted(part)} of a key",
+        f"overlong key component {quoted(part)}",
         f"at most {LONGEST_KEY_NAME} characters between two backslashes "
         "(SysInfo/registry-element-size-limits)",
-        "write the key as the registry has it",
+        "use the key name as it appears in the registry",
     )
 
 
@@ -112,9 +114,9 @@ def value_name_fault(name: str) -> Fault | None:
     if value_name_fits(name):
         return None
     return Fault(
-        f"the name {quoted(name)} of a value",
+        f"overlong value name {quoted(name)}",
         f"at most {LONGEST_VALUE_NAME} characters (SysInfo/registry-element-size-limits)",
-        "write the name as the registry has it",
+        "use the value name as it appears in the registry",
     )
 
 
@@ -123,9 +125,9 @@ def _level_fault(key: str) -> Fault | None:
     if levels <= MOST_LEVELS:
         return None
     return Fault(
-        f"a key of {levels} levels",
-        f"{_KEY_ALLOWED}, of at most {MOST_LEVELS} levels",
-        "leave it out: no more levels are followed",
+        f"a key with {levels} levels",
+        f"{_KEY_ALLOWED}, with at most {MOST_LEVELS} levels",
+        "remove the key; deeper keys are not supported",
     )
 
 
@@ -139,7 +141,7 @@ def crypto_fault(container: str, called: str = "crypto checkpoint") -> Fault | N
     >>> crypto_fault(r"1\\MyKey") is None
     True
     >>> print(crypto_fault(r"PROV_RSA_FULL\\MyKey").came)
-    the crypto checkpoint "PROV_RSA_FULL\\MyKey"
+    invalid crypto checkpoint "PROV_RSA_FULL\\MyKey"
     """
     provider_type, _, rest = container.partition("\\")
     key = rest.partition("\\")[2]
@@ -147,7 +149,7 @@ def crypto_fault(container: str, called: str = "crypto checkpoint") -> Fault | N
     if _DECIMAL.fullmatch(provider_type) and key and not hidden:
         return None
     return Fault(
-        f"the {called} {quoted(container)}",
+        f"invalid {called} {quoted(container)}",
         r"Type\Name\Key with a decimal provider type (CKPT-ADD-CRYPTO)",
         WRITE_BACKSLASHES if hidden else _CRYPTO_EXAMPLE,
     )
@@ -167,8 +169,8 @@ def repeated(kind: str, named: Iterable[tuple[Location, str]]) -> Iterator[Found
         if known is None:
             first[folded] = name
             continue
-        came = f"the {kind} {quoted(name)} a second time (first as {quoted(known)})"
-        allowed = f"each {kind} once; case does not tell names apart (CKPT-NAMES-CASELESS)"
+        came = f"duplicate {kind} {quoted(name)} (first defined as {quoted(known)})"
+        allowed = f"each {kind} at most once; names are case-insensitive (CKPT-NAMES-CASELESS)"
         yield location, Fault(came, allowed, "remove or rename one of the two")
 
 
@@ -176,9 +178,9 @@ def faulty(kind: str, named: Iterable[tuple[Location, str]]) -> Iterator[Found]:
     """Find names that are empty or hold control characters."""
     for location, name in named:
         if not name or CONTROL_CHARACTER.search(name):
-            came = f"the {kind} name {quoted(name)}"
-            allowed = "a name of at least one character, without control characters"
-            yield location, Fault(came, allowed, f"write the name of the {kind}")
+            came = f"invalid {kind} name {quoted(name)}"
+            allowed = "a non-empty name without control characters"
+            yield location, Fault(came, allowed, f"correct the {kind} name")
 
 
 class KnownNames:
@@ -207,7 +209,7 @@ class KnownNames:
         spelled = self._spelled.values()
         otherwise = f"correct the name, or add the {self._kind} to the cluster"
         return Fault(
-            f"the unknown {self._kind} {quoted(name)}",
+            f"unknown {self._kind} {quoted(name)}",
             f"a {self._kind} of the cluster: {listed(spelled)}",
             did_you_mean(name, spelled, otherwise),
         )
@@ -263,10 +265,16 @@ def value_fault(value: WrittenValue | None) -> Fault | None:
         return None
     if value.type not in RegistryType.__members__:
         allowed = f"one of {', '.join(RegistryType.__members__)}"
-        return Fault(f"the type {quoted(value.type)}", allowed, "write the type by its name")
+        return Fault(
+            f"unknown registry type {quoted(value.type)}", allowed, "use the name of the type"
+        )
     if not _BYTES.fullmatch(value.hex):
         allowed = "two hexadecimal digits for each byte"
-        return Fault(f"the bytes {quoted(value.hex)}", allowed, "complete or remove the odd digit")
+        return Fault(
+            f"invalid hexadecimal data {quoted(value.hex)}",
+            allowed,
+            "check for a missing or extra digit",
+        )
     return None
 
 
@@ -309,8 +317,8 @@ def _otherwise_named(
     for name in names:
         known = first.setdefault(meant(name), name)
         if fold(known) != fold(name):
-            came = f"the {kind} {quoted(name)}, which is {quoted(known)} under another name"
-            yield (*at, name), Fault(came, f"each {kind} once", "remove one of the two")
+            came = f"duplicate {kind} {quoted(name)} (an alias of {quoted(known)})"
+            yield (*at, name), Fault(came, f"each {kind} at most once", "remove one of the two")
 
 
 @lru_cache(maxsize=1024)

@@ -21,7 +21,7 @@ from clusckpt.files.key_checks import key_fault
 from clusckpt.files.source_text import empty
 from clusckpt.files.sources import Fault, Found, Location, Source, value_at
 from clusckpt.files.toml_text import load_toml
-from clusckpt.files.wording import did_you_mean, listed, quoted, shown
+from clusckpt.files.wording import did_you_mean, invalid, listed, quoted
 from clusckpt_spec.ambiguities import AMBIGUITIES, LATER_QUESTIONS, AmbiguityID
 from clusckpt_spec.formats.reading import LONGEST_SUMMARY, READING_FORMAT, ProductTable, ReadingFile
 from clusckpt_spec.readings import READINGS, Product, Reading, dimension
@@ -40,46 +40,49 @@ def reading_faults(file: ReadingFile) -> Iterator[Found]:
 def contradiction_faults(file: ReadingFile, reading: Reading) -> Iterator[Found]:
     """Find choices that exclude each other in the reading that a file makes of its base."""
     for ambiguity, allowed in contradictions(reading.choices, reading.product):
-        origin = "" if ambiguity in file.choices else f" of the base {quoted(file.base)}"
-        came = f"the choice {quoted(reading[ambiguity])}{origin} for {ambiguity}"
-        advice = f"choose what fits together, with a reason: spec/README.md, {ambiguity}"
+        origin = "" if ambiguity in file.choices else f" inherited from {quoted(file.base)}"
+        came = f"conflicting choice {quoted(reading[ambiguity])}{origin} for {ambiguity}"
+        advice = (
+            f"select compatible choices and give a reason for each; see {ambiguity} in "
+            "spec/README.md"
+        )
         yield ("choices", ambiguity.value), Fault(came, allowed, advice)
 
 
 def _name_faults(file: ReadingFile) -> Iterator[Found]:
-    own = "give the reading a name of its own"
+    own = "choose another name for the reading"
     if not file.name.isprintable():
         # A pattern that ends in `$` lets a line break at the end pass.
-        allowed = "small letters, digits and hyphens"
-        yield ("name",), Fault(f"the name {quoted(file.name)}", allowed, own)
+        allowed = "lowercase letters, digits and hyphens"
+        yield ("name",), Fault(f"invalid reading name {quoted(file.name)}", allowed, own)
     if file.name in READINGS:
-        came = f"the name {quoted(file.name)}, which a shipped reading has"
+        came = f"reserved name {quoted(file.name)} (used by a built-in reading)"
         yield ("name",), Fault(came, f"a name other than {listed(READINGS)}", own)
     summary = file.summary
     if not summary.strip() or not summary.isprintable() or len(summary) > LONGEST_SUMMARY:
         allowed = f"one line of 1 to {LONGEST_SUMMARY} characters"
-        advice = "say on one line what the reading follows"
-        yield ("summary",), Fault(f"the summary {quoted(summary)}", allowed, advice)
+        advice = "describe the reading in one line"
+        yield ("summary",), Fault(f"invalid summary {quoted(summary)}", allowed, advice)
     if file.base not in READINGS:
-        came = f"the unknown base {quoted(file.base)}"
-        otherwise = "start from the shipped reading that is closest"
+        came = f"unknown base reading {quoted(file.base)}"
+        otherwise = "use the closest built-in reading as the base"
         advice = did_you_mean(file.base, READINGS, otherwise)
-        yield ("base",), Fault(came, f"a shipped reading: {listed(READINGS)}", advice)
+        yield ("base",), Fault(came, f"a built-in reading: {listed(READINGS)}", advice)
 
 
 def _choice_faults(file: ReadingFile) -> Iterator[Found]:
     for name, choice in file.choices.items():
         at = ("choices", name)
         if name not in AMBIGUITIES:
-            came = f"the unknown ambiguity {quoted(name)}"
-            advice = "spell it as spec/README.md does; every ambiguity is explained there"
+            came = f"unknown ambiguity {quoted(name)}"
+            advice = "see spec/README.md for the list of ambiguities"
             yield at, Fault(came, _AMBIGUITIES, advice)
             continue
         ambiguity = AMBIGUITIES[AmbiguityID(name)]
         allowed = [one.name for one in ambiguity.choices]
         if choice not in allowed:
-            came = f"the unknown choice {quoted(choice)} for {name} ({ambiguity.question})"
-            advice = did_you_mean(choice, allowed, "pick one of them, or leave the choice out")
+            came = f"unknown choice {quoted(choice)} for {name} ({ambiguity.question})"
+            advice = did_you_mean(choice, allowed, "use one of these choices, or remove the entry")
             yield at, Fault(came, listed(allowed), advice)
 
 
@@ -91,14 +94,17 @@ def _reason_faults(file: ReadingFile) -> Iterator[Found]:
     }
     for name, table in decided.items():
         if not file.reasons.get(name, "").strip():
-            came = f"{quoted(name)} without a reason"
-            allowed = "a reason, with its source, for each choice and for each field of the product"
-            yield (table, name), Fault(came, allowed, f"add {name} to the table [reasons]")
+            came = f"missing reason for {quoted(name)}"
+            allowed = "a reason, with its source, for each entry in [choices] and [product]"
+            yield (table, name), Fault(came, allowed, f"add {name} to the [reasons] table")
     for name in file.reasons:
         if name not in decided:
-            came = f"a reason for {quoted(name)}, which the file does not decide"
-            allowed = f"reasons for what it decides: {listed(decided)}"
-            yield ("reasons", name), Fault(came, allowed, "decide it too, or remove the reason")
+            came = f"unused reason for {quoted(name)}"
+            allowed = f"reasons only for entries in [choices] and [product]: {listed(decided)}"
+            yield (
+                ("reasons", name),
+                Fault(came, allowed, "add the matching entry, or remove the reason"),
+            )
 
 
 TABLE = "product"
@@ -122,7 +128,7 @@ def product_faults(content: object) -> Iterator[Found]:
 
 def _field_faults(content: object, name: str, value: object) -> Iterator[Found]:
     if name not in _FIELDS:
-        came = f"the unknown field {quoted(name)}"
+        came = f"unknown field {quoted(name)}"
         advice = did_you_mean(name, _FIELDS, f"remove the field; {DESCRIPTION}")
         yield (TABLE, name), Fault(came, f"the fields {listed(_FIELDS)}", advice)
         return
@@ -132,7 +138,7 @@ def _field_faults(content: object, name: str, value: object) -> Iterator[Found]:
         at = (TABLE, name, *_first_that_is_no_text(value))
         allowed = expectation(type_at(ReadingFile, at))
         advice = f"correct the value; {DESCRIPTION}"
-        yield at, Fault(shown(value_at(content, at)), allowed, advice)
+        yield at, Fault(invalid(value_at(content, at)), allowed, advice)
 
 
 def _first_that_is_no_text(value: object) -> Location:
@@ -215,4 +221,6 @@ def _about_readings(unusable: UnusableInput, path: str | Path) -> UnusableInput:
     if unusable.came != empty(path).came:
         return unusable
     allowed = f"a reading in {READING_FORMAT}"
-    return UnusableInput(unusable.path, None, unusable.came, allowed, "write the reading into it")
+    return UnusableInput(
+        unusable.path, None, unusable.came, allowed, "add the definition of the reading to the file"
+    )

@@ -23,11 +23,10 @@ FILE_LIMIT = 256 * 1024 * 1024
 
 _CHUNK = 64 * 1024
 
-NUL_CAME = "a NUL character (only binary contents have one)"
-TEXT_ALLOWED = "text in UTF-8 or UTF-16, not in a code page of Windows such as 1252"
+NUL_CAME = "NUL character (the file appears to be binary)"
+TEXT_ALLOWED = "UTF-8 or UTF-16 text, not a Windows code page such as 1252"
 SAVE_AGAIN = (
-    "save the file again as UTF-8 text (Windows PowerShell: "
-    "Get-Content OLD | Out-File -Encoding utf8 NEW)"
+    "save the file as UTF-8 (Windows PowerShell: Get-Content OLD | Out-File -Encoding utf8 NEW)"
 )
 _DECLARED = re.compile(rb"""\s*<\?xml[^>]*\sencoding=["'](windows-125[0-8])["']""", re.IGNORECASE)
 
@@ -57,7 +56,7 @@ def unreadable(path: str | Path, error: OSError | ValueError) -> UnusableInput:
         None,
         came,
         "a file that exists and can be read",
-        "check the name of the file and the permission to read it",
+        "check the file name and its permissions",
         summary,
     )
 
@@ -86,9 +85,9 @@ def read_source(path: str | Path) -> bytes:
         raise UnusableInput(
             str(path),
             None,
-            f"a file of more than {FILE_LIMIT} bytes",
+            f"a file larger than {FILE_LIMIT} bytes",
             f"at most {FILE_LIMIT} bytes (256 MiB)",
-            "split the file; only a trace may be longer, because it is read line by line",
+            "split the file; only traces, which are read line by line, may be larger",
         )
     return raw
 
@@ -123,8 +122,8 @@ def contains_text(raw: bytes, text: str) -> bool:
 
 def _archive(path: str | Path) -> UnusableInput:
     """Give the exception for what Windows shows as a folder, and for a workbook, which is one."""
-    came, allowed = "a ZIP archive or an Excel workbook", "text files, or a folder of them"
-    advice = "unpack the archive and name its folder, or save the workbook as CSV UTF-8"
+    came, allowed = "a ZIP archive or an Excel workbook", "text files, or a folder of text files"
+    advice = "extract the archive and pass its folder, or save the workbook as CSV UTF-8"
     return UnusableInput(str(path), None, came, allowed, advice)
 
 
@@ -166,9 +165,9 @@ def empty(path: str | Path) -> UnusableInput:
     return UnusableInput(
         str(path),
         None,
-        "an empty file",
+        "empty file",
         "a cluster, a trace or the output of Get-ClusterCheckpoint",
-        "check that the export which wrote the file succeeded",
+        "check that the command that wrote the file succeeded",
     )
 
 
@@ -179,7 +178,7 @@ def _decoded(raw: bytes, path: str | Path) -> str:
         return raw.decode(encoding)
     except UnicodeDecodeError as error:
         before = error.object[: error.start].decode(encoding, errors="replace")
-        came = f"bytes that are not {encoding.upper().removesuffix('-SIG')}"
+        came = f"invalid {encoding.upper().removesuffix('-SIG')} data"
         raise not_text(path, before.count("\n") + 1, came) from error
 
 
@@ -220,7 +219,9 @@ def _numbered(text: TextIOWrapper, path: str | Path) -> Iterator[tuple[int, str]
         try:
             line = text.readline(LINE_LIMIT + len("\r\n"))
         except UnicodeDecodeError as error:
-            raise not_text(path, None, "a file that ends inside a UTF-16 character") from error
+            raise not_text(
+                path, None, "truncated UTF-16 character at the end of the file"
+            ) from error
         except OSError as error:
             raise unreadable(path, error) from error
         if not line:
@@ -234,12 +235,12 @@ def _checked_line(line: str, path: str | Path, number: int) -> str:
         raise UnusableInput(
             str(path),
             number,
-            f"a line of more than {LINE_LIMIT} characters",
-            f"at most {LINE_LIMIT} characters (16 Mi) on one line",
-            "check that the file is a trace: JSON Lines, one event on each line",
+            f"a line longer than {LINE_LIMIT} characters",
+            f"at most {LINE_LIMIT} characters (16 Mi) per line",
+            "check that the file is a trace in JSON Lines format, with one event per line",
         )
     if not text.isascii() and SURROGATE.search(text):
-        raise not_text(path, number, "bytes that are not text in the encoding of the file")
+        raise not_text(path, number, "bytes that are invalid in the file's encoding")
     if "\0" in text:
         raise not_text(path, number, NUL_CAME)
     return text

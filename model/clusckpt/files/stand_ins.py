@@ -173,11 +173,10 @@ class StandIns:
         fields = msgspec.to_builtins(line.event) | msgspec.to_builtins(line.observed or {})
         buffers = [one for one in _OF_BUFFERS if fields.get(one) is not None]
         if buffers:
-            allowed = (
-                "lines without the bytes or the size of a buffer: they depend on the names in it"
-            )
-            advice = "leave these fields out, or give the trace away as it is"
-            raise UnusableInput(path, line.number, " and ".join(buffers), allowed, advice)
+            allowed = "a trace without raw buffers or buffer sizes, which depend on the real names"
+            advice = "remove these fields, or run the command without --stand-ins"
+            came = f"buffer data that cannot be pseudonymized ({', '.join(buffers)})"
+            raise UnusableInput(path, line.number, came, allowed, advice)
         seen = line.observed
         return msgspec.structs.replace(
             line,

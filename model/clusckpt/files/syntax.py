@@ -46,9 +46,9 @@ def refused_number(written: str, path: str, line: int) -> UnusableInput:
     return UnusableInput(
         path,
         line,
-        f"the number {quoted(written)}",
-        f"finite numbers; whole numbers from {SMALLEST} to {LARGEST}",
-        "correct the number, or write text in double quotes",
+        f"unsupported number {quoted(written)}",
+        f"a finite number; integers must be from {SMALLEST} to {LARGEST}",
+        "correct the number, or put it in double quotes if it is text",
     )
 
 
@@ -62,9 +62,9 @@ def checked_text(text: str, path: str, line: int) -> str:
         raise UnusableInput(
             path,
             line,
-            f"half of a surrogate pair in {quoted(text)}",
-            "text of complete Unicode characters",
-            "correct the escape \\uD800 to \\uDFFF that has no partner",
+            f"unpaired surrogate in {quoted(text)}",
+            "valid Unicode text",
+            r"complete or remove the unpaired escape in the range \uD800 to \uDFFF",
         )
     return text
 
@@ -150,7 +150,7 @@ def too_deep(path: str, line: int) -> UnusableInput:
         line,
         f"lists and objects nested deeper than {DEPTH_LIMIT} levels",
         f"at most {DEPTH_LIMIT} levels; the formats need fewer than 10",
-        "check that the file is what you meant to read",
+        "check that this is the right file",
     )
 
 
@@ -159,16 +159,16 @@ def _new_key(container: dict[str, object], key: object, line: int, path: str) ->
         raise UnusableInput(
             path,
             line,
-            "a key that is not text",
-            "field names and other keys as text",
+            "non-string key",
+            "field names and other keys as strings",
             "put the key in double quotes",
         )
     if key in container:
         raise UnusableInput(
             path,
             line,
-            f"the key {quoted(key)} a second time in one object",
-            "each key once",
+            f"duplicate key {quoted(key)}",
+            "unique keys within an object",
             "remove one of the two",
         )
     return key

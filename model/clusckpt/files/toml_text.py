@@ -22,7 +22,7 @@ LINE_LIMIT = 2000
 """The most characters of one of its lines."""
 
 _ALLOWED = "TOML 1.0"
-_MEND = "correct the text at that place; a name stands once, and text stands in quotes"
+_MEND = "fix the syntax at that position; keys must be unique and strings must be quoted"
 _PLACE = re.compile(r" \(at (?:line (?P<line>\d+), column (?P<column>\d+)|end of document)\)")
 _TABLE = re.compile(r"\s*\[\s*(?P<name>[\w-]+)\s*\]\s*(?:#.*)?")
 _KEY = re.compile(r"""\s*["']?(?P<name>[\w-]+)["']?\s*[=.]""")
@@ -94,7 +94,7 @@ def _refuse_size(text: str, path: str) -> None:
             None,
             f"a TOML document of {len(text)} characters",
             f"at most {TEXT_LIMIT} characters",
-            "check that the file is what you meant to read",
+            "check that this is the right file",
         )
     for number, line in enumerate(text.split("\n"), start=1):
         if len(line) > LINE_LIMIT:
@@ -102,8 +102,8 @@ def _refuse_size(text: str, path: str) -> None:
                 path,
                 number,
                 f"a line of {len(line)} characters",
-                f"at most {LINE_LIMIT} characters in a line of TOML",
-                'break long text over several lines, between """ and """',
+                f"at most {LINE_LIMIT} characters per TOML line",
+                'split long text over several lines, between """ and """',
             )
 
 
@@ -111,10 +111,10 @@ def _not_toml(error: ValueError, path: str) -> UnusableInput:
     message = str(error)
     place = _PLACE.search(message)
     if place is None:
-        return UnusableInput(path, None, f"text that is not TOML ({cut(message)})", _ALLOWED, _MEND)
+        return UnusableInput(path, None, f"invalid TOML ({cut(message)})", _ALLOWED, _MEND)
     line = int(place["line"]) if place["line"] else None
     column = f", column {place['column']}" if place["column"] else ""
-    came = f"text that is not TOML ({cut(message[: place.start()])}{column})"
+    came = f"invalid TOML ({cut(message[: place.start()])}{column})"
     return UnusableInput(path, line, came, _ALLOWED, _MEND)
 
 
@@ -122,7 +122,7 @@ def _too_deep(path: str) -> UnusableInput:
     return UnusableInput(
         path,
         None,
-        "lists and tables nested too deep to be read",
+        "arrays or tables nested too deeply",
         f"at most {DEPTH_LIMIT} levels; the format needs 3",
-        "check that the file is what you meant to read",
+        "check that this is the right file",
     )

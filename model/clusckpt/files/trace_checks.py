@@ -109,8 +109,8 @@ def _control_faults(event: ClusterResourceControl, names: ClusterNames) -> Itera
     if event.host_node is not None:
         yield from names.node.unknown([(("host_node",), event.host_node)])
     if event.input is not None and event.input_bytes is not None:
-        came = 'the input of a control code in both "input" and "input_bytes"'
-        allowed = "one of the two: the string, or the bytes of the buffer"
+        came = 'both "input" and "input_bytes" in one control call'
+        allowed = "either the string or the bytes of the input buffer"
         yield ("input_bytes",), Fault(came, allowed, "remove one of the two fields")
     if fault := bytes_fault(event.input_bytes):
         yield ("input_bytes",), fault
@@ -187,9 +187,9 @@ def _group_faults(observation: Observation, names: ClusterNames) -> Iterator[Fou
 def _log_faults(observation: Observation, names: ClusterNames) -> Iterator[Found]:
     for place, event in enumerate(observation.logged or ()):
         if not 0 <= event.id <= MOST_EVENT_ID:
-            allowed = f"the number of an event, from 0 to {MOST_EVENT_ID}"
-            advice = "write the number that the event log shows, such as 1024"
-            yield ("logged", place, "id"), Fault(f"the event {event.id}", allowed, advice)
+            allowed = f"an event ID from 0 to {MOST_EVENT_ID}"
+            advice = "use the ID shown in the event log, such as 1024"
+            yield ("logged", place, "id"), Fault(f"invalid event ID {event.id}", allowed, advice)
         if event.resource is not None:
             yield from names.resource.unknown([(("logged", place, "resource"), event.resource)])
 
@@ -208,5 +208,5 @@ def _state_fault(label: str, labels: Iterable[str], shown_by: str) -> Fault | No
     labels = tuple(labels)
     if label in labels:
         return None
-    advice = did_you_mean(label, labels, f"write the state as {shown_by} shows it")
-    return Fault(f"the state {quoted(label)}", listed(labels), advice)
+    advice = did_you_mean(label, labels, f"use the state name that {shown_by} prints")
+    return Fault(f"unknown state {quoted(label)}", listed(labels), advice)

@@ -151,15 +151,13 @@ def _dump_line(line: TraceLine) -> bytes:
     return msgspec.json.encode(fields)
 
 
-_HEADER: Final = (
-    "the header of a trace, which says on one line what the cluster is like at the start"
-)
+_HEADER: Final = "a header line that describes the initial state of the cluster"
 _WRITE_A_HEADER: Final = (
     'begin the file with a line such as {"format": "clusckpt-trace/1", "cluster": {"format": '
     '"clusckpt-cluster/1", "nodes": ["N1", "N2"], "groups": [{"name": "G", "owner": "N1"}], '
     '"resources": [{"name": "SQL", "group": "G", "registry_checkpoints": [{"key": '
-    '"Software\\\\Example"}]}]}}; '
-    "a cluster log becomes a trace with clusckpt export DESIGN LOG --to trace"
+    r'"Software\\Example"}]}]}}; to convert a cluster log, run: clusckpt export DESIGN LOG --to '
+    "trace"
 )
 
 
@@ -170,11 +168,11 @@ def _parse_header(text: str, path: str, number: int) -> Header:
     except UnusableInput as unusable:
         if TRACE_FORMAT in text:
             raise
-        came = f"{unusable.came}, on the first line, which is no header"
+        came = f"{unusable.came} instead of a trace header"
         raise UnusableInput(path, number, came, _HEADER, _WRITE_A_HEADER) from unusable
     if "format" not in content:
         what = "an event" if "call" in content else 'an object without the field "format"'
-        came = f"{what}, on the first line, which is no header"
+        came = f"{what} instead of a trace header"
         raise source.refusal((), Fault(came, _HEADER, _WRITE_A_HEADER))
     check_format(content, TRACE_FORMAT, source)
     return header_of(content, source)

@@ -25,7 +25,7 @@ from clusckpt.files.trace_checks import (
     length_faults,
     observation_faults,
 )
-from clusckpt.files.wording import did_you_mean, shown
+from clusckpt.files.wording import did_you_mean, invalid, shown
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import (
@@ -97,7 +97,7 @@ def parse_object(text: str, path: str, number: int) -> dict[str, object]:
     """
     content = parse_json(text, path, number)
     if not isinstance(content, dict):
-        fault = Fault(shown(content), "one JSON object on each line", DESCRIPTION)
+        fault = Fault(invalid(content), "one JSON object per line", DESCRIPTION)
         raise FileLine(path, number).refusal((), fault)
     return content
 
@@ -118,7 +118,7 @@ def _called(fields: dict[str, object], source: FileLine) -> type[AnyEvent]:
     call = fields.get("call")
     allowed = f"one of {', '.join(CALLS)}"
     if "call" not in fields:
-        raise source.refusal((), Fault('an object without the field "call"', allowed, DESCRIPTION))
+        raise source.refusal((), Fault('missing field "call"', allowed, DESCRIPTION))
     if isinstance(call, str) and call in CALLS:
         return CALLS[call]
     advice = DESCRIPTION
@@ -128,10 +128,10 @@ def _called(fields: dict[str, object], source: FileLine) -> type[AnyEvent]:
             fields["call"] = meant.__name__
             return meant
         if instead := written_instead(call):
-            fault = Fault(f"the call {shown(call)}", "one event on each line", instead)
+            fault = Fault(f"unsupported call {shown(call)}", "one event per line", instead)
             raise source.refusal(("call",), fault)
         advice = did_you_mean(call, CALLS, DESCRIPTION)
-    came = f"the unknown call {shown(call)}"
+    came = f"unknown call {shown(call)}" if isinstance(call, str) else invalid(call)
     raise source.refusal(("call",), Fault(came, allowed, advice))
 
 
@@ -142,11 +142,11 @@ def _returned(returned: object, source: FileLine) -> int | str | None:
         return returned
     if type(returned) is int and LEAST_STATUS <= returned <= MOST_STATUS:
         return returned
-    allowed = f"a status of 32 bits as a number, or one of {', '.join(Status.__members__)}"
-    advice = "write the number of the status, or leave the field out if it is not known"
+    allowed = f"a 32-bit status code, or one of {', '.join(Status.__members__)}"
+    advice = "use the numeric status code, or omit the field if the status is unknown"
     if isinstance(returned, str):
         advice = did_you_mean(returned, Status.__members__, advice)
-    raise source.refusal(("returned",), Fault(shown(returned), allowed, advice))
+    raise source.refusal(("returned",), Fault(invalid(returned), allowed, advice))
 
 
 def _observed(observed: object, source: FileLine, names: ClusterNames) -> Observation | None:

@@ -61,17 +61,27 @@ def shown(value: object) -> str:
     """Show one value of a document; lists and objects only by their size.
 
     >>> print(shown(None), shown(True), shown(["a", "b"]))
-    null true a list of 2
+    null true a list of length 2
     """
     if isinstance(value, str):
         return quoted(value)
     if isinstance(value, Mapping):
         return f"an object with {len(value)} fields"
     if isinstance(value, Sequence) and not isinstance(value, bytes):
-        return f"a list of {len(value)}"
+        return f"a list of length {len(value)}"
     if value is None or isinstance(value, bool):
         return {None: "null", True: "true", False: "false"}[value]
     return cut(str(value))
+
+
+def invalid(value: object) -> str:
+    """Name a value of the wrong type or range as the problem in an error message.
+
+    >>> invalid(7), invalid(["a", "b"])
+    ('invalid value 7', 'invalid value (a list of length 2)')
+    """
+    summarized = isinstance(value, Mapping | Sequence) and not isinstance(value, str | bytes)
+    return f"invalid value ({shown(value)})" if summarized else f"invalid value {shown(value)}"
 
 
 def listed(names: Iterable[str]) -> str:
@@ -102,7 +112,7 @@ def closest(name: str, known: Iterable[str]) -> str | None:
 def did_you_mean(name: str, known: Iterable[str], otherwise: str) -> str:
     """Advise the closest known name, or what else to do."""
     meant = closest(name, known)
-    return f"write {quoted(meant)} if you meant that" if meant is not None else otherwise
+    return f"did you mean {quoted(meant)}?" if meant is not None else otherwise
 
 
 def typed(words: Sequence[str]) -> str:

@@ -104,5 +104,5 @@ def _resemble(part: Path, old: os.stat_result) -> None:
 
 def _refusal(path: Path, kind: str, error: OSError | ValueError, option: str) -> UnusableInput:
     came = f"a {kind} that cannot be written ({getattr(error, 'strerror', None) or error})"
-    allowed = "a path in a folder that can be written to, on a disk with room"
+    allowed = "a path in a writable folder with enough free space"
     return UnusableInput(str(path), None, came, allowed, f"choose another {option}")

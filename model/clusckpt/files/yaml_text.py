@@ -25,8 +25,8 @@ from clusckpt.files.wording import cut, quoted
 VALUE_LIMIT = 1_000_000
 """The most values in one YAML document; YAML is too slow to read for more."""
 
-_BACKSLASHES = "write each backslash in double quotes twice, or leave the quotes out"
-_QUOTES = "correct the text at that place; put text with special characters in quotes"
+_BACKSLASHES = "double each backslash inside double quotes, or remove the quotes"
+_QUOTES = "fix the syntax at that position; quote text that contains special characters"
 _SPACES = "replace the tabs at the start of the line with spaces"
 _TAB = re.compile(r"[ -]*\t")
 _LOADER = getattr(yaml, "CSafeLoader", yaml.SafeLoader)
@@ -83,11 +83,11 @@ def _refuse_extras(event: yaml.Event, documents: int, path: str, line: int) -> N
     anchor: str | None = getattr(event, "anchor", None)
     tag: str | None = getattr(event, "tag", None)
     if isinstance(event, yaml.AliasEvent):
-        came = f"the alias *{cut(anchor or '')}"
+        came = f"YAML alias *{cut(anchor or '')}"
     elif anchor is not None:
-        came = f"the anchor &{cut(anchor)}"
+        came = f"YAML anchor &{cut(anchor)}"
     elif tag is not None:
-        came = f"the tag {quoted(tag)}"
+        came = f"YAML tag {quoted(tag)}"
     elif documents > 1:
         came = "a second YAML document"
     if came is not None:
@@ -98,7 +98,7 @@ def _scalar(event: yaml.ScalarEvent, path: str, line: int) -> Scalar:
     written = event.value
     tag = _tag(written) if event.implicit[0] else "str"
     if tag == "merge":
-        came = "the merge key <<"
+        came = "YAML merge key <<"
         raise _refused(came, path, line)
     if tag == "null":
         return None
@@ -134,8 +134,8 @@ def _refused(came: str, path: str, line: int) -> UnusableInput:
         path,
         line,
         came,
-        "one YAML document without anchors, aliases, tags and merge keys",
-        "write the value out at each place; put text that starts with &, * or ! in quotes",
+        "a single YAML document without anchors, aliases, tags or merge keys",
+        "repeat the value in full; quote text that starts with &, * or !",
     )
 
 
@@ -145,7 +145,7 @@ def _too_many(path: str, line: int) -> UnusableInput:
         line,
         f"more than {VALUE_LIMIT} values in one YAML document",
         f"at most {VALUE_LIMIT} values",
-        "write the document as JSON, which may be longer",
+        "convert the document to JSON, which has a higher limit",
     )
 
 
@@ -161,12 +161,12 @@ def _not_yaml(error: yaml.YAMLError, text: str, path: str) -> UnusableInput:
     if "nesting depth" in reason:  # newer releases of PyYAML count as well
         return too_deep(path, 1 if mark is None else mark.line + 1)
     if mark is not None and (line := _indented_with_tab(text, mark.line)):
-        came = "text that is neither JSON nor YAML (a tab in the indentation)"
-        return UnusableInput(path, line, came, "spaces as indentation", _SPACES)
+        came = "invalid JSON or YAML (tab in the indentation)"
+        return UnusableInput(path, line, came, "indentation with spaces", _SPACES)
     return UnusableInput(
         path,
         None if mark is None else mark.line + 1,
-        f"text that is neither JSON nor YAML ({cut(reason)})",
-        "JSON, or YAML 1.1",
+        f"invalid JSON or YAML ({cut(reason)})",
+        "JSON or YAML 1.1",
         _BACKSLASHES if "escape" in reason else _QUOTES,
     )

@@ -34,9 +34,9 @@ _CODE = re.compile(r"[$(|/]|\w-\w|[a-z]Checkpoint")
 _PROBLEM = re.compile(r"fail|error|\bnot\b|n't|unable|missing|lost|corrupt")
 
 _COULD_CHANGE: Final = (
-    "it mentions a checkpoint, was not understood, and could change the list of checkpoints"
+    "unrecognized line that mentions a checkpoint and may change the checkpoint list"
 )
-_MENTIONS: Final = "it mentions a checkpoint and was not understood"
+_MENTIONS: Final = "unrecognized line that mentions a checkpoint"
 
 
 def mentions_checkpoint(text: str) -> bool:
@@ -128,7 +128,7 @@ def with_overlooked_lines(facts: Facts, text: str, understood: Container[int]) -
 
 def repeated(unread: Unread, more: int) -> Unread:
     """Return the report of a line, extended to cover `more` lines of the same kind."""
-    rest = f", and {more} more {'line' if more == 1 else 'lines'} like it" if more else ""
+    rest = f", and {more} more similar {'line' if more == 1 else 'lines'}" if more else ""
     return replace(unread, reason=f"{unread.reason}{rest}")
 
 

@@ -37,7 +37,7 @@ _ABOUT_CHECKPOINTS = re.compile("/(?:add|remove)?(?:crypto)?check", re.IGNORECAS
 _ONE = '(?:"[^",]++"|[^",]++)'
 _SEVERAL = re.compile(f"{_ONE}(?:,{_ONE})*+")
 _NEXT_COMMAND = re.compile("[0-9]?[<>&|]")
-_INSTEAD = r"save the key HKLM\Cluster with: reg.exe export HKLM\Cluster cluster.reg"
+_INSTEAD = r"export the cluster database instead: reg.exe export HKLM\Cluster cluster.reg"
 
 
 class _Command(NamedTuple):
@@ -101,14 +101,14 @@ def _read(contents: Contents) -> Facts:
         cluster = cluster or command.cluster
         try:
             another = command.cluster and fold(command.cluster) != fold(cluster)
-            refuse_if(another, f"it is for another cluster than {quoted(cluster)}")
+            refuse_if(another, f"the command targets a cluster other than {quoted(cluster)}")
             _carry_out(command, resources)
         except Unclear as unclear:
             unread.append(Unread(command.line, command.text, str(unclear)))
     if not resources and not beside.resources:
-        first = unread[0] if unread else Unread(None, "", "there is no command about checkpoints")
-        came = f"nothing that can be used: {first.reason}"
-        allowed = "commands of cluster.exe that add checkpoints"
+        first = unread[0] if unread else Unread(None, "", "no checkpoint command found")
+        came = f"no usable data: {first.reason}"
+        allowed = "cluster.exe commands that add checkpoints"
         nothing = NothingUsable(contents.path, first.line, came, allowed, _INSTEAD)
         nothing.unread = (*beside.unread, *unread)
         raise nothing
@@ -127,17 +127,21 @@ def _carry_out(command: _Command, resources: dict[Folded, Listed]) -> None:
     Raises:
         Unclear: It only lists, or what it does is not said by its words alone.
     """
-    refuse_if(not command.option["change"], "no published document shows what it prints")
-    refuse_if("%" in command.text, "it holds a variable")
-    refuse_if(command.text.count('"') % 2, "a quote in it does not end")
+    refuse_if(not command.option["change"], "the output format of this command is undocumented")
+    refuse_if("%" in command.text, "the command contains a variable")
+    refuse_if(command.text.count('"') % 2, "the command has an unclosed quote")
     name = _unquoted(command.words[0])
     no_name = not name or name.startswith("/") or CONTROL_CHARACTER.search(name)
-    refuse_if(no_name, "it names no resource")
+    refuse_if(no_name, "the command names no resource")
     more = command.words[2:]
     words = [word for word in ((command.option["given"] or "")[1:], *more) if word]
-    refuse_if(not words, "it names no checkpoint")
-    refuse_if(words[1:] and not _NEXT_COMMAND.match(words[1]), "it has blanks outside quotes")
-    refuse_if(not _SEVERAL.fullmatch(words[0]), "it has commas or other text beside its quotes")
+    refuse_if(not words, "the command names no checkpoint")
+    refuse_if(
+        words[1:] and not _NEXT_COMMAND.match(words[1]), "the argument has spaces outside quotes"
+    )
+    refuse_if(
+        not _SEVERAL.fullmatch(words[0]), "the argument has commas or other text outside quotes"
+    )
     kind = CheckpointKind.CRYPTO if command.option["crypto"] else CheckpointKind.REGISTRY
     checkpoints = [checkpoint(_unquoted(one), kind) for one in words[0].split(",")]
     listed = resources.setdefault(fold(name), Listed(name))
@@ -146,4 +150,4 @@ def _carry_out(command: _Command, resources: dict[Folded, Listed]) -> None:
         change(one)
 
 
-CLUSTER_EXE = Reader("commands of cluster.exe", _recognises, _read, by_line=True)
+CLUSTER_EXE = Reader("cluster.exe commands", _recognises, _read, by_line=True)

@@ -57,7 +57,10 @@ def hashed_registries(documents: Iterable[object], path: str) -> tuple[NodeRegis
             for node in msgspec.convert(document[HASHES], list[_HashedNode])
         )
     except (ValueError, InvalidPath, msgspec.ValidationError) as error:
-        came, allowed = f"damaged {HASHES} ({error})", "the unchanged output of the collector"
+        came, allowed = (
+            f"damaged {HASHES} ({error})",
+            "the unmodified output of Export-ClusterDesign.ps1",
+        )
         advice = "run Export-ClusterDesign.ps1 -CompareRegistry again"
         raise UnusableInput(path, None, came, allowed, advice) from error
 

@@ -95,7 +95,7 @@ def _read(contents: Contents) -> Facts:
     facts, _ = _parsed(contents.text, contents.path)
     lines = enumerate(contents.written.split("\n"), 1)
     number = next(number for number, line in lines if plain(line) != line)
-    told = "characters that only look like blanks and letters are taken for what they look like"
+    told = "look-alike Unicode characters are read as their plain equivalents"
     return replace(facts, assumed=(f"{escaped(contents.path)}:{number}: {told}",))
 
 
@@ -124,7 +124,7 @@ def _with_plain_names(facts: Facts, document: Document) -> Facts:
                 if not letter.isascii()
             )
             place = f"{escaped(document.path)}:{document.line_of(('resources', *location))}"
-            assumed.append(f"{place}: {quoted(name)}, with {odd}, is taken for {quoted(meant)}")
+            assumed.append(f"{place}: {quoted(name)} contains {odd} and is read as {quoted(meant)}")
         return meant
 
     resources = []

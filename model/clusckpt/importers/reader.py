@@ -8,6 +8,7 @@ from typing import BinaryIO
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.source_text import decoded_text
 from clusckpt.files.sources import Fault
+from clusckpt.files.wording import describe
 from clusckpt.importers.facts import Facts, Unread
 from clusckpt.importers.pasted import plain, unwrapped
 
@@ -89,4 +90,4 @@ def refuse_fault(fault: Fault | None) -> None:
 
 def told(fault: Fault) -> str:
     """Say the whole of a fault: what came, what is allowed, what to do next."""
-    return f"{fault.came}; allowed: {fault.allowed}; next: {fault.advice}"
+    return describe(fault.came, fault.allowed, fault.advice)

@@ -80,9 +80,9 @@ def _only_mentions(contents: Contents, readers: Iterable[Reader]) -> Facts:
         raise UnusableInput(
             contents.path,
             None,
-            "text in none of the formats that can be read",
+            "unrecognized file format",
             readable(readers),
-            f"name a file in one of these formats; {DESCRIPTION}",
+            f"pass a file in one of these formats; {DESCRIPTION}",
         )
     return Facts(unread=tuple(replace(line, decides=True) for line in unread))
 

@@ -95,46 +95,51 @@ def test_part_of_a_database() -> None:
 @pytest.mark.parametrize(
     ("path", "value", "place", "reason"),
     [
-        (("Nodes", "1"), Value("NodeName", 3, b""), r"Nodes\1\NodeName", "there is no such text"),
+        (
+            ("Nodes", "1"),
+            Value("NodeName", 3, b""),
+            r"Nodes\1\NodeName",
+            "the string value is missing or empty",
+        ),
         (
             GROUP,
             strings("Contains", WEB[1], "Mail"),
             rf"Groups\{GROUP[1]}\Contains",
-            'there is no resource "Mail"',
+            'unknown resource "Mail"',
         ),
         (
             WEB,
             strings("PossibleOwners", "1", "3"),
             rf"Resources\{WEB[1]}\PossibleOwners",
-            "it does not name nodes of this database",
+            "the list is empty or refers to nodes that are not in this database",
         ),
         (
             WEB,
             value_of("PossibleOwners", "1"),
             rf"Resources\{WEB[1]}\PossibleOwners",
-            "it is not a list of texts",
+            "the value is not a list of strings",
         ),
         (
             (*WEB, "RegSync"),
             value_of("00000003", r"\Software\C"),
             rf"Resources\{WEB[1]}\RegSync\00000003",
             (
-                r'it is the key "\Software\C" with a leading backslash; allowed: a key below '
-                r"HKEY_LOCAL_MACHINE such as Software\Example (CKPT-ADD-REGISTRY: Do not use a "
-                r'leading backslash); next: write "Software\C"'
+                r'invalid checkpoint: leading backslash in key "\Software\C"; expected a key '
+                r"relative to HKEY_LOCAL_MACHINE, such as Software\Example (CKPT-ADD-REGISTRY: Do "
+                r'not use a leading backslash) (use "Software\C")'
             ),
         ),
         (
             (*WEB, "RegSync"),
             value_of("Wow64", r"Software\C"),
             rf"Resources\{WEB[1]}\RegSync\Wow64",
-            "it is not a text under a number of eight digits",
+            "the entry is not a string value with an eight-digit name",
         ),
         (
             (*WEB, "CryptoSync"),
             value_of("00000002", 1),
             rf"Resources\{WEB[1]}\CryptoSync\00000002",
-            "it is not a text under a number of eight digits",
+            "the entry is not a string value with an eight-digit name",
         ),
     ],
 )

@@ -25,8 +25,8 @@ TWIN_VALUES = EMPTY_KEY.with_value(Value("Blob1", 3, b"")).with_value(Value("Blo
 DEEP = put_key(EMPTY_KEY, ("A",) * MOST_LEVELS, EMPTY_KEY)
 
 ALLOWED = (
-    "; allowed: a whole registry hive (REGF 1.3 to 1.6) as Windows writes it"
-    r"; next: write it again on a node, as in: reg save HKLM\Cluster C:\cluster.hiv"
+    "; allowed: a complete registry hive (REGF 1.3 to 1.6) written by Windows; next: save the "
+    r"hive again on a node, for example: reg save HKLM\Cluster C:\cluster.hiv"
 )
 
 
@@ -48,76 +48,82 @@ def changed(at: int, new: int, hive: bytes = GOOD, size: str = "I") -> bytes:
 VALUE, ACME, ACME_LIST, TOP = place(b"vk"), place(b"nk"), place(b"lh"), place(b"nk", 2)
 
 DAMAGED = {
-    "cut in the header": (GOOD[:100], "100 bytes that do not hold the header of a hive"),
-    "cut in a bin": (GOOD[:-1], "8191 bytes of a hive of 8192"),
-    "checksum": (GOOD[:20] + b"x" + GOOD[21:], "a header whose checksum is wrong"),
-    "old version": (changed(24, 2), "version 1.2, kind 0.1, of the format"),
-    "log file": (changed(28, 1), "version 1.5, kind 1.1, of the format"),
-    "dirty": (changed(8, 2), "a hive whose last changes are only in its log files"),
-    "no bin": (changed(4096, 0), "a hive in which byte 4096 begins no bin of cells"),
-    "endless bin": (changed(4104, 1 << 20), "a hive in which byte 4096 begins no bin of cells"),
+    "cut in the header": (GOOD[:100], "no valid hive header in a file of 100 bytes"),
+    "cut in a bin": (
+        GOOD[:-1],
+        "truncated or corrupt hive: the file has 8191 bytes and its header declares 8192",
+    ),
+    "checksum": (GOOD[:20] + b"x" + GOOD[21:], "corrupt hive: wrong header checksum"),
+    "old version": (changed(24, 2), "unsupported hive format (version 1.2, type 0.1)"),
+    "log file": (changed(28, 1), "unsupported hive format (version 1.5, type 1.1)"),
+    "dirty": (changed(8, 2), "dirty hive: the latest changes are only in its transaction logs"),
+    "no bin": (changed(4096, 0), "corrupt hive: no valid bin at offset 4096"),
+    "endless bin": (changed(4104, 1 << 20), "corrupt hive: no valid bin at offset 4096"),
     "empty cell": (
         changed(ACME - 4, 0),
-        f"a hive in which the cell at byte {ACME - 4} cannot have 0 bytes",
+        f"corrupt hive: the cell at offset {ACME - 4} has invalid size 0",
     ),
     "endless cell": (
         changed(ACME - 4, -(1 << 31), size="i"),
-        f"a hive in which the cell at byte {ACME - 4} cannot have 2147483648 bytes",
+        f"corrupt hive: the cell at offset {ACME - 4} has invalid size 2147483648",
     ),
     "key below itself": (
         changed(ACME_LIST + 4, TOP - 4100),
-        f"a hive in which byte {TOP - 4} begins no cell, or one that is used twice",
+        f"corrupt hive: the cell at offset {TOP - 4} is missing or used twice",
     ),
     "in the middle of a cell": (
         changed(36, TOP - 4092),
-        f"a hive in which byte {TOP + 4} begins no cell, or one that is used twice",
+        f"corrupt hive: the cell at offset {TOP + 4} is missing or used twice",
     ),
     "out of the file": (
         changed(36, 0xFFFFFFF8),
-        "a hive in which byte 4294971384 begins no cell, or one that is used twice",
+        "corrupt hive: the cell at offset 4294971384 is missing or used twice",
     ),
     "endless list of values": (
         changed(ACME + 36, 0xFFFFFFFF),
-        "a hive with a list of 4294967295 entries in 4 bytes",
+        "corrupt hive: a list of 4294967295 entries does not fit in 4 bytes",
     ),
     "long name": (
         changed(ACME + 72, 0xFFFF, size="H"),
-        "a hive with a name of 65535 bytes in 8",
+        "corrupt hive: a name of 65535 bytes does not fit in 8 bytes",
     ),
     "long value": (
         changed(VALUE + 4, 16000),
-        'a hive in which the value "Blob" has 12 of its 16000 bytes',
+        'corrupt hive: value "Blob" has only 12 of its 16000 bytes',
     ),
     "long value in place": (
         changed(VALUE + 4, 0x80000005),
-        'a hive in which the value "Blob" has 4 of its 5 bytes',
+        'corrupt hive: value "Blob" has only 4 of its 5 bytes',
     ),
     "value without pieces": (
         changed(place(b"db", hive=BIG), 0, hive=BIG),
-        "a hive in which a value of 40000 bytes is not in as many pieces",
+        "corrupt hive: a value of 40000 bytes has invalid data segments",
     ),
     "value with too few pieces": (
         changed(place(b"db", hive=BIG) + 2, 2, hive=BIG, size="H"),
-        "a hive in which a value of 40000 bytes is not in as many pieces",
+        "corrupt hive: a value of 40000 bytes has invalid data segments",
     ),
-    "no value": (changed(VALUE, 0), "a hive in which a list of values names something else"),
-    "no key": (changed(ACME, 0), "a hive in which a list of keys names something else"),
-    "no list": (changed(ACME_LIST, 0), "a hive in which a key has no list of its subkeys"),
+    "no value": (
+        changed(VALUE, 0),
+        "corrupt hive: a value list refers to a cell that is not a value",
+    ),
+    "no key": (changed(ACME, 0), "corrupt hive: a subkey list refers to a cell that is not a key"),
+    "no list": (changed(ACME_LIST, 0), "corrupt hive: a key has no subkey list"),
     "missing subkeys": (
         changed(TOP + 20, 7),
-        'a hive whose key "ROOT" lists 1 of its 7 subkeys',
+        'corrupt hive: key "ROOT" lists 1 of its 7 subkeys',
     ),
     "twin keys": (
         hive_file(TWINS).replace(b"Acme2", b"aCME1"),
-        'a hive in which one key has two subkeys "aCME1"',
+        'corrupt hive: duplicate subkey "aCME1" in one key',
     ),
     "twin values": (
         hive_file(TWIN_VALUES).replace(b"Blob2", b"bLOB1"),
-        'a hive in which one key has two values "bLOB1"',
+        'corrupt hive: duplicate value "bLOB1" in one key',
     ),
     "another hive's key": (
         changed(ACME + 13, 1, hive=changed(24, 6), size="B"),
-        'a hive whose key "Acme" changes a key of another hive',
+        'unsupported layered hive: key "Acme" modifies a key in another hive',
     ),
     "too deep": (
         hive_file(put_key(EMPTY_KEY, ("A",), DEEP)),
@@ -144,9 +150,9 @@ def test_a_list_of_lists_of_lists() -> None:
     first, lists = place(b"li", hive=hive), place(b"ri", hive=hive)
     hive = hive[:first] + b"ri" + hive[first + 2 :]
 
-    with pytest.raises(UnusableInput, match="with lists of keys that are more than two deep"):
+    with pytest.raises(UnusableInput, match="subkey lists are nested more than two levels deep"):
         read_hive(hive, "CLUSDB")
-    with pytest.raises(UnusableInput, match="begins no cell, or one that is used twice"):
+    with pytest.raises(UnusableInput, match="is missing or used twice"):
         read_hive(changed(lists + 4, lists - 4100, hive=hive), "CLUSDB")
 
 

@@ -76,7 +76,7 @@ def test_keys_in_exports() -> None:
 
     assert facts.keys == (ExportedKey(ACME, ("Software", "Acme"), file="a.reg"),)
     assert facts.unread == (
-        Unread(None, r"HKEY_USERS\S-1", "only keys of HKEY_LOCAL_MACHINE are checkpointed"),
+        Unread(None, r"HKEY_USERS\S-1", "only keys under HKEY_LOCAL_MACHINE can be checkpointed"),
     )
 
 

@@ -61,19 +61,25 @@ def test_later_values_win() -> None:
 @pytest.mark.parametrize(
     ("line", "reason"),
     [
-        ('"Port"=-', "it deletes a value, and an export says only what is there"),
-        ('"Port"="80', "it is neither text in quotes, nor dword: or hex: with digits"),
-        ('"Port"=80', "it is neither text in quotes, nor dword: or hex: with digits"),
-        ('"Port"=dword:', "it is neither text in quotes, nor dword: or hex: with digits"),
-        ('"Port"=hex:1,2', "it is neither text in quotes, nor dword: or hex: with digits"),
-        ('"Port"="80" 81', "something follows the text"),
-        (r'"Port"="a\nb"', "programs differ in what a single backslash in text stands for"),
-        ("Port=80", "it is neither a key, nor a value, nor a comment"),
-        ('"Port', "it is neither a key, nor a value, nor a comment"),
-        ("[-HKEY_LOCAL_MACHINE\\A]", "it deletes a key, and an export says only what is there"),
-        ("[HKEY_LOCAL_MACHINE\\A", "it is not a key of at most 400 levels in brackets"),
-        ("[HKEY_LOCAL_MACHINE\\\\A]", "it is not a key of at most 400 levels in brackets"),
-        ("[HKEY_LOCAL_MACHINE\\A] B", "it is not a key of at most 400 levels in brackets"),
+        ('"Port"=-', "the line deletes a value, which an export never does"),
+        ('"Port"="80', "the data is not a quoted string, a dword: value or a hex: value"),
+        ('"Port"=80', "the data is not a quoted string, a dword: value or a hex: value"),
+        ('"Port"=dword:', "the data is not a quoted string, a dword: value or a hex: value"),
+        ('"Port"=hex:1,2', "the data is not a quoted string, a dword: value or a hex: value"),
+        ('"Port"="80" 81', "unexpected characters after the string"),
+        (
+            r'"Port"="a\nb"',
+            (
+                "a single backslash in a string is ambiguous, because programs interpret it "
+                "differently"
+            ),
+        ),
+        ("Port=80", "the line is not a key, a value or a comment"),
+        ('"Port', "the line is not a key, a value or a comment"),
+        ("[-HKEY_LOCAL_MACHINE\\A]", "the line deletes a key, which an export never does"),
+        ("[HKEY_LOCAL_MACHINE\\A", "the line is not a bracketed key of at most 400 levels"),
+        ("[HKEY_LOCAL_MACHINE\\\\A]", "the line is not a bracketed key of at most 400 levels"),
+        ("[HKEY_LOCAL_MACHINE\\A] B", "the line is not a bracketed key of at most 400 levels"),
     ],
 )
 def test_unclear_lines(line: str, reason: str) -> None:
@@ -91,8 +97,8 @@ def test_values_of_unclear_keys() -> None:
     )
 
     assert [(one.line, one.reason) for one in found.unread] == [
-        (4, "it deletes a key, and an export says only what is there"),
-        (5, "it belongs to no key that could be read"),
+        (4, "the line deletes a key, which an export never does"),
+        (5, "the value is not under a readable key"),
     ]
     assert find(found.tree, ROOT) == RegistryKey()
 
@@ -103,8 +109,8 @@ def test_values_after_a_missing_quote() -> None:
 
     assert find(found.tree, ROOT) == RegistryKey()
     assert [(one.line, one.reason) for one in found.unread] == [
-        (4, "something follows the text"),
-        (7, "it belongs to no key that could be read"),
+        (4, "unexpected characters after the string"),
+        (7, "the value is not under a readable key"),
     ]
 
 
@@ -130,7 +136,7 @@ def test_letters_of_an_unknown_code_page(line: str) -> None:
     found = read(line, version="REGEDIT4\r\n", encoding="cp1252")
 
     assert [one.reason for one in found.unread] == [
-        "it has letters of a code page that the file does not name"
+        "the line has characters from an unknown code page"
     ]
 
 
@@ -143,10 +149,10 @@ def test_version_5_in_utf_8() -> None:
 @pytest.mark.parametrize(
     ("raw", "line", "came"),
     [
-        (b"REGEDIT5\r\n", 1, "another first line"),
-        (b"REGEDIT4\r\n", None, "no key that can be read"),
-        (VERSION_5.encode("utf-16")[:-1], None, "UTF-16 that ends in the middle of a character"),
-        (b"REGEDIT4\n" + b"x\n" * 10_001, 10_003, "more than 10000 lines that say nothing"),
+        (b"REGEDIT5\r\n", 1, "missing .reg file header"),
+        (b"REGEDIT4\r\n", None, "no readable key"),
+        (VERSION_5.encode("utf-16")[:-1], None, "truncated UTF-16 character"),
+        (b"REGEDIT4\n" + b"x\n" * 10_001, 10_003, "more than 10000 unreadable lines"),
     ],
 )
 def test_unusable_files(raw: bytes, line: int | None, came: str) -> None:

@@ -143,16 +143,24 @@ def test_one_of_each(files: list[Facts], resource: str, key: str) -> None:
     [
         (
             [Facts(keys=(CHECKPOINT, THERE, THERE))],
-            "no cluster database among the files says of which key it is",
+            (
+                "the key of this stored copy is unknown, because no cluster database in the input "
+                "lists it"
+            ),
         ),
         (
             [DATABASE, Facts(keys=(CHECKPOINT, replace(THERE, key=("Software", "Other"))))],
-            r"no file says what a node has there; on the node: reg export HKLM\SOFTWARE\Acme FILE",
+            (
+                "the input has no export of this key from a node; run on the node: reg export "
+                r"HKLM\SOFTWARE\Acme FILE"
+            ),
         ),
     ],
 )
 def test_what_cannot_be_compared(files: list[Facts], reason: str) -> None:
     """A checkpoint is never held against a key that may be another; both files are reported."""
-    unused = Unread(None, "N1.reg", "no saved checkpoint among the files is of a key in it")
+    unused = Unread(
+        None, "N1.reg", "none of the stored copies in the input is for a key in this file"
+    )
 
     assert restores(files) == Restores((), (Unread(None, "id-1/00000001.CPT", reason), unused))

@@ -88,7 +88,7 @@ def test_threads_are_told_apart() -> None:
 def test_a_save_without_an_end_is_told() -> None:
     """Where the log ends before it says what became of a save, that is said."""
     assert _read(BEGUN).unread == (
-        Unread(1, BEGUN.split("[CP] ")[1], "the log does not say whether this save succeeded"),
+        Unread(1, BEGUN.split("[CP] ")[1], "the log does not show whether this save succeeded"),
     )
 
 
@@ -124,7 +124,7 @@ def test_lines_in_no_grammar_are_counted() -> None:
     facts = _read("a", "", "b", "c", WRITTEN)
 
     assert facts.unread == (
-        Unread(1, "a", "a line that belongs to no entry of a log, and 2 more lines like it"),
+        Unread(1, "a", "the line is not part of a log entry, and 2 more similar lines"),
     )
 
 
@@ -145,7 +145,7 @@ def test_letters_of_another_code_page_make_a_name_uncertain() -> None:
 
     assert facts.groups == ()
     assert [one.reason for one in facts.unread] == [
-        "letters that are not in the encoding of the file"
+        "characters that are invalid in the file's encoding"
     ]
 
 
@@ -167,7 +167,7 @@ def test_what_is_no_log_is_refused(raw: bytes) -> None:
         CLUSTER_LOG.read(Contents("a.log", raw))
 
     assert str(refused.value) == (
-        "a.log: got text without a line of a cluster log or an entry of the event log; allowed: "
-        "lines such as 378.380::1999/06/09-18:00:46.615 [INIT] …, or Event ID: 1024; next: write "
-        "the log again with Get-ClusterLog, or export the event log as XML"
+        "a.log: got no cluster log lines or event log entries; allowed: lines such as "
+        "378.380::1999/06/09-18:00:46.615 [INIT] …, or Event ID: 1024; next: generate the log "
+        "again with Get-ClusterLog, or export the event log as XML"
     )

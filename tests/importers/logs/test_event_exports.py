@@ -65,8 +65,8 @@ def test_a_localised_text_is_not_guessed() -> None:
     (unread,) = facts.unread
     assert unread.line == 2
     assert unread.reason == (
-        "event 1024 does not name its resource for certain; export the event log as XML, which "
-        "has the names apart from the text"
+        "the resource name in event 1024 is missing or ambiguous; export the event log as XML, "
+        "which stores names separately from the message"
     )
 
 
@@ -95,7 +95,7 @@ def test_entities_are_not_expanded() -> None:
     facts = read_event_xml(BytesIO(bomb.encode()), "a.xml")
 
     assert facts.sightings == ()
-    assert [one.reason for one in facts.unread] == ["an event that is not XML (undefined entity)"]
+    assert [one.reason for one in facts.unread] == ["invalid XML in an event (undefined entity)"]
 
 
 def test_question_marks_of_an_ascii_export_are_no_letters() -> None:
@@ -110,8 +110,8 @@ def test_question_marks_of_an_ascii_export_are_no_letters() -> None:
     ("read", "raw", "came"),
     [
         (read_event_xml, b"<Events></Events>", "XML without a complete event"),
-        (read_event_csv, b"Name,Value\na,b\n", "CSV without an event"),
-        (read_event_csv, b"", "CSV without an event"),
+        (read_event_csv, b"Name,Value\na,b\n", "CSV without events"),
+        (read_event_csv, b"", "CSV without events"),
     ],
 )
 def test_exports_without_an_event_are_refused(read: object, raw: bytes, came: str) -> None:

@@ -20,13 +20,14 @@ def test_the_published_log() -> None:
     with (DATA / "clusterlog-2003-kb897666.txt").open("rb") as stream:
         findings = log_findings(read_log(stream, "cluster.log").sightings)
     rest = (
-        "was deleted while its resource was online, so no copy of it can be made; by the rules the "
-        "last good copy stays, and the next online brings it back."
+        "was deleted while its resource was online, so it cannot be captured. According to the "
+        "rules, the last good stored copy is kept and is restored when the resource next comes "
+        "online."
     )
     key = r"System\CurrentControlSet\Services\MSExchangeDSAccess\Instance0"
 
     assert [one.meaning.sentence for one in findings] == [
-        f"The root key of some checkpoint {rest}",
+        f"The root key of a checkpoint {rest}",
         f'The key "{key}" {rest}',
     ]
     assert findings[1].when == "once, at 2005-04-27 09:54:13 UTC"
@@ -46,11 +47,11 @@ def test_the_published_log() -> None:
         ),
         (
             Sighting(SightingKind.NOT_WRITTEN, status=112, event=1080),
-            "The cluster service could not write one of its files (status 112); ",
+            "The Cluster service could not write one of its files (status 112); ",
         ),
         (
             Sighting(SightingKind.NOT_FOUND, about="Software\\A", status=2),
-            'A resource of SQL Server did not find its key "Software\\A", ',
+            r'A SQL Server resource could not find its key "Software\A". ',
         ),
     ],
 )

@@ -92,8 +92,8 @@ def test_what_is_kept_is_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
 
     assert [one.about for one in facts.sightings] == ["A", "B"]
     assert [one.reason for one in facts.unread] == [
-        "of such entries only the first 2 are kept, and 1 more line like it",
-        "names of more than 1000 characters",
+        "too many entries of this kind; only the first 2 are kept, and 1 more similar line",
+        "names longer than 1000 characters",
     ]
 
 

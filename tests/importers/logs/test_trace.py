@@ -66,7 +66,9 @@ def test_the_published_log_conforms() -> None:
     trace, left_out = trace_of(CLUSTER, {"cluster.log": sightings})
     report = replay(trace.header, trace.lines, WINDOWS_OBSERVED_RULES)
 
-    assert left_out == (LeftOut("cluster.log", sightings[0], "it names no key and no container"),)
+    assert left_out == (
+        LeftOut("cluster.log", sightings[0], "the entry names no key or key container"),
+    )
     assert report.kind is VerdictKind.CONFORMS
     (assumed,) = report.assumed
     assert [type(event).__name__ for event in assumed.events] == [
@@ -148,11 +150,11 @@ def test_what_is_left_out_has_a_reason() -> None:
     )
     assert _left_out(replace(NOT_RESTORED, node="N3")) == 'the cluster has no node "N3"'
     assert _left_out(NOT_SAVED, twice) == (
-        f'"{KEY}" is a checkpoint of each of "{EXCHANGE.name}", "Other"'
+        f'"{KEY}" is checkpointed by several resources: "{EXCHANGE.name}", "Other"'
     )
-    assert _left_out(replace(NOT_SAVED, status=5)) == "no published rule says why status 5 comes"
+    assert _left_out(replace(NOT_SAVED, status=5)) == "no published rule explains status 5"
     assert [one.reason for one in trace_of(CLUSTER, {"a": [local], "b": [NOT_RESTORED]})[1]] == [
-        "its time zone is not known, nor its place among other logs"
+        "the entry has no time zone, so it cannot be ordered relative to the other logs"
     ]
 
 

@@ -42,21 +42,21 @@ def test_blank_type(provider: str, number: int) -> None:
 @pytest.mark.parametrize(
     ("given", "reason"),
     [
-        (listed("", "", "Crypto"), "it has a Key but neither a Name nor a Type"),
-        (listed("Provider", "1"), "it has a Type but no Key"),
+        (listed("", "", "Crypto"), "the object has a Key but no Name or Type"),
+        (listed("Provider", "1"), "the object has a Type but no Key"),
         (listed("Provider", "RSA", "K"), 'the Type is not a decimal provider type: "RSA"'),
-        (listed(""), "it has no Name"),
+        (listed(""), "the object has no Name"),
         (
             listed(r"\Software\X"),
             (
-                r'the key "\Software\X" with a leading backslash; allowed: a key below '
-                r"HKEY_LOCAL_MACHINE such as Software\Example "
-                r'(CKPT-ADD-REGISTRY: Do not use a leading backslash); next: write "Software\X"'
+                r'leading backslash in key "\Software\X"; expected a key relative to '
+                r"HKEY_LOCAL_MACHINE, such as Software\Example (CKPT-ADD-REGISTRY: Do not use a "
+                r'leading backslash) (use "Software\X")'
             ),
         ),
         (
             Given({"resource": "R", "name": "Microsoft Base Cryptographic Provider v1.0"}),
-            "the Name may be a key or a provider; no Type and Key are shown",
+            "the Name may be a key or a provider, because Type and Key are not shown",
         ),
     ],
 )

@@ -66,10 +66,10 @@ def test_enumerations_and_lines() -> None:
     assert CLIXML.read(contents) == Facts(
         nodes=("N1", "N2"),
         unread=(
-            Unread(3, r"Software\A  Up", 'its properties do not tell what it is: "name", "role"'),
+            Unread(3, r"Software\A  Up", 'unrecognized object with the properties "name", "role"'),
         ),
         assumed=(
-            ("a.xml:2: no command is shown, so these lists are taken for the whole ones: nodes"),
+            ("a.xml:2: no command is shown, so these lists are assumed to be complete: nodes"),
         ),
     )
 
@@ -92,7 +92,7 @@ def test_half_a_surrogate_pair() -> None:
     facts = CLIXML.read(objs(named.format("_xD83D_") + named.format("_xD83D__xDE00_")))
 
     assert [one.group for one in facts.resources] == [None, "\N{GRINNING FACE}"]
-    assert [one.reason for one in facts.unread] == ["the OwnerGroup holds half of a surrogate pair"]
+    assert [one.reason for one in facts.unread] == ["the OwnerGroup contains an unpaired surrogate"]
 
 
 def test_references() -> None:
@@ -106,7 +106,7 @@ def test_references() -> None:
 
     assert facts.resources == (ResourceFacts("R"),)
     assert [one.reason for one in facts.unread] == [
-        "the OwnerGroup refers to an object that does not end above it"
+        "the OwnerGroup refers to an object that is not fully defined earlier in the file"
     ]
 
 
@@ -131,10 +131,10 @@ LAUGHS = '<!DOCTYPE a [<!ENTITY a "ha"><!ENTITY b "&a;&a;">]>\n<Objs><S>&b;</S><
 @pytest.mark.parametrize(
     ("text", "came"),
     [
-        (LAUGHS, "a.xml:1: got XML with a document type, which could define entities"),
-        ("<Objs>\n<S>", "a.xml:2: got text that is not XML (no element found)"),
-        ("<Objs>&a;</Objs>", "a.xml:1: got text that is not XML (undefined entity)"),
-        ("<Objs>\n</S>", "a.xml:2: got text that is not XML (mismatched tag)"),
+        (LAUGHS, "a.xml:1: got XML with a document type declaration (DTD)"),
+        ("<Objs>\n<S>", "a.xml:2: got invalid XML (no element found)"),
+        ("<Objs>&a;</Objs>", "a.xml:1: got invalid XML (undefined entity)"),
+        ("<Objs>\n</S>", "a.xml:2: got invalid XML (mismatched tag)"),
         ("<a>" * 10_000, f"a.xml:1: got XML nested deeper than {DEPTH_LIMIT} elements"),
     ],
 )
@@ -144,8 +144,8 @@ def test_hostile(text: str, came: str) -> None:
         CLIXML.read(Contents("a.xml", text.encode()))
 
     assert str(refused.value) == (
-        f"{came}; allowed: what Export-Clixml writes; next: check that the file is what you meant "
-        "to read, and that it was copied completely"
+        f"{came}; allowed: the output of Export-Clixml; next: check that this is the right file "
+        "and that it was copied completely"
     )
 
 

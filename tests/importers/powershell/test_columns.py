@@ -66,7 +66,7 @@ def test_cells(line: str, cells: tuple[str, ...]) -> None:
 )
 def test_out_of_line(line: str) -> None:
     """Text across the start of a column, or away from it, is not cut into cells."""
-    assert refusal(line) == "its columns do not line up with the dashed line"
+    assert refusal(line) == "the columns do not line up with the dashed line"
 
 
 def test_indented_table() -> None:
@@ -77,21 +77,21 @@ def test_indented_table() -> None:
         "R             software\\x"
     )
     assert refusal("  R             software\\x", columns) == (
-        "its columns do not line up with the dashed line"
+        "the columns do not line up with the dashed line"
     )
 
 
 @pytest.mark.parametrize("line", ["R\tsoftware\\x", "R             a\x1b[0m", "R  \u202e"])
 def test_characters_that_do_not_print(line: str) -> None:
     """Tabs and control characters make columns uncertain."""
-    assert refusal(line) == "it holds a tab or another character that does not print"
+    assert refusal(line) == "the row contains a tab or another non-printing character"
 
 
 @pytest.mark.parametrize("name", ["クラスター", "e\N{COMBINING ACUTE ACCENT}"])
 def test_characters_of_another_width(name: str) -> None:
     """Characters that take no or two columns are refused, except in the last column."""
     assert refusal(f"{name:14}software\\x") == (
-        "it holds characters of double or no width, so its columns are uncertain"
+        "the row contains double-width or zero-width characters, so its columns are ambiguous"
     )
     assert isinstance(COLUMNS.cells(f"R             P             1     {name}"), dict)
 
@@ -109,7 +109,7 @@ def test_cells_on_the_right() -> None:
     assert columns.cells("IP Address 1  7 Offline Group")["state"] == "Offline"
     assert columns.cells("IP Address 1  7      Up Group")["state"] == "Up"
     for line in ("IP Address 1  7 OfflinePending Group", "IP Address 1  7  Online  Group"):
-        assert refusal(line, columns) == "its columns do not line up with the dashed line"
+        assert refusal(line, columns) == "the columns do not line up with the dashed line"
 
 
 def test_empty_cells_at_the_end() -> None:
@@ -122,7 +122,7 @@ def test_empty_cells_at_the_end() -> None:
 def test_columns_of_one_name() -> None:
     """Of two columns with the same name neither is taken."""
     assert refusal("R     a", Columns.of("Name  NAME", "----  ----")) == (
-        "two of its columns have the same name"
+        "two columns have the same name"
     )
 
 
@@ -131,7 +131,7 @@ def test_number_of_columns() -> None:
     names = " ".join(f"N{at:03}" for at in range(COLUMN_LIMIT + 1))
     columns = Columns.of(names, "---- " * (COLUMN_LIMIT + 1))
 
-    assert refusal("a", columns) == "its table has over 100 columns"
+    assert refusal("a", columns) == "the table has more than 100 columns"
     assert Columns.of(names[5:], "---- " * COLUMN_LIMIT).cells("a")["n001"] == "a"
 
 
@@ -140,9 +140,9 @@ def test_number_of_columns() -> None:
 )
 def test_cut_off(cell: str) -> None:
     """A cell with an ellipsis at one of its ends is cut off, and so is a list."""
-    again = "after $FormatEnumerationLimit = -1" if "}" in cell else f"with {PRINT_WHOLE}"
+    again = "after setting $FormatEnumerationLimit = -1" if "}" in cell else f"with {PRINT_WHOLE}"
 
-    assert shown(f" {cell} ") == Lost(f'is cut off: "{cell}"; next: print it {again}')
+    assert shown(f" {cell} ") == Lost(f'is truncated: "{cell}"; print it {again}')
 
 
 @pytest.mark.parametrize("cell", ["", r"software\a...b", "{N1, N2}", "a.."])
@@ -165,4 +165,4 @@ def test_markdown() -> None:
 
     assert columns.cells(r"| A | `SOFTWARE\X` |") == {"resource": "A", "name": r"SOFTWARE\X"}
     assert columns.cells(r"A|SOFTWARE\a\|b") == {"resource": "A", "name": "SOFTWARE\\a|b"}
-    assert refusal("| A |", columns) == "it has 1 cells under 2 names"
+    assert refusal("| A |", columns) == "the row has 1 cells but the header has 2"

@@ -41,14 +41,20 @@ def test_lists_are_lost() -> None:
 
     assert read(f"Name,PreferredOwners\nG,{lists}\n") == Facts(
         groups=(GroupFacts("G"),),
-        unread=(Unread(2, f"G  {lists}", f'the PreferredOwners is not written out: "{lists}"'),),
+        unread=(
+            Unread(
+                2,
+                f"G  {lists}",
+                f'the PreferredOwners is a type name instead of a value: "{lists}"',
+            ),
+        ),
     )
 
 
 def test_question_marks() -> None:
     """In ASCII a question mark may be any letter; in other text it is one."""
     assert read(f'{HEAD}"Gr??e","G"\r\n"B","G"\r\n').unread == (
-        Unread(2, "G", 'the Name holds "?", which may be any letter beyond ASCII: "Gr??e"'),
+        Unread(2, "G", 'the Name contains "?", which may replace a non-ASCII character: "Gr??e"'),
     )
     assert read(f'{HEAD}"Wo?","Größe"\r\n').resources == (ResourceFacts("Wo?", group="Größe"),)
 
@@ -59,8 +65,8 @@ def test_rows_of_another_length() -> None:
 
     assert [one.name for one in facts.resources] == ["A", "E"]
     assert [(one.line, one.reason) for one in facts.unread] == [
-        (4, "it has 1 cells under 2 names"),
-        (6, "it has 3 cells under 2 names"),
+        (4, "the row has 1 cells but the header has 2"),
+        (6, "the row has 3 cells but the header has 2"),
     ]
 
 
@@ -82,12 +88,12 @@ def test_other_text(text: str) -> None:
 @pytest.mark.parametrize(
     ("rows", "came"),
     [
-        ('"A","G"\r\n"B', "a.csv:3: got text that is not CSV (unexpected end of data)"),
-        ('"A"x,"G"\r\n', "a.csv:2: got text that is not CSV (',' expected after '\"')"),
-        ('"A"\t"G"x\r\n', "a.csv:2: got text that is not CSV (',' expected after '\"')"),
+        ('"A","G"\r\n"B', "a.csv:3: got invalid CSV (unexpected end of data)"),
+        ('"A"x,"G"\r\n', "a.csv:2: got invalid CSV (',' expected after '\"')"),
+        ('"A"\t"G"x\r\n', "a.csv:2: got invalid CSV (',' expected after '\"')"),
         (
             f'"{"A" * 200_000}","G"\r\n',
-            "a.csv:2: got text that is not CSV (field larger than field limit (131072))",
+            "a.csv:2: got invalid CSV (field larger than field limit (131072))",
         ),
     ],
 )
@@ -97,7 +103,8 @@ def test_unusable(rows: str, came: str) -> None:
         read(f"{HEAD}{rows}")
 
     assert str(refused.value) == (
-        f"{came}; allowed: what Export-Csv writes; next: check that the file was copied completely"
+        f"{came}; allowed: the output of Export-Csv; next: check that the file was copied "
+        "completely"
     )
 
 

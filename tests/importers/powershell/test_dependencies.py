@@ -28,5 +28,5 @@ def test_names(expression: str, names: tuple[str, ...]) -> None:
 )
 def test_no_expression(expression: str) -> None:
     """A bracket without its pair, a cut expression and other text are refused."""
-    with pytest.raises(Unclear, match="the DependencyExpression cannot be read: "):
+    with pytest.raises(Unclear, match="the DependencyExpression cannot be parsed: "):
         named_in(expression)

@@ -5,7 +5,7 @@ import pytest
 from clusckpt.importers.powershell.entries import Entry, is_property
 from clusckpt.importers.powershell.given import Lost
 
-WHOLE = "; next: print it after $FormatEnumerationLimit = -1"
+WHOLE = "; print it after setting $FormatEnumerationLimit = -1"
 
 
 def entry(*lines: str) -> tuple[Entry, list[bool]]:
@@ -45,8 +45,8 @@ def test_long_and_cut_values() -> None:
 
     assert taken == [True, True, True]
     assert begun.given().properties == {
-        "name": Lost("goes on over several lines"),
-        "nodes": Lost('is cut off: "{N1, N2...}"' + WHOLE),
+        "name": Lost("spans several lines"),
+        "nodes": Lost('is truncated: "{N1, N2...}"' + WHOLE),
     }
 
 
@@ -54,7 +54,7 @@ def test_lost_line_break() -> None:
     """A value with the next property in it is not used."""
     begun, _ = entry("Name     : software\\x Type     : ", "Key      : ")
 
-    assert begun.given().properties == {"name": Lost("goes on over several lines"), "key": ""}
+    assert begun.given().properties == {"name": Lost("spans several lines"), "key": ""}
 
 
 def test_values_that_a_mail_program_broke() -> None:
@@ -62,4 +62,4 @@ def test_values_that_a_mail_program_broke() -> None:
     begun, _ = entry("Name  : Software\\Very long")
 
     assert [begun.goes_on(line) for line in ("", "Id : 1", "key")] == [False, False, True]
-    assert begun.given().properties == {"name": Lost("goes on over several lines")}
+    assert begun.given().properties == {"name": Lost("spans several lines")}

@@ -13,13 +13,13 @@ from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
 EXPORTS = Path(__file__).parents[2] / "data" / "exports" / "powershell"
 FORMS = {
-    "tables": "the output of PowerShell, printed as tables or lists",
-    "lists": "the output of PowerShell, printed as tables or lists",
-    "json-5.1": "what ConvertTo-Json wrote",
-    "json-7": "what ConvertTo-Json wrote",
-    "csv": "what Export-Csv wrote",
-    "clixml": "what Export-Clixml wrote",
-    "script": "what ConvertTo-Json wrote",
+    "tables": "PowerShell output formatted as tables or lists",
+    "lists": "PowerShell output formatted as tables or lists",
+    "json-5.1": "ConvertTo-Json output",
+    "json-7": "ConvertTo-Json output",
+    "csv": "Export-Csv output",
+    "clixml": "Export-Clixml output",
+    "script": "ConvertTo-Json output",
 }
 """The folders of the same cluster, and the reader that takes the files in each."""
 

@@ -42,7 +42,9 @@ def test_objects_of_two_clusters() -> None:
 
     assert facts.cluster == "C1"
     assert [group.name for group in facts.groups] == ["G", "H", "I"]
-    assert [one.reason for one in facts.unread] == ['it is of another cluster, "C2" and not "C1"']
+    assert [one.reason for one in facts.unread] == [
+        'the object belongs to another cluster: "C2" instead of "C1"'
+    ]
 
 
 def test_nodes() -> None:
@@ -50,13 +52,15 @@ def test_nodes() -> None:
     every = read(given_of({"Name": name, "State": "Up"}) for name in ("N1", "N2", "n1"))
 
     assert every.nodes == ("N1", "N2")
-    with pytest.raises(UnusableInput, match='"Cluster Network 1" in the Name is not the name of'):
+    with pytest.raises(
+        UnusableInput, match='"Cluster Network 1" in the Name is not a single node name'
+    ):
         read([given_of({"Name": "Cluster Network 1", "State": "Up"})])
 
 
 def test_what_decides() -> None:
     """Only a checkpoint, or what lists some, decides whether the others collide."""
-    cut = Lost("is cut off")
+    cut = Lost("is truncated")
     objects = [
         Given({"name": "A", "resourcetype": "T", "ownergroup": cut}),
         Given({"name": cut, "ownernode": "N1", "state": "Online"}),
@@ -80,7 +84,7 @@ def test_missing_names() -> None:
 
     assert Facts(platform="x64", groups=(GroupFacts("G"),), unread=facts.unread) == facts
     assert [one.reason for one in facts.unread] == [
-        "it has no Name",
-        "it has no OwnerNodes",
-        "it has no ClusterObject",
+        "the object has no Name",
+        "the object has no OwnerNodes",
+        "the object has no ClusterObject",
     ]

@@ -29,21 +29,27 @@ def test_text(written: object, text: str) -> None:
 @pytest.mark.parametrize(
     ("written", "reason"),
     [
-        (Lost('is cut off: "SQL..."'), 'the Name is cut off: "SQL..."'),
+        (Lost('is truncated: "SQL..."'), 'the Name is truncated: "SQL..."'),
         (
             "Microsoft.FailoverClusters.PowerShell.ClusterGroup",
-            'the Name is not written out: "Microsoft.FailoverClusters.PowerShell.ClusterGroup"',
+            (
+                "the Name is a type name instead of a value: "
+                '"Microsoft.FailoverClusters.PowerShell.ClusterGroup"'
+            ),
         ),
-        ("System.Object[]", 'the Name is not written out: "System.Object[]"'),
+        ("System.Object[]", 'the Name is a type name instead of a value: "System.Object[]"'),
         (
             "System.Collections.Generic.List`1[System.String]",
-            'the Name is not written out: "System.Collections.Generic.List`1[System.String]"',
+            (
+                "the Name is a type name instead of a value: "
+                '"System.Collections.Generic.List`1[System.String]"'
+            ),
         ),
-        ("@{Name=SQL Server}", 'the Name is not written out: "@{Name=SQL Server}"'),
+        ("@{Name=SQL Server}", 'the Name is a type name instead of a value: "@{Name=SQL Server}"'),
         ({"Id": "7"}, "the Name is an object without a Name"),
         ({"Name": {"Name": "SQL"}}, "the Name is an object without a Name"),
         (["A", "B"], "the Name is an object without a Name"),
-        ("A\nB", r'the Name holds a control character: "A\u000aB"'),
+        ("A\nB", r'the Name contains a control character: "A\u000aB"'),
     ],
 )
 def test_unclear_text(written: object, reason: str) -> None:
@@ -77,14 +83,17 @@ def test_names(written: object, names: tuple[str, ...] | None) -> None:
 @pytest.mark.parametrize(
     ("written", "reason"),
     [
-        ("{N1, N2", 'the OwnerNodes does not end: "{N1, N2"'),
-        ("{N1 N2, N3}", '"N1 N2" in the OwnerNodes is not the name of one node'),
-        (["N1", None], '"" in the OwnerNodes is not the name of one node'),
+        ("{N1, N2", 'the OwnerNodes is incomplete: "{N1, N2"'),
+        ("{N1 N2, N3}", '"N1 N2" in the OwnerNodes is not a single node name'),
+        (["N1", None], '"" in the OwnerNodes is not a single node name'),
         (
             "System.Collections.Specialized.StringCollection",
-            'the OwnerNodes is not written out: "System.Collections.Specialized.StringCollection"',
+            (
+                "the OwnerNodes is a type name instead of a value: "
+                '"System.Collections.Specialized.StringCollection"'
+            ),
         ),
-        (Lost('is cut off: "{N1, N..."'), 'the OwnerNodes is cut off: "{N1, N..."'),
+        (Lost('is truncated: "{N1, N..."'), 'the OwnerNodes is truncated: "{N1, N..."'),
     ],
 )
 def test_unclear_names(written: object, reason: str) -> None:
@@ -97,7 +106,7 @@ def test_unclear_names(written: object, reason: str) -> None:
 
 def test_printed_names() -> None:
     """In a printed line a blank may be where the list was cut, or the next column."""
-    with pytest.raises(Unclear, match='"N1 N2" in the OwnerNodes is not the name of one node'):
+    with pytest.raises(Unclear, match='"N1 N2" in the OwnerNodes is not a single node name'):
         names_of(Given({"ownernodes": "N1 N2"}, 3, "R  N1 N2"), "OwnerNodes")
 
 

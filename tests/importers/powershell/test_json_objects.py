@@ -56,7 +56,7 @@ def test_cut_objects() -> None:
             Unread(
                 9,
                 "R  @{Name=IP Address}  G",
-                'the ResourceType is not written out: "@{Name=IP Address}"',
+                'the ResourceType is a type name instead of a value: "@{Name=IP Address}"',
             ),
         ),
     )
@@ -87,8 +87,8 @@ def test_cut_off() -> None:
         read_text('{\n "State": 0,\n "Name": "A"')
 
     assert str(refused.value) == (
-        "a.json:3: got text that ends inside a JSON value (Expecting ',' delimiter); "
-        "allowed: complete JSON; next: check that the file was copied completely"
+        "a.json:3: got truncated JSON (Expecting ',' delimiter); allowed: complete JSON; next: "
+        "check that the file was copied completely"
     )
 
 
@@ -98,9 +98,7 @@ def test_nothing_to_use() -> None:
         read_text('[\n {"State": 0}]')
 
     assert refused.value.line == 2
-    assert refused.value.came == (
-        'nothing that can be used: its properties do not tell what it is: "state"'
-    )
+    assert refused.value.came == ('no usable data: unrecognized object with the properties "state"')
 
 
 CHECKPOINTS = [{"Resource": name, "Name": rf"software\{name}"} for name in ("A", "B")]

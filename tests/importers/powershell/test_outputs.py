@@ -122,7 +122,7 @@ def test_rows_that_are_cut_off() -> None:
 def test_without_a_command() -> None:
     """A list of several resources is taken for the whole one, and that is said."""
     several, one = read(TABLE), read(TABLE.replace("B    ", "A    "))
-    said = "no command is shown, so these lists are taken for the whole ones"
+    said = "no command is shown, so these lists are assumed to be complete"
 
     assert (several.whole, one.whole, whole(one)) == (EVERY_KIND, NO_KIND, {"A": EVERY_KIND})
     assert several.assumed == (f"a:4: {said}: checkpoints",)
@@ -168,10 +168,10 @@ RegistryCheckpoints : {}
     assert facts.groups[0].owner == "N1"
     assert [one.reason for one in facts.unread] == [
         (
-            f'the RegistryCheckpoints is cut off: "{cut}"; '
-            "next: print it after $FormatEnumerationLimit = -1"
+            f'the RegistryCheckpoints is truncated: "{cut}"; print it after setting '
+            "$FormatEnumerationLimit = -1"
         ),
-        '"Inc" may belong to the name before the comma',
+        '"Inc" may be part of the name before the comma',
     ]
 
 
@@ -185,7 +185,9 @@ def test_two_clusters_in_one_console() -> None:
         r"software\x",
         r"software\y",
     ]
-    assert {one.reason for one in facts.unread} == {'it is of another cluster, "C2" and not "C1"'}
+    assert {one.reason for one in facts.unread} == {
+        'the object belongs to another cluster: "C2" instead of "C1"'
+    }
 
 
 def test_silence_of_another_cluster() -> None:

@@ -24,7 +24,7 @@ from clusckpt.importers.reader import Contents
 from clusckpt.importers.reading import facts_of
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
-WHOLE = "; next: print it with Format-Table -AutoSize | Out-String -Width 4096"
+WHOLE = "; print it with Format-Table -AutoSize | Out-String -Width 4096"
 
 PUBLISHED = Path(__file__).parents[2] / "data" / "powershell-outputs.txt"
 HEAD = "Resource  Name                Type  Key\n--------  ----                ----  ---\n"
@@ -66,9 +66,9 @@ def test_published_output() -> None:
     )
     assert facts.whole == REGISTRY_ONLY
     assert [(entry.line, entry.reason) for entry in facts.unread] == [
-        (5, 'the Name is cut off: "Microsoft Enhanced Cryptog..."' + WHOLE),
-        (11, 'the Name is cut off: "Microsoft Enhanced Cryptog..."' + WHOLE),
-        (21, 'the Name is cut off: "Microsoft Base Cryptograph..."' + WHOLE),
+        (5, 'the Name is truncated: "Microsoft Enhanced Cryptog..."' + WHOLE),
+        (11, 'the Name is truncated: "Microsoft Enhanced Cryptog..."' + WHOLE),
+        (21, 'the Name is truncated: "Microsoft Base Cryptograph..."' + WHOLE),
     ]
 
 
@@ -131,7 +131,7 @@ def test_colours() -> None:
 def test_prompt_ends_a_table() -> None:
     """After a prompt, lines belong to no table until the next header."""
     assert unread(f"{HEAD}{REGISTRY}\nPS C:\\>x\n{REGISTRY}\n{HEAD}{REGISTRY}") == [
-        (5, "it belongs to no table and no list")
+        (5, "the line is not part of a table or list")
     ]
 
 
@@ -139,7 +139,7 @@ def test_comment_inside_a_table() -> None:
     """A comment between rows is skipped, unless it may as well be a row."""
     text = f"{HEAD}# only text that runs over columns\n#1 Disk   software\\x\n{REGISTRY}"
 
-    assert unread(text) == [(4, "it may be a comment or a row")]
+    assert unread(text) == [(4, "the line may be a comment or a row")]
 
 
 def test_tables_without_a_gap() -> None:
@@ -155,7 +155,7 @@ def test_localised_table() -> None:
     text = f"Ressource  Name\n---------  ----\nR          software\\x\n\n{HEAD}{REGISTRY}"
 
     assert read(text).resources == (LISTED,)
-    assert unread(text) == [(3, 'its properties do not tell what it is: "ressource", "name"')]
+    assert unread(text) == [(3, 'unrecognized object with the properties "ressource", "name"')]
 
 
 def test_wrapped_rows() -> None:
@@ -166,8 +166,8 @@ def test_wrapped_rows() -> None:
 
     assert read(text).resources == (replace(LISTED, whole=NO_KIND),)
     assert unread(text) == [
-        (4, "the line below it may continue its cells"),
-        (5, "it has no Resource; it may continue the line above"),
+        (4, "the next line may continue the cells of this row"),
+        (5, "the row has no Resource; it may continue the previous line"),
     ]
 
 
@@ -206,9 +206,9 @@ def test_cut_cells_leave_the_others() -> None:
         Unread(
             3,
             "A     Up     Cluster...  IP Address",
-            'the OwnerGroup is cut off: "Cluster..."' + WHOLE,
+            'the OwnerGroup is truncated: "Cluster..."' + WHOLE,
         ),
-        Unread(8, "N...  Up     Node", 'the Name is cut off: "N..."' + WHOLE),
+        Unread(8, "N...  Up     Node", 'the Name is truncated: "N..."' + WHOLE),
     )
 
 
@@ -231,8 +231,8 @@ def test_owners() -> None:
 def test_dashed_line_without_a_header() -> None:
     """Dashes under nothing open no table."""
     assert unread(f"\n--------  ----\n{REGISTRY}\n\n{HEAD}{REGISTRY}") == [
-        (2, "it is a dashed line without a header above it"),
-        (3, "it belongs to no table and no list"),
+        (2, "the dashed line has no header above it"),
+        (3, "the line is not part of a table or list"),
     ]
 
 
@@ -251,8 +251,8 @@ def test_markdown_table() -> None:
 
     assert read(table).resources == (LISTED,)
     assert unread(table.replace("x |", "x | y |").replace("\n\n", "\n| R | software\\z |\n")) == [
-        (3, "it has 3 cells under 2 names"),
-        (5, "it has 1 cells under 2 names"),
+        (3, "the row has 3 cells but the header has 2"),
+        (5, "the row has 1 cells but the header has 2"),
     ]
 
 
@@ -375,7 +375,7 @@ def test_file_that_ends_inside_a_row() -> None:
     """Rows are as long as each other, so one that is shorter at the end of a file was cut off."""
     rows = f"{REGISTRY:39}\nQ         software\\lon"
 
-    assert unread(f"{HEAD}{rows}") == [(4, 'the Name is cut off: "software\\lon..."' + WHOLE)]
+    assert unread(f"{HEAD}{rows}") == [(4, r'the Name is truncated: "software\lon..."' + WHOLE)]
     assert unread(f"{HEAD}{rows}ger\n") == unread(f"{HEAD}{REGISTRY}") == []
 
 
@@ -384,7 +384,7 @@ def test_broken_value_before_a_prompt() -> None:
     item = "Resource : R\nName     : software\\x"
 
     assert read(f"{item}\nPS C:\\> cls").resources == (LISTED,)
-    assert unread(f"{item}\ny\n") == [(1, "the Name goes on over several lines")]
+    assert unread(f"{item}\ny\n") == [(1, "the Name spans several lines")]
 
 
 def test_gaps_between_narrow_rows() -> None:
@@ -394,7 +394,7 @@ def test_gaps_between_narrow_rows() -> None:
 
     assert [one.name for one in read(f"{table}\n{rows}").resources] == ["SQL (A1)", "SQL (A2)"]
     assert unread(f"{table}\nSQL (A1) software\\b\n\nOf these software\\b is ours\n") == [
-        (5, "it belongs to no table and no list")
+        (5, "the line is not part of a table or list")
     ]
 
 
@@ -405,10 +405,22 @@ def test_two_clusters() -> None:
     named = "PS C:\\> Get-ClusterNode | fl *\n\nCluster : C\nName    : N1\nState   : Up\n\n"
 
     assert unread(here.format("N1") + there.format("N1")) == [
-        (11, 'it is of another cluster, "C" and not that of commands without -Cluster')
+        (
+            11,
+            (
+                'the object belongs to another cluster: "C" instead of the default cluster (no '
+                "-Cluster parameter)"
+            ),
+        )
     ]
     assert unread(there.format("N1") + here.format("N1")) == [
-        (11, 'it is of another cluster, that of commands without -Cluster and not "C"')
+        (
+            11,
+            (
+                "the object belongs to another cluster: the default cluster (no -Cluster "
+                'parameter) instead of "C"'
+            ),
+        )
     ]
     assert unread(here.format("N1") + named + there.format("N1")) == []
     with pytest.raises(UnusableInput, match="got a second cluster, with the nodes "):
@@ -421,12 +433,11 @@ def test_nothing_to_use() -> None:
         read("Ressource  Name\n---------  ----\nR          software\\x\n")
 
     assert str(refused.value) == (
-        "a.txt:3: got nothing that can be used: its properties do not tell what it is: "
-        '"ressource", "name"; allowed: the output of Get-ClusterNode, Get-ClusterGroup, '
-        "Get-ClusterResource, Get-ClusterOwnerNode, Get-ClusterResourceDependency or "
-        "Get-ClusterCheckpoint; next: save what the cmdlets give with ConvertTo-Json, or print it "
-        "like this: Get-ClusterCheckpoint | Format-Table Resource, Name, Type, Key -AutoSize "
-        "| Out-String -Width 4096"
+        'a.txt:3: got no usable data: unrecognized object with the properties "ressource", '
+        '"name"; allowed: the output of Get-ClusterNode, Get-ClusterGroup, Get-ClusterResource, '
+        "Get-ClusterOwnerNode, Get-ClusterResourceDependency or Get-ClusterCheckpoint; next: save "
+        "the cmdlet output with ConvertTo-Json, or print it with: Get-ClusterCheckpoint | "
+        "Format-Table Resource, Name, Type, Key -AutoSize | Out-String -Width 4096"
     )
 
 

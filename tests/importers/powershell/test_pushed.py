@@ -46,7 +46,7 @@ def test_doubtful_names() -> None:
     facts = read(ALL + TABLE + row("IP", "G") + doubtful)
 
     assert [(one.line, one.reason) for one in facts.unread] == [
-        (6, "its columns can be told apart in no or several ways")
+        (6, "the row cannot be split into columns unambiguously")
     ]
     assert not facts.every_resource
 
@@ -74,7 +74,7 @@ def test_without_the_line_above() -> None:
     """Several resources without a command are taken for all, which is said; one is not."""
     assert not read(TABLE + row("A", "G")).every_resource
     assert read(TABLE + row("A", "G") + row("B", "G")).assumed == (
-        "a.txt:3: no command is shown, so these lists are taken for the whole ones: resources",
+        "a.txt:3: no command is shown, so these lists are assumed to be complete: resources",
     )
 
 

@@ -70,7 +70,7 @@ def registry_facts(found: RegText, file: str, complete: Collection[Path]) -> Fac
             whole = _is_below(path, roots)
             keys.append(ExportedKey(_key(found, path), path[1:], whole=whole, file=file))
         else:
-            reason = f"only keys of {_MACHINE} are checkpointed"
+            reason = f"only keys under {_MACHINE} can be checkpointed"
             unread.append(Unread(None, join_path(path), reason))
     return replace(facts, keys=tuple(keys), unread=tuple(unread))
 

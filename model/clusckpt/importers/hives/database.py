@@ -34,8 +34,8 @@ _NUMBER = re.compile("[0-9A-Fa-f]{8}")
 """What checkpoints are listed under; whether 10 follows 9 or 0000000A does is not published."""
 _LISTS = frozenset(map(fold, ("RegSync", "CryptoSync")))
 _UNKNOWN_LAYOUT = (
-    "this part of the cluster database may list checkpoints, in a layout that is not published; "
-    "Get-ClusterCheckpoint lists them"
+    "this part of the cluster database may list checkpoints in an undocumented layout; list them "
+    "with Get-ClusterCheckpoint"
 )
 
 
@@ -139,9 +139,9 @@ class _Reading:
             found.append(group)
             for resource in self._list(place, key, "Contains") or ():
                 if find(self.tree, (_RESOURCES, resource)) is None:
-                    self._report((*place, "Contains"), f"there is no resource {quoted(resource)}")
+                    self._report((*place, "Contains"), f"unknown resource {quoted(resource)}")
                 elif fold(resource) in self.group_of:
-                    reason = f"{quoted(resource)} is in another group as well"
+                    reason = f"{quoted(resource)} also belongs to another group"
                     self._report((*place, "Contains"), reason)
                 else:
                     self.group_of[fold(resource)] = group.name or group.id
@@ -175,9 +175,11 @@ class _Reading:
         for folded in sorted(values):
             number, text = values[folded].name, text_of(values[folded])
             if text is None or not _NUMBER.fullmatch(number):
-                self._report((*place, number), "it is not a text under a number of eight digits")
+                self._report(
+                    (*place, number), "the entry is not a string value with an eight-digit name"
+                )
             elif fault := fault_of(text):
-                self._report((*place, number), f"it is {told(fault)}")
+                self._report((*place, number), f"invalid checkpoint: {told(fault)}")
             else:
                 found.append((number, text))
         return found, len(found) == len(values)
@@ -191,14 +193,17 @@ class _Reading:
         owners = tuple(name for name in known if name)
         if owners and len(owners) == len(known):
             return owners
-        self._report((*place, "PossibleOwners"), "it does not name nodes of this database")
+        self._report(
+            (*place, "PossibleOwners"),
+            "the list is empty or refers to nodes that are not in this database",
+        )
         return None
 
     def _text(self, place: Path, key: RegistryKey, name: str) -> str:
         """The text of a value that ought to be there; empty if it is not."""
         text = text_of(key.values.get(fold(name)))
         if not text:
-            self._report((*place, name), "there is no such text")
+            self._report((*place, name), "the string value is missing or empty")
         return text or ""
 
     def _list(self, place: Path, key: RegistryKey, name: str) -> tuple[str, ...] | None:
@@ -206,7 +211,7 @@ class _Reading:
         value = key.values.get(fold(name))
         strings = list_of(value)
         if value is not None and strings is None:
-            self._report((*place, name), "it is not a list of texts")
+            self._report((*place, name), "the value is not a list of strings")
         return strings
 
     def _report(self, place: Path, reason: str) -> None:

@@ -34,7 +34,7 @@ def read_values(cells: Cells, offset: int, count: int) -> dict[Folded, Value]:
         value = _read_value(cells, cells.take(at))
         folded = fold(value.name)
         if folded in values:
-            came = f"a hive in which one key has two values {quoted(value.name)}"
+            came = f"corrupt hive: duplicate value {quoted(value.name)} in one key"
             raise DamagedHive(came)
         values[folded] = value
     return values
@@ -47,7 +47,7 @@ def read_offsets(cell: bytes, count: int) -> tuple[int, ...]:
         DamagedHive: There are fewer.
     """
     if count * _OFFSET.size > len(cell):
-        came = f"a hive with a list of {count} entries in {len(cell)} bytes"
+        came = f"corrupt hive: a list of {count} entries does not fit in {len(cell)} bytes"
         raise DamagedHive(came)
     return struct.unpack_from(f"<{count}I", cell)
 
@@ -59,14 +59,14 @@ def read_name(raw: bytes, length: int, *, latin: bool) -> str:
         DamagedHive: It is cut short.
     """
     if len(raw) < length or (length % 2 and not latin):
-        came = f"a hive with a name of {length} bytes in {len(raw)}"
+        came = f"corrupt hive: a name of {length} bytes does not fit in {len(raw)} bytes"
         raise DamagedHive(came)
     return raw[:length].decode("latin-1" if latin else "utf-16-le", "surrogatepass")
 
 
 def _read_value(cells: Cells, cell: bytes) -> Value:
     if len(cell) < _VALUE.size or not cell.startswith(b"vk"):
-        came = "a hive in which a list of values names something else"
+        came = "corrupt hive: a value list refers to a cell that is not a value"
         raise DamagedHive(came)
     _, name_length, size, place, kind, flags = _VALUE.unpack_from(cell)
     name = read_name(cell[_VALUE.size :], name_length, latin=bool(flags & _LATIN_NAME))
@@ -76,7 +76,7 @@ def _read_value(cells: Cells, cell: bytes) -> Value:
     else:
         content = _read_content(cells, int.from_bytes(place, "little"), size) if size else b""
     if len(content) != size:
-        came = f"a hive in which the value {quoted(name)} has {len(content)} of its {size} bytes"
+        came = f"corrupt hive: value {quoted(name)} has only {len(content)} of its {size} bytes"
         raise DamagedHive(came)
     return Value(name, kind, content)
 
@@ -87,7 +87,7 @@ def _read_content(cells: Cells, offset: int, size: int) -> bytes:
         return cell[:size]
     signature, count, list_offset = _PIECES.unpack_from(cell.ljust(_PIECES.size, b"\0"))
     if (signature, count) != (b"db", -(-size // _PIECE_BYTES)):
-        came = f"a hive in which a value of {size} bytes is not in as many pieces"
+        came = f"corrupt hive: a value of {size} bytes has invalid data segments"
         raise DamagedHive(came)
     pieces = read_offsets(cells.take(list_offset), count)
     return b"".join(cells.take(at)[:_PIECE_BYTES] for at in pieces)[:size]
@@ -131,7 +131,7 @@ def _read_tree(cells: Cells) -> RegistryKey:
             key, below = _read_key(cells, offset)
             folded = fold(key.name)
             if folded in above.subkeys:
-                came = f"a hive in which one key has two subkeys {quoted(key.name)}"
+                came = f"corrupt hive: duplicate subkey {quoted(key.name)} in one key"
                 raise DamagedHive(came)
             above.subkeys[folded] = key
             pending.append((key, below, level + 1))
@@ -142,19 +142,19 @@ def _read_key(cells: Cells, offset: int) -> tuple[GrowingKey, tuple[int, ...]]:
     """A key with its values, and where its subkeys are."""
     cell = cells.take(offset)
     if len(cell) < _KEY.size or not cell.startswith(b"nk"):
-        came = "a hive in which a list of keys names something else"
+        came = "corrupt hive: a subkey list refers to a cell that is not a key"
         raise DamagedHive(came)
     _, flags, layer, subkeys, subkeys_at, values, values_at, name_length = _KEY.unpack_from(cell)
     name = read_name(cell[_KEY.size :], name_length, latin=bool(flags & _LATIN_KEY_NAME))
     if cells.minor >= _FIRST_WITH_LAYERS and layer & _LAYER:
-        came = f"a hive whose key {quoted(name)} changes a key of another hive"
+        came = f"unsupported layered hive: key {quoted(name)} modifies a key in another hive"
         raise DamagedHive(came)
     key = GrowingKey(name)
     if values and not flags & _PREDEFINED:
         key.values = read_values(cells, values_at, values)
     below = _read_subkeys(cells, subkeys_at) if subkeys else ()
     if len(below) != subkeys:
-        came = f"a hive whose key {quoted(name)} lists {len(below)} of its {subkeys} subkeys"
+        came = f"corrupt hive: key {quoted(name)} lists {len(below)} of its {subkeys} subkeys"
         raise DamagedHive(came)
     return key, below
 
@@ -168,7 +168,7 @@ def _read_subkeys(cells: Cells, offset: int) -> tuple[int, ...]:
     for at in entries:
         signature, entries = _read_list(cells, at)
         if signature == b"ri":
-            came = "a hive with lists of keys that are more than two deep"
+            came = "corrupt hive: subkey lists are nested more than two levels deep"
             raise DamagedHive(came)
         found.extend(entries)
     return tuple(found)
@@ -181,7 +181,7 @@ def _read_list(cells: Cells, offset: int) -> tuple[bytes, tuple[int, ...]]:
     if signature in {b"li", b"ri"}:
         return signature, read_offsets(cell[_LIST.size :], count)
     if signature not in {b"lf", b"lh"}:
-        came = "a hive in which a key has no list of its subkeys"
+        came = "corrupt hive: a key has no subkey list"
         raise DamagedHive(came)
     # Beside each offset stands a hash or the beginning of the name.
     return signature, read_offsets(cell[_LIST.size :], 2 * count)[::2]

@@ -15,8 +15,8 @@ from dataclasses import dataclass
 
 from clusckpt.files.errors import UnusableInput
 
-_ALLOWED = "a whole registry hive (REGF 1.3 to 1.6) as Windows writes it"
-_ADVICE = r"write it again on a node, as in: reg save HKLM\Cluster C:\cluster.hiv"
+_ALLOWED = "a complete registry hive (REGF 1.3 to 1.6) written by Windows"
+_ADVICE = r"save the hive again on a node, for example: reg save HKLM\Cluster C:\cluster.hiv"
 
 
 class DamagedHive(Exception):
@@ -55,20 +55,23 @@ def read_header(raw: bytes) -> Header:
             to the hive was not finished.
     """
     if len(raw) < HEADER_BYTES or not raw.startswith(SIGNATURE):
-        came = f"{len(raw)} bytes that do not hold the header of a hive"
+        came = f"no valid hive header in a file of {len(raw)} bytes"
         raise DamagedHive(came)
     _, first, second, major, minor, kind, layout, root, bins_bytes = _FIELDS.unpack_from(raw)
     if _CHECKSUM.unpack_from(raw, _CHECKED.size)[0] != checksum(raw):
-        came = "a header whose checksum is wrong"
+        came = "corrupt hive: wrong header checksum"
         raise DamagedHive(came)
     if (major, minor) not in READABLE_VERSIONS or (kind, layout) != (0, 1):
-        came = f"version {major}.{minor}, kind {kind}.{layout}, of the format"
+        came = f"unsupported hive format (version {major}.{minor}, type {kind}.{layout})"
         raise DamagedHive(came)
     if first != second:
-        came = "a hive whose last changes are only in its log files"
+        came = "dirty hive: the latest changes are only in its transaction logs"
         raise DamagedHive(came)
     if bins_bytes % BIN_ALIGNMENT or bins_bytes > len(raw) - HEADER_BYTES:
-        came = f"{len(raw)} bytes of a hive of {HEADER_BYTES + bins_bytes}"
+        came = (
+            f"truncated or corrupt hive: the file has {len(raw)} bytes and its header declares "
+            f"{HEADER_BYTES + bins_bytes}"
+        )
         raise DamagedHive(came)
     return Header(minor, root, bins_bytes)
 
@@ -119,7 +122,7 @@ class Cells:
         position = offset + HEADER_BYTES
         unit, odd = divmod(position, _UNIT)
         if odd or unit >= len(self._free) or not self._free[unit]:
-            came = f"a hive in which byte {position} begins no cell, or one that is used twice"
+            came = f"corrupt hive: the cell at offset {position} is missing or used twice"
             raise DamagedHive(came)
         self._free[unit] = False
         (negative_size,) = _SIZE.unpack_from(self._raw, position)
@@ -131,7 +134,7 @@ class Cells:
         end: int = start + size
         expected = (b"hbin", start - HEADER_BYTES)
         if (signature, offset) != expected or not size or size % BIN_ALIGNMENT or end > limit:
-            came = f"a hive in which byte {start} begins no bin of cells"
+            came = f"corrupt hive: no valid bin at offset {start}"
             raise DamagedHive(came)
         raw, free, size_at = self._raw, self._free, _SIZE.unpack_from
         position = start + _BIN.size
@@ -141,7 +144,7 @@ class Cells:
                 free[position // _UNIT] = True
                 size = -size
             if not size or size % _UNIT or size > end - position:
-                came = f"a hive in which the cell at byte {position} cannot have {size} bytes"
+                came = f"corrupt hive: the cell at offset {position} has invalid size {size}"
                 raise DamagedHive(came)
             position += size
         return end

@@ -37,7 +37,7 @@ _RECURSIVE = re.compile(
     re.IGNORECASE,
 )
 _END = re.compile(r"End of search: .*|! REG\.EXE VERSION .*")
-_PRINTED_TWICE = "this value is printed above with other data; save each query in its own file"
+_PRINTED_TWICE = "this value appears earlier with different data; save each query in its own file"
 _TRANSCRIPT_END = re.compile(r"\*{10,}\s*")
 
 
@@ -139,7 +139,11 @@ class _Reading:
         elif _END.fullmatch(line.strip()) or line.strip() == NOT_FOUND:
             self.output.add(number)
         elif self._key is not None and (above or self._in_query or number - 1 in self.output):
-            self._refuse(number, line, "it is neither a key nor a value, and may continue a line")
+            self._refuse(
+                number,
+                line,
+                "the line is neither a key nor a value; it may continue the previous line",
+            )
             if above is not None:
                 del self._key.values[fold(above.name)]
         else:
@@ -156,7 +160,9 @@ class _Reading:
         path = tuple(written.rstrip(SEPARATOR).split(SEPARATOR))
         self._key = None
         if not all(path) or len(path) > MOST_LEVELS:
-            self._refuse(number, written, f"it is not a key of at most {MOST_LEVELS} levels")
+            self._refuse(
+                number, written, f"the key is invalid or has more than {MOST_LEVELS} levels"
+            )
             return
         self.output.add(number)
         self._key = self.top.opened(path)
@@ -177,9 +183,9 @@ class _Reading:
             return
         content = printed_bytes(printed["type"], data)
         if content is None:
-            self._refuse(number, printed[0], "its type and its data do not fit")
+            self._refuse(number, printed[0], "the data does not match the value type")
         elif mentions_checkpoint(key.name) and data.endswith(("...", "\N{HORIZONTAL ELLIPSIS}")):
-            self._refuse(number, printed[0], "it is cut off")
+            self._refuse(number, printed[0], "the value is truncated")
         else:
             self._above = Value(name, RegistryType[printed["type"]].value, content)
             if key.values.setdefault(fold(name), self._above) != self._above:

@@ -49,7 +49,9 @@ def read_text(written: str) -> str:
         return written
     unknown = set(_ESCAPE.findall(written)) - _KNOWN_ESCAPES
     if unknown:
-        message = "programs differ in what a single backslash in text stands for"
+        message = (
+            "a single backslash in a string is ambiguous, because programs interpret it differently"
+        )
         raise UnclearValue(message)
     return _ESCAPE.sub(r"\1", written)
 
@@ -71,10 +73,10 @@ def read_data(written: str, *, one_byte_a_letter: bool) -> tuple[int, bytes]:
     """
     data = _DATA.fullmatch(_CONTINUED.sub("", written))
     if data is None:
-        message = "it is neither text in quotes, nor dword: or hex: with digits"
+        message = "the data is not a quoted string, a dword: value or a hex: value"
         raise UnclearValue(message)
     if data["deleted"]:
-        message = "it deletes a value, and an export says only what is there"
+        message = "the line deletes a value, which an export never does"
         raise UnclearValue(message)
     if data["number"]:
         return RegistryType.REG_DWORD.value, int(data["number"], 16).to_bytes(4, "little")
@@ -82,7 +84,7 @@ def read_data(written: str, *, one_byte_a_letter: bool) -> tuple[int, bytes]:
     content = bytes.fromhex(data["bytes"].replace(",", " "))
     if one_byte_a_letter and kind in _TEXTS:
         if not content.isascii():
-            message = "it has letters of a code page that the file does not name"
+            message = "the line has characters from an unknown code page"
             raise UnclearValue(message)
         content = content.decode("ascii").encode("utf-16-le")
     return kind, content
@@ -158,20 +160,20 @@ def read_reg(raw: bytes, path: str) -> RegText:
     try:
         text = _decoded(raw)
     except UnicodeDecodeError as error:
-        raise _unusable(path, None, "UTF-16 that ends in the middle of a character") from error
+        raise _unusable(path, None, "truncated UTF-16 character") from error
     header = _HEADER.match(text)
     if header is None:
-        raise _unusable(path, 1, "another first line")
+        raise _unusable(path, 1, "missing .reg file header")
     reading = _Reading(header[1] == VERSION_4, _unknown_letter(raw, header[1]))
     for line in _LINE.finditer(text, header.end()):
         reading.take(line)
         if reading.line > MOST_LINES + 1:
             raise _unusable(path, reading.line, f"more than {MOST_LINES} lines")
         if len(reading.unread) > MOST_UNREAD:
-            raise _unusable(path, reading.line, f"more than {MOST_UNREAD} lines that say nothing")
+            raise _unusable(path, reading.line, f"more than {MOST_UNREAD} unreadable lines")
     exported = reading.top.topmost(reading.listed)
     if not exported:
-        raise _unusable(path, None, "no key that can be read")
+        raise _unusable(path, None, "no readable key")
     return RegText(grown(reading.top), exported, tuple(reading.unread))
 
 
@@ -189,8 +191,10 @@ def _unknown_letter(raw: bytes, version: str) -> re.Pattern[str] | None:
 
 
 def _unusable(path: str, line: int | None, came: str) -> UnusableInput:
-    allowed = f"a file of keys and values that begins with {VERSION_5} or {VERSION_4}"
-    return UnusableInput(path, line, came, allowed, r"write it again: reg export HKLM\Cluster FILE")
+    allowed = f"a .reg file that begins with {VERSION_5} or {VERSION_4}"
+    return UnusableInput(
+        path, line, came, allowed, r"export the key again: reg export HKLM\Cluster FILE"
+    )
 
 
 @dataclass(slots=True)
@@ -220,13 +224,13 @@ class _Reading:
     def _read(self, line: re.Match[str]) -> None:
         if line["other"] is not None:
             if line["other"].strip() and not line["other"].startswith(";"):
-                message = "it is neither a key, nor a value, nor a comment"
+                message = "the line is not a key, a value or a comment"
                 raise UnclearValue(message)
             return
         if line["key"] is not None:
             self.key = None
         if self.unknown_letter and self.unknown_letter.search(line[0]):
-            message = "it has letters of a code page that the file does not name"
+            message = "the line has characters from an unknown code page"
             raise UnclearValue(message)
         if line["key"] is not None:
             self.key = self._opened(line["key"])
@@ -234,18 +238,18 @@ class _Reading:
             value = self._value(line)
             self.key.values[fold(value.name)] = value
         else:
-            message = "it belongs to no key that could be read"
+            message = "the value is not under a readable key"
             raise UnclearValue(message)
 
     def _opened(self, written: str) -> GrowingKey:
         """The key that a line in brackets names, with all above it."""
         if written.startswith("-"):
-            message = "it deletes a key, and an export says only what is there"
+            message = "the line deletes a key, which an export never does"
             raise UnclearValue(message)
         name, bracket, rest = written.rpartition("]")
         path = name.split(SEPARATOR)
         if not bracket or rest.strip() or not all(path) or len(path) > MOST_LEVELS:
-            message = f"it is not a key of at most {MOST_LEVELS} levels in brackets"
+            message = f"the line is not a bracketed key of at most {MOST_LEVELS} levels"
             raise UnclearValue(message)
         key = self.top.opened(path)
         self.listed.add(key)
@@ -257,6 +261,6 @@ class _Reading:
             written = line["data"].partition(";")[0].strip()
             return Value(name, *read_data(written, one_byte_a_letter=self.one_byte_a_letter))
         if line["rest"].partition(";")[0].strip():
-            message = "something follows the text"
+            message = "unexpected characters after the string"
             raise UnclearValue(message)
         return Value(name, RegistryType.REG_SZ, written_string(read_text(line["text"])))

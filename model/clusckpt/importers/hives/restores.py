@@ -173,7 +173,7 @@ def restores(files: Iterable[Facts]) -> Restores:
             uncompared.append(Unread(None, one.file, _missing(entry)))
     files_used = {restore.live for restore in compared}
     unused = dict.fromkeys(one.file for one in live if one.file not in files_used)
-    reason = "no saved checkpoint among the files is of a key in it"
+    reason = "none of the stored copies in the input is for a key in this file"
     uncompared += [Unread(None, file, reason) for file in unused]
     return Restores(tuple(compared), tuple(uncompared))
 
@@ -228,9 +228,15 @@ def _assumed(saved: ExportedKey, entry: _Listed | None, live: ExportedKey) -> Re
 def _missing(entry: _Listed | None) -> str:
     """What is needed before a checkpoint can be compared."""
     if entry is None:
-        return "no cluster database among the files says of which key it is"
+        return (
+            "the key of this stored copy is unknown, because no cluster database in the input "
+            "lists it"
+        )
     key = join_path(entry.key)
-    return f"no file says what a node has there; on the node: reg export HKLM\\{key} FILE"
+    return (
+        rf"the input has no export of this key from a node; run on the node: reg export HKLM\{key} "
+        "FILE"
+    )
 
 
 COLUMNS = ("Key", "Value", "On the node now", "After the next online")

@@ -109,7 +109,9 @@ def take_names(seen: Seen, line: LogLine) -> bool:
     if named := _NAME.match(line.text):
         what, identifier, name = named.groups()
         if NO_LETTER in name:
-            seen.refuse(line.number, line.text, "letters that are not in the encoding of the file")
+            seen.refuse(
+                line.number, line.text, "characters that are invalid in the file's encoding"
+            )
         elif what == "Group":
             seen.name_group(line.number, GroupFacts(name, identifier))
         else:
@@ -197,9 +199,9 @@ class Saves:
             return
         line = save.line
         if spelling_fault(save.key) or NO_LETTER in save.key:
-            self.seen.refuse(line.number, line.text, "the key in it is not one for certain")
+            self.seen.refuse(line.number, line.text, "the key in this entry is invalid or garbled")
         elif save.status is None and not failed:
-            reason = "the log does not say whether this save succeeded"
+            reason = "the log does not show whether this save succeeded"
             self.seen.refuse(line.number, line.text, reason)
         else:
             written = save.status == _SUCCEEDED
@@ -239,9 +241,9 @@ def read_log(stream: BinaryIO, path: str) -> Facts:
         raise UnusableInput(
             path,
             None,
-            "text without a line of a cluster log or an entry of the event log",
+            "no cluster log lines or event log entries",
             "lines such as 378.380::1999/06/09-18:00:46.615 [INIT] …, or Event ID: 1024",
-            "write the log again with Get-ClusterLog, or export the event log as XML",
+            "generate the log again with Get-ClusterLog, or export the event log as XML",
         )
     return reading.seen.facts()
 
@@ -342,7 +344,7 @@ class _Reading:
         if mentions_checkpoint(line) and not is_title(line):
             self.seen.pass_over(number, line)
         else:
-            reason = "a line that belongs to no entry of a log"
+            reason = "the line is not part of a log entry"
             self.seen.refuse(number, line, reason, decides=names_checkpoint_subject(line))
 
     def _take_entry(self, entry: LogLine, continued: list[str]) -> bool:
@@ -380,5 +382,5 @@ def _read(contents: Contents) -> Facts:
 
 
 CLUSTER_LOG = Reader(
-    "a cluster log, or entries of the event log as text", _recognises, _read, stream=read_log
+    "a cluster log or event log entries as text", _recognises, _read, stream=read_log
 )

@@ -90,11 +90,13 @@ def read_event_csv(stream: BinaryIO, path: str) -> Facts:
                 if not take_entry(seen, entry):
                     seen.pass_over(line, entry.text)
             elif cells:
-                seen.refuse(line, "  ".join(cells), "a row that is no event")
+                seen.refuse(line, "  ".join(cells), "the row is not an event")
     if not events:
-        allowed = "what the Event Viewer or Export-Csv writes, with the text of each event"
-        advice = "export the event log as XML, which also names the resources in every language"
-        raise UnusableInput(path, None, "CSV without an event", allowed, advice)
+        allowed = "CSV from Event Viewer or Export-Csv that includes the message of each event"
+        advice = (
+            "export the event log as XML, which identifies the resources in any display language"
+        )
+        raise UnusableInput(path, None, "CSV without events", allowed, advice)
     return seen.facts()
 
 
@@ -118,7 +120,7 @@ def _rows(lines: Iterator[str], delimiter: str, first: int, seen: Seen) -> Itera
         try:
             cells = next(rows, None)
         except csv.Error as error:
-            seen.refuse(line, "", f"text that is not CSV ({error})")
+            seen.refuse(line, "", f"invalid CSV ({error})")
             continue
         if cells is None:
             return

@@ -149,7 +149,7 @@ class EventFields:
         if not used and entry.id in ABOUT_CHECKPOINTS and (self._is_event or entry.source):
             used = set(self._paragraph("text")) if take_entry(self.seen, entry) else used
         elif not used and self._is_event and not entry.id:
-            reason = "an entry of the event log without a number"
+            reason = "event log entry without an event ID"
             self.seen.refuse(self._first, self._lines[0], reason)
         self.entries += bool(used or self._is_event)
         self.seen.pass_over_lines(self._first, self._lines, used)

@@ -47,12 +47,12 @@ def read_event_xml(stream: BinaryIO, path: str) -> Facts:
             events += 1
             number = _NUMBER.search(event)
             if number is None:
-                seen.refuse(line, event, "an event without a number")
+                seen.refuse(line, event, "event without an event ID")
             elif int(number[1]) in ABOUT_CHECKPOINTS or mentions_checkpoint(event):
                 _take(seen, line, int(number[1]), event)
     if not events:
-        allowed = "what wevtutil qe System /f:xml writes, or the Event Viewer as XML"
-        advice = "export the event log again, and copy the file completely"
+        allowed = "XML from Event Viewer or from wevtutil qe System /f:xml"
+        advice = "export the event log again, and copy the complete file"
         raise UnusableInput(path, None, "XML without a complete event", allowed, advice)
     return seen.facts()
 
@@ -70,10 +70,10 @@ def _events(text: TextIO, seen: Seen) -> Iterator[tuple[int, str]]:
                 yield line + event.count("\n", 0, begin.start()), event[begin.start() :]
             line += event.count("\n")
         if len(waiting) > LONGEST_EVENT:
-            seen.refuse(line, waiting, f"an event of more than {LONGEST_EVENT} characters")
+            seen.refuse(line, waiting, f"an event longer than {LONGEST_EVENT} characters")
             line, waiting = line + waiting.count("\n"), ""
     if begin := _BEGIN.search(waiting):
-        seen.refuse(line, waiting[begin.start() :], "an event that the end of the file cuts off")
+        seen.refuse(line, waiting[begin.start() :], "truncated event at the end of the file")
 
 
 def _take(seen: Seen, line: int, number: int, event: str) -> None:
@@ -81,7 +81,7 @@ def _take(seen: Seen, line: int, number: int, event: str) -> None:
     try:
         parts.parse(event)
     except expat.ExpatError as error:
-        reason = f"an event that is not XML ({expat.ErrorString(error.code)})"
+        reason = f"invalid XML in an event ({expat.ErrorString(error.code)})"
         seen.refuse(line, event, reason)
         return
     text = "".join(parts.texts.get("Message", ()))

@@ -33,7 +33,7 @@ _NAMES: Final = 2
 """A resource, and its key or container."""
 
 _PRINT_WHOLE = "print it with Format-List | Out-String -Width 4096"
-_SAY_MORE = "export the event log as XML, which has the names apart from the text"
+_SAY_MORE = "export the event log as XML, which stores names separately from the message"
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,7 +66,7 @@ def take_entry(seen: Seen, entry: LoggedEntry) -> bool:
     elif entry.source.lower() in SOURCES or opens_message(entry.id, entry.text):
         take_message(seen, entry, Message(entry.id, range(0)))
     elif not entry.source:
-        seen.refuse(entry.line, entry.text, f"event {entry.id} of a source that is not named")
+        seen.refuse(entry.line, entry.text, f"event {entry.id} has no source")
     else:
         return False
     return True
@@ -98,11 +98,13 @@ def _take_restore(seen: Seen, entry: LoggedEntry, message: Message) -> None:
     if NO_LETTER in resource + about or (is_key and about and spelling_fault(about)):
         resource = about = ""
     elif not about and (resource or is_cut(entry.text)):
-        seen.refuse(entry.line, text, f"event {entry.id} is cut off; {_PRINT_WHOLE}", decides=False)
+        seen.refuse(
+            entry.line, text, f"event {entry.id} is truncated; {_PRINT_WHOLE}", decides=False
+        )
         seen.see(_sighting(SightingKind.NOT_RESTORED, entry, resource))
         return
     if not resource:
-        reason = f"event {entry.id} does not name its resource for certain; {_SAY_MORE}"
+        reason = f"the resource name in event {entry.id} is missing or ambiguous; {_SAY_MORE}"
         seen.refuse(entry.line, text, reason)
     seen.see(_sighting(SightingKind.NOT_RESTORED, entry, resource, about if resource else ""))
 

@@ -17,8 +17,8 @@ from clusckpt_spec.register import RuleID
 EVENTS = "Microsoft's system-events reference"
 
 KEEP_THE_KEY = (
-    "Let scripts set values with Set-ItemProperty, and call New-Item only where Test-Path finds no "
-    "key: New-Item -Force deletes a key that is there, and makes another one."
+    "In scripts, set values with Set-ItemProperty, and call New-Item only if Test-Path finds no "
+    "key: New-Item -Force deletes an existing key and recreates it."
 )
 """What to do so that no script makes a checkpointed key anew."""
 
@@ -64,9 +64,10 @@ def _key_not_restored(seen: Sighting) -> Meaning:
     return Meaning(
         f"{key} of {resource} could not be restored{_place(seen)}; {resource} may run with old "
         "settings.",
-        "Find the process that holds a key in this tree open there, and check that the cluster "
-        "service may write the tree. Then correct the settings while the resource is online: if it "
-        "goes offline first, the old ones are saved over the good copy.",
+        "On that node, find the process that holds a key in this tree open, and check that the "
+        "Cluster service has write access to the tree. Then correct the settings while the "
+        "resource is online: if it goes offline first, the old settings overwrite the good stored "
+        "copy.",
         f"event 1024, {EVENTS}; KB310327; KB316772; KB192493; KB174070",
         RuleID.RESTORE_BEFORE_ONLINE,
     )
@@ -78,21 +79,22 @@ def _container_not_restored(seen: Sighting) -> Meaning:
     return Meaning(
         f"{container} of {resource} could not be restored{_place(seen)}; {resource} may be unable "
         "to decrypt its settings.",
-        "Check that the cluster service may write the container there, and that its cryptographic "
-        "provider has the same key length on every node.",
+        "On that node, check that the Cluster service has write access to the container. Check "
+        "that its cryptographic provider uses the same key length on every node.",
         f"event 1121, {EVENTS}; KB311799",
         RuleID.CRYPTO_CONTAINERS,
     )
 
 
 def _root_deleted(seen: Sighting) -> Meaning:
-    key = f"The key {quoted(seen.about)}" if seen.about else "The root key of some checkpoint"
+    key = f"The key {quoted(seen.about)}" if seen.about else "The root key of a checkpoint"
     return Meaning(
-        f"{key} was deleted{_place(seen)} while its resource was online, so no copy of it can be "
-        "made; by the rules the last good copy stays, and the next online brings it back.",
-        "Nothing is captured of a key that is made in its place: note its values if there is one, "
-        "take the resource offline, bring it online, and set them again. Or remove the checkpoint "
-        f"if nothing needs it. {KEEP_THE_KEY}",
+        f"{key} was deleted{_place(seen)} while its resource was online, so it cannot be "
+        "captured. According to the rules, the last good stored copy is kept and is restored when "
+        "the resource next comes online.",
+        "A recreated key is not captured. If the key was recreated, note its values. Then take "
+        "the resource offline, bring it online, and set the values again. If the checkpoint is "
+        f"not needed, remove it instead. {KEEP_THE_KEY}",
         "KB897666; KB914148; knandu/control-plane-experiment, docs/day-05.6.md",
         RuleID.ROOT_DELETED,
     )
@@ -103,21 +105,21 @@ def _not_written(seen: Sighting) -> Meaning:
     if seen.about:
         sentence = f"The key {quoted(seen.about)} could not be saved{_place(seen)}{status}"
     else:
-        sentence = f"The cluster service could not write one of its files{_place(seen)}{status}"
+        sentence = f"The Cluster service could not write one of its files{_place(seen)}{status}"
     return Meaning(
-        f"{sentence}; settings that are not saved are lost when their group moves.",
-        "Check the free space and the state of the quorum disk, and of the disk with the "
-        "temporary files of the cluster service.",
+        f"{sentence}; unsaved settings are lost when their group moves.",
+        "Check the free space and health of the quorum disk, and of the disk that holds the "
+        "temporary files of the Cluster service.",
         f"event 1080, {EVENTS}; KB251284",
     )
 
 
 def _not_found(seen: Sighting) -> Meaning:
     return Meaning(
-        f"A resource of SQL Server did not find its key {quoted(seen.about)}, as happens after a "
-        "checkpoint with wrong contents.",
-        "Take the resource offline, remove the checkpoint of the key, correct the key, add the "
-        "checkpoint, and bring the resource online.",
+        f"A SQL Server resource could not find its key {quoted(seen.about)}. This can happen "
+        "after a checkpoint with incorrect contents is restored.",
+        "Take the resource offline, remove the checkpoint, correct the key, add the checkpoint "
+        "again, and bring the resource online.",
         "mssqltips 3440; KB912397",
         RuleID.OFFLINE_OVERWRITTEN,
     )

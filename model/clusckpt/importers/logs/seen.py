@@ -129,9 +129,13 @@ class Seen:
         """Whether one more entry with these names can be kept; if not, it is told."""
         told = " ".join(names)
         if len(told) > _LONGEST_TEXT:
-            self.refuse(line or 0, told, f"names of more than {_LONGEST_TEXT} characters")
+            self.refuse(line or 0, told, f"names longer than {_LONGEST_TEXT} characters")
         elif kept >= MOST_KEPT:
-            self.refuse(line or 0, told, f"of such entries only the first {MOST_KEPT} are kept")
+            self.refuse(
+                line or 0,
+                told,
+                f"too many entries of this kind; only the first {MOST_KEPT} are kept",
+            )
         else:
             return True
         return False

@@ -74,9 +74,9 @@ class Places:
     def place(self, sighting: Sighting) -> Placed | str:
         """Find the one checkpoint that a sighting is about, or say why there is none."""
         if sighting.kind in (SightingKind.NOT_WRITTEN, SightingKind.NOT_FOUND):
-            return "it is not about the copy of a checkpoint for certain"
+            return "the entry may not concern the stored copy of a checkpoint"
         if not sighting.about:
-            return "it names no key and no container"
+            return "the entry names no key or key container"
         if sighting.node and fold(sighting.node) not in self._nodes:
             return f"the cluster has no node {quoted(sighting.node)}"
         about, owner = quoted(sighting.about), fold(sighting.resource)
@@ -86,7 +86,7 @@ class Places:
             return f"the cluster has no checkpoint {about}{of}"
         if len(found) > 1:
             names = listed(resource.name for resource, _ in found)
-            return f"{about} is a checkpoint of each of {names}"
+            return f"{about} is checkpointed by several resources: {names}"
         return Placed(sighting, *found[0])
 
 
@@ -153,10 +153,10 @@ def trace_of(
 def _told(sighting: Sighting, places: Places, *, alone: bool) -> Placed | str:
     """Place a sighting, or say why nobody knows what it means or when it was."""
     if sighting.kind is SightingKind.NOT_SAVED and sighting.status not in {None, ROOT_DELETED}:
-        return f"no published rule says why status {sighting.status} comes"
+        return f"no published rule explains status {sighting.status}"
     found = places.place(sighting)
     if isinstance(found, Placed) and not alone and not (sighting.at and sighting.at.tzinfo):
-        return "its time zone is not known, nor its place among other logs"
+        return "the entry has no time zone, so it cannot be ordered relative to the other logs"
     return found
 
 
@@ -199,11 +199,11 @@ def _header(cluster: Cluster, known: Iterable[Placed], skew: float | None) -> He
     """The header: at the start every node has each key and container, with contents unknown."""
     checkpoints = [placed.checkpoint for placed in known]
     keys: WrittenTree = {join_path(entry.root): {} for entry in checkpoints if entry.root}
-    containers = {entry.given: "as at the start" for entry in checkpoints if not entry.root}
+    containers = {entry.given: "initial contents" for entry in checkpoints if not entry.root}
     return Header(
         TRACE_FORMAT,
         cluster,
-        title="What logs say of checkpoints",
+        title="Checkpoint events from logs",
         registry=dict.fromkeys(cluster.nodes, keys) if keys else {},
         containers=dict.fromkeys(cluster.nodes, containers) if containers else {},
         missing=NOT_LOGGED,

@@ -69,10 +69,11 @@ def checkpoint_of(given: Given) -> Checkpoint:
     name, provider_type, key = (text_of(given, column) for column in ("Name", "Type", "Key"))
     if provider_type or key:
         return _crypto_checkpoint(name, provider_type, key)
-    refuse_if(not name, "it has no Name")
+    refuse_if(not name, "the object has no Name")
     if "key" not in given.properties:
         refuse_if(
-            "\\" not in name, "the Name may be a key or a provider; no Type and Key are shown"
+            "\\" not in name,
+            "the Name may be a key or a provider, because Type and Key are not shown",
         )
         name = name[1:-1] if _IN_QUOTES.fullmatch(name) else name
         if _BEGINS[CheckpointKind.CRYPTO].match(name):
@@ -110,7 +111,7 @@ def checkpoints_in(given: Given, kind: CheckpointKind) -> tuple[Checkpoint, ...]
         refuse_if(several, f"{quoted(several or '')} may be several names")
     if not isinstance(written, list):
         doubtful = next((one for one in listed[1:] if not _BEGINS[kind].match(one)), None)
-        refuse_if(doubtful, f"{quoted(doubtful or '')} may belong to the name before the comma")
+        refuse_if(doubtful, f"{quoted(doubtful or '')} may be part of the name before the comma")
     return tuple(checkpoint(one, kind) for one in listed)
 
 
@@ -120,9 +121,9 @@ def _begins_again(separator: re.Pattern[str], written: str, kind: CheckpointKind
 
 
 def _crypto_checkpoint(name: str, provider_type: str, key: str) -> Checkpoint:
-    refuse_if(not key, "it has a Type but no Key")
-    refuse_if("\\" in name, "it has a Key, and a Name that is no provider")
-    refuse_if(not provider_type and not name, "it has a Key but neither a Name nor a Type")
+    refuse_if(not key, "the object has a Type but no Key")
+    refuse_if("\\" in name, "the object has a Key, but its Name is not a provider")
+    refuse_if(not provider_type and not name, "the object has a Key but no Name or Type")
     provider_type = provider_type or str(_TYPES.get(fold(name), TYPE_NOT_SHOWN))
     decimal = _DECIMAL.fullmatch(provider_type)
     if not decimal:

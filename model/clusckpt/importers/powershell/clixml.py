@@ -50,8 +50,8 @@ ELEMENT_LIMIT = 2_000_000
 _LISTS = {"Objs", "LST", "IE", "QUE", "STK"}
 _NAMED = {"Props", "MS", "En"}
 _ABOUT_TYPES = {"T", "TN", "TNRef"}
-_ELSEWHERE = Lost("refers to an object that does not end above it")
-_HALF_A_PAIR = Lost("holds half of a surrogate pair")
+_ELSEWHERE = Lost("refers to an object that is not fully defined earlier in the file")
+_HALF_A_PAIR = Lost("contains an unpaired surrogate")
 
 
 @dataclass(slots=True)
@@ -112,7 +112,7 @@ class ClixmlTree:
         try:
             self._parser.ParseFile(BytesIO(text.encode()))
         except expat.ExpatError as error:
-            self._refuse(f"text that is not XML ({expat.ErrorString(error.code)})")
+            self._refuse(f"invalid XML ({expat.ErrorString(error.code)})")
         self.content = self._stack[0].values[0][2]
 
     def _start(self, _tag: str, attributes: dict[str, str]) -> None:
@@ -152,12 +152,12 @@ class ClixmlTree:
         return element.dictionary() if tag == "DCT" else element.plain(tag)
 
     def _refuse_doctype(self, *_declared: object) -> None:
-        self._refuse("XML with a document type, which could define entities")
+        self._refuse("XML with a document type declaration (DTD)")
 
     def _refuse(self, came: str) -> NoReturn:
-        advice = "check that the file is what you meant to read, and that it was copied completely"
+        advice = "check that this is the right file and that it was copied completely"
         line = self._parser.CurrentLineNumber
-        raise UnusableInput(self._path, line, came, "what Export-Clixml writes", advice)
+        raise UnusableInput(self._path, line, came, "the output of Export-Clixml", advice)
 
 
 _START = re.compile(r"\s*+(?:<\?xml[^>]*+>\s*+)?<Objs\b")
@@ -172,4 +172,4 @@ def _read(contents: Contents) -> Facts:
     return gathered(contents.path, [Output([*objects_in(tree.content, tree.lines)])])
 
 
-CLIXML = Reader("what Export-Clixml wrote", _recognises, _read)
+CLIXML = Reader("Export-Clixml output", _recognises, _read)

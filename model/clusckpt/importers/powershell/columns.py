@@ -144,8 +144,12 @@ def shown(cell: str) -> str | Lost:
     at_an_end = written.startswith(_ELLIPSES) or written.rstrip("}").endswith(_ELLIPSES)
     if not at_an_end and _ELLIPSES[1] not in written:
         return written
-    again = "after $FormatEnumerationLimit = -1" if written.endswith("}") else f"with {PRINT_WHOLE}"
-    return Lost(f"is cut off: {quoted(written)}; next: print it {again}")
+    again = (
+        "after setting $FormatEnumerationLimit = -1"
+        if written.endswith("}")
+        else f"with {PRINT_WHOLE}"
+    )
+    return Lost(f"is truncated: {quoted(written)}; print it {again}")
 
 
 COLUMN_LIMIT = 100
@@ -188,27 +192,29 @@ class Columns:
         Raises:
             Unclear: The line does not fit the columns.
         """
-        refuse_if(len(self.names) > COLUMN_LIMIT, f"its table has over {COLUMN_LIMIT} columns")
-        refuse_if(not line.isprintable(), "it holds a tab or another character that does not print")
+        refuse_if(len(self.names) > COLUMN_LIMIT, f"the table has more than {COLUMN_LIMIT} columns")
+        refuse_if(
+            not line.isprintable(), "the row contains a tab or another non-printing character"
+        )
         if not self.starts:
             found = _between_pipes(line)
-            different = f"it has {len(found)} cells under {len(self.names)} names"
+            different = f"the row has {len(found)} cells but the header has {len(self.names)}"
             refuse_if(not 1 < len(found) <= len(self.names), different)
             return dict(zip_longest(self.names, found, fillvalue=""))
         refuse_if(
             not line.isascii() and any(map(_has_other_width, line[: self.starts[-1]])),
-            "it holds characters of double or no width, so its columns are uncertain",
+            "the row contains double-width or zero-width characters, so its columns are ambiguous",
         )
         starts = tuple(map(self._start, self.names, self.starts, self.ends, repeat(line)))
         cut = dict(zip(self.names, _cut(line, starts), strict=True))
-        refuse_if(len(cut) < len(self.names), "two of its columns have the same name")
+        refuse_if(len(cut) < len(self.names), "two columns have the same name")
         shifted = (
             cell.startswith(" ") and cell.strip(" ") and name in _ON_THE_LEFT
             for name, cell in cut.items()
         )
         refuse_if(
             _runs_over(line, starts) or any(shifted),
-            "its columns do not line up with the dashed line",
+            "the columns do not line up with the dashed line",
         )
         return {name: cell.strip(" ") for name, cell in cut.items()}
 

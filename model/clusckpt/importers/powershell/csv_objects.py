@@ -99,7 +99,7 @@ class _Tables:
             properties = dict(zip(self._names, values, strict=True))
             self.outputs[-1].objects.append(Given(properties, line))
         else:
-            reason = f"it has {len(cells)} cells under {count} names"
+            reason = f"the row has {len(cells)} cells but the header has {count}"
             self.unread.append(Unread(line, "  ".join(cells), reason))
             self.outputs[-1].failed = True
 
@@ -125,9 +125,11 @@ def _rows(contents: Contents, header: _Header) -> Iterator[tuple[int, list[str]]
                 yield line, cells
             line = header.line + rows.line_num + 1
     except csv.Error as error:
-        came = f"text that is not CSV ({escaped(str(error))})"
+        came = f"invalid CSV ({escaped(str(error))})"
         advice = "check that the file was copied completely"
-        raise UnusableInput(contents.path, line, came, "what Export-Csv writes", advice) from error
+        raise UnusableInput(
+            contents.path, line, came, "the output of Export-Csv", advice
+        ) from error
 
 
 def _header(text: str) -> _Header | None:
@@ -156,7 +158,7 @@ def _encoded(cell: str) -> str | Lost:
     """Take a cell of a file in ASCII, in which a question mark may be any other letter."""
     if "?" not in cell:
         return cell
-    return Lost(f'holds "?", which may be any letter beyond ASCII: {quoted(cell)}')
+    return Lost(f'contains "?", which may replace a non-ASCII character: {quoted(cell)}')
 
 
-CSV = Reader("what Export-Csv wrote", _recognises, _read, by_line=True)
+CSV = Reader("Export-Csv output", _recognises, _read, by_line=True)

@@ -50,7 +50,7 @@ def edit_of(cmdlet: str, words: Sequence[tuple[str, ...]], piped: str) -> Edit |
         if "whatif" in given:
             return None
         resource = given.get("resourcename", piped)
-        refuse_if(not resource, "it names no resource")
+        refuse_if(not resource, "the command names no resource")
         return Edit(cmdlet == ADD, resource, _checkpoint(cmdlet, given), given.get("cluster", ""))
     except Unclear:
         return Edit(cmdlet == ADD)
@@ -66,7 +66,7 @@ def _arguments(cmdlet: str, words: Sequence[tuple[str, ...]]) -> dict[str, str]:
             written, _, value = word[1:].partition(":")
             known = (*_WITH_VALUE[cmdlet], *_SWITCHES[cmdlet])
             names = [name for name in known if name.startswith(written.lower())]
-            refuse_if(len(names) != 1, "a parameter is not known")
+            refuse_if(len(names) != 1, "the command has an unknown parameter")
             name = names[0]
             if name in _WITH_VALUE[cmdlet]:
                 value = value or next(remaining, "")
@@ -80,5 +80,8 @@ def _checkpoint(cmdlet: str, given: dict[str, str]) -> Checkpoint:
     if all(crypto) and "registrycheckpoint" not in given:
         return checkpoint("\\".join(crypto), CheckpointKind.CRYPTO)
     key = given.get("registrycheckpoint" if cmdlet == ADD else "checkpointname", "")
-    refuse_if(not key or any(crypto) or "cryptocheckpoint" in given, "it names no single key")
+    refuse_if(
+        not key or any(crypto) or "cryptocheckpoint" in given,
+        "the command does not name exactly one key",
+    )
     return checkpoint(key, CheckpointKind.REGISTRY)

@@ -13,7 +13,7 @@ from clusckpt.importers.powershell.given import Given, Lost
 _PROPERTY = re.compile(r"(?P<name>[^\W\d]\w*+) ++:(?: (?P<value>.*+))?")
 _ANOTHER = re.compile(r"\w  +:(?: |$)")
 """What a value holds if the line break before the next property was lost."""
-_BROKEN = Lost("goes on over several lines")
+_BROKEN = Lost("spans several lines")
 
 
 def is_property(line: str) -> bool:

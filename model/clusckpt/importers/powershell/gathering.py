@@ -94,10 +94,8 @@ def gathered(path: str, outputs: Iterable[Output], unread: Iterable[Unread] = ()
     if facts.resources or not gathering.is_empty():
         return facts
     first = gathering.first_unread()
-    came = f"nothing that can be used: {first.reason}"
-    advice = (
-        f"save what the cmdlets give with ConvertTo-Json, or print it like this: {LIST_CHECKPOINTS}"
-    )
+    came = f"no usable data: {first.reason}"
+    advice = f"save the cmdlet output with ConvertTo-Json, or print it with: {LIST_CHECKPOINTS}"
     refusal = NothingUsable(path, first.line, came, f"the output of {CMDLETS}", advice)
     refusal.unread = facts.unread
     raise refusal
@@ -164,8 +162,8 @@ class _Gathering:
         first = self._every_node = self._every_node or {*shown.names}
         if first.isdisjoint(shown.names):
             came = f"a second cluster, with the nodes {listed(shown.names.values())}"
-            allowed = "what was printed or exported of one cluster"
-            advice = "save what is of the other cluster in a file of its own"
+            allowed = "the output of a single cluster"
+            advice = "save each cluster's output in a separate file"
             raise UnusableInput(self._path, shown.line, came, allowed, advice)
 
     def _change(self, *, shown: bool) -> None:
@@ -176,15 +174,15 @@ class _Gathering:
             if edit is None or (edit.adds and shown):
                 continue
             if edit.checkpoint is None:
-                self._doubt(edit, "and nothing shows which")
+                self._doubt(edit, "but the file does not show which one")
             elif self._output.failed:
-                self._doubt(edit, "and its output does not show that it succeeded")
+                self._doubt(edit, "but its output does not show that it succeeded")
             elif edit.adds:
                 self._platform = "x64"
                 self._checkpoints.add(edit.resource, edit.checkpoint)
                 self._doubts.pop(_subject(edit), None)
             elif not self._checkpoints.remove(edit.resource, edit.checkpoint):
-                self._doubt(edit, "which this file does not list before")
+                self._doubt(edit, "but the file does not list that checkpoint earlier")
 
     def _doubt(self, edit: Edit, why: str) -> None:
         """Report a command whose effect is not known, unless a complete list follows."""
@@ -228,13 +226,13 @@ class _Gathering:
     def first_unread(self) -> Unread:
         """The first thing that could not be read, or was passed over."""
         every = (*self._unread, *self._passed)
-        return next(iter(every), Unread(None, "", "there is no object in it"))
+        return next(iter(every), Unread(None, "", "no objects found"))
 
     def _take(self, kind: Kind, given: Given, shown: Shown) -> None:
         name = ""
         if another := self._another_cluster(given):
             shown.lose(name)
-            self._refuse(given, f"it is of another cluster, {another}", decides=True)
+            self._refuse(given, f"the object belongs to another cluster: {another}", decides=True)
             return
         try:
             refuse_if(given.unclear, given.unclear)
@@ -260,9 +258,9 @@ class _Gathering:
 
     def _pass_over(self, given: Given) -> None:
         """Leave out what other cmdlets gave, and report what may be a checkpoint all the same."""
-        reason = f"its properties do not tell what it is: {listed(given.properties)}"
+        reason = f"unrecognized object with the properties {listed(given.properties)}"
         if column := missing_column(given.properties):
-            reason = f"the column {column} is missing beside {listed(given.properties)}"
+            reason = f"the column {column} is missing; found {listed(given.properties)}"
         unread = Unread(given.line, given.told(), reason)
         doubtful = SETTING not in given.properties and any(
             names_a_key(str(value)) for value in (given.told(), *given.properties.values())
@@ -303,8 +301,8 @@ class _Gathering:
         self._cluster = self._cluster or name
         if not name or fold(name) == fold(self._cluster):
             return ""
-        return " and not ".join(
-            "that of commands without -Cluster" if one == _HERE else quoted(one)
+        return " instead of ".join(
+            "the default cluster (no -Cluster parameter)" if one == _HERE else quoted(one)
             for one in (name, self._cluster)
         )
 
@@ -324,7 +322,7 @@ class _Gathering:
                 self._add_group(name, given)
             case "node":
                 several = len(names_of(given, "Name") or ()) > 1
-                refuse_if(several, f"{quoted(name)} in the Name is not the name of one node")
+                refuse_if(several, f"{quoted(name)} in the Name is not a single node name")
                 self._nodes.setdefault(fold(name), name)
 
     def _add_owners(self, name: str, given: Given) -> None:
@@ -336,7 +334,7 @@ class _Gathering:
                 self._owner_lists.append(OwnerList(name, (), table, str(unclear)))
             return
         if nodes is None:
-            self._refuse(given, "it has no OwnerNodes")
+            self._refuse(given, "the object has no OwnerNodes")
             return
         match owned_kind(given, self._commands):
             case "group":
@@ -447,5 +445,5 @@ def _cluster_of(given: Given) -> str:
 def _needed(given: Given, name: str) -> str:
     """Read a property without which an object says nothing."""
     written = text_of(given, name)
-    refuse_if(not written, f"it has no {name}")
+    refuse_if(not written, f"the object has no {name}")
     return written

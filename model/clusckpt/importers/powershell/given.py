@@ -103,7 +103,7 @@ def texts_of(given: Given, name: str) -> tuple[str, ...] | None:
     if written[:1] == "{" and written[-1:] == "}":
         inner = written[1:-1].strip(" ")
         return tuple(inner.split(", ")) if inner else ()
-    refuse_if(written.startswith("{"), f"the {name} does not end: {quoted(written)}")
+    refuse_if(written.startswith("{"), f"the {name} is incomplete: {quoted(written)}")
     return (written,) if written else None
 
 
@@ -117,7 +117,7 @@ def names_of(given: Given, name: str) -> tuple[str, ...] | None:
     if names and len(names) == 1 and not given.text:  # a printed list that was cut has blanks too
         names = tuple(_BETWEEN_NAMES.split(names[0]))
     wrong = next((one for one in names or () if not _ONE_NAME.fullmatch(one)), None)
-    refuse_if(wrong is not None, f"{quoted(wrong or '')} in the {name} is not the name of one node")
+    refuse_if(wrong is not None, f"{quoted(wrong or '')} in the {name} is not a single node name")
     return names
 
 
@@ -130,10 +130,10 @@ def _checked(value: object, name: str) -> str:
         raise Unclear(reason)
     written = "" if value is None else str(value).strip(" ")
     if written.startswith(_NOT_TEXT) and _NOT_WRITTEN_OUT.fullmatch(written):
-        reason = f"the {name} is not written out: {quoted(written)}"
+        reason = f"the {name} is a type name instead of a value: {quoted(written)}"
         raise Unclear(reason)
     if not written.isprintable() and CONTROL_CHARACTER.search(written):
-        reason = f"the {name} holds a control character: {quoted(written)}"
+        reason = f"the {name} contains a control character: {quoted(written)}"
         raise Unclear(reason)
     return written
 
@@ -253,6 +253,6 @@ def named_in(expression: str) -> tuple[str, ...]:
     names = _OPERATOR.split(inner[1]) if inner else [""]
     opened = [text.count("(") - text.count(")") for text in (expression, "".join(names))]
     if opened[0] != opened[1] or not all(name and _has_paired_brackets(name) for name in names):
-        reason = f"the DependencyExpression cannot be read: {quoted(expression)}"
+        reason = f"the DependencyExpression cannot be parsed: {quoted(expression)}"
         raise Unclear(reason)
     return tuple(dict.fromkeys(names))

@@ -117,4 +117,4 @@ def _read_with_commands(contents: Contents) -> Facts:
     return backstop.added_to(_read(contents))
 
 
-JSON = Reader("what ConvertTo-Json wrote", _recognises, _read_with_commands)
+JSON = Reader("ConvertTo-Json output", _recognises, _read_with_commands)

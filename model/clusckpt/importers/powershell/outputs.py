@@ -127,7 +127,7 @@ def assumption(path: str, lists: Sequence[tuple[Asked, Shown]]) -> str:
         f"{_CALLED[asked.kind]} of {listed(asked.names)}" if asked.names else _CALLED[asked.kind]
         for asked, _ in lists
     )
-    return f"{place}: no command is shown, so these lists are taken for the whole ones: {named}"
+    return f"{place}: no command is shown, so these lists are assumed to be complete: {named}"
 
 
 def _taken_for_whole(shown: dict[Kind, Shown]) -> Iterator[Asked]:

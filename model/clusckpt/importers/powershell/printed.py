@@ -55,7 +55,7 @@ _SAME_AS = {
 _DASHED = re.compile(r"^ *+(?:-{2,}+ ++--|\|?+ *+:?+-++:?+ *+\|).*$", re.MULTILINE)
 _CELLS = re.compile(r"\S(?:  +|\|)\S")
 """What parts the cells of a row, and not the words of a cell that goes on."""
-_NO_TABLE = "it belongs to no table and no list"
+_NO_TABLE = "the line is not part of a table or list"
 _ONE_COLUMN = re.compile(" *+-{3,}+ *+")
 _TABBED = re.compile(r"^ *+-{2,}+(?:\t-{2,}+)++[ \t\r]*+$", re.MULTILINE)
 """The dashed line of a table that went through a spreadsheet or a word processor."""
@@ -180,7 +180,7 @@ class _Reading:
             return
         if is_dashed(line):
             if not awaited:
-                self._refuse(number, line, "it is a dashed line without a header above it")
+                self._refuse(number, line, "the dashed line has no header above it")
         elif is_dashed(below):
             self._begin_table(number, line, below)
             self._dashed_next = True
@@ -341,7 +341,7 @@ class _Reading:
         if columns.pushes:
             self._take_pushed(columns, number, line)
         elif line.strip() in {"...", "\N{HORIZONTAL ELLIPSIS}"}:
-            self._refuse(number, line, "it marks rows that were left out")
+            self._refuse(number, line, "the line marks omitted rows")
         elif self._by_contents and (row := _row_with_resource(line)):
             self.outputs[-1].objects.append(Given(row, number, line))
         else:
@@ -367,13 +367,13 @@ class _Reading:
         missing = lacking(cells)
         if _is_comment(line):
             if missing is None:
-                rows.append(columns.unclear(number, line, "it may be a comment or a row"))
+                rows.append(columns.unclear(number, line, "the line may be a comment or a row"))
         elif missing is None:
             rows.append(Given({name: shown(cell) for name, cell in cells.items()}, number, line))
         else:
             self._doubt_above(columns, number)
             self.skipped.add(number)
-            reason = f"it has no {missing}; it may continue the line above"
+            reason = f"the row has no {missing}; it may continue the previous line"
             rows.append(columns.unclear(number, line, reason))
 
     def _take_pushed(self, columns: Columns, number: int, line: str) -> None:
@@ -388,14 +388,14 @@ class _Reading:
             self._doubt_above(columns, number)
         elif len(ways) > 1:
             self._doubtful.append((rows, len(rows), ways))
-        doubt = columns.unclear(number, line, "its columns can be told apart in no or several ways")
+        doubt = columns.unclear(number, line, "the row cannot be split into columns unambiguously")
         rows.append(ways[0] if len(ways) == 1 else doubt)
 
     def _doubt_above(self, columns: Columns, number: int) -> None:
         """Give up the row above a line that may continue it, unless a mark ends that row."""
         rows = self.outputs[-1].objects
         if rows and rows[-1].line == number - 1 and not rows[-1].text.rstrip().endswith("|"):
-            reason = "the line below it may continue its cells"
+            reason = "the next line may continue the cells of this row"
             rows[-1] = columns.unclear(number - 1, rows[-1].text, reason)
 
     def _pass_over(self, number: int, line: str) -> None:
@@ -465,6 +465,4 @@ def _is_comment(line: str) -> bool:
     return line.lstrip().startswith("#")
 
 
-PRINTED = Reader(
-    "the output of PowerShell, printed as tables or lists", _recognises, _read, by_line=True
-)
+PRINTED = Reader("PowerShell output formatted as tables or lists", _recognises, _read, by_line=True)
