@@ -39,6 +39,7 @@ SCRIPT = resources.files("clusckpt").joinpath("data", "powershell", "Export-Clus
 Inputs = Annotated[
     list[Path] | None,
     typer.Argument(
+        metavar="FILE",
         help="Files that describe one cluster, in any format that review reads. For a trace, add "
         "cluster logs or event log exports (XML, CSV or text).",
         show_default=False,
