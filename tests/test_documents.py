@@ -1,4 +1,4 @@
-"""What the documents show works as it is shown, and what they name is there."""
+"""The documentation's examples work, and its links, paths, commands and options exist."""
 
 import doctest
 import re
@@ -19,30 +19,32 @@ pytest_plugins = ["pytester"]
 
 REPOSITORY = Path(__file__).resolve().parent.parent
 LIBRARY = REPOSITORY / "docs" / "reference" / "library.md"
+ORACLE = REPOSITORY / "docs" / "how-to" / "use-the-oracle.md"
+COMMANDS = REPOSITORY / "docs" / "reference" / "commands.md"
 FOLDERS = ("docs", "spec/clusckpt_spec", "model", "proofs", "tests")
 DOCUMENTS = sorted(
     path.relative_to(REPOSITORY).as_posix()
     for path in (
         *REPOSITORY.glob("*.md"),
-        *(one for folder in FOLDERS for one in (REPOSITORY / folder).rglob("*.md")),
+        *(page for folder in FOLDERS for page in (REPOSITORY / folder).rglob("*.md")),
     )
 )
 LINK = re.compile(r"\]\((?!https?:)([^)#\s]*)(?:#([^)]*))?\)")
 NAMED = re.compile(r"`((?:spec|model|proofs|tests|\.ci)/[\w./-]+)`")
-CODE = re.compile(r"^```.*?^```$", re.MULTILINE | re.DOTALL)
 COMMAND = re.compile(r"(?<!from )clusckpt ([a-z]+)((?: [^`\n#|;]*)?)")
 
 
-def test_python_examples_print_what_is_shown() -> None:
+@pytest.mark.parametrize("page", [LIBRARY, ORACLE], ids=lambda page: page.stem)
+def test_python_examples_print_what_is_shown(page: Path) -> None:
     """The Python examples are doctests that pass."""
-    failed, attempted = doctest.testfile(str(LIBRARY), module_relative=False)
+    failed, attempted = doctest.testfile(str(page), module_relative=False)
 
     assert (failed, attempted > 0) == (0, True)
 
 
 @pytest.mark.parametrize("name", DOCUMENTS)
 def test_commands_and_options_exist(name: str) -> None:
-    """Every command that a document names is one of the application, and so is each option."""
+    """Every command and option that a document names exists."""
     text = (REPOSITORY / name).read_text(encoding="utf-8")
     unknown = [
         f"{command} {option}"
@@ -56,14 +58,25 @@ def test_commands_and_options_exist(name: str) -> None:
 
 @cache
 def options(command: str) -> set[str]:
-    """The options of a command."""
+    """Return the options of a command."""
     found = get_command(app).get_command(None, command)
-    return {"--help", *(option for one in found.params for option in one.opts)}
+    return {"--help", *(option for parameter in found.params for option in parameter.opts)}
+
+
+@pytest.mark.parametrize("command", SUMMARIES)
+def test_the_reference_lists_every_option(command: str) -> None:
+    """The section of a command has one row for each of its options, and no other."""
+    section = COMMANDS.read_text(encoding="utf-8").split(f"\n## `{command}`\n")[1].split("\n## ")[0]
+    listed = re.findall(r"^\| `(--[a-z-]+)", section, re.MULTILINE)
+
+    assert sorted([*listed, "--help"]) == sorted(
+        option for option in options(command) if option.startswith("--")
+    )
 
 
 @pytest.mark.parametrize("name", DOCUMENTS)
-def test_what_is_linked_is_there(name: str) -> None:
-    """Every link leads to a file, and to a heading of it; every path in a text is there."""
+def test_links_and_paths_exist(name: str) -> None:
+    """Every link target, heading anchor and repository path exists."""
     document = REPOSITORY / name
     text = re.sub(
         r"^```.*?^```$", "", document.read_text(encoding="utf-8"), flags=re.MULTILINE | re.DOTALL
@@ -80,7 +93,7 @@ def test_what_is_linked_is_there(name: str) -> None:
 
 
 def test_the_example_with_event_objects(pytester: pytest.Pytester) -> None:
-    """The tool passes; the version that forgets fails, with got, allowed, because, and a trace."""
+    """The example passes, and fails with a full report if the tool does not save a change."""
     example = (REPOSITORY / "docs/examples/test_tool.py").read_text(encoding="utf-8")
     forgetful = re.sub(r"\S.*# without this line the test fails", "pass", example)
     pytester.makepyfile(test_tool=example, test_forgetful=forgetful)
@@ -105,8 +118,8 @@ def test_the_example_with_event_objects(pytester: pytest.Pytester) -> None:
 
 
 def test_the_example_with_event_names(pytester: pytest.Pytester) -> None:
-    """It passes as it stands, and fails if the change is lost."""
-    page = (REPOSITORY / "README.md").read_text(encoding="utf-8")
+    """The example passes, and fails if the change is lost."""
+    page = ORACLE.read_text(encoding="utf-8")
     example = re.findall(r"```python\n(.*?)```", page, re.DOTALL)[0]
     lossy = example.replace('settings["N1"]}}', '{"Port": 1}}}')
     pytester.makepyfile(test_settings=example, test_lossy=lossy)

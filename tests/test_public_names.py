@@ -29,12 +29,15 @@ MODULES = [
     "clusckpt.stateful",
     "clusckpt_proofs.queries",
     "clusckpt_spec.readings",
-    *(f"clusckpt_spec.formats.{one.name}" for one in iter_modules(clusckpt_spec.formats.__path__)),
+    *(
+        f"clusckpt_spec.formats.{module.name}"
+        for module in iter_modules(clusckpt_spec.formats.__path__)
+    ),
 ]
 
 
 def public_names(module: ModuleType) -> list[str]:
-    """What a module offers: what it says, or all that it defines without an underscore."""
+    """Return `__all__`, or else every name that the module defines without an underscore."""
     if hasattr(module, "__all__"):
         return sorted(module.__all__)
     names = []
@@ -48,7 +51,7 @@ def public_names(module: ModuleType) -> list[str]:
 
 
 def as_example(row: re.Match[str]) -> str:
-    """The example of a row as a line of a doctest that prints nothing."""
+    """Convert a row's example to a doctest line that prints nothing."""
     example = row["example"]
     assigns = " = " in example.partition("(")[0]
     return f"\n>>> {example if assigns else f'_ = {example}'}\n"
@@ -56,7 +59,7 @@ def as_example(row: re.Match[str]) -> str:
 
 @pytest.mark.parametrize("name", MODULES)
 def test_every_public_name_is_listed(name: str) -> None:
-    """The part about a module has a row for each of its names, with an example that uses it."""
+    """A module's section has a row for each of its names, with an example that uses it."""
     parts = HEADING.split(PAGE)
     rows = list(ROW.finditer(parts[parts.index(name) + 1]))
 
@@ -65,33 +68,33 @@ def test_every_public_name_is_listed(name: str) -> None:
 
 
 def test_no_other_module_is_listed() -> None:
-    """Every part is about a module that is public; that of all formats has no names itself."""
+    """Every section describes a public module or the formats package."""
     assert sorted(HEADING.findall(PAGE)) == sorted([*MODULES, "clusckpt_spec.formats"])
 
 
 def test_every_example_works(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    """The examples run as one doctest, in the order of the page, beside the files they read."""
+    """The examples run as one doctest, in page order, in a folder with their input files."""
     released = REPOSITORY / "tests" / "data" / "released"
     shutil.copy(released / "cluster.yaml", tmp_path)
     shutil.copy(released / "trace-page.jsonl", tmp_path / "trace.jsonl")
     shutil.copy(REPOSITORY / "docs" / "examples" / "questions.py", tmp_path)
     monkeypatch.chdir(tmp_path)
     text = ROW.sub(as_example, HEADING.sub(r"\n>>> from \1 import *\n", PAGE))
-    told: list[str] = []
+    output: list[str] = []
     examples = DocTestParser().get_doctest(text, {}, "library.md", None, 0)
-    result = DocTestRunner(verbose=False).run(examples, out=told.append)
+    result = DocTestRunner(verbose=False).run(examples, out=output.append)
 
-    assert "".join(told) == ""
+    assert "".join(output) == ""
     assert result.attempted > len(ROW.findall(PAGE))
 
 
 def test_every_fixture_marker_and_option_is_listed(pytester: pytest.Pytester) -> None:
-    """What pytest itself says of the plugin stands on the page."""
-    told = "\n".join(
+    """The page lists everything that pytest reports for the plugin."""
+    output = "\n".join(
         pytester.runpytest_inprocess(flag).stdout.str()
         for flag in ("--fixtures", "--markers", "--help")
     )
-    names = set(re.findall(r"(?:--)?\b(?:checkpoint|clusckpt)[-_][a-z]\w+", told))
+    names = set(re.findall(r"(?:--)?\b(?:checkpoint|clusckpt)[-_][a-z]\w+", output))
 
     assert names == {
         "checkpoint_cluster",

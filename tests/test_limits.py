@@ -1,0 +1,65 @@
+"""The numbers in `docs/reference/limits.md` are those in the code."""
+
+import re
+from pathlib import Path
+
+from clusckpt.core import names
+from clusckpt.core.registry import tree
+from clusckpt.design.collisions import conflicts
+from clusckpt.design.fleet import clusters
+from clusckpt.design.plans import replay as plan_replay
+from clusckpt.design.repairs import verification
+from clusckpt.design.review import document, findings, report
+from clusckpt.design.review.forms import markdown, page, sarif
+from clusckpt.explain import free_text, traces
+from clusckpt.files import json_text, source_text, syntax, toml_text, yaml_text
+from clusckpt.importers.hives import reg_text
+from clusckpt.importers.logs import seen
+from clusckpt.importers.powershell import clixml
+from clusckpt.oracle import candidates, clock_skew
+from clusckpt.oracle.replay import MOST_VIOLATIONS
+from clusckpt.testkit.systems import rpc
+from clusckpt_proofs.queries import bounded
+
+PAGE = Path(__file__).resolve().parent.parent / "docs" / "reference" / "limits.md"
+LIMITS = {
+    "Size of a file that is read at once, in MiB": source_text.FILE_LIMIT // 2**20,
+    "Characters in one line of a trace": source_text.LINE_LIMIT,
+    "Nesting depth of JSON or YAML": syntax.DEPTH_LIMIT,
+    "Commas in a JSON document": json_text.COMMA_LIMIT,
+    "Values in a YAML document": yaml_text.VALUE_LIMIT,
+    "Characters in a TOML reading": toml_text.TEXT_LIMIT,
+    "Characters in one line of TOML": toml_text.LINE_LIMIT,
+    "Elements in a CLIXML file": clixml.ELEMENT_LIMIT,
+    "Nesting depth of CLIXML": clixml.DEPTH_LIMIT,
+    "Lines in a `.reg` file": reg_text.MOST_LINES,
+    "Relevant entries in one log": seen.MOST_KEPT,
+    "Files of one cluster in a fleet": clusters.MOST_FILES,
+    "Characters in one component of a key path": tree.LONGEST_KEY_NAME,
+    "Characters in a value name": tree.LONGEST_VALUE_NAME,
+    "Levels in a key path (Windows allows 512)": names.MOST_LEVELS,
+    "Bytes in one adapter message": rpc.LONGEST_LINE,
+    "Possible states": candidates.LARGEST_SET,
+    "Lines whose order is unknown because of clock skew": clock_skew.LONGEST_WINDOW,
+    "Violations in one trace": MOST_VIOLATIONS,
+    "Trace lines that `explain` searches": traces.MAX_LINES,
+    "Characters of free text for `explain`": free_text.MAX_LENGTH,
+    "Nodes, resources or keys in `prove --scope`": bounded.MAX_SIZE,
+    "Pairs of overlapping roots": conflicts.MOST_OVERLAPS,
+    "Conflicts in the simulation of node failures": report.MOST_CONFLICTS,
+    "Findings in a design that gets repairs": findings.MOST_REPAIRS,
+    "Findings with a witness": document.MOST_WITNESSES,
+    "Conflicts listed for one finding": document.MOST_CONFLICTS,
+    "Dependents of a resource in a repair replay": verification.MAX_DEPENDENTS,
+    "States in a repair replay": plan_replay.MAX_STATES,
+    "Findings in an HTML report": page.MOST_FINDINGS,
+    "Findings in a Markdown report": markdown.MOST_FINDINGS,
+    "Results in a SARIF report": sarif.MOST_RESULTS,
+}
+
+
+def test_documented_limits_match_the_code():
+    """Every row with a number has the value of its constant."""
+    rows = re.findall(r"^\| (.+?) \| ([\d,]+) \|", PAGE.read_text(encoding="utf-8"), re.MULTILINE)
+
+    assert {label: int(number.replace(",", "")) for label, number in rows} == LIMITS

@@ -1,0 +1,49 @@
+"""The tutorial's commands give the exit status and the output that it shows."""
+
+import re
+import shlex
+import shutil
+import sys
+from pathlib import Path
+
+import pytest
+
+from tests.commands import run
+
+REPOSITORY = Path(__file__).resolve().parent.parent
+TUTORIAL = (REPOSITORY / "docs" / "tutorial.md").read_text(encoding="utf-8")
+STEPS = re.findall(
+    r"^```console\n\$ clusckpt (.*)\n((?:[^`].*\n)*)```\n\nThe exit status is (\d)",
+    TUTORIAL,
+    re.MULTILINE,
+)
+
+
+def test_every_command_is_tested():
+    """No command is skipped because its block or its exit status is missing."""
+    assert len(STEPS) == TUTORIAL.count("$ clusckpt ") > 0
+
+
+def test_the_design_is_the_example_file():
+    """The design on the page is the one that the commands read."""
+    design = (REPOSITORY / "docs/examples/cluster.yaml").read_text(encoding="utf-8")
+
+    assert f"```yaml\n{design}```" in TUTORIAL
+
+
+@pytest.mark.parametrize(
+    ("command", "shown", "status"), STEPS, ids=[step[0].split()[0] for step in STEPS]
+)
+def test_step(command, shown, status, tmp_path, monkeypatch):
+    """The output matches line by line, where `...` stands for any number of lines."""
+    for folder in ("docs/examples", "model/clusckpt/data/examples"):
+        shutil.copytree(REPOSITORY / folder, tmp_path / folder)
+    monkeypatch.chdir(tmp_path)
+    done = run(*(sys.executable if word == "python" else word for word in shlex.split(command)))
+    printed = "".join(f"{line.rstrip()}\n" for line in done.stdout.splitlines())
+    pattern = "".join(
+        r"(?:.*\n)*" if line == "..." else re.escape(line) + "\n" for line in shown.splitlines()
+    )
+
+    assert done.returncode == int(status), done.stderr
+    assert re.match(pattern, printed), printed
