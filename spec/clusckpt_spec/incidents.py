@@ -41,19 +41,19 @@ class Incident:
 INCIDENT_RECORDS: tuple[Incident, ...] = (
     Incident(
         id="RC01",
-        title="Disabled service start comes back",
+        title="Disabled start type is restored",
         source="KB290651",
         rules=(RuleID.CAPTURE_ONLINE, RuleID.OFFLINE_OVERWRITTEN),
         story=(
-            'The resource "Microsoft Exchange System Attendant" has the root key of its service as '
-            "a checkpoint. While it is online, Start is set to 4 (disabled); later, while it is "
-            "offline, somebody sets Start back to 3 (manual) and brings it online."
+            'The resource "Microsoft Exchange System Attendant" has the root key of its service '
+            "as a checkpoint. While it is online, Start is set to 4 (disabled); later, while it "
+            "is offline, an administrator sets Start back to 3 (manual) and brings it online."
         ),
         prediction=(
-            "The 4 was captured and the 3 was not, so Start is 4 again before online, and the "
+            "The value 4 was captured and the value 3 was not, so Start is restored to 4 and the "
             "disabled service cannot start."
         ),
-        observed="As predicted, at every further attempt.",
+        observed="The disabled setting was restored on every attempt to bring the resource online.",
     ),
     Incident(
         id="RC03",
@@ -64,7 +64,7 @@ INCIDENT_RECORDS: tuple[Incident, ...] = (
             "A tuning tool stops the service, which takes the resource offline, changes the paths "
             "of the database in the registry, and starts the service again."
         ),
-        prediction="The edits are made while offline, so the next online overwrites them.",
+        prediction="The edits are made while offline, so the next restore overwrites them.",
         observed="The edits were lost.",
     ),
     Incident(
@@ -77,10 +77,8 @@ INCIDENT_RECORDS: tuple[Incident, ...] = (
             r"SOFTWARE\Microsoft\Exchange\Backupinformation, which no checkpoint covers. The "
             "group moves to node N2, where an incremental backup is run."
         ),
-        prediction="No root covers the key, so nothing of it reaches N2.",
-        observed=(
-            "The incremental backup logged event 8010; a checkpoint of the key was the remedy."
-        ),
+        prediction="No root covers the key, so the record is not copied to N2.",
+        observed="The incremental backup logged event 8010; the fix was to checkpoint the key.",
         evidence=((AmbiguityID.A4, "at-add"),),
     ),
     Incident(
@@ -93,10 +91,13 @@ INCIDENT_RECORDS: tuple[Incident, ...] = (
             "other processes hold keys below it open while the resource is brought online."
         ),
         prediction=(
-            "The restore cannot replace the tree. Whether the online then fails or is survived is "
-            "the ambiguity A25."
+            "The restore cannot replace the tree. Whether the resource then fails or comes online "
+            "is ambiguity A25."
         ),
-        observed="Event 1024 was logged; a failed online is not reported.",
+        observed=(
+            "Event 1024 was logged. The source does not report that the resource failed to come "
+            "online."
+        ),
         evidence=((AmbiguityID.A25, "logged-and-survived"),),
     ),
     Incident(
@@ -110,12 +111,13 @@ INCIDENT_RECORDS: tuple[Incident, ...] = (
             "of one of its checkpoints."
         ),
         prediction=(
-            "Each capture fails, the last good copy stays, and the next online makes the key anew "
-            "from it."
+            "Every capture fails and the last good copy is kept. The key is recreated from that "
+            "copy when the resource next comes online."
         ),
         observed=(
             "A save fails with status 1018 every three seconds, event 1080 is logged, and the "
-            "resource stays online. What the next online does is not reported."
+            "resource stays online. The source does not report what happens when it next comes "
+            "online."
         ),
         evidence=((AmbiguityID.A1, "eventual"),),
     ),
@@ -130,8 +132,8 @@ INCIDENT_RECORDS: tuple[Incident, ...] = (
         ),
         prediction="With a working checkpoint, LoginMode is 2 on both nodes.",
         observed=(
-            "The mode flips with the node: the checkpoint was missing or not applied, against the "
-            "rule."
+            "The mode depends on the node. The checkpoint was missing or was not restored, which "
+            "violates the rule."
         ),
     ),
     Incident(
@@ -151,7 +153,7 @@ INCIDENT_RECORDS: tuple[Incident, ...] = (
     ),
     Incident(
         id="RC15",
-        title="Deleted key comes back unless its checkpoint goes first",
+        title="Deleted key is restored unless its checkpoint is removed",
         source='Azure Site Recovery "Cleanup script on a VMM server"',
         rules=(
             RuleID.DELETE_REGISTRY,
@@ -160,11 +162,12 @@ INCIDENT_RECORDS: tuple[Incident, ...] = (
         ),
         story=(
             "On the hosting node a cleanup script takes the resource offline, removes the "
-            "checkpoint, whose name it compares without case, and only then deletes the key."
+            "checkpoint, whose name it compares case-insensitively, and only then deletes the "
+            "key."
         ),
         prediction=(
-            "In this order the key stays deleted. Deleted without removing the checkpoint, it is "
-            "restored by the next online."
+            "In this order, the key stays deleted. If the checkpoint is not removed first, the "
+            "key is restored when the resource next comes online."
         ),
         observed="No outcome is reported; the order in the script is the evidence.",
         evidence=((AmbiguityID.A9, "case-insensitive"),),
@@ -192,13 +195,13 @@ INCIDENT_RECORDS: tuple[Incident, ...] = (
         source="SQL FineBuild script",
         rules=(RuleID.ADD_REGISTRY,),
         story=(
-            'For the resource "Distributed Transaction Coordinator" a setup script has a line that '
-            r"adds the path Cluster\Resources\{GUID}\MSDTCPRIVATE\MSDTC with a backslash at the "
-            "end, and that takes the answer 183 for success."
+            'For the resource "Distributed Transaction Coordinator" a setup script has a line '
+            r"that adds the path Cluster\Resources\{GUID}\MSDTCPRIVATE\MSDTC with a trailing "
+            "backslash, and that treats return code 183 as success."
         ),
         prediction=(
-            "A second add of the same root is answered with 183 and changes nothing. What becomes "
-            "of the backslash at the end is the ambiguity A8."
+            "Adding the same root again returns 183 and changes nothing. The handling of the "
+            "trailing backslash is ambiguity A8."
         ),
         observed="No outcome is reported: the line is disabled in each published version.",
     ),
@@ -217,8 +220,8 @@ INCIDENT_RECORDS: tuple[Incident, ...] = (
             "the rules allow that."
         ),
         observed=(
-            "No outcome is reported; the guidance shows that a service root can be meant, and so "
-            "deserves a warning and no error."
+            "No outcome is reported. The guidance shows that checkpointing a service's root key "
+            "can be intentional, so it warrants a warning rather than an error."
         ),
     ),
 )

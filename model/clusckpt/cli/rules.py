@@ -31,8 +31,8 @@ def chosen_advice(identifier: str | None) -> tuple[Advice, ...]:
     chosen = tuple(one for one in EVERY_ADVICE if identifier in {None, one.id})
     if not chosen:
         allowed = ", ".join(one.id for one in EVERY_ADVICE)
-        message = f"{quoted(identifier or '')} is no advice; allowed: {allowed}"
-        raise typer.BadParameter(message, param_hint="IDENTIFIER")
+        message = f"unknown advice ID {quoted(identifier or '')}; expected one of: {allowed}"
+        raise typer.BadParameter(message, param_hint="ID")
     return chosen
 
 
@@ -90,7 +90,9 @@ def show_table(console: Console, rules: Iterable[RuleID]) -> None:
             f"{_counts(row[name], letters):{size}}" for name, size in columns.items()
         )
         console.print(f"{one:{width}}  {counts}".rstrip())
-    console.print(f"\nof each reading: {', '.join(Column)}; a letter where there is none, because")
+    console.print(f"\nEach cell counts: {', '.join(Column)}.")
+    if letters:
+        console.print("A letter means that the count is zero, for this reason:")
     for reason, letter in letters.items():
         console.print(f"  {letter}  {escape(reason)}")
 
@@ -130,17 +132,23 @@ def _count(cell: Cell, column: Column, letters: dict[str, str]) -> str:
 
 Identifier = Annotated[
     str | None,
-    typer.Argument(help="A rule ID, to see the whole rule; or that of advice.", show_default=False),
+    typer.Argument(
+        metavar="[ID]",
+        help="Show only this rule, such as CKPT-CAPTURE-ONLINE. With --advice, an advice ID.",
+        show_default=False,
+    ),
 ]
 
 AsTable = Annotated[
     bool,
-    typer.Option("--table", help="What tests each rule under each reading, and why if nothing."),
+    typer.Option(
+        "--table", help="Show test coverage by rule and reading, with the reason for each gap."
+    ),
 ]
 AsAdvice = Annotated[
     bool,
     typer.Option(
-        "--advice", help="What a review advises beside the rules, with source and example."
+        "--advice", help="List the warnings and notes that a review can report, with sources."
     ),
 ]
 
@@ -153,12 +161,12 @@ def rules(
     form: FormatOption = Format.TEXT,
     output: OutputOption = None,
 ) -> None:
-    """List the rules, or print one with sentence, formal clause, model clause, proof and tests.
-
-    With --table: properties, published incidents and planted bugs by reading. Without, the list
-    ends with the links that are pending and with orphans, of which there must be none.
+    """List the checkpoint rules, or show one with its source, formulas, proofs and tests.
 
     Example: clusckpt rules CKPT-CAPTURE-ONLINE
+
+    The list shows each rule's ID, evidence grade and title. It exits with status 1 if a rule has
+    no formal clause, model clause, proof, test, planted bug or test vector.
     """
     if as_advice:
         advice = chosen_advice(identifier)
@@ -204,7 +212,7 @@ def show(console: Console, entry: Rule) -> None:
     console.print(f"“{escape(entry.sentence)}”")
     console.print(f"source: {escape(entry.source)}\n")
     console.print(escape(entry.meaning) + "\n")
-    console.print(escape(clauses_text(entry.id)) or "(no clause in the transition system yet)")
+    console.print(escape(clauses_text(entry.id)) or "(no clause in the transition system)")
     for kind, targets in links()[entry.id].items():
         console.print(f"\n[bold]{kind}[/bold]")
         for target in targets:

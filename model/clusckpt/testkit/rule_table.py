@@ -107,9 +107,9 @@ def why_without(rule: RuleID, reading: Reading) -> str | None:
     if rule is RuleID.KB_SAVE_AT_OFFLINE and reading[AmbiguityID.A2] != "saved":
         return "the reading has no save at offline (A2)"
     if rule is RuleID.KB_CAPTURE_AT_ADD and reading[AmbiguityID.A4] != "at-add":
-        return "the reading has no capture at the add (A4)"
+        return "the reading does not capture when a checkpoint is added (A4)"
     if rule in _BY_RESTORE and reading.product.restore_when == "continuous":
-        return "the product has no restore before online: it copies all the time"
+        return "the product replicates continuously and has no restore step"
     return None
 
 
@@ -155,11 +155,11 @@ def _reason(column: Column, rule: RuleID) -> str | None:
     """Why a column is empty although the reading has the rule; None if there is no good reason."""
     if column is Column.PLANTED_BUGS:
         judged = sorted({bug.judged_by.name for bug in GALLERY if bug.rule is rule})
-        return f"its planted bugs are judged under {', '.join(judged)}" if judged else None
+        return f"the rule's planted bugs are tested under {', '.join(judged)}" if judged else None
     if column is Column.INCIDENTS:
         if any(is_tested_by(rule, one) for one in predictions()):
-            return "no trace that the reading explains tests this rule; other readings have some"
-        return "no published incident touches this rule"
+            return "the incident traces that test this rule conform only under other readings"
+        return "no published incident involves this rule"
     return None
 
 

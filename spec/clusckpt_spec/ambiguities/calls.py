@@ -16,29 +16,38 @@ __all__ = ["CALL_AMBIGUITIES", "CRYPTO_AMBIGUITIES"]
 CALL_AMBIGUITIES: tuple[Ambiguity, ...] = (
     Ambiguity(
         id=AmbiguityID.A11,
-        question="Can the one delete code remove a checkpoint of the 32-bit or 64-bit add code?",
+        question=(
+            "Can the delete code remove a checkpoint that was added with the 32-bit or 64-bit add "
+            "code?"
+        ),
         evidence=(
             "Only one delete code exists; [MS-CMRP] 3.1.4.3.1.22 says that the checkpoint MUST "
             "have been added with the plain add code of 3.1.4.3.1.21."
         ),
         scope=Scope.INTERFACE,
         choices=(
-            Choice("all-three-kinds", "It can: the path alone decides."),
-            Choice("plain-kind-only", "It cannot; only the plain kind can be deleted."),
+            Choice("all-three-kinds", "Yes: only the path matters."),
+            Choice(
+                "plain-kind-only",
+                "No: only checkpoints added with the plain add code can be deleted.",
+            ),
         ),
         stance="The delete code works by path for all three kinds.",
     ),
     Ambiguity(
         id=AmbiguityID.A12,
-        question="Which kinds does the list of registry checkpoints hold?",
+        question=(
+            "Does the list of registry checkpoints include those added with the 32-bit and 64-bit "
+            "codes?"
+        ),
         evidence=(
             "The MsCS page names entries added with the plain code; [MS-CMRP] 3.1.4.3.1.23 says "
-            "existing registry checkpoints. No view is part of the output."
+            "existing registry checkpoints. The output does not include the view."
         ),
         scope=Scope.INTERFACE,
         choices=(
-            Choice("union-of-kinds", "All three kinds; the view cannot be seen."),
-            Choice("plain-kind-only", "Only those of the plain add code."),
+            Choice("union-of-kinds", "Yes: all three kinds are listed, without their view."),
+            Choice("plain-kind-only", "No: only those added with the plain add code."),
         ),
         stance="All three kinds, without the view.",
     ),
@@ -46,8 +55,8 @@ CALL_AMBIGUITIES: tuple[Ambiguity, ...] = (
         id=AmbiguityID.A15,
         question="In which order are checkpoints listed?",
         evidence=(
-            "No order is documented; RemoveItem of the automation collections takes a number, "
-            "which supposes a stable order within one collection."
+            "No order is documented; RemoveItem of the automation collections takes an index, "
+            "which implies a stable order within one collection."
         ),
         scope=Scope.INTERFACE,
         choices=(
@@ -58,10 +67,10 @@ CALL_AMBIGUITIES: tuple[Ambiguity, ...] = (
     ),
     Ambiguity(
         id=AmbiguityID.A16,
-        question="Which bytes form the list of a resource that has no checkpoint?",
+        question="How is an empty checkpoint list encoded?",
         evidence=(
-            "[MS-CMRP] 3.1.4.3.1.23: zero or more paths as a MULTI_SZ. How an empty one is "
-            "written is not said."
+            "[MS-CMRP] 3.1.4.3.1.23: zero or more paths as a MULTI_SZ. The encoding of an empty "
+            "list is not specified."
         ),
         scope=Scope.INTERFACE,
         choices=(
@@ -74,9 +83,10 @@ CALL_AMBIGUITIES: tuple[Ambiguity, ...] = (
     ),
     Ambiguity(
         id=AmbiguityID.A17,
-        question="What does a list code answer without an output buffer?",
+        question="What does a list code return when there is no output buffer?",
         evidence=(
-            "The pages of both list codes: ERROR_SUCCESS may be returned, not ERROR_MORE_DATA."
+            "The reference pages for both list codes: ERROR_SUCCESS may be returned, not "
+            "ERROR_MORE_DATA."
         ),
         scope=Scope.INTERFACE,
         choices=(
@@ -84,28 +94,28 @@ CALL_AMBIGUITIES: tuple[Ambiguity, ...] = (
             Choice("success", "ERROR_SUCCESS (0)."),
             Choice("more-data", "ERROR_MORE_DATA (234)."),
         ),
-        stance="Both answers are allowed.",
+        stance="Both return codes are allowed.",
     ),
     Ambiguity(
         id=AmbiguityID.A18,
-        question="How does a list end?",
+        question="How is a checkpoint list terminated?",
         evidence=(
-            "The pages of both list codes speak of an additional terminator appended to the last "
-            "string; [MS-CMRP] says MULTI_SZ."
+            "The reference pages for both list codes describe an additional terminator appended "
+            "to the last string; [MS-CMRP] says MULTI_SZ."
         ),
         scope=Scope.INTERFACE,
         choices=(
-            Choice("double-terminator", "The last string has its terminator and one more."),
-            Choice("single-terminator", "The last string has its own terminator only."),
+            Choice("double-terminator", "The last string is followed by two null terminators."),
+            Choice("single-terminator", "The last string is followed by one null terminator."),
         ),
         stance="The usual MULTI_SZ: two terminators at the end.",
     ),
     Ambiguity(
         id=AmbiguityID.A37,
-        question="Which access to the resource do the codes need?",
+        question="Which access level do the control codes require?",
         evidence=(
-            "[MS-CMRP] 3.1.4.2.74 demands All access if and only if the modify bit is set in its "
-            "older text, only if in its newer one."
+            "Older versions of [MS-CMRP] 3.1.4.2.74 require All access if and only if the modify "
+            "bit is set. Newer versions say only if."
         ),
         scope=Scope.INTERFACE,
         choices=(
@@ -120,33 +130,33 @@ CALL_AMBIGUITIES: tuple[Ambiguity, ...] = (
         evidence="[MS-CMRP] says only that a server in the read/write state MUST accept them.",
         scope=Scope.INTERFACE,
         choices=(
-            Choice("may-refuse", "It may accept or refuse."),
-            Choice("must-refuse", "It refuses."),
+            Choice("may-refuse", "It may accept or reject them."),
+            Choice("must-refuse", "It rejects them."),
         ),
-        stance="It may refuse.",
+        stance="It may reject them.",
     ),
     Ambiguity(
         id=AmbiguityID.A41,
-        question="Does an add that fails leave anything behind?",
+        question="Does a failed add have side effects?",
         evidence=(
             "Not documented. The crypto page names two errors for containers that cannot be "
             "exported; that nothing is associated then is inferred."
         ),
         scope=Scope.BEHAVIOUR,
         choices=(
-            Choice("list-unchanged", "No: the list and the stored copies are as before."),
+            Choice("list-unchanged", "No: the list and the stored copies are unchanged."),
             Choice("listed-without-copy", "The checkpoint is listed and has no stored copy."),
         ),
         stance="On any error the list is unchanged.",
     ),
     Ambiguity(
         id=AmbiguityID.A43,
-        question="Which versions of Windows have which codes?",
+        question="Which versions of Windows support which control codes?",
         evidence=(
             'MsCS "What\'s New" lists the 32-bit and 64-bit codes as new in Windows Server 2008. '
-            "The pages of BackupClusterDatabase and RestoreClusterDatabase say that both were "
-            "removed in that version and return ERROR_CALL_NOT_IMPLEMENTED. "
-            "The product notes 159 to 164 of [MS-CMRP] could not be obtained."
+            "The BackupClusterDatabase and RestoreClusterDatabase pages say that both were "
+            "removed in that version and return ERROR_CALL_NOT_IMPLEMENTED. The product notes 159 "
+            "to 164 of [MS-CMRP] could not be obtained."
         ),
         scope=Scope.INTERFACE,
         choices=(
@@ -155,12 +165,12 @@ CALL_AMBIGUITIES: tuple[Ambiguity, ...] = (
             Choice(
                 "since-2008",
                 (
-                    "Every code exists; BackupClusterDatabase and RestoreClusterDatabase answer "
+                    "Every code exists; BackupClusterDatabase and RestoreClusterDatabase return "
                     "ERROR_CALL_NOT_IMPLEMENTED (120)."
                 ),
             ),
         ),
-        stance="A parameter of the implementation, and no rule.",
+        stance="This is a parameter of the implementation, not a rule.",
     ),
 )
 """The ambiguities about calls, in order of their numbers."""
@@ -169,53 +179,64 @@ CALL_AMBIGUITIES: tuple[Ambiguity, ...] = (
 CRYPTO_AMBIGUITIES: tuple[Ambiguity, ...] = (
     Ambiguity(
         id=AmbiguityID.A19,
-        question="What is answered to a duplicate add or to the delete of an unknown container?",
-        evidence="The pages of the crypto codes list no code for either.",
+        question=(
+            "What is returned for adding a duplicate key container or deleting an unknown one?"
+        ),
+        evidence=(
+            "The reference pages for the crypto control codes list no return code for either case."
+        ),
         scope=Scope.INTERFACE,
         choices=(
-            Choice("system-error", "A system error code that is not specified."),
-            Choice("registry-codes", "The codes of the registry counterpart: 183 and 2."),
+            Choice("system-error", "An unspecified system error code."),
+            Choice("registry-codes", "The same codes as for registry checkpoints: 183 and 2."),
         ),
-        stance="A system error code whose number is unspecified.",
+        stance="An unspecified system error code.",
     ),
     Ambiguity(
         id=AmbiguityID.A20,
         question=(
-            "Is a container with the provider name left out the same checkpoint as with the "
-            "default provider named?"
+            "Is a container with no provider name the same checkpoint as one that names the "
+            "default provider?"
         ),
         evidence=(
-            "The pages of the add and list codes let the name be omitted, in input and output, "
-            "and do not say whether the two forms are compared as equal."
+            "The reference pages for the add and list codes allow the name to be omitted in input "
+            "and output, and do not say whether the two forms compare equal."
         ),
         scope=Scope.INTERFACE,
         choices=(
-            Choice("distinct", "They are two checkpoints: strings are compared as given."),
-            Choice("same-checkpoint", "They are one: the default provider is filled in."),
+            Choice("distinct", "No: the strings are compared as given."),
+            Choice("same-checkpoint", "Yes: the default provider is filled in."),
         ),
-        stance="Two, unless an implementation normalises them; point it out.",
+        stance=(
+            "They are distinct unless an implementation normalises them. Such pairs should be "
+            "reported."
+        ),
     ),
     Ambiguity(
         id=AmbiguityID.A21,
-        question="Can a container name hold a backslash?",
+        question="Can a container name contain a backslash?",
         evidence="The backslash separates the three parts, and no way to escape it is documented.",
         scope=Scope.INTERFACE,
         choices=(
             Choice("refused", "No: the call fails."),
-            Choice("first-two-separators", "Yes: only the first two backslashes separate."),
+            Choice("first-two-separators", "Yes: only the first two backslashes are separators."),
         ),
-        stance="Unspecified: refuse it, or let only the first two separate.",
+        stance=(
+            "Unspecified: reject the name, or treat only the first two backslashes as separators."
+        ),
     ),
     Ambiguity(
         id=AmbiguityID.A39,
         question="Is a key container captured again when it changes?",
         evidence=(
-            "[MS-CMRP] 3.1.4.3.1.24 has only a MAY, without the SHOULD of the registry codes; MsCS "
-            '"Checkpointing" speaks of a registry tree.'
+            "[MS-CMRP] 3.1.4.3.1.24 has only a MAY, without the SHOULD of the registry codes; "
+            'MsCS "Checkpointing" mentions only registry trees.'
         ),
         scope=Scope.BEHAVIOUR,
         choices=(
-            Choice("not-monitored", "No: the stored copy is the one of the add."),
+            Choice(
+                "not-monitored", "No: the container is captured only when the checkpoint is added."
+            ),
             Choice("monitored", "Yes, like a registry tree."),
         ),
         stance="Key containers are not monitored.",

@@ -77,14 +77,11 @@ So a reading that somebody wrote before means what it meant, whatever its base c
 OUT_OF_ALPHABET: Final[Mapping[AmbiguityID, str]] = MappingProxyType(
     {
         AmbiguityID.A34: (
-            "The form of the store shows in nothing that a call answers; the files of a backup "
-            "are listed without it."
+            "No call reveals the storage format, and the list of backup files does not depend on "
+            "it."
         ),
-        AmbiguityID.A40: (
-            "Events are atomic here: nothing is written while a copy is taken, so no copy can mix "
-            "two moments."
-        ),
-        AmbiguityID.A44: "It is about words only: no behaviour depends on it.",
+        AmbiguityID.A40: "Events are atomic in the model, so no write can occur during a capture.",
+        AmbiguityID.A44: "This is a matter of wording only; no behaviour depends on it.",
     }
 )
 """The ambiguities whose choices no run tells apart, each with the reason."""

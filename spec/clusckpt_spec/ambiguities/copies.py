@@ -17,19 +17,25 @@ CAPTURE_AMBIGUITIES: tuple[Ambiguity, ...] = (
         id=AmbiguityID.A1,
         question="Must a change made while online be captured, and how soon?",
         evidence=(
-            'MsCS "Checkpointing" says whenever anything changes, without exception; KB174070 '
-            'says "ensures"; [MS-CMRP] 3.1.4.3.1.21 says MAY detect and SHOULD monitor; the log in '
-            'KB897666 shows captures "due to timer".'
+            'MsCS "Checkpointing" says whenever anything changes, with no exceptions; KB174070 '
+            'says "ensures"; [MS-CMRP] 3.1.4.3.1.21 says MAY detect and SHOULD monitor; the log '
+            'in KB897666 shows captures "due to timer".'
         ),
         scope=Scope.BEHAVIOUR,
         choices=(
-            Choice("immediate", "The capture is part of the change: no event comes in between."),
+            Choice(
+                "immediate",
+                "Capture is synchronous: no event occurs between the change and its capture.",
+            ),
             Choice(
                 "eventual",
-                "A timer captures later, and one capture may serve many changes. It may read the "
-                "tree first and store that snapshot later, with one snapshot in flight per root.",
+                (
+                    "A timer triggers the capture later, and one capture may cover several "
+                    "changes. The service may take a snapshot first and store it later, with at "
+                    "most one pending snapshot per root."
+                ),
             ),
-            Choice("optional", "After the first stored copy, no further capture has to come."),
+            Choice("optional", "After the first stored copy, further captures are optional."),
         ),
         stance=(
             "A change is captured at some later time while the resource stays online; a crash "
@@ -38,7 +44,7 @@ CAPTURE_AMBIGUITIES: tuple[Ambiguity, ...] = (
     ),
     Ambiguity(
         id=AmbiguityID.A2,
-        question="Are the checkpoints of a resource saved when it is taken offline in order?",
+        question="Does an orderly offline save the resource's checkpoints?",
         evidence=(
             "KB174070 says so; so does a report on sqlserver-help.com (2015). MsCS "
             '"Checkpointing" and [MS-CMRP] do not mention it.'
@@ -46,24 +52,26 @@ CAPTURE_AMBIGUITIES: tuple[Ambiguity, ...] = (
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice("not-saved", "Going offline captures nothing."),
-            Choice("saved", "An orderly offline captures every root once more."),
+            Choice("saved", "An orderly offline captures every root a final time."),
         ),
-        stance="An orderly offline saves; a crash or a terminated resource does not.",
+        stance="An orderly offline saves the checkpoints. A crash or termination does not.",
     ),
     Ambiguity(
         id=AmbiguityID.A3,
-        question="What becomes of a change made while the resource is between online and offline?",
+        question=(
+            "What happens to a change made while the resource is OnlinePending or OfflinePending?"
+        ),
         evidence=(
-            'MsCS "Checkpointing" speaks of online and offline only; no document mentions '
+            'MsCS "Checkpointing" covers only the online and offline states; no document mentions '
             "OnlinePending or OfflinePending."
         ),
         scope=Scope.BEHAVIOUR,
         choices=(
-            Choice("overwritten", "Such a change counts as an offline one."),
-            Choice("captured", "Such a change counts as an online one."),
-            Choice("either", "Such a change may be captured or not."),
+            Choice("overwritten", "It is treated as a change made while offline."),
+            Choice("captured", "It is treated as a change made while online."),
+            Choice("either", "It may or may not be captured."),
         ),
-        stance="Unspecified: both fates are allowed.",
+        stance="Unspecified: both outcomes are allowed.",
     ),
     Ambiguity(
         id=AmbiguityID.A4,
@@ -76,147 +84,164 @@ CAPTURE_AMBIGUITIES: tuple[Ambiguity, ...] = (
         ),
         scope=Scope.BEHAVIOUR,
         choices=(
-            Choice("at-add", "The add captures, in every state of the resource."),
-            Choice("at-first-online", "The first online after the add captures."),
-            Choice("on-change-only", "Only the first change while online captures."),
+            Choice("at-add", "When the checkpoint is added, in any resource state."),
+            Choice("at-first-online", "When the resource next comes online."),
+            Choice("on-change-only", "On the first change while the resource is online."),
         ),
         stance=(
-            "The add captures from the node that executes it, in every state; which node that is "
-            "when the caller names another one is unspecified."
+            "Adding a checkpoint captures the tree of the node that executes the call, in any "
+            "resource state. If the caller names a node other than the owner, the executing node "
+            "is unspecified."
         ),
     ),
     Ambiguity(
         id=AmbiguityID.A5,
         question=(
-            "When a checkpoint is added while the resource is offline, is the local tree, however "
-            "stale or edited, what the next online restores?"
+            "If a checkpoint is added while the resource is offline, does the local tree become "
+            "the stored copy, even if it is stale or edited?"
         ),
         evidence=(
-            "No document says so. It follows from KB174070 (capture at add) and MsCS "
+            "No document states this. It follows from KB174070 (capture at add) and MsCS "
             '"Checkpointing" (overwritten at online), and explains why KB912397 and '
             "sqldbadiaries.com (2010) remove a checkpoint and add it again."
         ),
         scope=Scope.BEHAVIOUR,
         choices=(
-            Choice("local-tree-captured", "The local tree becomes the stored copy at the add."),
-            Choice("nothing-captured", "An add while offline captures nothing until online."),
+            Choice(
+                "local-tree-captured",
+                "The local tree becomes the stored copy when the checkpoint is added.",
+            ),
+            Choice("nothing-captured", "Nothing is captured until the resource comes online."),
         ),
-        stance="Say it openly: the local tree is captured, and the next online restores it.",
+        stance="The local tree is captured, and is restored when the resource next comes online.",
     ),
     Ambiguity(
         id=AmbiguityID.A24,
         question=(
-            "Does a restore for one resource make an online resource capture that has the same "
-            "key under a root?"
+            "Does a restore for one resource trigger a capture for another online resource whose "
+            "root covers the same key?"
         ),
         evidence=(
-            'MsCS "Checkpointing" says whenever anything changes; the page of '
-            "RegNotifyChangeKeyValue says that it does not see what RegRestoreKey changes. That "
-            "the Cluster service uses these two is inferred."
+            'MsCS "Checkpointing" says whenever anything changes; the RegNotifyChangeKeyValue '
+            "page says that it does not detect changes made by RegRestoreKey. That the Cluster "
+            "service uses these two functions is inferred."
         ),
         scope=Scope.BEHAVIOUR,
         choices=(
-            Choice("recaptured", "The restore counts as a change: the online resource captures."),
+            Choice(
+                "recaptured",
+                "The restore counts as a change and is captured for the online resource.",
+            ),
             Choice("not-recaptured", "The restore does not count as a change."),
-            Choice("either", "The online resource may capture or not."),
+            Choice("either", "The change may or may not be captured for the online resource."),
         ),
         stance="Unspecified: both are allowed.",
     ),
     Ambiguity(
         id=AmbiguityID.A28,
         question=(
-            "After a failed restore that was survived, does the next change capture the local tree "
-            "over the good stored copy?"
+            "If a resource comes online after a failed restore, does the next change overwrite "
+            "the good stored copy with the local tree?"
         ),
         evidence=(
-            'No document says. Read to the letter, MsCS "Checkpointing" and KB174070 capture '
-            "every change while online, whatever happened before."
+            'Not documented. Taken literally, MsCS "Checkpointing" and KB174070 require every '
+            "change while online to be captured, regardless of earlier failures."
         ),
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice("captured-over", "The next capture replaces the good stored copy."),
             Choice("good-copy-kept", "No capture takes place until a restore has succeeded."),
         ),
-        stance="The capture takes place; report it as a hazard.",
+        stance="The capture takes place, and is reported as a hazard.",
     ),
     Ambiguity(
         id=AmbiguityID.A29,
         question="Does a change made while the resource is failed count as offline or as online?",
         evidence=(
-            'MsCS "Checkpointing" speaks of online and offline only; a Microsoft blog (suhde, '
-            "2009) reports that edits made in the failed state are overwritten."
+            'MsCS "Checkpointing" covers only the online and offline states; a Microsoft blog '
+            "(suhde, 2009) reports that edits made in the failed state are overwritten."
         ),
         scope=Scope.BEHAVIOUR,
         choices=(
-            Choice("like-offline", "It is not captured, and the next online overwrites it."),
+            Choice(
+                "like-offline",
+                "It is not captured, and is overwritten when the resource next comes online.",
+            ),
             Choice("like-online", "It is captured like a change while online."),
         ),
         stance="Failed is treated like offline.",
     ),
     Ambiguity(
         id=AmbiguityID.A33,
-        question="What becomes of the stored copy when a checkpoint is deleted while online?",
+        question=(
+            "What happens to the stored copy when a checkpoint is deleted while the resource is "
+            "online?"
+        ),
         evidence=(
-            "The page of the delete code sets no condition on the state of the resource and "
-            "mentions only the list."
+            "The reference page for the delete code requires no particular resource state and "
+            "mentions only the checkpoint list."
         ),
         scope=Scope.BEHAVIOUR,
         choices=(
-            Choice("dropped", "Capture stops and the stored copy is dropped at once."),
+            Choice("dropped", "Capture stops and the stored copy is deleted immediately."),
             Choice("kept-until-offline", "The stored copy stays until the resource is offline."),
         ),
-        stance="Capture stops and the stored copy is dropped.",
+        stance="Capture stops and the stored copy is deleted.",
     ),
     Ambiguity(
         id=AmbiguityID.A40,
-        question="Is a capture atomic against writes that happen at the same time?",
-        evidence="No document says anything about it.",
+        question="Is a capture atomic with respect to concurrent writes?",
+        evidence="Not documented.",
         scope=Scope.BEHAVIOUR,
         choices=(
-            Choice("may-mix", "A stored copy may hold some of the concurrent writes only."),
-            Choice("atomic", "A stored copy is the tree of one moment."),
+            Choice("may-mix", "A stored copy may contain only some of the concurrent writes."),
+            Choice("atomic", "A stored copy is a point-in-time snapshot of the tree."),
         ),
-        stance="Not specified: a stored copy may mix moments.",
+        stance="Unspecified: a stored copy may combine data from different points in time.",
     ),
     Ambiguity(
         id=AmbiguityID.A44,
-        question="Which word of [MS-CMRP] holds for capture on change, the MAY or the SHOULD?",
+        question="Which [MS-CMRP] requirement level applies to capture on change, MAY or SHOULD?",
         evidence=(
             "[MS-CMRP] 3.1.4.3.1.21, 3.1.4.3.1.28 and 3.1.4.3.1.29 have both in one paragraph: MAY "
             "detect changes, SHOULD monitor changes."
         ),
         scope=Scope.WORDING,
         choices=(
-            Choice("should-dominates", "The SHOULD holds and the MAY adds nothing."),
-            Choice("may-dominates", "The MAY holds and the SHOULD is advice."),
+            Choice("should-dominates", "SHOULD applies, and MAY adds nothing."),
+            Choice("may-dominates", "MAY applies, and SHOULD is only advice."),
         ),
-        stance="The SHOULD dominates; what a server then does is chosen in A1.",
+        stance="SHOULD takes precedence. A1 determines the resulting behaviour.",
     ),
     Ambiguity(
         id=AmbiguityID.A45,
         question=(
-            "After a checkpointed root is deleted and made anew while its resource is online, is "
-            "the new key followed?"
+            "If a root is deleted and recreated while its resource is online, is the new key "
+            "monitored?"
         ),
         evidence=(
-            'Read to the letter, MsCS "Checkpointing", KB174070 and [MS-CMRP] capture whatever '
-            "changes on the tree. A public lab (knandu/control-plane-experiment, docs/day-05.6.md, "
-            '"Checkpoint semantics (probe)") measured that nothing written to the new key is '
-            "captured, neither after seconds nor by an orderly move. Where the root stays away, "
-            "KB897666 shows saves that fail again and again: both fit a service that holds the key "
-            "and not its path. That a deletion of a key above the root counts, and a restore for "
-            "another resource does not, is inferred."
+            'Taken literally, MsCS "Checkpointing", KB174070 and [MS-CMRP] capture every change '
+            "to the tree. A published experiment (knandu/control-plane-experiment, "
+            'docs/day-05.6.md, "Checkpoint semantics (probe)") found that writes to the new key '
+            "were not captured, either after several seconds or by an orderly move. If the root "
+            "is not recreated, KB897666 shows saves that fail repeatedly. Both results are "
+            "consistent with a service that monitors an open key handle rather than a path. It is "
+            "inferred that deleting an ancestor of the root has the same effect, and that a "
+            "restore for another resource does not."
         ),
         scope=Scope.BEHAVIOUR,
         choices=(
-            Choice("followed", "It is: a change of the new key is captured like any other."),
+            Choice("followed", "Yes: changes to the new key are captured like any other."),
             Choice(
                 "not-followed",
-                "It is not: until the resource has been offline, its last good copy stays.",
+                "No: the last good copy is kept until the resource has been offline.",
             ),
-            Choice("either", "The new key may be captured or not, each time."),
+            Choice("either", "Each change to the new key may or may not be captured."),
         ),
-        stance="Followed, as every change is captured; Windows was seen not to follow it.",
+        stance=(
+            "Monitored, because every change is captured. A published experiment found that "
+            "Windows does not monitor it."
+        ),
     ),
 )
 """The ambiguities about capture, in order of their numbers."""
@@ -225,23 +250,21 @@ CAPTURE_AMBIGUITIES: tuple[Ambiguity, ...] = (
 RESTORE_AMBIGUITIES: tuple[Ambiguity, ...] = (
     Ambiguity(
         id=AmbiguityID.A22,
-        question="May the roots of one resource lie within each other, and which is restored last?",
-        evidence=(
-            "No document mentions it; the check for duplicates names only the specified key."
-        ),
+        question="Can the roots of one resource be nested, and in which order are they restored?",
+        evidence="Not documented. The documented duplicate check covers only the specified key.",
         scope=Scope.BEHAVIOUR,
         choices=(
-            Choice("allowed-any-order", "They may, and they are restored in any order."),
-            Choice("refused", "Adding a root within or above another one fails."),
+            Choice("allowed-any-order", "Yes, and they are restored in any order."),
+            Choice("refused", "No: adding a descendant or ancestor of an existing root fails."),
         ),
         stance=(
-            "Allowed, in any order: where the stored copies differ, the keys in common may end "
-            "up as either."
+            "Allowed, in any order. If the stored copies differ, a shared key can end up with the "
+            "contents of either."
         ),
     ),
     Ambiguity(
         id=AmbiguityID.A23,
-        question="May two resources have a checkpoint of the same key?",
+        question="Can two resources checkpoint the same key?",
         evidence=(
             'MsCS "Checkpointing" warns of instances on different nodes and prohibits nothing; '
             "[MS-CMRP] 3.1.1.1.1.1 compares paths within a given resource. Microsoft's own "
@@ -249,62 +272,77 @@ RESTORE_AMBIGUITIES: tuple[Ambiguity, ...] = (
         ),
         scope=Scope.BEHAVIOUR,
         choices=(
-            Choice("allowed", "They may; the last restore wins, and each online one captures."),
+            Choice(
+                "allowed",
+                "Yes: the last restore wins, and the key is captured for each online resource.",
+            ),
             Choice("refused", "The second add fails."),
         ),
-        stance="Allowed: the last restore wins, and each online resource captures for itself.",
+        stance=(
+            "Allowed: the last restore wins, and the key is captured separately for each online "
+            "resource."
+        ),
     ),
     Ambiguity(
         id=AmbiguityID.A25,
-        question="Does a failed restore keep the resource from coming online?",
+        question="Does a failed restore prevent the resource from coming online?",
         evidence=(
             "[MS-CMRP] 3.1.4.3.1.21: MUST restore prior to bringing online. Events 1024 and 1121: "
             '"may not function correctly". KB188674: event 1024 "can be ignored"; KB316772 and '
-            "KB310327 report the event without a failed online."
+            "KB310327 report the event but no failure to come online."
         ),
         scope=Scope.BEHAVIOUR,
         choices=(
-            Choice("fatal", "The online fails."),
+            Choice("fatal", "The resource fails to come online."),
             Choice("logged-and-survived", "An event is logged and the local tree is used."),
         ),
-        stance="Windows logs the event and goes online with the local tree, against the MUST.",
+        stance=(
+            "According to published reports, Windows logs the event and brings the resource "
+            "online with the local tree, contrary to the MUST."
+        ),
     ),
     Ambiguity(
         id=AmbiguityID.A26,
-        question="When one of several restores fails, are the others still made?",
+        question="If one restore fails, are the resource's other checkpoints still restored?",
         evidence="Not documented; the text of event 1024 names one key.",
         scope=Scope.BEHAVIOUR,
         choices=(
-            Choice("independent", "Each checkpoint is restored or fails for itself."),
-            Choice("all-or-nothing", "After one failure no tree is left restored."),
+            Choice("independent", "Each restore succeeds or fails independently."),
+            Choice("all-or-nothing", "If one restore fails, none takes effect."),
         ),
-        stance="Each checkpoint for itself.",
+        stance="Each checkpoint is restored independently.",
     ),
     Ambiguity(
         id=AmbiguityID.A27,
-        question="Does a resource come online when a checkpoint is listed but its copy is missing?",
+        question=(
+            "Does a resource come online when a checkpoint is listed but its stored copy is "
+            "missing?"
+        ),
         evidence=(
-            "The procedure of KB278464 deletes the checkpoint files and relies on online; the "
-            "Cluster Server Recovery Utility exists to make lost files anew. Both are weak."
+            "The procedure in KB278464 deletes the checkpoint files and expects the resources to "
+            "come online. The Cluster Server Recovery Utility exists to recreate lost checkpoint "
+            "files. Both are weak evidence."
         ),
         scope=Scope.BEHAVIOUR,
         choices=(
-            Choice("online-without-overwrite", "It does, and the local tree is left as it is."),
-            Choice("fatal", "The online fails."),
+            Choice("online-without-overwrite", "Yes, and the local tree is unchanged."),
+            Choice("fatal", "The resource fails to come online."),
         ),
-        stance="The online proceeds and overwrites nothing.",
+        stance="The resource comes online, and nothing is overwritten.",
     ),
     Ambiguity(
         id=AmbiguityID.A30,
-        question="When an offline resource moves, is anything restored on the new node at once?",
+        question=(
+            "When an offline resource moves, is anything restored on the new node immediately?"
+        ),
         evidence=(
             'MsCS "Checkpointing": "before the resource is brought online". No document mentions '
             "a resource that stays offline."
         ),
         scope=Scope.BEHAVIOUR,
         choices=(
-            Choice("not-until-online", "Nothing is restored before the next online."),
-            Choice("at-move", "The move itself restores."),
+            Choice("not-until-online", "Nothing is restored until the resource next comes online."),
+            Choice("at-move", "The trees are restored as part of the move."),
         ),
         stance="Nothing is restored until the resource is brought online.",
     ),
@@ -314,14 +352,20 @@ RESTORE_AMBIGUITIES: tuple[Ambiguity, ...] = (
         evidence=(
             'KB174070: "replicated to all nodes"; KB278464: "then copied to the other node". MsCS '
             '"Checkpointing" restores on the new node before online; sqldbadiaries.com (2010) '
-            "saw the other nodes stale."
+            "found stale data on the other nodes."
         ),
         scope=Scope.BEHAVIOUR,
         choices=(
-            Choice("at-online", "A node receives a tree only when it is to host the resource."),
+            Choice(
+                "at-online",
+                "A node receives a tree only when the resource is about to come online there.",
+            ),
             Choice("eager", "Every possible owner receives a tree when it is captured."),
         ),
-        stance="Only at online; until then the other nodes are stale, and the KB words are loose.",
+        stance=(
+            "Only when the resource comes online there. Until then, other nodes have stale data; "
+            "the KB wording is imprecise."
+        ),
     ),
 )
 """The ambiguities about restore, in order of their numbers."""

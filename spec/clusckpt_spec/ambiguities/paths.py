@@ -16,95 +16,105 @@ __all__ = ["PATH_AMBIGUITIES", "STORAGE_AMBIGUITIES"]
 PATH_AMBIGUITIES: tuple[Ambiguity, ...] = (
     Ambiguity(
         id=AmbiguityID.A6,
-        question="What does an add answer when the registry key does not exist?",
+        question="What does adding a checkpoint return if the registry key does not exist?",
         evidence=(
-            "The page of the add code names no code for it, only a system error code; for crypto "
-            "NTE_BAD_KEYSET is named."
+            "The reference page for the add code lists no specific return code for this case. The "
+            "crypto add code lists NTE_BAD_KEYSET."
         ),
         scope=Scope.INTERFACE,
         choices=(
-            Choice("fails", "A system error code that is not specified."),
-            Choice("succeeds-empty", "Success; the stored copy is that of an absent tree."),
+            Choice("fails", "An unspecified system error code."),
+            Choice(
+                "succeeds-empty", "Success. The stored copy records that the tree does not exist."
+            ),
         ),
-        stance="The add fails with an error that is not specified.",
+        stance="The add fails with an unspecified error.",
     ),
     Ambiguity(
         id=AmbiguityID.A7,
-        question="What becomes of a path with a leading backslash?",
+        question="How is a path with a leading backslash handled?",
         evidence=(
-            'The pages of the codes and of the WMI methods: "the call will fail", without a code. '
-            "A Microsoft engineer shows cluster.exe with a leading backslash (itasupport, 2010)."
+            'The reference pages for the control codes and WMI methods say "the call will fail" '
+            "but give no return code. A Microsoft engineer shows cluster.exe with a leading "
+            "backslash (itasupport, 2010)."
         ),
         scope=Scope.INTERFACE,
         choices=(
-            Choice("fails", "The call fails with an error that is not specified."),
-            Choice("stripped", "The backslash is removed and the call goes on."),
+            Choice("fails", "The call fails with an unspecified error."),
+            Choice("stripped", "The backslash is removed and the call proceeds."),
         ),
-        stance="The call fails; a command line may strip the backslash before the call.",
+        stance="The call fails; a command-line tool may strip the backslash before the call.",
     ),
     Ambiguity(
         id=AmbiguityID.A8,
         question=(
-            "What becomes of other malformed paths: trailing or doubled backslashes, an HKLM "
+            "How are other malformed paths handled: trailing or doubled backslashes, an HKLM "
             "prefix, an empty or unterminated string, an odd number of bytes?"
         ),
-        evidence="Nothing is published.",
+        evidence="Not documented.",
         scope=Scope.INTERFACE,
         choices=(
-            Choice("refused", "The call fails with an error that is not specified."),
-            Choice("normalised", "What can be repaired is repaired, and the call goes on."),
-            Choice("stored-as-given", "The path is put on the list without a check."),
+            Choice("refused", "The call fails with an unspecified error."),
+            Choice("normalised", "The path is normalised where possible, and the call proceeds."),
+            Choice("stored-as-given", "The path is added to the list without validation."),
         ),
-        stance="Unspecified; to refuse is recommended.",
+        stance="Unspecified; rejecting the path is recommended.",
     ),
     Ambiguity(
         id=AmbiguityID.A9,
-        question="Are paths compared with or without case?",
+        question="Are checkpoint paths case-sensitive?",
         evidence=(
             'Win32 SysInfo: registry key names "are not case sensitive"; MsCS says the same of '
-            "resource names; a Microsoft script for VMM compares checkpoint names without case. "
-            "No page on checkpoints says anything."
+            "resource names; a Microsoft script for VMM compares checkpoint names "
+            "case-insensitively. The checkpoint documentation is silent."
         ),
         scope=Scope.INTERFACE,
         choices=(
-            Choice("case-insensitive", "Without case; lists keep the spelling that was added."),
-            Choice("case-sensitive", "With case: two spellings are two checkpoints."),
+            Choice(
+                "case-insensitive",
+                "No. The list preserves the case that was used to add the checkpoint.",
+            ),
+            Choice("case-sensitive", "Yes: paths that differ in case are different checkpoints."),
         ),
-        stance="Compare without case and keep the spelling.",
+        stance="Paths are case-insensitive and case-preserving.",
     ),
     Ambiguity(
         id=AmbiguityID.A10,
         question="Can the same path be added once for the native and once for the alternate view?",
         evidence=(
-            "[MS-CMRP] 3.1.1.1.1.1 refuses the alternate path when the native one is there, says "
+            "[MS-CMRP] 3.1.1.1.1.1 rejects the alternate path if the native one is listed, says "
             "nothing of the other order, and concludes that the namespace is common to both."
         ),
         scope=Scope.INTERFACE,
         choices=(
-            Choice("common-namespace", "No, in neither order: ERROR_ALREADY_EXISTS (183)."),
-            Choice("native-first-only", "Only alternate after native is refused."),
+            Choice("common-namespace", "No, in either order: ERROR_ALREADY_EXISTS (183)."),
+            Choice(
+                "native-first-only", "The add is rejected only if the native view was added first."
+            ),
         ),
         stance="The prohibition is symmetric, with ERROR_ALREADY_EXISTS.",
     ),
     Ambiguity(
         id=AmbiguityID.A13,
-        question="Which view does the plain add code mean on a 64-bit Windows?",
+        question="Which registry view does the plain add code use on 64-bit Windows?",
         evidence=(
             "[MS-CMRP] 3.1.4.3.1.21 and 3.1.4.3.1.28 both say the default registry of the server; "
             "the MsCS page of the plain code does not mention a 32-bit caller."
         ),
         scope=Scope.INTERFACE,
         choices=(
-            Choice("server-default-view", "The native view of the server, whoever calls."),
-            Choice("caller-view", "The view that the calling program has."),
+            Choice(
+                "server-default-view", "The native view of the server, regardless of the caller."
+            ),
+            Choice("caller-view", "The view of the calling program."),
         ),
         stance="The native view of the server.",
     ),
     Ambiguity(
         id=AmbiguityID.A14,
-        question="What does the 32-bit add code do on a 32-bit Windows?",
+        question="What does the 32-bit add code do on 32-bit Windows?",
         evidence=(
-            "[MS-CMRP] 3.1.4.3.1.29: without an alternate registry the path is one of the default "
+            "[MS-CMRP] 3.1.4.3.1.29: without an alternate registry the path refers to the default "
             "registry. The MsCS page is silent."
         ),
         scope=Scope.INTERFACE,
@@ -121,29 +131,30 @@ PATH_AMBIGUITIES: tuple[Ambiguity, ...] = (
 STORAGE_AMBIGUITIES: tuple[Ambiguity, ...] = (
     Ambiguity(
         id=AmbiguityID.A32,
-        question="Does deleting a resource touch the registry of a node?",
+        question="Does deleting a resource change any node's registry?",
         evidence=(
-            'MsCS "Checkpointing" deletes the checkpoint, the help of the Cluster Server Recovery '
-            "Utility the checkpoint file; neither mentions registry keys."
+            'MsCS "Checkpointing" says that the checkpoint is deleted, and the Cluster Server '
+            "Recovery Utility help that the checkpoint file is deleted. Neither mentions registry "
+            "keys."
         ),
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice("registry-untouched", "No: every node keeps its keys."),
             Choice("registry-removed", "Yes: the trees are removed on the hosting node."),
         ),
-        stance="The registry is untouched.",
+        stance="The registry is unchanged.",
     ),
     Ambiguity(
         id=AmbiguityID.A34,
-        question="In what are stored copies kept?",
+        question="Where are stored copies kept?",
         evidence=(
-            'MsCS "Checkpointing" says both a copy on the quorum resource and the quorum resource '
-            "log file; the help of the Cluster Server Recovery Utility and the page of "
-            "BackupClusterDatabase say checkpoint files."
+            'MsCS "Checkpointing" mentions both a copy on the quorum resource and the quorum '
+            "resource log file. The Cluster Server Recovery Utility help and the "
+            "BackupClusterDatabase page mention checkpoint files."
         ),
         scope=Scope.STORAGE,
         choices=(
-            Choice("abstract-store", "In the quorum, in a form that is not specified."),
+            Choice("abstract-store", "On the quorum, in an unspecified format."),
             Choice("file-per-checkpoint", "In one file for each checkpoint."),
             Choice("quorum-log", "In the quorum log file."),
         ),
@@ -153,9 +164,9 @@ STORAGE_AMBIGUITIES: tuple[Ambiguity, ...] = (
         id=AmbiguityID.A35,
         question="Which file extensions do stored copies have?",
         evidence=(
-            "The page of BackupClusterDatabase: .CPT for registry and .CPR for crypto. The help of "
-            "the Cluster Server Recovery Utility: .CPT for both. A Microsoft blog (askcore, 2007): "
-            ".CPR for all."
+            "The BackupClusterDatabase page: .CPT for registry and .CPR for crypto. The Cluster "
+            "Server Recovery Utility help: .CPT for both. A Microsoft blog (askcore, 2007): .CPR "
+            "for all."
         ),
         scope=Scope.STORAGE,
         choices=(
@@ -167,28 +178,28 @@ STORAGE_AMBIGUITIES: tuple[Ambiguity, ...] = (
     ),
     Ambiguity(
         id=AmbiguityID.A36,
-        question="Does a backup hold crypto checkpoints?",
+        question="Does a backup include crypto checkpoints?",
         evidence=(
-            "The summary of BackupClusterDatabase says all registry checkpoints, its file table "
-            'also lists crypto files; MsCS "Checkpointing" says checkpoints.'
+            "The summary of BackupClusterDatabase says all registry checkpoints, but its file "
+            'table also lists crypto files; MsCS "Checkpointing" says checkpoints.'
         ),
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice("both-kinds", "Yes: registry and crypto checkpoints."),
-            Choice("registry-only", "No: registry checkpoints alone."),
+            Choice("registry-only", "No: only registry checkpoints."),
         ),
-        stance="A backup holds both kinds.",
+        stance="A backup includes both kinds.",
     ),
     Ambiguity(
         id=AmbiguityID.A42,
-        question="Can a crash fall between the deletion of a resource and that of its checkpoints?",
-        evidence="No document says anything about it.",
+        question="Can a crash occur between deleting a resource and deleting its checkpoints?",
+        evidence="Not documented.",
         scope=Scope.BEHAVIOUR,
         choices=(
             Choice("one-step", "No: both are deleted in one step."),
-            Choice("two-steps", "Yes: stored copies without a resource can stay behind."),
+            Choice("two-steps", "Yes: orphaned stored copies can remain."),
         ),
-        stance="One step.",
+        stance="Both are deleted atomically.",
     ),
 )
 """The ambiguities about storage, in order of their numbers."""

@@ -84,7 +84,7 @@ def composed(layout: CodeLayout) -> int:
     '0x4400006'
     """
     if not 0 <= layout.function <= _MOST_FUNCTION:
-        message = f"function {layout.function} is not in 0 to {_MOST_FUNCTION}"
+        message = f"function {layout.function} is outside the range 0 to {_MOST_FUNCTION}"
         raise InvalidControlCode(message)
     flags = (
         (_GLOBAL, layout.for_all),

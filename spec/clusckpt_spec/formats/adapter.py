@@ -35,14 +35,14 @@ NamedValues = dict[str, tuple[str, ...]]
 
 
 class Implementation(msgspec.Struct, frozen=True, omit_defaults=True):
-    """What the adapter speaks for."""
+    """The name and version of the implementation under test."""
 
     name: str
     version: str = ""
 
 
 class InitializeParams(msgspec.Struct, frozen=True):
-    """The parameters of `initialize`: the protocol that the kit speaks, and its version."""
+    """The parameters of `initialize`: the protocol name and the clusckpt version."""
 
     protocol: Literal["clusckpt-adapter/1"]
     kit: str
@@ -51,9 +51,9 @@ class InitializeParams(msgspec.Struct, frozen=True):
 class Capabilities(msgspec.Struct, frozen=True, omit_defaults=True):
     """The result of `initialize`.
 
-    `calls` are the calls that the adapter has a method for, and `observes` the parts of an
-    observation that it can fill: the kit asks for no others. With `nodes` or `platform`, every
-    cluster has that many nodes, or that platform.
+    `calls` lists the calls that the adapter implements, and `observes` the observation fields that
+    it can fill. The conformance kit requests no others. If `nodes` or `platform` is set, every test
+    cluster has that number of nodes or that platform.
     """
 
     protocol: Literal["clusckpt-adapter/1"]
@@ -65,11 +65,11 @@ class Capabilities(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class ResetParams(msgspec.Struct, frozen=True, omit_defaults=True):
-    """The parameters of `reset`: the cluster to set up, as the header of a trace gives it.
+    """The parameters of `reset`: the cluster to set up, in the form of a trace header.
 
-    Every node is up, every resource is offline on the owner of its group, and the copy of each
-    checkpoint is the tree as the owner has it; without such a tree there is no copy. The result is
-    null.
+    After a reset, every node is up and every resource is offline on its group's owner. The stored
+    copy of each checkpoint equals the owner's tree; if that tree does not exist, there is no stored
+    copy. The result is null.
     """
 
     cluster: Cluster
@@ -78,10 +78,10 @@ class ResetParams(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class Answer(msgspec.Struct, frozen=True, omit_defaults=True):
-    """The result of a call: its status by number or name (null: it has none), and its output.
+    """The result of a call: its status as a number or name (null if it has none), and its output.
 
-    A call returns when all that it sets going has come to an end, but for captures by a timer:
-    `OnlineClusterResource` answers once the resource is online or failed.
+    A call returns after everything that it started has finished, except timer-driven captures. For
+    example, `OnlineClusterResource` returns once the resource is online or has failed.
     """
 
     returned: int | str | None = None
@@ -90,14 +90,16 @@ class Answer(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class ObserveParams(msgspec.Struct, frozen=True, omit_defaults=True):
-    """The parameters of `observe`: what the kit wants to see now. The result is an `Observation`.
+    """The parameters of `observe`: the state to read. The result is an `Observation`.
 
-    `states` and `checkpoints` name resources, `owners` and `groups` groups, `registry` nodes with
-    keys and values, `containers` nodes with key containers, `backup_files` paths of backups, and
-    `stored` resources with roots, keys (whole paths, which begin with the root) and values. A key,
-    value, container or copy that is asked for and is not there is answered with null, a backup with
-    no files; a resource that is not there, and whatever cannot be seen just now (a node is down),
-    is left out.
+    `states` and `checkpoints` list resources. `owners` and `groups` list groups. `registry` maps
+    nodes to keys and values, `containers` maps nodes to key containers, and `backup_files` lists
+    backup paths. `stored` maps resources to roots, keys (full paths that start with the root) and
+    values.
+
+    Return null for a requested key, value, container or stored copy that does not exist, and no
+    files for a backup that does not exist. Omit a resource that does not exist and anything that is
+    unavailable, for example because a node is down.
     """
 
     states: tuple[str, ...] = ()

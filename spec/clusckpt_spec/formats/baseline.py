@@ -8,9 +8,10 @@ BASELINE_FORMAT: Final = "clusckpt-baseline/1"
 
 
 class Accepted(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A finding by its fingerprint, why it is accepted, and the last day on which it is.
+    """An accepted finding: its fingerprint, the reason and the expiry date.
 
-    `until` is a date such as 2027-06-30. From the day after, the finding counts again.
+    `until` is the last day of the acceptance, such as 2027-06-30. After that day, the finding is
+    reported again.
     """
 
     fingerprint: Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{12}$")]

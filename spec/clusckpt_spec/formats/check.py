@@ -21,14 +21,14 @@ class _Part(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaul
 
 
 class OtherRuleRecord(_Part, frozen=True):
-    """A rule that may be the broken one instead, and the observation that would tell."""
+    """Another rule that may be the violated one, and the observation that would decide."""
 
     rule: str
     decisive: str
 
 
 class ViolationRecord(_Part, frozen=True):
-    """A line that no rule allows: what came, what was allowed, and the rule with its source."""
+    """A trace line that violates a rule: the actual and allowed results, the rule and its source."""
 
     rule: str
     line: int
@@ -41,7 +41,7 @@ class ViolationRecord(_Part, frozen=True):
 
 
 class AssumedEvents(_Part, frozen=True):
-    """Events, as in a trace, that it lacks and that explain it, right before or after a line."""
+    """Unlogged events that must be assumed just before or after a line to explain the trace."""
 
     line: int
     before: bool
@@ -49,7 +49,10 @@ class AssumedEvents(_Part, frozen=True):
 
 
 class ReadingReport(_Part, frozen=True):
-    """The verdict under one reading; `explained` lines came before the end or a violation."""
+    """The verdict under one reading.
+
+    `explained` is the number of lines accepted before the first violation or the end of the trace.
+    """
 
     reading: str
     verdict: ReadingVerdict
@@ -60,7 +63,7 @@ class ReadingReport(_Part, frozen=True):
 
 
 class SilenceRecord(_Part, frozen=True):
-    """A choice that no reading makes and that would explain the trace, next to a reading."""
+    """A choice that no built-in reading makes, but that explains the trace if `reading` adopts it."""
 
     reading: str
     ambiguity: str
@@ -68,7 +71,7 @@ class SilenceRecord(_Part, frozen=True):
 
 
 class TreeNotRead(_Part, frozen=True):
-    """A tree that the cluster service wrote on a node, and that nobody looked at."""
+    """A tree that the Cluster service wrote to a node and that the trace never observes."""
 
     line: int
     root: str
@@ -76,28 +79,28 @@ class TreeNotRead(_Part, frozen=True):
 
 
 class RestsOn(_Part, frozen=True):
-    """What the verdict that a trace conforms rests on."""
+    """The basis of a `conforms` verdict: the rules exercised and the trees never observed."""
 
     rules: tuple[str, ...]
     not_looked_at: tuple[TreeNotRead, ...]
 
 
 class ToldLine(_Part, frozen=True):
-    """A line of the trace, in words."""
+    """A trace line with a plain-text description."""
 
     line: int
     told: str
 
 
 class SliceRecord(_Part, frozen=True):
-    """The few lines that explain the first violation."""
+    """The trace lines needed to reproduce the first violation."""
 
     is_shortest: bool
     lines: tuple[ToldLine, ...]
 
 
 class ChoiceEvidence(_Part, frozen=True):
-    """What a trace says about one question that the documents leave open."""
+    """The choices of one ambiguity that a trace supports or refutes."""
 
     ambiguity: str
     question: str
@@ -106,7 +109,7 @@ class ChoiceEvidence(_Part, frozen=True):
 
 
 class EvidenceRecord(_Part, frozen=True):
-    """What a trace says about all of them, next to a reading that explains it, if one does."""
+    """A trace's evidence on the ambiguities, relative to a reading that explains it (`next_to`)."""
 
     next_to: str | None
     outcome: Literal["reported", "inferred"]
@@ -116,9 +119,9 @@ class EvidenceRecord(_Part, frozen=True):
 class TraceReport(_Part, frozen=True, kw_only=True):
     """The verdict on one trace.
 
-    If one reading was chosen, its report stands here field by field, from `reading` to `decisive`;
-    else `readings` has those of all, with `consistent_with` and `silences`. `again` is the command
-    that shows the verdict again.
+    If a single reading was selected, the fields from `reading` to `decisive` contain its report.
+    Otherwise `readings` contains one report per reading, and `consistent_with` and `silences` are
+    set. `again` is the command that reproduces the verdict.
     """
 
     trace: str
@@ -139,7 +142,7 @@ class TraceReport(_Part, frozen=True, kw_only=True):
 
 
 class AgainstReading(_Part, frozen=True):
-    """The first trace that a reading does not explain, and the verdict on it."""
+    """The first trace that a reading does not explain, and its verdict."""
 
     reading: str
     trace: str
@@ -147,14 +150,14 @@ class AgainstReading(_Part, frozen=True):
 
 
 class TogetherReport(_Part, frozen=True):
-    """What several traces come to, if one implementation left them all."""
+    """The combined result for several traces, assuming that one implementation produced them all."""
 
     consistent_with: tuple[str, ...]
     against: tuple[AgainstReading, ...]
 
 
 class UnreadableTrace(_Part, frozen=True):
-    """A file that is no trace: what came, at which line if it is about one, and what to do next."""
+    """A file that is not a valid trace: the problem, the expected input, a hint and the line."""
 
     trace: str
     got: str
@@ -164,7 +167,7 @@ class UnreadableTrace(_Part, frozen=True):
 
 
 class CheckReport(_Part, frozen=True):
-    """The whole report: every trace is in `traces` or in `unreadable`."""
+    """The complete report. Every input is listed in either `traces` or `unreadable`."""
 
     format: Literal["clusckpt-check/1"]
     traces: tuple[TraceReport, ...]

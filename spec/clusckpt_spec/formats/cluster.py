@@ -36,11 +36,12 @@ UnknownOfCluster = Literal["nodes", "resources"]
 
 
 class Resource(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    r"""A resource; leave `possible_owners` out if the nodes that can host it are not known.
+    r"""A cluster resource. Omit `possible_owners` if they are unknown.
 
-    `crypto_checkpoints` are strings `Type\Name\Key`, as the control code returns them. Lists are
-    whole, and a list of checkpoints that is left out means none, unless `not_known` names it.
-    `required_keys` are the registry keys that must follow the resource to another node.
+    `crypto_checkpoints` contains strings of the form `Type\Name\Key`, as returned by the control
+    code. Each list is treated as complete, and an omitted checkpoint list as empty, unless
+    `not_known` names it. `required_keys` lists the registry keys that must follow the resource to
+    another node.
     """
 
     name: str
@@ -56,9 +57,9 @@ class Resource(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_def
 
 
 class Group(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """A group of resources that move together; `owner` is the node that owns it now.
+    """A group of resources that move together. `owner` is the current owner node.
 
-    `preferred_owners` are the nodes to which it fails back, the most preferred first.
+    `preferred_owners` lists the failback nodes, most preferred first.
     """
 
     name: str
@@ -67,10 +68,10 @@ class Group(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaul
 
 
 class Cluster(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """A cluster: its nodes, its groups and its resources with their checkpoints.
+    """A cluster: its nodes, groups, resources and checkpoints.
 
-    `platform` is that of every node. There are no other nodes and resources than these, unless
-    `not_known` names them.
+    `platform` applies to every node. The lists of nodes and resources are treated as complete
+    unless `not_known` names them.
     """
 
     format: Literal["clusckpt-cluster/1"]

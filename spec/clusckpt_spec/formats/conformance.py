@@ -16,7 +16,7 @@ class _Part(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaul
 
 
 class RuleResult(_Part, frozen=True):
-    """One rule: whether it was broken, how many executions put it to the test, why if none did."""
+    """The result for one rule: the verdict, the executions that tested it, or why none did."""
 
     rule: str
     verdict: Literal["conforms", "violates", "not exercised"]
@@ -25,10 +25,10 @@ class RuleResult(_Part, frozen=True):
 
 
 class FindingRecord(_Part, frozen=True):
-    """A broken rule with its shortest program, told and as a trace, line by line.
+    """A rule violation with its minimized program, as readable steps (`story`) and as a trace.
 
-    `instead_of` has the rules that the run was asked for, and whose breach shows as that of this
-    one. `steady` is false if the system answered otherwise when the program was run once more.
+    `instead_of` lists the requested rules whose violation is reported as a violation of this rule.
+    `steady` is false if rerunning the program gave a different result.
     """
 
     rule: str
@@ -42,7 +42,7 @@ class FindingRecord(_Part, frozen=True):
 
 
 class ReadingResult(_Part, frozen=True):
-    """The verdict under one reading, with the rule that is broken if one is."""
+    """The verdict under one reading, with the violated rule, if any."""
 
     reading: str
     verdict: Verdict
@@ -50,7 +50,7 @@ class ReadingResult(_Part, frozen=True):
 
 
 class FaultRecord(_Part, frozen=True):
-    """A fault of the implementation: what it was, at which call, how often, and what to do."""
+    """An implementation fault: its kind, the failing call, details, advice and a count."""
 
     kind: str
     method: str
@@ -60,7 +60,7 @@ class FaultRecord(_Part, frozen=True):
 
 
 class TriedRecord(_Part, frozen=True):
-    """A kind of data, key or life cycle: how many programs had it, and why if none had."""
+    """Coverage of one kind of data, key or life cycle: the number of programs, or why it is zero."""
 
     group: str
     kind: str
@@ -69,7 +69,7 @@ class TriedRecord(_Part, frozen=True):
 
 
 class CaseRecord(_Part, frozen=True):
-    """One test case of a fixed suite; `detail` is the counterexample or the reason."""
+    """One test case of a fixed suite. `detail` is the counterexample or the reason."""
 
     name: str
     verdict: Literal["conforms", "violates", "undecided", "skipped"]
@@ -77,7 +77,7 @@ class CaseRecord(_Part, frozen=True):
 
 
 class DecidedRecord(_Part, frozen=True):
-    """The choices of an ambiguity that a run ruled out; `specified` is that of windows-observed."""
+    """The choices of an ambiguity that a run ruled out; `specified` is the windows-observed one."""
 
     ambiguity: str
     question: str
@@ -87,14 +87,16 @@ class DecidedRecord(_Part, frozen=True):
 
 
 class ConformanceReport(_Part, frozen=True):
-    """The whole report; `consistent` are the readings that explain everything that was seen.
+    """The complete report. `consistent` lists the readings that explain every observation.
 
-    `findings` speak against the implementation: no reading explains them, or none the whole run.
-    `refutations` tell what other readings would have, and are no violations. `kit` is the version
-    of clusckpt, `date` the day, `interrupted` says that somebody ended the run early, and
-    `own_choices` what the implementation chose where no document decides.
-    `calls` were answered, so many of each; `unsupported` were left out, because the system said
-    that it does not support them. `undecided` counts executions that the oracle gave up.
+    `findings` are violations: either no reading explains them, or no single reading explains the
+    entire run. `refutations` rule out other readings and are not violations. `kit` is the clusckpt
+    version, and `date` is the date of the run. `interrupted` is true if the user stopped the run
+    early. `own_choices` lists the implementation's choices where the documents are silent.
+
+    `calls` counts the completed calls by name. `unsupported` counts the calls that were skipped
+    because the implementation does not support them. `undecided` counts the executions that the
+    oracle could not decide.
     """
 
     format: Literal["clusckpt-conformance/1"]

@@ -26,7 +26,7 @@ class Event(
 
 
 class RegCreateKeyEx(Event, frozen=True):
-    """A key is created on a node, with the missing keys above it."""
+    """Create a key on a node, including any missing parent keys."""
 
     node: str
     key: str
@@ -34,7 +34,7 @@ class RegCreateKeyEx(Event, frozen=True):
 
 
 class RegSetValueEx(Event, frozen=True):
-    """A value is set under a key of a node; the key and those above it are created if missing."""
+    """Set a value on a node. The key and its parents are created if they are missing."""
 
     node: str
     key: str
@@ -44,7 +44,7 @@ class RegSetValueEx(Event, frozen=True):
 
 
 class RegDeleteValue(Event, frozen=True):
-    """A value is deleted."""
+    """Delete a registry value."""
 
     node: str
     key: str
@@ -53,7 +53,7 @@ class RegDeleteValue(Event, frozen=True):
 
 
 class RegDeleteTree(Event, frozen=True):
-    """A key is deleted with everything under it."""
+    """Delete a key with all its subkeys and values."""
 
     node: str
     key: str
@@ -61,7 +61,7 @@ class RegDeleteTree(Event, frozen=True):
 
 
 class CryptGenKey(Event, frozen=True):
-    r"""A machine key container `Type\Name\Key` gets new keys on a node."""
+    r"""Generate new keys in the machine key container `Type\Name\Key` on a node."""
 
     node: str
     container: str
@@ -70,7 +70,7 @@ class CryptGenKey(Event, frozen=True):
 
 
 class RegOpenKeyEx(Event, frozen=True):
-    """A process opens a key of a node and keeps the handle; open handles can block a restore."""
+    """Open a key on a node and keep the handle. Open handles can block a restore."""
 
     node: str
     key: str
@@ -78,7 +78,7 @@ class RegOpenKeyEx(Event, frozen=True):
 
 
 class RegCloseKey(Event, frozen=True):
-    """Every handle to a key of a node is closed."""
+    """Close every handle to a key on a node."""
 
     node: str
     key: str
@@ -86,7 +86,7 @@ class RegCloseKey(Event, frozen=True):
 
 
 class RegSetKeySecurity(Event, frozen=True):
-    """The cluster service may write a key of a node from now on, or may not."""
+    """Grant or deny the Cluster service write access to a key on a node."""
 
     node: str
     key: str
@@ -95,7 +95,7 @@ class RegSetKeySecurity(Event, frozen=True):
 
 
 class CryptSetProvParam(Event, frozen=True):
-    """The cluster service may write a key container of a node from now on, or may not."""
+    """Grant or deny the Cluster service write access to a key container on a node."""
 
     node: str
     container: str
@@ -103,13 +103,13 @@ class CryptSetProvParam(Event, frozen=True):
 
 
 class ClusterResourceControl(Event, frozen=True):
-    """A control code by its name or number, as it reaches the cluster service.
+    """Send a control code, given by name or number, to the Cluster service.
 
-    `input` is the string that the input buffer holds, or `input_bytes` its bytes in hexadecimal;
-    with neither the buffer is NULL. `output_size` is cbOutBufferSize in bytes, if it is known,
-    and `output_null` says that lpOutBuffer is NULL. `host_node` is hHostNode (left out: NULL),
-    `access` the access level of the handle, `caller` the view of the registry that the calling
-    program has, if it is known, and `server` the protocol server state of the node that is asked.
+    `input` is the input buffer as a string, and `input_bytes` the same buffer in hexadecimal. If
+    both are omitted, the buffer is NULL. `output_size` is cbOutBufferSize in bytes, if known.
+    `output_null` is true if lpOutBuffer is NULL. `host_node` is hHostNode (NULL if omitted).
+    `access` is the access level of the handle, `caller` the registry view of the calling program,
+    if known, and `server` the protocol server state of the node that receives the call.
     """
 
     resource: str
@@ -125,7 +125,7 @@ class ClusterResourceControl(Event, frozen=True):
 
 
 class CreateClusterResource(Event, frozen=True):
-    """A resource is created in a group, offline and without checkpoints; every node can host it."""
+    """Create a resource in a group: offline, with no checkpoints, and allowed on every node."""
 
     resource: str
     group: str
@@ -144,7 +144,7 @@ class OfflineClusterResource(Event, frozen=True):
 
 
 class FailClusterResource(Event, frozen=True):
-    """A resource fails, or is failed on request."""
+    """A resource fails, spontaneously or on request."""
 
     resource: str
 
@@ -156,22 +156,23 @@ class DeleteClusterResource(Event, frozen=True):
 
 
 class MoveClusterGroup(Event, frozen=True):
-    """A request to move a group to a node, or without one to the best possible node."""
+    """A request to move a group to `node`, or to the best possible node if `node` is omitted."""
 
     group: str
     node: str | None = None
 
 
 class BackupClusterDatabase(Event, frozen=True):
-    """The cluster database is backed up, with its checkpoints, to a path."""
+    """Back up the cluster database, including its checkpoints, to a path."""
 
     path: str
 
 
 class RestoreClusterDatabase(Event, frozen=True):
-    """The cluster database is restored from a path on a node, which then forms the cluster.
+    """Restore the cluster database from a path on a node, which then forms the cluster.
 
-    `force` is the parameter bForce: other nodes may be active, and leave the cluster.
+    `force` is the bForce parameter. If it is true, other nodes may be active, and they leave the
+    cluster.
     """
 
     path: str
@@ -186,49 +187,49 @@ class NodeCrash(Event, frozen=True):
 
 
 class NodeJoin(Event, frozen=True):
-    """A node that was down takes part in the cluster again."""
+    """A node that was down rejoins the cluster."""
 
     node: str
 
 
 class QuorumChange(Event, frozen=True):
-    """The quorum resource is usable again, is full (it can be read), or is lost."""
+    """The quorum resource comes online, becomes full (it can still be read) or is lost."""
 
     quorum: Literal["online", "full", "lost"]
 
 
 class LoseStoredCopy(Event, frozen=True):
-    """The file of one stored copy is lost from the quorum; the list still has the checkpoint."""
+    """The file of one stored copy is lost from the quorum. The checkpoint remains listed."""
 
     resource: str
     checkpoint: str
 
 
 class RecreateCheckpoints(Event, frozen=True):
-    """The recovery tool makes every copy of a resource anew from the node that owns it now."""
+    """The recovery utility recreates all stored copies of a resource from its current owner."""
 
     resource: str
 
 
 class CaptureDelayPasses(Event, frozen=True):
-    """So much time passes without a change that whatever a timer captures has been captured."""
+    """Enough time passes without changes for all timer-driven captures to complete."""
 
 
 class FailoverClusterGroup(Event, frozen=True):
-    """The cluster service gives a group whose owner is down to another node."""
+    """The Cluster service transfers a group whose owner is down to another node."""
 
     group: str
     node: str
 
 
 class BringOnline(Event, frozen=True):
-    """The cluster service starts to bring a resource to its persistent state, Online."""
+    """The Cluster service starts to bring a resource to its persistent state, Online."""
 
     resource: str
 
 
 class RestoreCheckpoint(Event, frozen=True):
-    """The cluster service restores one checkpoint (a key or a container) on the owner."""
+    """The Cluster service restores one checkpoint (a key or a container) on the owner."""
 
     resource: str
     checkpoint: str
@@ -253,34 +254,34 @@ class DllTerminate(Event, frozen=True):
 
 
 class CaptureCheckpoint(Event, frozen=True):
-    """The cluster service captures one checkpoint that has changed, or tries to."""
+    """The Cluster service attempts to capture one checkpoint that has changed."""
 
     resource: str
     checkpoint: str
 
 
 class TakeSnapshot(Event, frozen=True):
-    """The cluster service reads a changed checkpoint, to store it later."""
+    """The Cluster service takes a snapshot of a changed checkpoint, to store it later."""
 
     resource: str
     checkpoint: str
 
 
 class StoreSnapshot(Event, frozen=True):
-    """The cluster service stores the snapshot that it read earlier, or tries to."""
+    """The Cluster service attempts to store the snapshot that it took earlier."""
 
     resource: str
     checkpoint: str
 
 
 class FailbackClusterGroup(Event, frozen=True):
-    """The cluster service moves a group back to its most preferred active owner."""
+    """The Cluster service moves a group back to its most preferred active owner."""
 
     group: str
 
 
 class DropStoredCopies(Event, frozen=True):
-    """The cluster service deletes the copies that a deleted resource has left behind."""
+    """The Cluster service deletes the orphaned stored copies of a deleted resource."""
 
     resource: str
 

@@ -16,16 +16,18 @@ Graded = Severity | Literal["advice", "note"]
 
 
 class ClusterRow(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A cluster of a fleet: a row of `clusters`.
+    """One cluster of a fleet: a row of the `clusters` table.
 
-    `cluster` is its place below the folder of the fleet, and no two rows have the same. `name` is
-    what its files call it, if they do. `status` is the exit status of its review. Findings are
-    counted by severity, those that a baseline accepts apart; `worst` is empty without any. Of
-    `not_known` resources nothing is proved, because the files do not say enough.
-    `error` says why nothing of it could be reviewed, and `reasons` why the rest is open, the first
-    of them. `seconds` is how long the review took. The same `fingerprint` means the same files,
-    terms and version, and is empty if the review did not end. `alerts` are the warnings in the
-    headline of its review, such as a failed restore or a missing checkpoint.
+    `cluster` is its unique path within the fleet folder. `name` is the cluster name in its files,
+    if any. `status` is the exit status of its review. Findings are counted by severity, and those
+    accepted by a baseline are counted separately. `worst` is empty if there are no findings.
+    `not_known` counts the resources for which the files lack the information to rule out a
+    collision.
+
+    `error` explains why the cluster could not be reviewed at all. `reasons` lists the first reasons
+    why the review is inconclusive. `seconds` is the duration of the review. `fingerprint`
+    identifies the files, options and clusckpt version, and is empty if the review did not finish.
+    `alerts` lists the headline warnings, such as a failed restore or a missing checkpoint.
     """
 
     format: Literal["clusckpt-fleet/1"]
@@ -52,11 +54,11 @@ class ClusterRow(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class FindingRow(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A finding, or a piece of advice, about one cluster: a row of `findings`.
+    """A finding or advice for one cluster: a row of the `findings` table.
 
-    `rule` is the ID of the rule or of the advice. `resources` are those in conflict, or the places
-    that the advice is about; `keys` are the roots that they share. `accepted` says why a baseline
-    accepts it. `repair` has the commands that end it, in order.
+    `rule` is the rule ID or advice ID. `resources` lists the colliding resources, or the locations
+    that the advice applies to. `keys` lists the shared roots. `accepted` is the reason given in the
+    baseline. `repair` lists the commands that fix the finding, in order.
     """
 
     format: Literal["clusckpt-fleet/1"]
@@ -74,7 +76,7 @@ class FindingRow(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class SeverityCount(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """How many clusters have a finding of a severity, and how many findings that are."""
+    """The number of clusters and findings with one severity."""
 
     severity: Graded
     clusters: int
@@ -82,7 +84,7 @@ class SeverityCount(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class SharedKey(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A key that resources share in several clusters; the first of these are named."""
+    """A key that resources share in several clusters. `examples` names the first few clusters."""
 
     key: str
     clusters: int
@@ -90,19 +92,19 @@ class SharedKey(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class SameName(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """Clusters of one name: probably one cluster, exported several times."""
+    """Clusters with the same name, which are probably several exports of one cluster."""
 
     name: str
     clusters: tuple[str, ...]
 
 
 class FleetSummary(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """A whole fleet at a glance.
+    """The summary of a fleet review.
 
-    `status` is the exit status. Of all `clusters`, so many `fail`, are `open` (of which `unusable`
-    could not be read at all) or `hold`. `listed` are the first that somebody should look at, the
-    worst first, and `findings` are those of the first of these. `alerts` counts the clusters with
-    each headline warning.
+    `status` is the exit status. `clusters` is the total, divided into `fail`, `open` (inconclusive)
+    and `hold` (passed). `unusable` counts the open clusters that could not be read at all. `listed`
+    contains the clusters that most need attention, worst first, and `findings` the findings of the
+    first of those. `alerts` counts the clusters with each headline warning.
     """
 
     format: Literal["clusckpt-fleet/1"]

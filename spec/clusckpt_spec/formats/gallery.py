@@ -9,18 +9,18 @@ GALLERY_FORMAT: Final = "clusckpt-gallery/1"
 
 
 class Kind(StrEnum):
-    """What an exhibit is there for: a bug must be caught, an oddity must not be accused."""
+    """The kind of test case: a `bug` must be detected, and a valid variant (`odd`) must pass."""
 
     BUG = "bug"
     ODD = "odd"
 
 
 class Showing(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """What the kit found out about an exhibit, without being told what to look for.
+    """The result for one test case. The conformance kit does not know the expected result.
 
-    `right_rules` are those that a bug is rightly caught for, `found` the rule that the kit names
-    (empty: it names none) and `calls` the length of the shortest program that shows it.
-    `seconds` run until the first finding, shrinking included, or to the end of the budget.
+    `right_rules` lists the rules that the bug violates. `found` is the rule that the kit reported,
+    or empty. `calls` is the length of the minimized failing program. `seconds` is the time to the
+    first finding, including shrinking, or until the budget ran out.
     """
 
     name: str
@@ -50,7 +50,7 @@ class Showing(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
 
 
 class Rate(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """So many of so many."""
+    """A count out of a total."""
 
     number: int
     of: int
@@ -61,12 +61,13 @@ class Rate(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class GalleryReport(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """Every showing, and what they come to.
+    """The results of all test cases, with totals.
 
-    `caught` are the bugs that were caught for a right rule, `accused` the oddities that were
-    accused. The medians are over the bugs that were caught: seconds to the first finding,
-    shrinking included, and calls of its program; null if none was. `unseen` has what is not
-    exhibited, because nobody can see it from outside, with the reason.
+    `caught` counts the bugs reported with a correct rule. `accused` counts the valid variants with
+    a false violation. `median_seconds` (time to the first finding, including shrinking) and
+    `median_calls` (program length) are taken over the detected bugs, and are null if there are
+    none. `unseen` lists the cases omitted because they are not externally observable, with the
+    reason.
     """
 
     format: Literal["clusckpt-gallery/1"]

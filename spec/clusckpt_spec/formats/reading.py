@@ -21,7 +21,7 @@ LONGEST_SUMMARY: Final = 100
 class ProductTable(
     msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True, rename="kebab"
 ):
-    """What a product does beyond the 45 ambiguities; what is left out is as in the base."""
+    """Product behaviour that the ambiguities do not cover. Omitted fields come from `base`."""
 
     restore_when: RestoreWhen | UnsetType = UNSET
     restore_same_node: bool | UnsetType = UNSET
@@ -32,10 +32,10 @@ class ProductTable(
 
 
 class ReadingFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """A reading: its name, the shipped reading it starts from, and each difference with a reason.
+    """A custom reading: its name, the built-in reading that it extends, and its differences.
 
-    `choices` has choices by ambiguity, such as `A1 = "eventual"`; `reasons` has a reason for each
-    of them and for each field of `product`, by the same name.
+    `choices` maps ambiguities to choices, such as `A1 = "eventual"`. `reasons` must contain an
+    entry with the same name for each choice and for each field of `product`.
     """
 
     format: Literal["clusckpt-reading/1"]

@@ -24,7 +24,7 @@ AdviceLevel = Literal["warning", "note"]
 
 
 class Root(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """A checkpoint of a resource: as the design gives it, and the key or container that it is."""
+    """A checkpoint of a resource: the name in the design (`given`) and the key or container."""
 
     resource: str
     group: str
@@ -37,8 +37,9 @@ class Root(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_default
 class PairOfRoots(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
     """Two checkpoints that overlap at `key`, and the nodes that can host both resources.
 
-    Without a node they are no conflict, as long as possible owners stay as they are. `failures` is
-    how many nodes have to fail until both can be online on one of them; `live` says it in words.
+    If `nodes` is empty, they do not collide unless the possible owners change. `failures` is the
+    number of node failures needed before both can be online on one node. `live` describes this in
+    words.
     """
 
     roots: tuple[Root, Root]
@@ -49,7 +50,7 @@ class PairOfRoots(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_
 
 
 class Change(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """Something that a step of a witness changed: of a node, a resource or a group."""
+    """A change that a witness step made to a node, resource or group."""
 
     part: str
     of: str
@@ -58,7 +59,7 @@ class Change(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
 
 
 class Step(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """A step of a witness: the call, what it returned, what it changed."""
+    """One step of a witness: the call, its return status and its changes."""
 
     call: str
     status: str
@@ -66,9 +67,9 @@ class Step(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_default
 
 
 class Witness(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """A run that the reference model executed: in its last step `replaced` loses its data.
+    """A run on the reference model in which the resource `replaced` loses data in the last step.
 
-    `trace` is the same run as the text of a file in `clusckpt-trace/1`.
+    `trace` contains the same run as the text of a `clusckpt-trace/1` file.
     """
 
     replaced: str
@@ -81,7 +82,7 @@ class Witness(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
 
 
 class NewName(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """A checkpoint that gets another name."""
+    """A checkpoint that the repair renames."""
 
     resource: str
     kind: Literal["registry", "crypto"]
@@ -91,7 +92,7 @@ class NewName(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
 
 
 class NewOwners(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """A resource that gets a shorter list of possible owners."""
+    """A resource whose possible owners the repair restricts."""
 
     resource: str
     group: str
@@ -100,9 +101,9 @@ class NewOwners(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_de
 
 
 class Command(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """A command of PowerShell, why it is at its place, and the rule that says so.
+    """A PowerShell command, the reason for its position in the sequence, and the relevant rule.
 
-    A `text` that begins with `#` says what a person has to do there.
+    A `text` that starts with `#` describes a manual step.
     """
 
     text: str
@@ -111,11 +112,11 @@ class Command(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
 
 
 class Repair(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """The changes that end a finding, or in `refusal` why none do.
+    """The changes that fix a finding. If there are none, `refusal` gives the reason.
 
-    `commands` carry them out, in an order in which no data are lost. `fewest` tells whether fewer
-    changes are proved not to suffice. `costs` say what is down meanwhile, and what people have to
-    do besides; `choices` what else can be done where a key has to keep its name.
+    `commands` applies the changes in an order that loses no data. `fewest` is true if the number of
+    changes is proved minimal. `costs` describes the downtime and manual work. `choices` lists
+    alternatives for keys that cannot be renamed.
     """
 
     names: tuple[NewName, ...] = ()
@@ -128,25 +129,26 @@ class Repair(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
 
 
 class Acceptance(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """Who reads a baseline knows why a finding is accepted, and until when (YYYY-MM-DD)."""
+    """The baseline's reason for accepting a finding, and the expiry date (YYYY-MM-DD)."""
 
     reason: str
     until: str
 
 
 class Hosted(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """Resources whose groups one node owns now; `node` is empty where no file says which."""
+    """The resources that one node currently hosts. `node` is empty if the owner is unknown."""
 
     node: str
     resources: tuple[str, ...]
 
 
 class Finding(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """Resources that can replace each other's data over roots that overlap: one thing to repair.
+    """A set of resources that can overwrite each other's data because their roots overlap.
 
-    `fingerprint` stays the same for the same resources and roots, however they are spelled and
-    wherever they may run. `conflicts` are the first of `conflict_count`; `apart` are pairs over the
-    same roots that no node can both host now. `hosted` has the resources by where they are.
+    `fingerprint` depends only on the resources and roots, not on their spelling or possible owners.
+    `conflicts` lists the first of the `conflict_count` colliding pairs. `apart` lists pairs with
+    the same roots that currently share no possible owner. `hosted` groups the resources by current
+    owner.
     """
 
     fingerprint: str
@@ -167,10 +169,10 @@ class Finding(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
 
 
 class Advice(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """Something that field reports advise against, or a fault that logs or exports show.
+    """A configuration that field reports advise against, or a fault found in logs or exports.
 
-    It is no conflict and proves nothing: it says what went wrong elsewhere, and who reported it.
-    A `note` never makes a review fail.
+    Advice is not a collision and is not based on a proof. It describes a reported problem and cites
+    the source. A `note` never fails a review.
     """
 
     fingerprint: str
@@ -185,7 +187,7 @@ class Advice(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
 
 
 class Move(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """A group whose node fails: it goes to one of `nodes`, or nowhere if there is none."""
+    """A group whose owner fails, and the `nodes` that it can fail over to (possibly none)."""
 
     group: str
     owner: str
@@ -193,7 +195,7 @@ class Move(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_default
 
 
 class Meeting(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """Two resources in conflict that are on one node after a failure, or (not `certain`) may be."""
+    """Two colliding resources that share a node after a failure, or may do so if not `certain`."""
 
     fingerprint: str
     resources: tuple[str, str]
@@ -202,7 +204,7 @@ class Meeting(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
 
 
 class Failure(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """What comes of the failure of some nodes at once."""
+    """The effect of a simultaneous failure of one or more nodes."""
 
     failed: tuple[str, ...]
     moves: tuple[Move, ...] = ()
@@ -210,9 +212,9 @@ class Failure(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
 
 
 class Seen(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """Something that a log says of a checkpoint, and what it means.
+    """A log entry about a checkpoint, with its interpretation.
 
-    `line` is where it stands first, `when` how often it was seen and from when to when.
+    `line` is its first occurrence. `when` gives the number of occurrences and their time range.
     """
 
     file: str
@@ -225,7 +227,7 @@ class Seen(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_default
 
 
 class Overwritten(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """A key, or a value of it, that the next online changes: what is there now, and then."""
+    """A key or value that the next restore changes, with its contents before (`now`) and after."""
 
     key: str
     value: str
@@ -234,10 +236,11 @@ class Overwritten(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_
 
 
 class Restore(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """What the next online of a resource overwrites on the node that the export `live` is of.
+    """The data that a resource's next restore overwrites on the node exported in the file `live`.
 
-    `key` is empty where no file says it. With `assumed`, nothing says that the saved checkpoint and
-    the export are of one key, but there are no others. Unless `whole`, the export was read in part.
+    `key` is empty if no input names it. `assumed` is true if the saved checkpoint and the export
+    were paired only because there are no other candidates. `whole` is false if the export was only
+    partly read.
     """
 
     resource: str
@@ -273,7 +276,7 @@ class Failover(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_def
 
 
 class Unread(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """Something in a file that could not be read, and why."""
+    """A part of an input file that could not be read, with the reason."""
 
     file: str
     reason: str
@@ -282,9 +285,9 @@ class Unread(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
 
 
 class UndecidedPair(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """Two checkpoints that may be in conflict: the reason says what the design does not.
+    """Two checkpoints that may collide. `reason` names the information that the design lacks.
 
-    `command` gets what is missing, in PowerShell on a node of the cluster, if anything does.
+    `command`, if present, is a PowerShell command that collects it on a cluster node.
     """
 
     roots: tuple[Root, Root]
@@ -294,10 +297,10 @@ class UndecidedPair(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omi
 
 
 class NotKnown(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """Resources of which nothing is proved, because something is `missing` in the files.
+    """Resources for which a collision cannot be ruled out, because information is `missing`.
 
-    `command` gets it, in PowerShell on a node of the cluster. Without resources, the files name
-    none.
+    `command` is a PowerShell command that collects it on a cluster node. `resources` is empty if
+    the input files name no resources.
     """
 
     resources: tuple[str, ...]
@@ -306,11 +309,11 @@ class NotKnown(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_def
 
 
 class Earlier(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """A finding of an older review, and what became of it.
+    """A finding from an earlier review, and its current status.
 
-    One that `stayed` is in this review under the fingerprint `now`; its severity may be another
-    one. One that is `not-known` is in it no more, and `reason` says what is missing to call it
-    `ended`.
+    If it `stayed`, `now` is its fingerprint in this review; its severity may have changed. If it is
+    `not-known`, this review does not report it, and `reason` names the information needed to
+    confirm that it has `ended`.
     """
 
     fingerprint: str
@@ -323,7 +326,7 @@ class Earlier(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
 
 
 class Since(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """This review beside an older one: its `new` findings by fingerprint, and all older ones."""
+    """A comparison with an earlier review: the `new` fingerprints and all `earlier` findings."""
 
     file: str
     new: tuple[str, ...] = ()
@@ -331,14 +334,14 @@ class Since(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaul
 
 
 class ReviewDocument(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """A whole review.
+    """The complete review.
 
-    `status` is the exit status. `free` are the resources proved to have no key collision, and
-    `not_known` those of which the files do not say enough for that.
-    `seen` is what logs say of checkpoints, and `restores` what the next online would overwrite.
-    `failures` say what comes of nodes that fail, `assumptions` what was taken for granted, and
-    `notes` what to do about a baseline. `since` compares it with an older review.
-    `failovers` lists the values that each possible move changes, given registry contents per node.
+    `status` is the exit status. `free` lists the resources proved to have no key collision, and
+    `not_known` those for which the input is insufficient. `seen` lists log entries about
+    checkpoints, and `restores` the data that the next restore would overwrite. `failures` describes
+    the effect of node failures. `assumptions` lists what the review assumed, and `notes` contains
+    messages about the baseline. `since` compares this review with an earlier one. `failovers` lists
+    the values that each possible move changes, given registry contents per node.
     """
 
     format: Literal["clusckpt-review/1"]

@@ -75,10 +75,12 @@ def trace_schema() -> Schema:
     definitions["Returned"] = _returned()
     definitions["Line"] = {
         "title": "Line",
-        "description": "A line after the header: an event, what it returned, what was observed.",
+        "description": "A line after the header: an event, its return status and an observation.",
         "anyOf": [{"$ref": f"#/$defs/{event.__name__}"} for event in EVENTS],
     }
-    description = "One line of a trace: the first is the header, every further one an event."
+    description = (
+        "One line of a trace. The first line is the header, and each later line is an event."
+    )
     one_of_two = {"anyOf": [{"$ref": "#/$defs/Header"}, {"$ref": "#/$defs/Line"}]}
     return _headed("trace-1", TRACE_FORMAT, description) | one_of_two | {"$defs": definitions}
 
@@ -96,7 +98,7 @@ def reading_schema() -> Schema:
         "choices": _named_only({name: {"enum": _choices(name)} for name in AMBIGUITIES}),
         "reasons": _named_only({name: {"type": "string", "minLength": 1} for name in _reasoned()}),
     }
-    description = "A reading of the documents, as TOML: a shipped reading and what is different."
+    description = "A custom reading in TOML: a built-in reading and the differences from it."
     return _headed("reading-1", READING_FORMAT, description) | reference | {"$defs": definitions}
 
 
@@ -116,7 +118,7 @@ def adapter_schema() -> Schema:
     definitions["Returned"] = _returned()
     definitions["Request"] = _request()
     definitions["Response"] = _response([kind.__name__ for kind in results])
-    description = "One line between the conformance kit and an adapter: a request or a response."
+    description = "One message of the adapter protocol: a request or a response."
     one_of_two = {"anyOf": [{"$ref": "#/$defs/Request"}, {"$ref": "#/$defs/Response"}]}
     return _headed("adapter-1", ADAPTER_PROTOCOL, description) | one_of_two | {"$defs": definitions}
 
@@ -139,7 +141,7 @@ def conformance_schema() -> Schema:
     >>> conformance_schema()["$ref"]
     '#/$defs/ConformanceReport'
     """
-    description = "What a conformance run has shown about an implementation."
+    description = "The report of a conformance run (clusckpt conform)."
     return _document(ConformanceReport, "conformance-1", CONFORMANCE_FORMAT, description)
 
 
@@ -149,7 +151,7 @@ def check_schema() -> Schema:
     >>> check_schema()["$ref"]
     '#/$defs/CheckReport'
     """
-    description = "What the rules say of some traces, and why."
+    description = "The verdicts on one or more traces (clusckpt check)."
     return _document(CheckReport, "check-1", CHECK_FORMAT, description)
 
 
@@ -159,7 +161,7 @@ def gallery_schema() -> Schema:
     >>> gallery_schema()["$defs"]["Kind"]["enum"]
     ['bug', 'odd']
     """
-    description = "What the conformance kit found out about planted bugs and oddities."
+    description = "The results for planted bugs and valid variants (clusckpt gallery)."
     return _document(GalleryReport, "gallery-1", GALLERY_FORMAT, description)
 
 
@@ -169,7 +171,7 @@ def review_schema() -> Schema:
     >>> review_schema()["$ref"]
     '#/$defs/ReviewDocument'
     """
-    description = "What the review of a cluster design came to, as JSON."
+    description = "The report of a cluster design review (clusckpt review)."
     return _document(ReviewDocument, "review-1", REVIEW_FORMAT, description)
 
 
@@ -179,7 +181,7 @@ def stand_ins_schema() -> Schema:
     >>> stand_ins_schema()["$ref"]
     '#/$defs/StandInFile'
     """
-    description = "Which stand-in took the place of which name in what was given to others."
+    description = "The mapping from real names to the pseudonyms in an anonymized export."
     return _document(StandInFile, "stand-ins-1", STAND_INS_FORMAT, description)
 
 
@@ -189,7 +191,7 @@ def baseline_schema() -> Schema:
     >>> baseline_schema()["$ref"]
     '#/$defs/Baseline'
     """
-    description = "Findings of a review that are known and accepted, as JSON or YAML."
+    description = "A list of accepted review findings, as JSON or YAML."
     return _document(Baseline, "baseline-1", BASELINE_FORMAT, description)
 
 
@@ -279,7 +281,7 @@ def _beside_event() -> Schema:
 def _returned() -> Schema:
     return {
         "title": "Returned",
-        "description": "The status that a call returned: a number of 32 bits, or a known name.",
+        "description": "The status that a call returned: a 32-bit number or a known status name.",
         "anyOf": [
             {"type": "integer", "minimum": LEAST_STATUS, "maximum": MOST_STATUS},
             {"enum": list(Status.__members__)},
@@ -302,7 +304,7 @@ def _request() -> Schema:
     shutdown = {"properties": {"method": {"const": "shutdown"}, "params": {"type": "object"}}}
     return {
         "title": "Request",
-        "description": "A request of the kit; its method decides what its parameters are.",
+        "description": "A request from the conformance kit. The method determines the parameters.",
         "type": "object",
         "properties": {"jsonrpc": {"const": "2.0"}, "id": {"type": "integer", "minimum": 1}},
         "required": ["jsonrpc", "id", "method", "params"],
@@ -320,7 +322,7 @@ def _response(results: list[str]) -> Schema:
     kinds = [*({"$ref": f"#/$defs/{name}"} for name in results), {"type": "null"}]
     return {
         "title": "Response",
-        "description": "A response of the adapter: the result of its request, or an error.",
+        "description": "A response from the adapter: a result or an error.",
         "type": "object",
         "properties": {
             "jsonrpc": {"const": "2.0"},

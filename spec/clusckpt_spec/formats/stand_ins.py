@@ -8,10 +8,10 @@ STAND_INS_FORMAT: Final = "clusckpt-stand-ins/1"
 
 
 class StandInFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """Names with their stand-ins, by what bears the name.
+    """The mapping from real names to pseudonyms, by kind of name.
 
-    `keys` are single levels of registry keys, `instances` those of SQL Server, and `domains` what
-    stands behind the first dot of a node's name.
+    `keys` contains single components of registry paths, `instances` SQL Server instance names, and
+    `domains` the part of a node name after the first dot.
     """
 
     format: Literal["clusckpt-stand-ins/1"]

@@ -35,15 +35,16 @@ Seconds = Annotated[float, msgspec.Meta(ge=0)]
 
 
 class Header(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """The first line: where the trace comes from and how the cluster stands at the start.
+    """The first line of a trace: its source and the initial state of the cluster.
 
-    `outcome` says whether the source reported what came out, or whether that is inferred from it.
-    `registry` gives the contents of each node; `containers` its machine key containers and
-    their keys. At the start every node is up, every resource is offline on the owner of its
-    group, and the copy of each checkpoint is the tree as the owner has it.
+    `outcome` states whether the source reported the results or they were inferred. `registry` gives
+    each node's registry contents, and `containers` its machine key containers and their keys.
+    Initially, every node is up, every resource is offline on its group's owner, and the stored copy
+    of each checkpoint equals the owner's tree.
 
-    `missing` names the kinds of events that the source does not log, or not all of them. `skew`
-    is how far two clocks of the lines may disagree, in seconds; without it the lines are in order.
+    `missing` lists the kinds of event that the source logs incompletely or not at all. `skew` is
+    the maximum difference between two clocks, in seconds. If it is omitted, the lines are in
+    chronological order.
     """
 
     format: Literal["clusckpt-trace/1"]
@@ -59,7 +60,7 @@ class Header(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
 
 
 class LoggedEvent(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """An entry of the event log: its number, and the resource and key or container it names."""
+    """An event log entry: its event ID, and the resource and key or container that it names."""
 
     id: int
     resource: str | None = None
@@ -67,15 +68,14 @@ class LoggedEvent(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_
 
 
 class Observation(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """What somebody saw right after an event.
+    """The state observed immediately after an event.
 
-    `states` by resource, `owners` by group, `registry` by node, `containers` by node,
-    `stored` copies on the quorum by resource and root (null: no copy), `checkpoints` by
-    resource: the complete list that the GET control code returned, in any order. `output` are
-    the bytes that the control code of this line wrote to its output buffer, in hexadecimal, and
-    `bytes_returned` is what it left in lpcbBytesReturned. `groups` has the states of groups,
-    `logged` entries of the event log since the line before (others may be missing), and
-    `backup_files` the files of a backup by its path.
+    `states` is indexed by resource, `owners` by group, and `registry` and `containers` by node.
+    `stored` contains stored copies by resource and root (null if there is none). `checkpoints`
+    contains, by resource, the complete list that the GET control code returned, in any order.
+    `output` is the output buffer of this line's control code in hexadecimal, and `bytes_returned`
+    is lpcbBytesReturned. `groups` contains group states. `logged` contains event log entries since
+    the previous line, and may be incomplete. `backup_files` lists the files of each backup by path.
     """
 
     states: dict[str, str] = {}
@@ -92,7 +92,7 @@ class Observation(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_
 
 
 class Moment(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
-    """When a line happened, and by which clock."""
+    """The timestamp of a line, and the clock that produced it."""
 
     at: Seconds | None = None
     clock: Annotated[str, msgspec.Meta(min_length=1, max_length=255)] | None = None

@@ -24,7 +24,7 @@ class RegistryType(IntEnum):
 
 
 class RawValue(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A value of any type with its exact bytes, two hexadecimal digits for each."""
+    """A registry value of any type, with its exact bytes in hexadecimal."""
 
     type: Annotated[str, msgspec.Meta(pattern=f"^({'|'.join(RegistryType.__members__)})$")]
     hex: Annotated[str, msgspec.Meta(pattern="^[0-9A-Fa-f]*$")]

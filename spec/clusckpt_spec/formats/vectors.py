@@ -33,9 +33,9 @@ class _Part(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaul
 
 
 class Start(_Part, frozen=True):
-    """How the cluster stands at the start, as the header of a trace says it; what is watched.
+    """The initial state of the cluster, in the form of a trace header.
 
-    `watch` is what is looked at after each event, as the parameters of `observe`.
+    `watch` lists what to observe after each event, as the parameters of `observe`.
     """
 
     cluster: Cluster
@@ -45,12 +45,12 @@ class Start(_Part, frozen=True):
 
 
 class Result(_Part, frozen=True):
-    """A result that is allowed: any of the statuses, with this observation.
+    """An allowed result: any of the listed statuses, together with this observation.
 
-    `returned` has numbers, or `failing` for any status but success and pending. `observed` is a
-    place in the file's `observations`. Of a control code that lists checkpoints, `listed` has the
-    strings in ranks (those of a rank come before those of the next, and in any order), and
-    `sizes` what lpcbBytesReturned may be.
+    `returned` contains status numbers, or `failing` for any status other than success and pending.
+    `observed` is an index into the file's `observations`. For a control code that lists
+    checkpoints, `listed` contains groups of strings: the groups are ordered, and the strings within
+    a group are not. `sizes` lists the allowed values of lpcbBytesReturned.
     """
 
     returned: tuple[int | Literal["failing"], ...]
@@ -60,7 +60,7 @@ class Result(_Part, frozen=True):
 
 
 class NearMiss(_Part, frozen=True):
-    """A result that is not allowed and breaks `rule`; `bug` has it: planted, or a line seen."""
+    """A forbidden result that violates `rule`. `bug` is the planted bug or trace line it is from."""
 
     returned: tuple[int | Literal["failing"], ...]
     observed: Index
@@ -71,10 +71,10 @@ class NearMiss(_Part, frozen=True):
 
 
 class Step(_Part, frozen=True):
-    """An event and every result that is allowed after what was observed so far.
+    """An event and every result that is allowed, given the observations so far.
 
-    The sequence goes on from the observation of the allowed result `chosen`. An implementation
-    that has another allowed observation is right, and the rest of the case says nothing about it.
+    The case continues from the allowed result at index `chosen`. An implementation that produces a
+    different allowed observation conforms, and the remaining steps do not apply to it.
     """
 
     event: AnyEvent
@@ -84,12 +84,12 @@ class Step(_Part, frozen=True):
 
 
 class Case(_Part, frozen=True):
-    """A sequence from a start of the file.
+    """A sequence of steps from one of the file's initial states.
 
-    `readings` are those under which exactly these results are allowed, `rules` those that
-    determine what comes out. `ambiguities` are those of which the first of the readings could not
-    choose otherwise with the same results. `kills` are the planted bugs that fail the case,
-    however they choose between what they may do.
+    `readings` lists the readings that allow exactly these results, and `rules` the rules that
+    determine them. `ambiguities` lists the ambiguities for which a different choice in the first
+    reading would change the results. `kills` lists the planted bugs that fail this case regardless
+    of their nondeterministic choices.
     """
 
     id: CaseID
@@ -103,9 +103,9 @@ class Case(_Part, frozen=True):
 
 
 class VectorFile(_Part, frozen=True):
-    """All cases about one subject; starts and observations stand once for all of them.
+    """All cases on one subject. Initial states and observations are shared between the cases.
 
-    `statuses` are the numbers of the status names that an implementation may answer with.
+    `statuses` maps the status names that an implementation may return to their numbers.
     """
 
     format: Literal["clusckpt-vectors/1"]
@@ -118,7 +118,7 @@ class VectorFile(_Part, frozen=True):
 
 
 class ListedFile(_Part, frozen=True):
-    """A file in the manifest; `rules` has the number of its cases for each rule."""
+    """A file in the manifest. `rules` gives its number of cases for each rule."""
 
     cases: int
     steps: int
@@ -128,10 +128,10 @@ class ListedFile(_Part, frozen=True):
 
 
 class Coverage(_Part, frozen=True):
-    """How many cases there are for each rule, event and so on.
+    """The number of cases per rule, event, action, status, choice, reading and planted bug.
 
-    `actions` are those of the transition system that the cases take; `choices` the choices of
-    ambiguities on which a case depends, as `A1=immediate`.
+    `actions` refers to actions of the transition system. `choices` refers to the ambiguity choices
+    that a case depends on, written as `A1=immediate`.
     """
 
     rules: dict[str, int]

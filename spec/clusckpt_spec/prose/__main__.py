@@ -13,7 +13,7 @@ def main() -> int:
     """Write every file; refuse where this is not the repository but an installed package."""
     if not (SPECIFICATION.parent / "pyproject.toml").is_file():
         sys.stderr.write(
-            f"{SPECIFICATION} is not the folder spec/ of the repository, so nothing was written; "
+            f"{SPECIFICATION} is not the repository's spec/ folder, so nothing was written; "
             "run this command in a clone of the repository\n"
         )
         return 2

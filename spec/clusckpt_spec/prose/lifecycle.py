@@ -101,7 +101,7 @@ def kind(effect: Effect) -> str:
 
 OFFLINE, PENDING, ONLINE = "offline", "online pending", "online"
 STOPPING, FAILED, DELETED = "offline pending", "failed", "deleted"
-_REST: Final = Box("at rest", (OFFLINE, FAILED))
+_REST: Final = Box("stopped", (OFFLINE, FAILED))
 _RUNNING: Final = Box("running", (PENDING, ONLINE, STOPPING))
 _EXISTING: Final = (OFFLINE, PENDING, ONLINE, STOPPING, FAILED)
 _OBSERVED: Final = (WINDOWS_OBSERVED.name,)
@@ -117,7 +117,7 @@ RESOURCE: Final = Lane(
     arrows=(
         Arrow("begin", ("begin_online",), _REST.states, PENDING),
         Arrow("restore", ("restore",), (PENDING,), PENDING, "one root at a time", Effect.RESTORED),
-        Arrow("survive", ("fail_restore",), (PENDING,), PENDING, "goes on", only=_OBSERVED),
+        Arrow("survive", ("fail_restore",), (PENDING,), PENDING, "not fatal", only=_OBSERVED),
         Arrow("complete", ("complete_online",), (PENDING,), ONLINE, "once all are restored"),
         Arrow("stop", ("begin_offline",), (ONLINE,), STOPPING, _SAVED_AT_ONCE),
         Arrow(
@@ -157,7 +157,7 @@ RESOURCE: Final = Lane(
 """The states of a resource."""
 
 UNLISTED, STORED, RESTORED = "not listed", "stored", "restored"
-FOLLOWED, CHANGED = "followed", "changed"
+FOLLOWED, CHANGED = "monitored", "changed"
 _CHANGES: Final = ("write", "delete_tree", "restore")
 _TO_DATABASE: Final = (
     ("database", STORED, "listed in the backup", Effect.AS_BACKED_UP),
@@ -169,7 +169,7 @@ def _always(states: tuple[str, ...]) -> tuple[Arrow, ...]:
     """The arrows that both diagrams of a checkpoint have."""
     listed = states[1:]
     return (
-        Arrow("add", ("add_checkpoint",), (UNLISTED,), STORED, "at rest", Effect.CAPTURED),
+        Arrow("add", ("add_checkpoint",), (UNLISTED,), STORED, "stopped", Effect.CAPTURED),
         Arrow("add-online", ("add_checkpoint",), (UNLISTED,), FOLLOWED, "online", Effect.CAPTURED),
         Arrow("remove", ("remove_checkpoint",), listed, UNLISTED, effect=Effect.DROPPED),
         Arrow("delete", ("delete",), (STORED,), UNLISTED, effect=Effect.DROPPED),
@@ -186,7 +186,7 @@ _AT_ONCE: Final = (UNLISTED, STORED, RESTORED, FOLLOWED)
 
 AT_ONCE: Final = Lane(
     name="at-once",
-    title="One of its checkpoints, where capture is part of the change (mscs-page, kb174070)",
+    title="A checkpoint with immediate capture (mscs-page, kb174070)",
     readings=(MSCS_PAGE, KB174070),
     states=_AT_ONCE,
     boxes=(
@@ -217,17 +217,17 @@ _ACTIVE: Final = (RESTORED, FOLLOWED, CHANGED)
 
 LATER: Final = Lane(
     name="later",
-    title="One of its checkpoints, where a change may wait (ms-cmrp, windows-observed)",
+    title="A checkpoint with delayed capture (ms-cmrp, windows-observed)",
     readings=(MS_CMRP, WINDOWS_OBSERVED),
     states=_LATER,
     boxes=(
         Box("listed, with a stored copy", _LATER[1:]),
         Box("on the owner", _ACTIVE),
-        Box("changes count", (FOLLOWED, CHANGED)),
+        Box("changes are tracked", (FOLLOWED, CHANGED)),
     ),
     arrows=(
         *_always(_LATER),
-        Arrow("survive", ("fail_restore",), (STORED,), RESTORED, "the tree stays", only=_OBSERVED),
+        Arrow("survive", ("fail_restore",), (STORED,), RESTORED, "tree unchanged", only=_OBSERVED),
         Arrow("change-pending", _CHANGES, (RESTORED,), CHANGED, "for another resource"),
         Arrow("again", ("restore",), (CHANGED,), RESTORED, effect=Effect.RESTORED),
         Arrow(
@@ -243,7 +243,7 @@ LATER: Final = Lane(
         ),
         Arrow("save", ("save",), (CHANGED,), FOLLOWED, "", Effect.CAPTURED, _OBSERVED),
         Arrow("stop", ("complete_offline", "terminate"), (FOLLOWED, CHANGED), STORED),
-        Arrow("fail", ("fail", "crash"), _ACTIVE, STORED, "what waited is lost"),
+        Arrow("fail", ("fail", "crash"), _ACTIVE, STORED, "pending changes are lost"),
         Arrow(
             "cannot-restore",
             ("fail_restore", "miss_copy"),
@@ -261,10 +261,10 @@ LANES: Final = (RESOURCE, AT_ONCE, LATER)
 
 _MEANINGS: Final = MappingProxyType(
     {
-        Effect.CAPTURED: "the stored copy is now the tree on the owner",
-        Effect.RESTORED: "the tree on the owner is now the stored copy",
-        Effect.DROPPED: "there is no stored copy any more",
-        Effect.AS_BACKED_UP: "the stored copy is now the one in the backup",
+        Effect.CAPTURED: "the owner's tree replaces the stored copy",
+        Effect.RESTORED: "the stored copy replaces the owner's tree",
+        Effect.DROPPED: "the stored copy is deleted",
+        Effect.AS_BACKED_UP: "the stored copy is reset from the backup",
     }
 )
 

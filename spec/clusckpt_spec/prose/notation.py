@@ -183,7 +183,7 @@ def _actions(theorem: ActionTheorem | StepTheorem) -> str:
     if isinstance(theorem, ActionTheorem):
         return _signature(theorem.action)
     names = ", ".join(action.name for action in theorem.except_for)
-    return f"any action but {names}" if names else "any action"
+    return f"any action except {names}" if names else "any action"
 
 
 def _signature(action: Action) -> str:

@@ -64,7 +64,7 @@ GRADES: Final[Mapping[Grade, str]] = MappingProxyType(
         Grade.DOCUMENTED: "One published document states it.",
         Grade.DOCUMENTED_TWICE: "At least two published documents state it independently.",
         Grade.OBSERVED: "A published log, output or field report shows it.",
-        Grade.INFERRED: "It follows from documented facts, but no document says it.",
+        Grade.INFERRED: "It follows from documented facts, but no document states it.",
         Grade.CONTESTED: "Published documents disagree.",
     }
 )
@@ -72,10 +72,10 @@ GRADES: Final[Mapping[Grade, str]] = MappingProxyType(
 
 ORIGINS: Final = MappingProxyType(
     {
-        Origin.PAGE: "Rules of the page",
-        Origin.KB174070: "Rules of KB174070",
-        Origin.CONTROL_CODE: "Contracts of the control codes",
-        Origin.CONTEXT: "Rules that the others stand on",
+        Origin.PAGE: "Rules from Microsoft's Checkpointing page",
+        Origin.KB174070: "Rules from KB174070",
+        Origin.CONTROL_CODE: "Control code contracts",
+        Origin.CONTEXT: "Supporting rules",
     }
 )
 """The heading of each family of rules."""
@@ -83,8 +83,8 @@ ORIGINS: Final = MappingProxyType(
 _SYSTEMS: Final = MappingProxyType(
     {
         "checkpoints": "Checkpoints",
-        "calls": "Control codes and waiting",
-        "lists": "Lists and names",
+        "calls": "Control code calls",
+        "lists": "Checkpoint lists",
         "containers": "Key containers",
     }
 )
@@ -257,7 +257,7 @@ def _heading(clause: Clause) -> str:
 def _row(entry: Declaration) -> SymbolRow:
     names = ", ".join(str(one) for one in variables(unbounded(), entry))
     head = f"{entry.name}({names})" if names else entry.name
-    target = {"bool": "holds or not"}.get(entry.range, entry.range.capitalize())
+    target = {"bool": "Bool"}.get(entry.range, entry.range.capitalize())
     domain = ", ".join(sort.capitalize() for sort in entry.domain)
     sorts = f"{domain} \N{RIGHTWARDS ARROW} {target}" if domain else target
     said, _, rest = entry.meaning.partition(": ")

@@ -58,7 +58,7 @@ class UnknownReading(LookupError):
         shown = repr(name[:_LONGEST_SHOWN])
         if len(name) > _LONGEST_SHOWN:
             shown += "..."
-        return f"no reading has the name {shown}; the allowed names are: {', '.join(READINGS)}"
+        return f"unknown reading {shown}; expected one of: {', '.join(READINGS)}"
 
 
 def reading(name: str) -> Reading:

@@ -27,7 +27,7 @@ def contradictions(choices: Mapping[AmbiguityID, str], product: Product) -> Iter
     if not at_add and choices[AmbiguityID.A5] == "local-tree-captured":
         yield (
             AmbiguityID.A5,
-            '"nothing-captured", because A4 is not "at-add": an add captures nothing',
+            '"nothing-captured", because A4 is not "at-add": adding a checkpoint captures nothing',
         )
     if product.restore_when == "continuous" and choices[AmbiguityID.A31] != "eager":
         yield (
@@ -37,5 +37,5 @@ def contradictions(choices: Mapping[AmbiguityID, str], product: Product) -> Iter
     if choices[AmbiguityID.A1] == "immediate" and choices[AmbiguityID.A40] != "atomic":
         yield (
             AmbiguityID.A40,
-            '"atomic", because A1 is "immediate": the copy is part of the change',
+            '"atomic", because A1 is "immediate": an immediate capture is always atomic',
         )

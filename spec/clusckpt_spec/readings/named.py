@@ -58,65 +58,74 @@ def named(
 _DECIDED_BY_PAGE: Decisions = {
     AmbiguityID.A1: (
         "immediate",
-        "Rule 1 of the page: whenever anything changes, a copy is stored. No delay is allowed for.",
+        (
+            '"Checkpointing", rule 1: a copy is stored whenever anything changes. No delay is '
+            "mentioned."
+        ),
     ),
     AmbiguityID.A2: (
         "not-saved",
-        "The page names no save at offline, and with immediate capture none could differ.",
+        (
+            '"Checkpointing" mentions no save at offline, and with immediate capture it would '
+            "have no effect."
+        ),
     ),
     AmbiguityID.A3: (
         "overwritten",
-        "Rule 1 of the page asks that the resource is online, which a pending one is not.",
+        '"Checkpointing", rule 1, applies only to an online resource, not a pending one.',
     ),
     AmbiguityID.A4: (
         "at-add",
         (
-            "Rules 2 and 3 of the page promise, without exception, that there are checkpointed "
-            "data to restore; only a copy at add makes that true. The page itself is silent."
+            '"Checkpointing" does not say. Its rules 2 and 3 assume that checkpointed data always '
+            "exists, which requires a capture when the checkpoint is added."
         ),
     ),
     AmbiguityID.A6: (
         "fails",
-        "The page speaks of a registry tree that is copied; without the key there is none to copy.",
+        (
+            '"Checkpointing" describes copying a registry tree. If the key does not exist, there '
+            "is nothing to copy."
+        ),
     ),
     AmbiguityID.A22: (
         "allowed-any-order",
-        "The page lets a resource have several keys and prohibits no pair of them.",
+        '"Checkpointing" allows several keys per resource and prohibits no combination.',
     ),
     AmbiguityID.A23: (
         "allowed",
-        "Rule 6 of the page describes what happens between such resources, so they can exist.",
+        '"Checkpointing", rule 6, describes how such resources interact, so they can exist.',
     ),
     AmbiguityID.A24: (
         "recaptured",
         (
-            'Rule 1 of the page: "Whenever anything changes", and a restore for another resource '
-            "changes the tree."
+            '"Checkpointing", rule 1, says "Whenever anything changes", and a restore for another '
+            "resource changes the tree."
         ),
     ),
     AmbiguityID.A25: (
         "fatal",
         (
-            'Rule 3 of the page: the tree is restored "before the resource is brought online"; '
-            "without the restore there is no online."
+            '"Checkpointing", rule 3: the tree is restored "before the resource is brought '
+            'online", so the resource cannot come online without a restore.'
         ),
     ),
     AmbiguityID.A27: (
         "online-without-overwrite",
         (
-            "Rules 2 and 3 of the page restore checkpointed data; where there are none, they ask "
-            "for nothing."
+            '"Checkpointing", rules 2 and 3, require checkpointed data to be restored. If there '
+            "is none, they require nothing."
         ),
     ),
     AmbiguityID.A29: (
         "like-offline",
-        "Rule 1 of the page asks that the resource is online, which a failed one is not.",
+        '"Checkpointing", rule 1, applies only to an online resource, not a failed one.',
     ),
     AmbiguityID.A40: (
         "atomic",
         (
-            "Rule 1 of the page stores a copy of the tree; a copy that is part of the change is "
-            "the tree of one moment."
+            '"Checkpointing", rule 1, stores a copy of the tree. A synchronous capture is a '
+            "point-in-time snapshot."
         ),
     ),
 }
@@ -125,7 +134,7 @@ _DECIDED_BY_KB174070: Decisions = {
     **_DECIDED_BY_PAGE,
     AmbiguityID.A1: (
         "immediate",
-        'KB174070 "ensures" that updates are written and allows for no delay.',
+        'KB174070 "ensures" that updates are written and mentions no delay.',
     ),
     AmbiguityID.A2: (
         "saved",
@@ -137,8 +146,8 @@ _DECIDED_BY_KB174070: Decisions = {
     AmbiguityID.A4: (
         "at-add",
         (
-            "KB174070, first statement: a key is checkpointed when it is specified, and no state "
-            "of the resource is asked for."
+            "KB174070, first statement: a key is checkpointed when it is specified, regardless of "
+            "the resource state."
         ),
     ),
 }
@@ -148,19 +157,22 @@ _DECIDED_BY_MS_CMRP: Decisions = {
         "eventual",
         (
             "[MS-CMRP] 3.1.4.3.1.21: SHOULD monitor changes and take another checkpoint when one "
-            "has been detected, which is later than the change."
+            "is detected, so the capture follows the change."
         ),
     ),
     AmbiguityID.A2: (
         "not-saved",
         (
-            "[MS-CMRP] knows the checkpoint of the add and one after a detected change; a save at "
-            "offline is not among them."
+            "[MS-CMRP] describes a capture when the checkpoint is added and after a detected "
+            "change, but no save at offline."
         ),
     ),
     AmbiguityID.A4: (
         "at-add",
-        '[MS-CMRP] 3.1.4.3.1.21 says "another checkpoint", so the association took a first one.',
+        (
+            '[MS-CMRP] 3.1.4.3.1.21 says "another checkpoint", so the first is taken when the '
+            "checkpoint is added."
+        ),
     ),
     AmbiguityID.A10: (
         "common-namespace",
@@ -175,15 +187,15 @@ _DECIDED_BY_MS_CMRP: Decisions = {
     ),
     AmbiguityID.A12: (
         "union-of-kinds",
-        "[MS-CMRP] 3.1.4.3.1.23 lists existing registry checkpoints, of whatever kind.",
+        "[MS-CMRP] 3.1.4.3.1.23 lists existing registry checkpoints, of any kind.",
     ),
     AmbiguityID.A13: (
         "server-default-view",
-        "[MS-CMRP] 3.1.4.3.1.21: the path is one of the default registry of the server.",
+        "[MS-CMRP] 3.1.4.3.1.21: the path refers to the default registry of the server.",
     ),
     AmbiguityID.A14: (
         "same-as-plain",
-        "[MS-CMRP] 3.1.4.3.1.29: without an alternate registry the default one is meant.",
+        "[MS-CMRP] 3.1.4.3.1.29: without an alternate registry the default registry is used.",
     ),
     AmbiguityID.A25: (
         "fatal",
@@ -199,7 +211,7 @@ _DECIDED_BY_MS_CMRP: Decisions = {
     ),
     AmbiguityID.A44: (
         "should-dominates",
-        "In [MS-CMRP] a SHOULD is the stronger word, and both stand in one paragraph.",
+        "Both appear in the same paragraph of [MS-CMRP], and SHOULD is the stronger requirement.",
     ),
 }
 
@@ -210,7 +222,7 @@ _DECIDED_BY_OBSERVATION: Decisions = {
     ),
     AmbiguityID.A2: (
         "saved",
-        "KB174070 says so, and sqlserver-help.com (2015) reports it of SQL Server.",
+        "KB174070 says so, and sqlserver-help.com (2015) reports it for SQL Server.",
     ),
     AmbiguityID.A4: (
         "at-add",
@@ -222,7 +234,7 @@ _DECIDED_BY_OBSERVATION: Decisions = {
     ),
     AmbiguityID.A9: (
         "case-insensitive",
-        "Microsoft's cleanup script for VMM compares checkpoint names without case.",
+        "Microsoft's cleanup script for VMM compares checkpoint names case-insensitively.",
     ),
     AmbiguityID.A23: (
         "allowed",
@@ -230,13 +242,16 @@ _DECIDED_BY_OBSERVATION: Decisions = {
     ),
     AmbiguityID.A25: (
         "logged-and-survived",
-        'KB188674: event 1024 "can be ignored"; KB316772 and KB310327 report no failed online.',
+        (
+            'KB188674: event 1024 "can be ignored"; KB316772 and KB310327 report no failure to '
+            "come online."
+        ),
     ),
     AmbiguityID.A27: (
         "online-without-overwrite",
         (
-            "The procedure of KB278464 deletes the checkpoint files and relies on the resources "
-            "coming online all the same."
+            "The procedure in KB278464 deletes the checkpoint files and expects the resources to "
+            "come online anyway."
         ),
     ),
     AmbiguityID.A29: (
@@ -251,42 +266,45 @@ _DECIDED_BY_OBSERVATION: Decisions = {
         "file-per-checkpoint",
         (
             "Microsoft blogs (askcore, 2007; itasupport, 2010) show one numbered file per "
-            "checkpoint in a folder of the resource."
+            "checkpoint in a per-resource folder."
         ),
     ),
     AmbiguityID.A45: (
         "not-followed",
         (
-            "A public lab (knandu/control-plane-experiment, docs/day-05.6.md) wrote to a key that "
-            "had been made anew, and an orderly move brought back the values from before."
+            "A published experiment (knandu/control-plane-experiment, docs/day-05.6.md) wrote to "
+            "a recreated key, and an orderly move restored the earlier values."
         ),
     ),
 }
 
 MSCS_PAGE: Final = named(
     "mscs-page",
-    'The page "Checkpointing" to the letter: capture is part of the change.',
+    'Microsoft\'s "Checkpointing" page, taken literally: changes are captured immediately.',
     _DECIDED_BY_PAGE,
 )
 """The page, literally."""
 
 KB174070: Final = named(
     "kb174070",
-    "KB174070 where it speaks, else the page: as the page, and an orderly offline saves.",
+    "KB174070: the same as mscs-page, and an orderly offline also saves the checkpoints.",
     _DECIDED_BY_KB174070,
 )
 """The older article, which adds the save at offline."""
 
 MS_CMRP: Final = named(
     "ms-cmrp",
-    "The protocol document [MS-CMRP]: monitored changes, and a restore that MUST succeed.",
+    "The [MS-CMRP] protocol specification: delayed capture, and a restore MUST succeed.",
     _DECIDED_BY_MS_CMRP,
 )
 """The protocol document."""
 
 WINDOWS_OBSERVED: Final = named(
     "windows-observed",
-    "What articles and field reports show: capture by timer, restore failure logged and survived.",
+    (
+        "Published articles and field reports: capture by timer; a failed restore is logged but "
+        "not fatal."
+    ),
     _DECIDED_BY_OBSERVATION,
 )
 """The field evidence."""

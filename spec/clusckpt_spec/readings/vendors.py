@@ -16,8 +16,8 @@ _DECIDED_BY_REGREP: Decisions = {
     AmbiguityID.A1: (
         "eventual",
         (
-            "Veritas RegRep agent: a process of its own logs changes to the shared disk while the "
-            "resource is online, which is later than the change."
+            "Veritas RegRep agent: a separate process logs changes to the shared disk while the "
+            "resource is online, so the capture follows the change."
         ),
     ),
     AmbiguityID.A6: (
@@ -37,9 +37,9 @@ VCS_REGREP: Final = named(
     Product(most_checkpoints=63),
     {
         "restore-same-node": (
-            "Veritas RegRep agent, RestoreLocally: it can be set either way, and no default is "
-            "documented in the texts we have. The value of MSCS is taken here; a reading file "
-            "that sets restore-same-node to false describes the other setting."
+            "Veritas RegRep agent, RestoreLocally: it is configurable, and no default is "
+            "documented in the available sources. This reading uses the MSCS behaviour. For the "
+            "other setting, set restore-same-node to false in a reading file."
         ),
         "restore-force": "Veritas RegRep agent, ForceRestore: the documented default is 0.",
         "most-checkpoints": (
@@ -53,28 +53,28 @@ _DECIDED_FOR_A_PAIR: Decisions = {
     AmbiguityID.A1: (
         "eventual",
         (
-            "EMC RepliStor: changes are sent in real time after the first synchronisation, and a "
-            "change that has been sent has happened before."
+            "EMC RepliStor: changes are sent in real time after the first synchronisation, so the "
+            "capture follows the change."
         ),
     ),
     AmbiguityID.A31: (
         "eager",
         (
-            "Neverfail and vCenter Heartbeat: protected keys are kept the same in the registry of "
-            "the passive node, all the time."
+            "Neverfail and vCenter Heartbeat: protected keys are continuously synchronised with "
+            "the registry of the passive node."
         ),
     ),
 }
 
 LIVE_PAIR: Final = named(
     "live-pair",
-    "Neverfail, vCenter Heartbeat, RepliStor: copied to the peer's live registry all the time.",
+    "Neverfail, vCenter Heartbeat, RepliStor: continuous replication to the peer's registry.",
     _DECIDED_FOR_A_PAIR,
     Product(restore_when="continuous"),
     {
         "restore-when": (
             "Neverfail and vCenter Heartbeat: replication is continuous and there is no restore "
-            "step; at its start, all protected keys and values are compared."
+            "step; when replication starts, all protected keys and values are compared."
         ),
     },
 )

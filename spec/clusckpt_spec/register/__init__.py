@@ -63,11 +63,8 @@ class UnknownRule(LookupError):
         if len(self.identifier) > _LONGEST_SHOWN:
             shown += "..."
         if self.nearest:
-            return f"no rule has the ID {shown}; the nearest IDs are: {', '.join(self.nearest)}"
-        return (
-            f"no rule has the ID {shown}, and none is near it; "
-            f"every ID begins with {_PREFIX}, as in {RuleID.CAPTURE_ONLINE}"
-        )
+            return f"unknown rule ID {shown}; did you mean {' or '.join(self.nearest)}?"
+        return f"unknown rule ID {shown}; expected an ID such as {RuleID.CAPTURE_ONLINE}"
 
 
 def rule(identifier: RuleID | str) -> Rule:

@@ -28,8 +28,8 @@ CONTEXT_RULES: tuple[Rule, ...] = (
         ),
         grade=Grade.DOCUMENTED,
         meaning=(
-            "A restore makes the tree equal to the stored copy: keys and values that the copy "
-            "does not have disappear."
+            "A restore makes the tree identical to the stored copy. Keys and values that are not "
+            "in the copy are deleted."
         ),
         example=WorkedExample(
             steps=(
@@ -48,28 +48,28 @@ CONTEXT_RULES: tuple[Rule, ...] = (
     Rule(
         id=RuleID.NAMES_CASELESS,
         origin=Origin.CONTEXT,
-        title="Names are compared without case",
+        title="Names are case-insensitive",
         sentence=(
             'Registry key names "are not case sensitive". That duplicate adds, deletes and roots '
             "are compared in the same way is inferred; no page on checkpoints says so."
         ),
         source=(
             'Win32 SysInfo "Structure of the Registry"; Azure Site Recovery "Cleanup script on a '
-            'VMM server" (compares checkpoint names without case)'
+            'VMM server" (compares checkpoint names case-insensitively)'
         ),
         grade=Grade.INFERRED,
         meaning=(
-            "Two spellings of a path that differ in case alone name the same root; a list shows "
-            "the spelling that was added."
+            "Paths that differ only in letter case name the same root. The checkpoint list "
+            "preserves the case that was used to add it."
         ),
         example=WorkedExample(
             steps=(
                 r'"SQL Server (A)" on node N1 has a checkpoint added as Software\Acme.',
-                r"A client adds SOFTWARE\ACME; the answer is ERROR_ALREADY_EXISTS (183).",
+                r"A client adds SOFTWARE\ACME; the call returns ERROR_ALREADY_EXISTS (183).",
                 r"The client lists the checkpoints and reads Software\Acme.",
-                r"The client deletes software\acme; the answer is ERROR_SUCCESS (0).",
+                r"The client deletes software\acme; the call returns ERROR_SUCCESS (0).",
             ),
-            ending="The list is empty: all three spellings meant one checkpoint.",
+            ending="The list is empty: all three spellings refer to the same checkpoint.",
         ),
         ambiguities=(AmbiguityID.A9,),
     ),
@@ -78,22 +78,22 @@ CONTEXT_RULES: tuple[Rule, ...] = (
         origin=Origin.CONTEXT,
         title="Root deleted while online",
         sentence=(
-            "The published cluster.log repeats every three seconds a capture of the deleted root "
-            '"due to timer" that ends with status 1018 (ERROR_KEY_DELETED), and event 1080 is '
-            "logged. That the last good copy stays is inferred."
+            'The published cluster.log shows a capture of the deleted root "due to timer" every '
+            "three seconds. Each ends with status 1018 (ERROR_KEY_DELETED), and event 1080 is "
+            "logged. That the last good copy is kept is inferred."
         ),
         source="KB897666; KB914148",
         grade=Grade.OBSERVED,
         meaning=(
-            "When a root is deleted while its resource is online, capture fails again and again; "
-            "the resource stays online and the last good copy is kept."
+            "If a root is deleted while its resource is online, every capture attempt fails. The "
+            "resource stays online, and the last good copy is kept."
         ),
         example=WorkedExample(
             steps=(
                 r'"SQL Server (A)" with root Software\Acme is online on node N1; Port is 1433.',
                 r"The application deletes the key Software\Acme itself.",
                 "The capture fails with status 1018, and event 1080 is logged.",
-                "Three seconds later the capture is tried again and fails again.",
+                "Three seconds later the capture is retried and fails again.",
                 "The group moves to node N2 and the resource comes online there.",
             ),
             ending="N2 has Port 1433 from the last good copy: no failed capture replaced it.",
@@ -111,8 +111,9 @@ CONTEXT_RULES: tuple[Rule, ...] = (
         source=f"{PAGE_SOURCE}; [MS-CMRP] 3.1.1.1.1.1, 3.1.4.3.1.24; KB311799",
         grade=Grade.DOCUMENTED_TWICE,
         meaning=(
-            "A resource can also have checkpoints of key containers; they are restored before "
-            "online like trees, and nothing promises capture on change."
+            "A resource can also checkpoint key containers. Like registry trees, they are "
+            "restored before it comes online, but no document guarantees that changes are "
+            "captured."
         ),
         example=WorkedExample(
             steps=(
@@ -121,7 +122,9 @@ CONTEXT_RULES: tuple[Rule, ...] = (
                 "An administrator moves the group to N2.",
                 "The Cluster service restores the container on N2, and the resource comes online.",
             ),
-            ending="The application on N2 decrypts with AcmeKeys what it encrypted on N1.",
+            ending=(
+                "The application on N2 can use AcmeKeys to decrypt data that it encrypted on N1."
+            ),
         ),
         ambiguities=(
             AmbiguityID.A19,
@@ -139,21 +142,21 @@ CONTEXT_RULES: tuple[Rule, ...] = (
         sentence=(
             "ApiOnlineResource fails with ERROR_INVALID_STATE (0x139F) unless the resource is "
             "Initializing, Online, Offline or Failed; otherwise the persistent state becomes "
-            "Online even if this attempt fails. An Online resource is answered with ERROR_SUCCESS "
-            "(0); an Initializing one goes to Offline first; dependencies come online before it."
+            "Online even if this attempt fails. For an Online resource it returns ERROR_SUCCESS "
+            "(0). An Initializing resource goes to Offline first. Dependencies come online first."
         ),
         source="[MS-CMRP] 3.1.4.1.18",
         grade=Grade.DOCUMENTED,
         meaning=(
-            "A resource that is coming online or going offline refuses the request; from the four "
-            "settled states the request is accepted and remembered."
+            "The request is rejected while the resource is in a pending state. In the other four "
+            "states it is accepted, and the persistent state becomes Online."
         ),
         example=WorkedExample(
             steps=(
                 '"SQL Server (A)" on node N1 is Failed.',
                 "A client calls OnlineClusterResource; the resource goes to OnlinePending.",
-                "A second call during OnlinePending is answered with 0x139F.",
-                "The resource reaches Online, and a third call is answered with 0.",
+                "A second call during OnlinePending returns 0x139F.",
+                "The resource reaches Online, and a third call returns 0.",
             ),
             ending=(
                 "The third call changes nothing and restores nothing, because the resource was "
@@ -168,27 +171,27 @@ CONTEXT_RULES: tuple[Rule, ...] = (
         title="Taking a resource offline",
         sentence=(
             "ApiOfflineResource fails with ERROR_INVALID_STATE (0x139F) unless the resource is "
-            "Online, Offline or Failed; otherwise the persistent state becomes Offline. An "
-            "Offline resource is answered with ERROR_SUCCESS (0), a Failed one with "
-            "ERROR_RESOURCE_FAILED (0x13AE); dependents go offline first, and the request may be "
-            "pending with ERROR_IO_PENDING (0x3E5)."
+            "Online, Offline or Failed; otherwise the persistent state becomes Offline. It "
+            "returns ERROR_SUCCESS (0) for an Offline resource and ERROR_RESOURCE_FAILED (0x13AE) "
+            "for a Failed one. Dependents go offline first, and the request may be pending with "
+            "ERROR_IO_PENDING (0x3E5)."
         ),
         source="[MS-CMRP] 3.1.4.2.19",
         grade=Grade.DOCUMENTED,
         meaning=(
-            "An online resource goes offline after its dependents; an offline one answers 0, a "
-            "failed one 0x13AE, and one between states refuses."
+            "An online resource goes offline after its dependents. The call returns 0 for an "
+            "offline resource and 0x13AE for a failed one, and is rejected in a pending state."
         ),
         example=WorkedExample(
             steps=(
                 '"SQL Server (A)" is Online on node N1 and depends on "Disk D:", also Online.',
                 'A client calls OfflineClusterResource for "Disk D:".',
                 '"SQL Server (A)" goes offline first.',
-                '"Disk D:" goes offline, and a second call for it is answered with 0.',
+                '"Disk D:" goes offline, and a second call for it returns 0.',
             ),
             ending=(
-                "Both are Offline. Had the disk been Failed, the call would have been answered "
-                "with 0x13AE."
+                "Both resources are Offline. If the disk had been Failed, the call would have "
+                "returned 0x13AE."
             ),
         ),
         ambiguities=(AmbiguityID.A2, AmbiguityID.A3),
@@ -200,25 +203,25 @@ CONTEXT_RULES: tuple[Rule, ...] = (
         sentence=(
             "ApiDeleteResource fails unless the resource is Offline or Failed, and also when "
             "another resource depends on it directly, when it is a core resource, or when its "
-            "deletion requires all nodes and one is inactive. DeleteClusterResource speaks of an "
-            "offline resource only."
+            "deletion requires all nodes and one is inactive. DeleteClusterResource is documented "
+            "for offline resources only."
         ),
         source="[MS-CMRP] 3.1.4.2.11; DeleteClusterResource page (sdk-api, clusapi)",
         grade=Grade.DOCUMENTED,
         meaning=(
-            "Only an offline or failed resource on which no other depends can be deleted; every "
-            "other attempt fails and changes nothing."
+            "A resource can be deleted only if it is offline or failed and no other resource "
+            "depends on it. Otherwise the call fails and changes nothing."
         ),
         example=WorkedExample(
             steps=(
                 r'"SQL Server (A)" with root Software\Acme is online on node N1.',
                 "A client calls DeleteClusterResource; the call fails.",
                 "The client takes the resource offline.",
-                "The client calls DeleteClusterResource again; the answer is 0.",
+                "The client calls DeleteClusterResource again; the call returns 0.",
             ),
             ending=(
-                "The first call left the resource and its checkpoint alone; the second removed "
-                "both."
+                "The first call left the resource and its checkpoint unchanged; the second "
+                "removed both."
             ),
         ),
         ambiguities=(AmbiguityID.A42,),
@@ -229,23 +232,24 @@ CONTEXT_RULES: tuple[Rule, ...] = (
         title="Moving a group",
         sentence=(
             "ApiMoveGroup takes the Online resources of the group to Offline; when all are "
-            "Offline or Failed it attempts to transfer the group to another active node and "
-            "there brings each resource to its persistent state. ApiMoveGroupToNode answers "
+            "Offline or Failed it attempts to transfer the group to another active node and there "
+            "brings each resource to its persistent state. ApiMoveGroupToNode returns "
             "ERROR_SUCCESS (0) when the node hosts the group already and should fail when it is "
             "not a possible owner. Either may be pending with ERROR_IO_PENDING (0x3E5)."
         ),
         source="[MS-CMRP] 3.1.4.1.52, 3.1.4.1.53; MoveClusterGroup page (sdk-api, clusapi)",
         grade=Grade.DOCUMENTED,
         meaning=(
-            "A group changes its node only when none of its resources is online, only to an "
-            "active possible owner; what was to be online comes online there."
+            "A group moves only to an active possible owner, and only after its resources have "
+            "stopped. Resources whose persistent state is Online then come online on the new "
+            "node."
         ),
         example=WorkedExample(
             steps=(
                 '"SQL Server (A)" is online and "Report Server (A)" offline, both on node N1.',
-                "The possible owners of both are N1 and N2; N3 is none.",
-                "An administrator asks for a move to N3; the call fails.",
-                'The administrator asks for a move to N2, and "SQL Server (A)" goes offline.',
+                "The possible owners of both are N1 and N2; N3 is not a possible owner.",
+                "An administrator requests a move to N3; the call fails.",
+                'The administrator requests a move to N2, and "SQL Server (A)" goes offline.',
                 'The group is on N2, and "SQL Server (A)" is restored and comes online.',
             ),
             ending=(
@@ -268,8 +272,8 @@ CONTEXT_RULES: tuple[Rule, ...] = (
         source='MsCS "Failover"; MsCS "Groups"; MsCS "Resource Dependencies"',
         grade=Grade.DOCUMENTED,
         meaning=(
-            "When the hosting node becomes inactive, its groups continue on another possible "
-            "owner, with what the quorum held when the node went down."
+            "When a node becomes inactive, its groups fail over to another possible owner and use "
+            "the stored copies that were on the quorum at that time."
         ),
         example=WorkedExample(
             steps=(
@@ -280,8 +284,8 @@ CONTEXT_RULES: tuple[Rule, ...] = (
                 "The resource comes online on N2.",
             ),
             ending=(
-                "N2 has Port 1433. N1, once it starts again, still has its own tree and hosts "
-                "nothing."
+                "N2 has Port 1433. When N1 restarts, it still has its local tree and hosts no "
+                "resources."
             ),
         ),
         ambiguities=(AmbiguityID.A1, AmbiguityID.A31),
@@ -291,16 +295,16 @@ CONTEXT_RULES: tuple[Rule, ...] = (
         origin=Origin.CONTEXT,
         title="Restoring the cluster database",
         sentence=(
-            "RestoreClusterDatabase puts back the cluster database on one node and restarts the "
-            "Cluster service there; that node forms the cluster, and the others take over its "
-            "database when they join. That the checkpoints of the backup come back with it is "
-            "inferred from their being in the backup."
+            "RestoreClusterDatabase restores the cluster database on one node and restarts the "
+            "Cluster service there; that node forms the cluster, and the others adopt its "
+            "database when they join. That the checkpoints are restored with it is inferred, "
+            "because they are in the backup."
         ),
         source=f"RestoreClusterDatabase page (sdk-api, clusapi); {PAGE_SOURCE}",
         grade=Grade.INFERRED,
         meaning=(
-            "After a restore of the database the checkpoints and stored copies are those of the "
-            "backup; registries change only at the next online."
+            "Restoring the database resets the checkpoints and stored copies to those in the "
+            "backup. Node registries do not change until a resource next comes online."
         ),
         example=WorkedExample(
             steps=(
@@ -310,7 +314,10 @@ CONTEXT_RULES: tuple[Rule, ...] = (
                 r"Node N1 restores the database from D:\Backup and forms the cluster.",
                 "The resource is brought online on N1.",
             ),
-            ending="Port is 1433: the online restored the stored copy that the backup held.",
+            ending=(
+                "Port is 1433: bringing the resource online restored the stored copy from the "
+                "backup."
+            ),
         ),
         ambiguities=(AmbiguityID.A36, AmbiguityID.A43),
     ),

@@ -29,17 +29,20 @@ CONTROL_CODE_RULES: tuple[Rule, ...] = (
         source='MsCS "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT"; [MS-CMRP] 3.1.4.3.1.21',
         grade=Grade.DOCUMENTED,
         meaning=(
-            "Puts one more root on the list of the resource; a root that is already on it is "
-            "answered with 183 and nothing changes."
+            "Adds a root to the resource's checkpoint list. If the root is already listed, the "
+            "call returns 183 and changes nothing."
         ),
         example=WorkedExample(
             steps=(
                 '"SQL Server (A)" is online on node N1 and has no checkpoint.',
-                r"A client sends the code with Software\Acme; the answer is 0.",
-                r"The client sends the code with Software\Acme again; the answer is 183.",
-                r"The client sends the code with \Software\Acme; the call fails.",
+                r"A client sends the control code with Software\Acme; the call returns 0.",
+                (
+                    r"The client sends the control code with Software\Acme again; the call returns "
+                    "183."
+                ),
+                r"The client sends the control code with \Software\Acme; the call fails.",
             ),
-            ending=r"The list of the resource holds Software\Acme once and nothing else.",
+            ending=r"The checkpoint list contains one entry, Software\Acme.",
         ),
         ambiguities=(
             AmbiguityID.A4,
@@ -70,18 +73,18 @@ CONTROL_CODE_RULES: tuple[Rule, ...] = (
         source='MsCS "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT_64BIT"; [MS-CMRP] 3.1.4.3.1.28',
         grade=Grade.DOCUMENTED,
         meaning=(
-            "Adds a root of the 64-bit view, which [MS-CMRP] calls the default registry; its path "
-            "shares one namespace with the other views."
+            "Adds a root in the 64-bit view, which [MS-CMRP] calls the default registry. "
+            "Checkpoint paths share one namespace across all views."
         ),
         example=WorkedExample(
             steps=(
-                '"SQL Server (A)" is offline on node N1, a 64-bit Windows.',
-                r"A client sends the code with Software\Acme; the answer is 0.",
-                r"The client sends the plain add code with Software\Acme; the answer is 183.",
+                '"SQL Server (A)" is offline on node N1, which runs 64-bit Windows.',
+                r"A client sends the control code with Software\Acme; the call returns 0.",
+                r"The client sends the plain add code with Software\Acme; the call returns 183.",
             ),
             ending=(
-                r"The list holds Software\Acme once, and what is captured is the tree that 64-bit "
-                "programs on N1 see under that path."
+                r"The list contains Software\Acme once. The captured tree is the one that 64-bit "
+                "programs on N1 see at that path."
             ),
         ),
         ambiguities=(
@@ -115,20 +118,21 @@ CONTROL_CODE_RULES: tuple[Rule, ...] = (
         ),
         grade=Grade.DOCUMENTED,
         meaning=(
-            "Adds a root of the 32-bit view, which [MS-CMRP] calls the alternate registry; "
-            "without one, the default registry is meant."
+            "Adds a root in the 32-bit view, which [MS-CMRP] calls the alternate registry. On a "
+            "system without an alternate registry, the default registry is used."
         ),
         example=WorkedExample(
             steps=(
-                '"SQL Server (A)" is offline on node N1, a 64-bit Windows.',
+                '"SQL Server (A)" is offline on node N1, which runs 64-bit Windows.',
                 r"A 32-bit program has set Port to 1433 under its Software\Acme.",
-                r"A client sends the code with Software\Acme; the answer is 0.",
-                r"The client sends the plain add code with Software\Beta; the answer is 0.",
-                r"The client sends this code with Software\Beta; the answer is 183.",
+                r"A client sends the control code with Software\Acme; the call returns 0.",
+                r"The client sends the plain add code with Software\Beta; the call returns 0.",
+                r"The client sends this code with Software\Beta; the call returns 183.",
             ),
             ending=(
                 r"The stored copy holds Port 1433 from Software\Wow6432Node\Acme, where 64-bit "
-                "programs find that tree. Beta is refused: the views share one namespace."
+                "programs find that tree. The second add of Beta is rejected because the views "
+                "share one namespace."
             ),
         ),
         ambiguities=(
@@ -160,14 +164,14 @@ CONTROL_CODE_RULES: tuple[Rule, ...] = (
         source='MsCS "CLUSCTL_RESOURCE_DELETE_REGISTRY_CHECKPOINT"; [MS-CMRP] 3.1.4.3.1.22',
         grade=Grade.DOCUMENTED,
         meaning=(
-            "Takes one root off the list of the resource; a root that is not on it is answered "
-            "with 2. The registry keys themselves stay."
+            "Removes a root from the resource's checkpoint list. If the root is not listed, the "
+            "call returns 2. The registry keys are not deleted."
         ),
         example=WorkedExample(
             steps=(
                 r'"SQL Server (A)" with root Software\Acme is offline on node N1.',
-                r"A client sends the code with Software\Acme; the answer is 0.",
-                r"The client sends the code with Software\Acme again; the answer is 2.",
+                r"A client sends the control code with Software\Acme; the call returns 0.",
+                r"The client sends the control code with Software\Acme again; the call returns 2.",
                 r"An administrator on N1 sets Software\Acme\Port to 1500.",
                 "The resource is brought online on N1.",
             ),
@@ -197,19 +201,19 @@ CONTROL_CODE_RULES: tuple[Rule, ...] = (
         source='MsCS "CLUSCTL_RESOURCE_GET_REGISTRY_CHECKPOINTS"; [MS-CMRP] 3.1.4.3.1.23',
         grade=Grade.DOCUMENTED,
         meaning=(
-            "Lists the roots of the resource, in no promised order; a buffer that is too small is "
-            "answered with 234 and the size it should have."
+            "Lists the resource's roots, in unspecified order. If the buffer is too small, the "
+            "call returns 234 and the required size."
         ),
         example=WorkedExample(
             steps=(
                 r'"SQL Server (A)" on node N1 has one checkpoint, with root Software\Acme.',
-                "A client sends the code with a buffer of 16 bytes.",
-                "The answer is 234, and the size required is 30 bytes.",
-                "The client sends the code with a buffer of 30 bytes; the answer is 0.",
+                "A client sends the control code with a buffer of 16 bytes.",
+                "The call returns 234, and the size required is 30 bytes.",
+                "The client sends the control code with a buffer of 30 bytes; the call returns 0.",
             ),
             ending=(
-                r"The buffer holds Software\Acme with its terminator and one terminator more: "
-                "15 characters of two bytes each."
+                r"The buffer contains Software\Acme followed by two null terminators: 15 "
+                "characters of two bytes each."
             ),
         ),
         ambiguities=(
@@ -239,19 +243,25 @@ CONTROL_CODE_RULES: tuple[Rule, ...] = (
         source='MsCS "CLUSCTL_RESOURCE_ADD_CRYPTO_CHECKPOINT"; [MS-CMRP] 3.1.4.3.1.24',
         grade=Grade.DOCUMENTED,
         meaning=(
-            "Puts a key container on the list of the resource, provided that it exists and its "
-            "keys can be exported."
+            "Adds a key container to the resource's checkpoint list. The container must exist, "
+            "and its keys must be exportable."
         ),
         example=WorkedExample(
             steps=(
                 "Node N1 has the machine-level container AcmeKeys with exportable keys.",
-                r'A client sends the code with 1\\AcmeKeys for "SQL Server (A)"; the answer is 0.',
-                r"The client sends it with 1\\NoSuchKeys; the answer is 0x80090016.",
-                r"The client sends it with a container of fixed keys; the answer is 0x80090003.",
+                (
+                    r'A client sends the control code with 1\\AcmeKeys for "SQL Server (A)"; the '
+                    "call returns 0."
+                ),
+                r"The client sends it with 1\\NoSuchKeys; the call returns 0x80090016.",
+                (
+                    "The client sends it with a container of non-exportable keys; the call "
+                    "returns 0x80090003."
+                ),
             ),
             ending=(
-                "Only AcmeKeys is on the list; the two adjacent backslashes leave the provider "
-                "name out, so the default provider of type 1 is meant."
+                "Only AcmeKeys is listed. The two adjacent backslashes omit the provider name, "
+                "which selects the default provider of type 1."
             ),
         ),
         ambiguities=(
@@ -275,16 +285,19 @@ CONTROL_CODE_RULES: tuple[Rule, ...] = (
         source='MsCS "CLUSCTL_RESOURCE_ADD_CRYPTO_CHECKPOINT_EX" (Windows Server 2012 R2)',
         grade=Grade.DOCUMENTED,
         meaning=(
-            "The code exists, and its input and effect are not published: every answer that the "
-            "page lists is allowed, and none is required."
+            "The control code exists, but its input and effect are undocumented. Every return "
+            "code on its reference page is allowed, and none is required."
         ),
         example=WorkedExample(
             steps=(
                 '"SQL Server (A)" is online on node N1.',
-                r"A client sends the code with 1\\AcmeKeys.",
-                "The answer is a system error code.",
+                r"A client sends the control code with 1\\AcmeKeys.",
+                "The call returns a system error code.",
             ),
-            ending="The answer conforms, and so would 0 or 234: the page says nothing further.",
+            ending=(
+                "This result conforms, as would 0 or 234: the reference page specifies nothing "
+                "more."
+            ),
         ),
         ambiguities=(AmbiguityID.A43,),
     ),
@@ -301,16 +314,16 @@ CONTROL_CODE_RULES: tuple[Rule, ...] = (
         source='MsCS "CLUSCTL_RESOURCE_DELETE_CRYPTO_CHECKPOINT"; [MS-CMRP] 3.1.4.3.1.25',
         grade=Grade.DOCUMENTED,
         meaning=(
-            "Takes a key container off the list of the resource. No code is published for a "
-            "container that is not on it."
+            "Removes a key container from the resource's checkpoint list. No return code is "
+            "documented for a container that is not listed."
         ),
         example=WorkedExample(
             steps=(
                 r'"SQL Server (A)" on node N1 has the crypto checkpoint 1\\AcmeKeys.',
-                r"A client sends the code with 1\\AcmeKeys; the answer is 0.",
+                r"A client sends the control code with 1\\AcmeKeys; the call returns 0.",
                 "The group moves to node N2, and the resource comes online there.",
             ),
-            ending="N2 receives no key container, and AcmeKeys on N1 is as it was.",
+            ending="N2 receives no key container, and AcmeKeys on N1 is unchanged.",
         ),
         ambiguities=(
             AmbiguityID.A19,
@@ -336,15 +349,15 @@ CONTROL_CODE_RULES: tuple[Rule, ...] = (
         source='MsCS "CLUSCTL_RESOURCE_GET_CRYPTO_CHECKPOINTS"; [MS-CMRP] 3.1.4.3.1.26',
         grade=Grade.DOCUMENTED,
         meaning=(
-            "Lists the key containers of the resource, in no promised order; a buffer that is too "
-            "small is answered with 234 and the size required."
+            "Lists the resource's key containers, in unspecified order. If the buffer is too "
+            "small, the call returns 234 and the required size."
         ),
         example=WorkedExample(
             steps=(
                 r'"SQL Server (A)" on node N1 has the crypto checkpoint 1\\AcmeKeys.',
-                "A client sends the code with a buffer of 16 bytes.",
-                "The answer is 234, and the size required is 26 bytes.",
-                "The client sends the code with a buffer of 26 bytes; the answer is 0.",
+                "A client sends the control code with a buffer of 16 bytes.",
+                "The call returns 234, and the size required is 26 bytes.",
+                "The client sends the control code with a buffer of 26 bytes; the call returns 0.",
             ),
             ending=(
                 r"The buffer holds 1\\AcmeKeys and two terminators: 13 characters of two bytes "
@@ -366,25 +379,25 @@ CONTROL_CODE_RULES: tuple[Rule, ...] = (
         origin=Origin.CONTROL_CODE,
         title="Registry checkpoints of a resource type",
         sentence=(
-            'Code 0x020000A9. Its own page says that it is "not supported" or "reserved for '
+            'Code 0x020000A9. Its reference page says that it is "not supported" or "reserved for '
             'future use"; the page "Checkpointing" lists it among the codes that work with '
             "checkpoints."
         ),
         source=f'MsCS "CLUSCTL_RESOURCE_TYPE_GET_REGISTRY_CHECKPOINTS"; {PAGE_SOURCE}',
         grade=Grade.CONTESTED,
         meaning=(
-            "A resource type has no checkpoints to list. No answer is published for the call, so "
-            "only a list that names one is wrong."
+            "A resource type has no checkpoints to list. The result of the call is undocumented, "
+            "so the only violation is to return a non-empty list."
         ),
         example=WorkedExample(
             steps=(
                 r'"SQL Server (A)" on node N1 has a checkpoint with root Software\Acme.',
-                'A client sends the code for the resource type "SQL Server".',
-                "The answer is an error.",
+                'A client sends the control code for the resource type "SQL Server".',
+                "The call returns an error.",
             ),
             ending=(
-                "The error conforms. Which number it has is not published, so the client learns "
-                "nothing from it but the failure."
+                "The error conforms. Its code is undocumented, so the client learns only that the "
+                "call failed."
             ),
         ),
     ),
@@ -393,25 +406,25 @@ CONTROL_CODE_RULES: tuple[Rule, ...] = (
         origin=Origin.CONTROL_CODE,
         title="Crypto checkpoints of a resource type",
         sentence=(
-            'Code 0x020000B5. Its own page says that it is "not supported" or "reserved for '
+            'Code 0x020000B5. Its reference page says that it is "not supported" or "reserved for '
             'future use"; the page "Checkpointing" lists it among the codes that work with '
             "checkpoints."
         ),
         source=f'MsCS "CLUSCTL_RESOURCE_TYPE_GET_CRYPTO_CHECKPOINTS"; {PAGE_SOURCE}',
         grade=Grade.CONTESTED,
         meaning=(
-            "A resource type has no key containers to list. No answer is published for the call, "
-            "so only a list that names one is wrong."
+            "A resource type has no key containers to list. The result of the call is "
+            "undocumented, so the only violation is to return a non-empty list."
         ),
         example=WorkedExample(
             steps=(
                 r'"SQL Server (A)" on node N1 has the crypto checkpoint 1\\AcmeKeys.',
-                'A client sends the code for the resource type "SQL Server".',
-                "The answer is an error.",
+                'A client sends the control code for the resource type "SQL Server".',
+                "The call returns an error.",
             ),
             ending=(
-                "The error conforms. Which number it has is not published, so the client learns "
-                "nothing from it but the failure."
+                "The error conforms. Its code is undocumented, so the client learns only that the "
+                "call failed."
             ),
         ),
     ),

@@ -26,8 +26,8 @@ KB174070_RULES: tuple[Rule, ...] = (
         source=f"{KB174070_SOURCE}; KB199756 (repeats it)",
         grade=Grade.DOCUMENTED,
         meaning=(
-            "Adding a checkpoint captures the tree at once. The article sets no condition on the "
-            "state of the resource."
+            "Adding a checkpoint captures the tree immediately. The article does not require any "
+            "particular resource state."
         ),
         example=WorkedExample(
             steps=(
@@ -37,8 +37,8 @@ KB174070_RULES: tuple[Rule, ...] = (
                 "The group moves to node N2 and the resource comes online there.",
             ),
             ending=(
-                "N2 has Port 1433: there was a stored copy to restore, although the resource had "
-                "never been online since the add."
+                "N2 has Port 1433. A stored copy existed even though the resource had not been "
+                "online since the checkpoint was added."
             ),
         ),
         ambiguities=(AmbiguityID.A4, AmbiguityID.A5, AmbiguityID.A6, AmbiguityID.A41),
@@ -54,8 +54,8 @@ KB174070_RULES: tuple[Rule, ...] = (
         source=f"{KB174070_SOURCE}; [MS-CMRP] 3.1.4.3.1.21 (MUST restore); KB188674",
         grade=Grade.DOCUMENTED_TWICE,
         meaning=(
-            "Each online restores the stored copies, not only the first one after a move: an "
-            "online or a restart on the same node does it too."
+            "The stored copies are restored every time the resource comes online, including a "
+            "restart on the same node, not only after a move."
         ),
         example=WorkedExample(
             steps=(
@@ -79,8 +79,8 @@ KB174070_RULES: tuple[Rule, ...] = (
         source=f"{KB174070_SOURCE}; KB199756 (repeats it)",
         grade=Grade.DOCUMENTED,
         meaning=(
-            "An orderly offline captures every root of the resource once more. A crash does not: "
-            "then only earlier captures count."
+            "An orderly offline captures every root of the resource a final time. After a crash, "
+            "only earlier captures are available."
         ),
         example=WorkedExample(
             steps=(
@@ -90,8 +90,8 @@ KB174070_RULES: tuple[Rule, ...] = (
                 "The group moves to node N2 and the resource comes online there.",
             ),
             ending=(
-                "N2 has Port 1500. Had N1 crashed instead of the orderly offline, N2 could have "
-                "received the copy from before the change."
+                "N2 has Port 1500. If N1 had crashed instead, N2 could have received the copy "
+                "from before the change."
             ),
         ),
         ambiguities=(AmbiguityID.A2, AmbiguityID.A3, AmbiguityID.A45),
@@ -108,14 +108,14 @@ KB174070_RULES: tuple[Rule, ...] = (
         source=f"{KB174070_SOURCE}; {PAGE_SOURCE}",
         grade=Grade.DOCUMENTED_TWICE,
         meaning=(
-            "Updates made while the resource is online reach its stored copy on the quorum; the "
-            "word is that they are ensured, not how soon."
+            "Updates made while the resource is online are written to its stored copy on the "
+            "quorum. The article guarantees this but gives no time limit."
         ),
         example=WorkedExample(
             steps=(
                 r'"SQL Server (A)" with root Software\Acme is online on node N1.',
                 r"The application adds the subkey Software\Acme\Plugins and sets Port to 1500.",
-                "No node fails and nobody asks for anything.",
+                "No node fails, and no client sends a request.",
                 "The stored copy is read some time later.",
             ),
             ending=(

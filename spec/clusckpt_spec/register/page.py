@@ -31,8 +31,9 @@ PAGE_RULES: tuple[Rule, ...] = (
         ),
         grade=Grade.DOCUMENTED_TWICE,
         meaning=(
-            "Any change under a root, made while its resource is online, brings a new stored copy "
-            "of the whole tree to the quorum. How soon is A1."
+            "If anything under a root changes while its resource is online, the Cluster service "
+            "stores a new copy of the entire tree on the quorum. The documents disagree on how "
+            "soon (A1)."
         ),
         example=WorkedExample(
             steps=(
@@ -42,8 +43,8 @@ PAGE_RULES: tuple[Rule, ...] = (
                 "Node N1 crashes, and the group fails over to node N2.",
             ),
             ending=(
-                "N2 has Port 1433 before the resource is online there: the stored copy was taken "
-                "before the crash, so nothing depended on an orderly offline."
+                "N2 has Port 1433 before the resource comes online there. The tree was captured "
+                "before the crash, so no orderly offline was needed."
             ),
         ),
         ambiguities=(
@@ -69,8 +70,8 @@ PAGE_RULES: tuple[Rule, ...] = (
         source=f"{PAGE_SOURCE}; KB278464; KB174070 (the change may be lost)",
         grade=Grade.DOCUMENTED_TWICE,
         meaning=(
-            "What somebody writes under a root while the resource is offline is gone after the "
-            "next online, which puts the stored copy in its place."
+            "Changes made under a root while the resource is offline are lost when it next comes "
+            "online, because the stored copy replaces the tree."
         ),
         example=WorkedExample(
             steps=(
@@ -80,8 +81,8 @@ PAGE_RULES: tuple[Rule, ...] = (
                 "The resource is brought online on N1.",
             ),
             ending=(
-                "Port is 1433 again: the restore wrote the stored copy over the edit, and no "
-                "stored copy ever held 1500."
+                "Port is 1433 again. The restore overwrote the edit with the stored copy; the "
+                "value 1500 was never captured."
             ),
         ),
         ambiguities=(
@@ -107,18 +108,21 @@ PAGE_RULES: tuple[Rule, ...] = (
         ),
         grade=Grade.DOCUMENTED_TWICE,
         meaning=(
-            "After a move, the stored copy of every root is in the registry of the new node "
-            "before the resource is online on it."
+            "After a move, the Cluster service restores the stored copy of every root to the "
+            "registry of the new node before the resource comes online there."
         ),
         example=WorkedExample(
             steps=(
                 r'"SQL Server (A)" with root Software\Acme is online on N1; Port is 1433 there.',
-                "Node N2 was never used before and has Port 1400.",
+                "Node N2 has never hosted the resource and has Port 1400.",
                 "An administrator moves the group to N2.",
                 r"The Cluster service restores Software\Acme on N2 from the quorum.",
                 "The resource comes online on N2.",
             ),
-            ending="The application on N2 reads Port 1433 from its first moment; 1400 is gone.",
+            ending=(
+                "The application on N2 reads Port 1433 from the start. The value 1400 has been "
+                "overwritten."
+            ),
         ),
         ambiguities=(
             AmbiguityID.A3,
@@ -147,7 +151,7 @@ PAGE_RULES: tuple[Rule, ...] = (
                 r'"SQL Server (A)" with root Software\Acme is offline on node N1.',
                 'An administrator deletes "SQL Server (A)".',
                 'A new resource, again called "SQL Server (A)", is created in the group.',
-                "The new resource is asked for its registry checkpoints.",
+                "A client lists the registry checkpoints of the new resource.",
             ),
             ending=(
                 "The list is empty and the quorum holds no stored copy: the new resource inherits "
@@ -166,19 +170,19 @@ PAGE_RULES: tuple[Rule, ...] = (
         source=f"{PAGE_SOURCE}; BackupClusterDatabase page (sdk-api, clusapi)",
         grade=Grade.DOCUMENTED_TWICE,
         meaning=(
-            "A backup of the cluster database holds every checkpoint with the stored copy that "
-            "the quorum had at that moment."
+            "A backup of the cluster database contains every checkpoint, with the stored copy "
+            "that was on the quorum at the time of the backup."
         ),
         example=WorkedExample(
             steps=(
                 r'The stored copy of Software\Acme for "SQL Server (A)" holds Port 1433.',
                 r"BackupClusterDatabase writes a backup to D:\Backup on node N1.",
-                "The application sets Port to 1500, and that is captured.",
+                "The application sets Port to 1500, and the change is captured.",
                 r"An engineer opens D:\Backup.",
             ),
             ending=(
-                "The backup names the checkpoint and holds Port 1433: later captures change the "
-                "quorum and not the backup."
+                "The backup contains the checkpoint with Port 1433. Later captures update the "
+                "quorum but not the backup."
             ),
         ),
         ambiguities=(
@@ -204,8 +208,8 @@ PAGE_RULES: tuple[Rule, ...] = (
         source=PAGE_SOURCE,
         grade=Grade.DOCUMENTED,
         meaning=(
-            "Two resources whose roots cover the same key overwrite each other once they meet on "
-            "a node; with different key names they never do."
+            "Two resources whose roots cover the same key overwrite each other's data when they "
+            "run on the same node. With separate keys, they cannot."
         ),
         example=WorkedExample(
             steps=(
@@ -216,8 +220,8 @@ PAGE_RULES: tuple[Rule, ...] = (
                 "B comes online on N1.",
             ),
             ending=(
-                r"A, online all the time, now reads Port 1500. With roots Software\Acme\A and "
-                r"Software\Acme\B the restore for B would not have touched a key of A."
+                r"A stayed online and now reads Port 1500. With the roots Software\Acme\A and "
+                r"Software\Acme\B, the restore for B would not have changed any key of A."
             ),
         ),
         ambiguities=(AmbiguityID.A23, AmbiguityID.A24, AmbiguityID.A31),
@@ -237,19 +241,19 @@ PAGE_RULES: tuple[Rule, ...] = (
         ),
         grade=Grade.DOCUMENTED_TWICE,
         meaning=(
-            "The Cluster service answers checkpoint control codes itself, so a resource DLL that "
+            "The Cluster service handles checkpoint control codes itself, so a resource DLL that "
             "sends one never waits for a resource DLL."
         ),
         example=WorkedExample(
             steps=(
                 'On node N1 the DLL of "SQL Server (A)" is in its Open entry point.',
                 r"Open sends CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT for Software\Acme.",
-                "The Cluster service adds the checkpoint and answers ERROR_SUCCESS (0).",
+                "The Cluster service adds the checkpoint and returns ERROR_SUCCESS (0).",
                 "Open returns.",
             ),
             ending=(
-                "The control entry point of the DLL saw nothing, so Open waited for the Cluster "
-                "service alone and no cycle of waits could close."
+                "The control code never reached the DLL's control entry point. Open waited only "
+                "for the Cluster service, so no deadlock was possible."
             ),
         ),
     ),

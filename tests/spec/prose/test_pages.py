@@ -159,7 +159,7 @@ def test_command_refuses_an_installed_package(
     assert status == 2
     assert list(tmp_path.iterdir()) == []
     assert capsys.readouterr().err == (
-        f"{tmp_path / 'site-packages'} is not the folder spec/ of the repository, so nothing was "
+        f"{tmp_path / 'site-packages'} is not the repository's spec/ folder, so nothing was "
         "written; run this command in a clone of the repository\n"
     )
 
@@ -269,11 +269,16 @@ def test_kinds_are_complete() -> None:
 
 
 def test_glossary_is_in_order() -> None:
-    """The glossary is alphabetical and explains each term once."""
-    glossary = section("reference/README.md", "Glossary")
-    terms = re.findall(r"^\| ([^|]+) \| [A-Z]", glossary, re.MULTILINE)
+    """Each section of the glossary is alphabetical, and no term is defined twice."""
+    glossary = (SPECIFICATION.parent / "docs" / "glossary.md").read_text(encoding="utf-8")
+    sections = [
+        re.findall(r"^\| (?!Term )`?([^|`]+)`? \| [A-Z]", text, re.MULTILINE)
+        for text in glossary.split("\n## ")
+    ]
+    terms = [term for listed in sections for term in listed]
 
-    assert terms == sorted(set(terms), key=str.lower)
+    assert sections == [sorted(listed, key=str.lower) for listed in sections]
+    assert len(terms) == len(set(terms))
     assert {"checkpoint", "quorum", "reading", "witness"} < set(terms)
 
 
