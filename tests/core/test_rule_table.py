@@ -63,10 +63,10 @@ def test_a_reading_can_lack_a_rule() -> None:
     )
 
     assert why_without(RuleID.KB_CAPTURE_AT_ADD, later) == (
-        "the reading has no capture at the add (A4)"
+        "the reading does not capture when a checkpoint is added (A4)"
     )
     assert why_without(RuleID.RESTORE_BEFORE_ONLINE, LIVE_PAIR) == (
-        "the product has no restore before online: it copies all the time"
+        "the product replicates continuously and has no restore step"
     )
     assert why_without(RuleID.CAPTURE_ONLINE, LIVE_PAIR) is None
 

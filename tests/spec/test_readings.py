@@ -282,8 +282,8 @@ def test_unknown_reading_is_explained(name: str, shown: str) -> None:
         reading(name)
 
     assert str(raised.value) == (
-        f"no reading has the name {shown}; "
-        "the allowed names are: mscs-page, kb174070, ms-cmrp, windows-observed, "
+        f"unknown reading {shown}; "
+        "expected one of: mscs-page, kb174070, ms-cmrp, windows-observed, "
         "vcs-regrep, live-pair"
     )
     assert raised.value.name == name

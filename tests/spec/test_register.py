@@ -232,39 +232,27 @@ def test_rule_is_found(identifier: RuleID | str) -> None:
     [
         (
             "CKPT-IN-BACKUPS",
-            "no rule has the ID 'CKPT-IN-BACKUPS'; the nearest IDs are: CKPT-IN-BACKUP",
+            "unknown rule ID 'CKPT-IN-BACKUPS'; did you mean CKPT-IN-BACKUP?",
         ),
         (
             "ckpt-failover",
-            "no rule has the ID 'ckpt-failover'; the nearest IDs are: CKPT-FAILOVER",
+            "unknown rule ID 'ckpt-failover'; did you mean CKPT-FAILOVER?",
         ),
         (
             "xyz",
-            (
-                "no rule has the ID 'xyz', and none is near it; "
-                "every ID begins with CKPT-, as in CKPT-CAPTURE-ONLINE"
-            ),
+            ("unknown rule ID 'xyz'; expected an ID such as CKPT-CAPTURE-ONLINE"),
         ),
         (
             "",
-            (
-                "no rule has the ID '', and none is near it; "
-                "every ID begins with CKPT-, as in CKPT-CAPTURE-ONLINE"
-            ),
+            ("unknown rule ID ''; expected an ID such as CKPT-CAPTURE-ONLINE"),
         ),
         (
             "\x1b[31m\ud800",
-            (
-                r"no rule has the ID '\x1b[31m\ud800', and none is near it; "
-                "every ID begins with CKPT-, as in CKPT-CAPTURE-ONLINE"
-            ),
+            (r"unknown rule ID '\x1b[31m\ud800'; expected an ID such as CKPT-CAPTURE-ONLINE"),
         ),
         (
             "z" * 1_000_000,
-            (
-                f"no rule has the ID '{'z' * 60}'..., and none is near it; "
-                "every ID begins with CKPT-, as in CKPT-CAPTURE-ONLINE"
-            ),
+            (f"unknown rule ID '{'z' * 60}'...; expected an ID such as CKPT-CAPTURE-ONLINE"),
         ),
     ],
     ids=["misspelt", "lower-case", "unlike-any", "empty", "hostile", "huge"],

@@ -28,7 +28,7 @@ class OtherRuleRecord(_Part, frozen=True):
 
 
 class ViolationRecord(_Part, frozen=True):
-    """A trace line that violates a rule: the actual and allowed results, the rule and its source."""
+    """A trace line that violates a rule: the actual and allowed results, and the rule's text."""
 
     rule: str
     line: int
@@ -63,7 +63,7 @@ class ReadingReport(_Part, frozen=True):
 
 
 class SilenceRecord(_Part, frozen=True):
-    """A choice that no built-in reading makes, but that explains the trace if `reading` adopts it."""
+    """A choice that no built-in reading makes, but that would let `reading` explain the trace."""
 
     reading: str
     ambiguity: str
@@ -150,7 +150,7 @@ class AgainstReading(_Part, frozen=True):
 
 
 class TogetherReport(_Part, frozen=True):
-    """The combined result for several traces, assuming that one implementation produced them all."""
+    """The combined result for several traces from the same implementation."""
 
     consistent_with: tuple[str, ...]
     against: tuple[AgainstReading, ...]

@@ -77,7 +77,10 @@ class CaseRecord(_Part, frozen=True):
 
 
 class DecidedRecord(_Part, frozen=True):
-    """The choices of an ambiguity that a run ruled out; `specified` is the windows-observed one."""
+    """The choices of an ambiguity that a run ruled out.
+
+    `specified` is the choice that windows-observed makes.
+    """
 
     ambiguity: str
     question: str

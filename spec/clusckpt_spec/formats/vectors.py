@@ -60,7 +60,7 @@ class Result(_Part, frozen=True):
 
 
 class NearMiss(_Part, frozen=True):
-    """A forbidden result that violates `rule`. `bug` is the planted bug or trace line it is from."""
+    """A forbidden result that violates `rule`. `bug` is its source: a planted bug or a trace."""
 
     returned: tuple[int | Literal["failing"], ...]
     observed: Index

@@ -81,4 +81,4 @@ def test_a_function_that_does_not_fit_is_refused(function: int) -> None:
     with pytest.raises(InvalidControlCode) as raised:
         composed(CodeLayout(ControlObject.RESOURCE, function, Access.ANY))
 
-    assert str(raised.value) == f"function {function} is not in 0 to 262143"
+    assert str(raised.value) == f"function {function} is outside the range 0 to 262143"

@@ -139,8 +139,8 @@ if        online(r)             (online)
 then      copy(r, p, k) = registry(owner(r), k)"""
 
 COPIES_REST = """\
-after     any action but add_checkpoint, remove_checkpoint, lose_copy, recreate, delete,
-          restore_database
+after     any action except add_checkpoint, remove_checkpoint, lose_copy, recreate,
+          delete, restore_database
 for all   r : Resource, p, k : Key
 if        ¬running(r)   (at rest)
 then      (stored′(r, p) ↔ stored(r, p)) ∧ copy′(r, p, k) = copy(r, p, k)"""
