@@ -77,8 +77,8 @@ def _meet(written: Path, used: Path, parameter: str) -> bool:
 
 def _refuse(path: Path, name: str, used: Path, other: str) -> None:
     option = WRITTEN[name]
-    what = f"the file of {WRITTEN[other]}" if other in WRITTEN else "a file that is also read"
-    spelled = "" if path == used else f", as {quoted(str(used))}"
-    allowed = "a file that the command does not use otherwise, or a new one"
-    advice = f"choose another {option}"
-    raise UnusableInput(str(path), None, f"{what} for {option}{spelled}", allowed, advice)
+    conflict = WRITTEN.get(other, "an input")
+    alias = "" if path == used else f" ({quoted(str(used))})"
+    problem = f"{option} path that conflicts with {conflict}{alias}"
+    allowed = "a path that is neither an input nor another output"
+    raise UnusableInput(str(path), None, problem, allowed, f"choose another path for {option}")

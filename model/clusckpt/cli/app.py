@@ -193,7 +193,7 @@ def _status() -> str | int | None:
     except Exception as error:  # noqa: BLE001 - whatever it is
         # Checked first: the import below needs memory too.
         if isinstance(error, MemoryError) or any(text in str(error) for text in _OUT_OF_MEMORY):
-            tell("out of memory, so there is no result; free some memory, or use a smaller --jobs")
+            tell("out of memory; free some memory or use a smaller --jobs")
             return UNDECIDED
         from clusckpt.cli.unforeseen import unforeseen  # noqa: PLC0415 - slow, and seldom needed
 

@@ -18,13 +18,14 @@ from clusckpt.cli.slices import SliceFolder, require_no_trace, with_slice, write
 from clusckpt.cli.stand_ins import StandInsOption, chosen_stand_ins, keep
 from clusckpt.cli.unreadable import (
     described_unreadable,
+    read_trace,
     show_unreadable,
     warn_of_unreadable,
     with_errors,
 )
 from clusckpt.core.rules import rulebook
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.trace_file import TraceFile, trace_file
+from clusckpt.files.trace_file import TraceFile
 from clusckpt.oracle import (
     WINDOWS_READINGS,
     Judgement,
@@ -67,11 +68,12 @@ FormatOption = Annotated[
     CheckFormat,
     typer.Option(
         "--format",
-        help="How the answer is written; html is one file with a diagram of each trace.",
+        help="Output format. html writes one file with a diagram of each trace.",
     ),
 ]
 Traces = Annotated[
-    list[Path], typer.Argument(help="Traces in clusckpt-trace/1 (JSON Lines).", show_default=False)
+    list[Path],
+    typer.Argument(help="Trace files in clusckpt-trace/1 format (JSON Lines).", show_default=False),
 ]
 ALL: Final = "all"
 """What `--reading` takes to let every shipped reading judge."""
@@ -82,13 +84,16 @@ ChosenReading = Annotated[
     str | None,
     typer.Option(
         "--reading",
-        help=f"Judge by this reading alone: {', '.join(READINGS)}, or the path of a TOML file; "
-        f"{ALL}: by every one that ships, and one of those about Windows is enough.",
-        show_default=f"{WINDOWS_OBSERVED.name}, with what others would allow told beside it",
+        help=f"Use only this reading (interpretation of the rules): {', '.join(READINGS)}, or a "
+        f"TOML file. '{ALL}' uses every built-in reading and passes a trace that any Windows "
+        "reading allows.",
     ),
 ]
 WithEvidence = Annotated[
-    bool, typer.Option("--evidence", help="Say which choices each trace supports and refutes.")
+    bool,
+    typer.Option(
+        "--evidence", help="Show which choices for ambiguous rules each trace supports or refutes."
+    ),
 ]
 
 
@@ -102,16 +107,20 @@ def check(
     slices: SliceFolder = None,
     stand_ins: StandInsOption = None,
 ) -> None:
-    """Replay TRACES on the reference model and report every line that breaks a rule.
-
-    Windows as it was observed is what they are judged by. The report says what the trace has
-    (got), what the rules would have allowed (allowed), and the rule that says so with its source
-    (because); of a trace that conforms, what that rests on. If a setting was lost, it says what to
-    do now, also where the rules have it so. A trace that cannot be read is named with the reason,
-    beside the report on the others; the status is 2 then.
+    """Check traces against the reference model and report rule violations.
 
     Example: clusckpt check trace.jsonl
     Example: clusckpt check trace.jsonl --format html --output report.html
+
+    The default reading is windows-observed, which is based on published field reports. The report
+    notes when another reading would allow a rejected trace.
+
+    Each violation shows the observed result (got), the valid results (allowed), and the rule with
+    its source (because). For a conforming trace, the report lists the rules that were tested. If a
+    setting was lost, it adds recovery steps, even when the rules allow the loss.
+
+    Exit status: 0 conforms, 1 violation, 2 unreadable trace (the others are still checked),
+    3 undecided or unspecified.
     """
     if slices is not None:
         require_no_trace(traces, slices)
@@ -124,7 +133,7 @@ def check(
     judged, unreadable, replacing = [], [], chosen_stand_ins(stand_ins)
     for path in traces:
         try:
-            trace = trace_file(path) if replacing is None else replacing.trace(trace_file(path))
+            trace = read_trace(path) if replacing is None else replacing.trace(read_trace(path))
             found = checked(
                 trace,
                 chosen,
@@ -250,7 +259,7 @@ def _with_other_readings(judged: Judged) -> Judged:
         is_long = next(islice(judged.lines, SMALL_TRACE, None), None) is not None
         if allowing and (is_long or width(judged.header) > SMALL_TRACE):
             names = ", ".join(allowing)
-            note = f"{names} would allow these lines; Windows was observed to do otherwise"
+            note = f"{names} would allow these lines, but observed Windows behaviour differs"
             return replace(judged, advice=(note, *judged.advice))
     reports = judge(judged.header, judged.lines, others, goes_on=False).reports
     return replace(judged, judgement=replace(judgement, reports={**reports, **judgement.reports}))
@@ -262,8 +271,8 @@ MOST_FAILURES: Final = 3
 
 def _own_failure(resource: str, line: int) -> str:
     return (
-        f"{resource} was seen Failed after line {line}: taken as a failure of its own, which no "
-        "checkpoint rule excludes"
+        f"{resource} was Failed after line {line}; this is treated as an unrelated resource "
+        "failure, which the checkpoint rules allow"
     )
 
 

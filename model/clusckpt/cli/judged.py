@@ -75,7 +75,7 @@ def _show_help(console: Console, judged: Judged, *, in_full: bool) -> None:
         console.out(format_answer(explain(incident)), highlight=False, end="")
     else:
         command = typed(("clusckpt", "explain", "--file", judged.path))
-        console.print(f"  a setting was lost; what to do: {escape(command)}")
+        console.print(f"  a setting was lost; for recovery steps, run: {escape(command)}")
 
 
 def show_verdict(console: Console, judged: Judged) -> None:
@@ -87,7 +87,7 @@ def show_verdict(console: Console, judged: Judged) -> None:
         case JudgementKind.CONFORMS:
             by = f", {deciding.reading}" if len(judgement.deciding) == 1 else ""
             nothing = judged.grounds is not None and judged.grounds.tested_nothing
-            but = ", but has tested nothing" if nothing else ""
+            but = ", but no rule was tested" if nothing else ""
             console.print(f"[green]conforms[/green] {name} ({extent}{by}){but}")
         case JudgementKind.ALLOWED_ONLY_UNDER:
             listed = escape(f"{{{allowing(judgement)}}}")
@@ -102,15 +102,13 @@ def show_verdict(console: Console, judged: Judged) -> None:
 
 
 def _show_open_choices(console: Console, name: str, open_choices: Sequence[OpenChoice]) -> None:
-    console.print(f"[yellow]unspecified[/yellow] {name}: the documents do not rule it out")
+    console.print(f"[yellow]unspecified[/yellow] {name}: the sources do not rule it out")
     for one in open_choices:
         record = AMBIGUITIES[one.ambiguity]
-        chosen = f"{one.choice}, next to {one.reading}"
-        console.print(
-            f"  {one.ambiguity}  {escape(record.question)} Explained by: {escape(chosen)}"
-        )
+        chosen = f"{one.choice} (a variant of {one.reading})"
+        console.print(f"  {one.ambiguity}  {escape(record.question)} Allowed by: {escape(chosen)}")
         console.print(f"       {escape(record.evidence)}")
-    console.print("  no shipped reading makes that choice, and without it:")
+    console.print("  no built-in reading makes that choice; without it:")
 
 
 def _show_violation(console: Console, judged: Judged) -> None:
@@ -120,18 +118,18 @@ def _show_violation(console: Console, judged: Judged) -> None:
         _show_one(console, escape(where), violation)
     if len(report.violations) > 1:
         console.print(
-            f"  {len(report.violations)} violations; after each, what was seen is taken as it is"
+            f"  {len(report.violations)} violations; each time, checking resumed from the trace's state"
         )
     if not judged.judgement.all_tried:
-        console.print("  the trace is long: not every choice that documents leave open was tried")
+        console.print("  the trace is long, so not every choice for ambiguous rules was tried")
     if also := also_allowing(judged.judgement):
-        console.print(f"  beside   {escape(also)}")
+        console.print(f"  note     {escape(also)}")
     if judged.slice is not None:
         heading, *lines = explaining(judged.slice)
-        console.print(f"  explain  {heading}")
+        console.print(f"  slice    {heading}")
         for line in lines:
             console.print(f"           {escape(line)}")
-    console.print(f"  again    {escape(judged.again)}")
+    console.print(f"  rerun    {escape(judged.again)}")
 
 
 def _show_one(console: Console, where: str, violation: Violation) -> None:
@@ -160,17 +158,17 @@ def _against(report: Report) -> str:
     if report.violation is None:
         return f"  undecided under  {report.reading}: {report.decisive}"
     first = report.violation
-    return f"  not with         {report.reading}: {first.rule} at line {first.line}"
+    return f"  rejected by      {report.reading}: {first.rule} at line {first.line}"
 
 
 def _show_evidence(console: Console, weighed: Weighed) -> None:
     if weighed.next_to is None:
-        console.print("  no evidence: no reading explains the trace")
+        console.print("  no evidence: no reading allows the trace")
         return
     if weighed.inferred:
-        console.print("  the outcome was inferred and not reported, so this is no evidence:")
+        console.print("  the outcome was inferred, not reported, so this is not evidence:")
     if not weighed.evidence:
-        console.print(f"  says nothing about any choice, next to {escape(weighed.next_to)}")
+        console.print(f"  no evidence for or against any choice (base: {escape(weighed.next_to)})")
     for found in weighed.evidence:
         question = AMBIGUITIES[found.ambiguity].question
         console.print(f"  {found.ambiguity}  {escape(question)}")

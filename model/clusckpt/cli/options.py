@@ -48,8 +48,8 @@ def chosen_reading(chosen: str) -> Reading:
     if names_a_file(chosen):
         return load_reading(chosen)
     message = (
-        f"{quoted(chosen)} is not a reading; allowed: {', '.join(READINGS)}, or the path of a TOML "
-        f"file in {READING_FORMAT} (with {READING_SUFFIX} at its end or a separator in it)"
+        f"unknown reading {quoted(chosen)}; expected one of {', '.join(READINGS)}, or the path of "
+        f"a {READING_FORMAT} file (it must end in {READING_SUFFIX} or contain a path separator)"
     )
     raise typer.BadParameter(message, param_hint="--reading")
 

@@ -23,8 +23,8 @@ SliceFolder = Annotated[
     typer.Option(
         "--slice",
         metavar="FOLDER",
-        help="Write the shortest slice of each trace that violates a rule to this folder, and a "
-        "test vector made from it.",
+        help="For each trace that violates a rule, write a minimized trace (slice) and a test "
+        "vector to FOLDER.",
         show_default=False,
     ),
 ]
@@ -49,7 +49,7 @@ def with_slice(judged: Judged, chosen: Reading | None, *, is_written: bool) -> J
     from clusckpt.testkit.slicing.trials import MOST_WORK  # noqa: PLC0415 - as above
 
     rules = rulebook(chosen or READINGS[judged.judgement.deciding_report.reading])
-    with notes().status("slicing") as status:
+    with notes().status("minimizing") as status:
         try:
             found = sliced(
                 judged.header,
@@ -57,7 +57,9 @@ def with_slice(judged: Judged, chosen: Reading | None, *, is_written: bool) -> J
                 rules,
                 violation,
                 most_work=MOST_WORK if is_written else QUICK,
-                progress=lambda trial, left: status.update(f"slicing: {left} lines, trial {trial}"),
+                progress=lambda trial, left: status.update(
+                    f"minimizing: {left} lines, run {trial}"
+                ),
             )
         except NotViolated:
             # It depends on what is assumed, or on lines in no known order.
@@ -83,16 +85,18 @@ def write_slices(judged: Sequence[Judged], folder: Path, chosen: Reading | None)
         if one.judgement.kind not in BROKEN:
             continue
         if one.slice is None:
-            console.print(f"{one.path}: no slice, for the violation depends on what is not known")
+            console.print(
+                f"{one.path}: no slice: the violation depends on unlogged events or timing"
+            )
             continue
         rules = rulebook(chosen or READINGS[one.judgement.deciding_report.reading])
         written = write_slice(folder, name, one.slice, rules)
-        console.print(f"{one.path}:{one.slice.lines[-1]} explained by {len(one.slice.lines)} lines")
+        console.print(f"{one.path}:{one.slice.lines[-1]} minimized to {len(one.slice.lines)} lines")
         console.print(f"   slice    {written.trace}")
         console.print(f"   vector   {written.vector or written.why_no_vector}")
         reading = one.reading or one.judgement.deciding_report.reading
         again = replace(one, path=str(written.trace), reading=reading).again
-        console.print(f"   again    {again}")
+        console.print(f"   rerun    {again}")
 
 
 def require_no_trace(traces: Sequence[Path], folder: Path) -> None:
@@ -106,8 +110,8 @@ def require_no_trace(traces: Sequence[Path], folder: Path) -> None:
     written = [folder / file for name in _names(traces) for file in names_of_files(name)]
     for path in (one for one in written if one.exists()):
         if any(one.exists() and one.samefile(path) for one in traces):
-            came, allowed = "a trace where a slice is to be written", "a folder without the traces"
-            raise UnusableInput(str(path), None, came, allowed, "choose another --slice")
+            came, allowed = "an input trace that a slice would overwrite", "a separate folder"
+            raise UnusableInput(str(path), None, came, allowed, "choose another folder for --slice")
 
 
 def _names(traces: Sequence[str | Path]) -> Iterator[str]:

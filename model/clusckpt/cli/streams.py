@@ -98,6 +98,6 @@ def _end(error: OSError) -> NoReturn:
     place = "standard output"
     reason = error.strerror or error
     came = f"output that cannot be written ({reason})"
-    allowed = "a terminal, a pipe that is read, or a file on a disk with room"
-    advice = "write it elsewhere, such as to a file with --output"
+    allowed = "a terminal, an open pipe, or a file on a disk with free space"
+    advice = "use --output to write to another file"
     raise UnusableInput(place, None, came, allowed, advice, f"cannot write: {reason}") from error

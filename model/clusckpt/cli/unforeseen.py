@@ -18,15 +18,15 @@ def unforeseen(error: Exception) -> str:
         traceback.print_exception(error)
     said = f" ({cut(str(error))})" if str(error) else ""
     return (
-        f"got an error that it does not know: {type(error).__name__}{said} at "
+        f"internal error: {type(error).__name__}{said} at "
         f"{_place(error.__traceback__)}, version {metadata.version('clusckpt')}; "
-        f"next: report this line; with {TRACEBACK}=1 in the environment the same command tells more"
+        f"please report this message, and set {TRACEBACK}=1 for a traceback"
     )
 
 
 def _place(trace: TracebackType | None) -> str:
     """The last line of ours on the way to an error."""
-    place = "an unknown place"
+    place = "an unknown location"
     while trace is not None:
         module = trace.tb_frame.f_globals.get("__name__", "")
         if module.startswith("clusckpt"):

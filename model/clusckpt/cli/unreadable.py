@@ -1,7 +1,8 @@
 """Traces that cannot be read: each format tells them beside the verdicts on the others."""
 
 from collections.abc import Sequence
-from typing import Any
+from pathlib import Path
+from typing import Any, Final
 from xml.etree import ElementTree as ET
 
 from rich.console import Console
@@ -9,7 +10,51 @@ from rich.markup import escape
 
 from clusckpt.cli.app import tell
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.trace_file import TraceFile, trace_file
+from clusckpt.files.wording import typed
 from clusckpt.pages.junit import DECLARATION, clean
+from clusckpt_spec.formats.trace import TRACE_FORMAT
+
+MAX_SNIFFED_BYTES: Final = 1 << 20
+"""How much of a file is read to recognize its format."""
+
+
+def read_trace(path: Path) -> TraceFile:
+    """Open a trace; for a design, an export or a log, the error suggests `review`.
+
+    Raises:
+        UnusableInput: if the file has no valid trace header.
+    """
+    try:
+        return trace_file(path)
+    except UnusableInput as error:
+        if not _is_review_input(path):
+            raise
+        problem = "a cluster design, export or log instead of a trace"
+        advice = (
+            f"run {typed(('clusckpt', 'review', str(path)))}; "
+            "to convert a log to a trace, run clusckpt export DESIGN LOG --to trace"
+        )
+        raise UnusableInput(str(path), None, problem, f"a {TRACE_FORMAT} file", advice) from error
+
+
+def _is_review_input(path: Path) -> bool:
+    from clusckpt.importers.reader import Contents  # noqa: PLC0415 - slow, and for errors only
+    from clusckpt.importers.reading import EVERY_READER  # noqa: PLC0415 - as above
+
+    try:
+        if not path.is_file():  # A pipe cannot be read twice.
+            return False
+        with path.open("rb") as file:
+            contents = Contents(str(path), file.read(MAX_SNIFFED_BYTES))
+        if any(reader.recognises(contents) for reader in EVERY_READER if reader.binary):
+            return True
+        # A damaged trace keeps its own error.
+        if "clusckpt-trace" in contents.text or '"call"' in contents.text:
+            return False
+        return any(reader.recognises(contents) for reader in EVERY_READER)
+    except (OSError, ValueError, UnusableInput):
+        return False
 
 
 def show_unreadable(console: Console, unreadable: Sequence[UnusableInput]) -> None:

@@ -161,7 +161,7 @@ def encoded(strings: Iterable[str], ending: Ending = Ending.DOUBLE) -> bytes:
     text = ""
     for one in strings:
         if not one or _NUL in one:
-            message = f"{one!r} cannot stand in a list: its end would not be found"
+            message = f"invalid MULTI_SZ item {one!r}: it must not be empty or contain NUL"
             raise MalformedList(message)
         text += one + _NUL
     return (text + _NUL * (ending is Ending.DOUBLE)).encode(_ENCODING, _LONE)
@@ -177,18 +177,18 @@ def decoded(data: bytes, ending: Ending = Ending.DOUBLE) -> tuple[str, ...]:
     (('A', 'B'), ())
     """
     if len(data) % _UNIT:
-        message = f"{len(data)} bytes are not a whole number of characters"
+        message = f"odd buffer size for UTF-16: {len(data)} bytes"
         raise MalformedList(message)
     if len(data) <= _MOST_EMPTY and not any(data):
         return ()
     text = data.decode(_ENCODING, _LONE)
     expected = _NUL * (2 if ending is Ending.DOUBLE else 1)
     if not text.endswith(expected):
-        message = f"the bytes do not end with {len(expected)} terminators"
+        message = f"the buffer does not end with {len(expected)} NUL terminators"
         raise MalformedList(message)
     strings = tuple(text.removesuffix(expected).split(_NUL))
     if not all(strings):
-        message = "an empty string stands before the end of the list"
+        message = "the list contains an empty string before its end"
         raise MalformedList(message)
     return strings
 

@@ -177,7 +177,7 @@ WaitForGraph: TypeAlias = "nx.DiGraph[Waiter]"
 Wait = tuple[Waiter, Waiter, str]
 """Who waits, for whom, and why."""
 
-ONE_AT_A_TIME = "a DLL answers no code for a resource while it is inside another call for it"
+ONE_AT_A_TIME = "a resource DLL handles only one call at a time for each resource"
 
 
 def wait_for_graph(calls: Iterable[ControlCall]) -> WaitForGraph:
@@ -238,9 +238,9 @@ def _issued(call: ControlCall) -> str:
 
 def _passed_on(number: int, call: ControlCall) -> Iterator[Wait]:
     monitor = ResourceMonitor(call.target)
-    yield ClusterService(number), monitor, "it passes the code on, and the answer comes from there"
+    yield ClusterService(number), monitor, "it forwarded the control code and needs the reply"
     due = DllEntryPoint(call.target, EntryPoint.RESOURCE_CONTROL)
-    yield monitor, due, "that is the entry point of the DLL which answers the code"
+    yield monitor, due, "this DLL entry point handles the control code"
 
 
 def _spelled_alike(calls: Iterable[ControlCall]) -> Iterator[ControlCall]:
@@ -253,7 +253,7 @@ def _spelled_alike(calls: Iterable[ControlCall]) -> Iterator[ControlCall]:
 
 
 NO_CYCLE = (
-    "no deadlock: nobody waits for a party that waits for it. The cluster service answers "
+    "no deadlock: the wait-for graph has no cycle. The cluster service handles "
     f"checkpoint codes itself and passes none to a resource DLL ({RuleID.NOT_PASSED_TO_DLL})."
 )
 
@@ -268,28 +268,28 @@ def explain_cycle(calls: Iterable[ControlCall]) -> str:
     >>> def told(code):
     ...     print(explain_cycle([ControlCall("SQL", EntryPoint.ONLINE, code, "SQL")]))
     >>> told(OrdinaryCode.GET_PRIVATE_PROPERTIES)  # doctest: +NORMALIZE_WHITESPACE
-    deadlock: 4 parties wait for each other, for ever:
+    deadlock: 4 parties wait for each other in a cycle:
       Online of SQL
         waits for the cluster service, busy with call 1:
         it has issued CLUSCTL_RESOURCE_GET_PRIVATE_PROPERTIES for SQL
       the cluster service, busy with call 1
         waits for the resource monitor of SQL:
-        it passes the code on, and the answer comes from there
+        it forwarded the control code and needs the reply
       the resource monitor of SQL
         waits for ResourceControl of SQL:
-        that is the entry point of the DLL which answers the code
+        this DLL entry point handles the control code
       ResourceControl of SQL
         waits for Online of SQL:
-        a DLL answers no code for a resource while it is inside another call for it
+        a resource DLL handles only one call at a time for each resource
     >>> told(ControlCode.ADD_REGISTRY_CHECKPOINT)  # doctest: +NORMALIZE_WHITESPACE
-    no deadlock: nobody waits for a party that waits for it. The cluster service answers checkpoint
+    no deadlock: the wait-for graph has no cycle. The cluster service handles checkpoint
     codes itself and passes none to a resource DLL (CKPT-NOT-PASSED-TO-DLL).
     """
     graph = wait_for_graph(calls)
     cycle = closed_cycle(graph)
     if cycle is None:
         return NO_CYCLE
-    heading = f"deadlock: {len(cycle)} parties wait for each other, for ever:"
+    heading = f"deadlock: {len(cycle)} parties wait for each other in a cycle:"
     waits = (_wait(graph, one, other) for one, other in pairwise([*cycle, cycle[0]]))
     return "\n".join((heading, *waits))
 

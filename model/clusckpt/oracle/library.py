@@ -59,7 +59,9 @@ def step(
     clusckpt.oracle.library.UnusableArgument: step: got the unknown node "N3" at node; allowed: ...
     """
     with _as_released():
-        _needs("step", state, ClusterState, "a ClusterState", "make one with initial_state(header)")
+        _needs(
+            "step", state, ClusterState, "a ClusterState", "create one with initial_state(header)"
+        )
         _needs_event("step", event)
         _needs_rules("step", rules)
         source = FileLine("step")
@@ -168,10 +170,10 @@ def needs_list(place: str, given: object, allowed: str, advice: str) -> None:
 
 
 _HEADER: Final = (
-    'take load_trace("trace.jsonl").header, checkpoint_cluster.header, or write '
-    'Header("clusckpt-trace/1", cluster), where load_cluster("cluster.yaml") reads a cluster'
+    'use load_trace("trace.jsonl").header, checkpoint_cluster.header, or '
+    'Header("clusckpt-trace/1", load_cluster("cluster.yaml"))'
 )
-_LINES: Final = 'take load_trace("trace.jsonl").lines, or write [TraceLine(2, event), ...]'
+_LINES: Final = 'use load_trace("trace.jsonl").lines or [TraceLine(2, event), ...]'
 
 
 class _EveryName(KnownNames):
@@ -203,21 +205,21 @@ def _needs(place: str, given: object, kind: type, allowed: str, advice: str) -> 
 
 def _needs_event(place: str, event: object) -> None:
     if type(event) not in CALLS.values():
-        advice = 'write one of clusckpt_spec.formats.events, such as NodeCrash("N1")'
+        advice = 'use a class from clusckpt_spec.formats.events, such as NodeCrash("N1")'
         raise UnusableInput(place, None, shown(event), "an event", advice)
 
 
 def _needs_rules(place: str, rules: object) -> None:
     if not isinstance(rules, Rulebook):
         allowed = "a rulebook, such as WINDOWS_OBSERVED_RULES"
-        advice = f"write rulebook({_reading_meant(rules)})"
+        advice = f"use rulebook({_reading_meant(rules)})"
         raise UnusableInput(place, None, shown(rules), allowed, advice)
 
 
 def _needs_reading(place: str, given: object) -> None:
     if not isinstance(given, Reading):
         allowed = "a reading, such as clusckpt_spec.readings.WINDOWS_OBSERVED"
-        raise UnusableInput(place, None, shown(given), allowed, f"write {_reading_meant(given)}")
+        raise UnusableInput(place, None, shown(given), allowed, f"use {_reading_meant(given)}")
 
 
 def _reading_meant(given: object) -> str:

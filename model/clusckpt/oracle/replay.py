@@ -181,7 +181,7 @@ class Follower(BaseFollower[ExplicitStates]):
     def _would_decide(self, reason: Exception, line: TraceLine) -> str:
         """What would decide whether a trace conforms that cannot be followed beyond a line."""
         if isinstance(reason, Unlikely):
-            return f"no likely run explains line {line.number}; every possible one would decide"
+            return f"no likely run matches line {line.number}; a verdict needs an exhaustive search"
         seen = line.observed or Observation()
         unseen = [one.name for one in self._header.cluster.resources if one.name not in seen.states]
         states = {**dict.fromkeys(unseen, ONLINE), **seen.states}
@@ -205,20 +205,20 @@ def too_many(line: TraceLine, unseen: Sequence[str] = ()) -> str:
 
     >>> from clusckpt_spec.formats.events import NodeCrash
     >>> too_many(TraceLine(7, NodeCrash("N1")), ["A", "B"]).partition("; ")[2]
-    'the states of A, B, seen right after it, would decide'
+    'to get a verdict, record the states of A, B at that line'
     """
     told = f"more than {LARGEST_SET} states remain possible at line {line.number}"
     if not unseen:
-        return f"{told}; a trace that names fewer resources, or sees them more often, would decide"
+        return f"{told}; to get a verdict, trace fewer resources or observe them more often"
     more = f" and {len(unseen) - MOST_NAMED} more" if len(unseen) > MOST_NAMED else ""
     names = ", ".join(unseen[:MOST_NAMED])
-    return f"{told}; the states of {names}{more}, seen right after it, would decide"
+    return f"{told}; to get a verdict, record the states of {names}{more} at that line"
 
 
 def too_long(window: Window) -> str:
     """What would decide where too many lines are in no known order."""
     return (
-        f"the order of {len(window)} lines from line {window[0].number} on is not known, and "
-        f"at most {LONGEST_WINDOW} are tried in every order; clocks that agree better, and a "
-        "smaller skew in the header, would decide"
+        f"the order of {len(window)} lines starting at line {window[0].number} is unknown "
+        f"(the limit is {LONGEST_WINDOW}); to get a verdict, synchronize the clocks and reduce "
+        "the skew in the header"
     )

@@ -27,7 +27,7 @@ class OtherRule:
     decisive: str
 
     def __str__(self) -> str:
-        return f"{self.rule}; {self.decisive} would tell"
+        return f"{self.rule}; to distinguish the two, record {self.decisive}"
 
 
 def capture_or_restore(

@@ -102,7 +102,9 @@ def impossible(line: TraceLine) -> Violation:
     """An event that cannot happen in any state that remains possible."""
     rule = rule_of_impossible(line.event)
     name = type(line.event).__name__
-    return Violation(line.number, name, f"{name} happened", ("it cannot happen here",), rule)
+    return Violation(
+        line.number, name, f"{name} happened", ("the event is impossible in this state",), rule
+    )
 
 
 def wrong_status(every: list[Candidate], line: TraceLine) -> Violation:
@@ -116,7 +118,7 @@ def wrong_status(every: list[Candidate], line: TraceLine) -> Violation:
 
 def _status_text(status: Status) -> str:
     if status is Status.UNSPECIFIED_FAILURE:
-        return "a failing status that the documents do not name"
+        return "an error status (the sources do not specify which)"
     return status_name(status.value)
 
 
@@ -149,7 +151,7 @@ def wrong_observation(
     values = sorted(allowed, key=_by_number)
     shown = [f"{mismatch.what}: {text}" for text in values[:MOST_ALLOWED]]
     if len(values) > MOST_ALLOWED:
-        shown.append(f"{mismatch.what}: {len(values) - MOST_ALLOWED} further possibilities")
+        shown.append(f"{mismatch.what}: {len(values) - MOST_ALLOWED} more possible values")
     rule, or_else = _blamed(possible[at], mismatch, line, earlier), None
     if rule is RuleID.RESTORE_BEFORE_ONLINE and mismatch.part is Part.REGISTRY and line.observed:
         rule, or_else = capture_or_restore(before, possible[at], mismatch, line.observed)

@@ -168,7 +168,7 @@ def drawn(header: Header, lines: Sequence[TraceLine], rules: Rulebook) -> Diagra
 def _why_blank(one: FollowedLine) -> str:
     """Why nothing can be drawn after a line; empty if something can."""
     if not one.is_followed:
-        return "not judged: the oracle stopped before"
+        return "not checked: checking stopped at an earlier line"
     if one.is_sample and one.violation:
         return f"more than {MOST_STATES} states remain possible here"
     return ""

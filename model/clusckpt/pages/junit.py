@@ -58,7 +58,7 @@ def _add(suite: ET.Element, judged: Judged) -> None:
     judgement = judged.judgement
     deciding = judgement.deciding_report
     explained = () if judged.slice is None else explaining(judged.slice)
-    lines = (*_violations(judged.path, deciding), *explained, f"again: {judged.again}")
+    lines = (*_violations(judged.path, deciding), *explained, f"rerun: {judged.again}")
     told = clean("\n".join(lines))
     if judgement.kind is JudgementKind.VIOLATES:
         first = deciding.violations[0]
@@ -68,7 +68,7 @@ def _add(suite: ET.Element, judged: Judged) -> None:
     if judgement.kind in OPEN_KINDS:
         kind, message = (
             judgement.kind.value,
-            deciding.decisive or "the documents do not rule it out",
+            deciding.decisive or "the sources do not rule it out",
         )
         ET.SubElement(case, "error", type=kind, message=clean(message)).text = told
     rests = (f"{heading}: {told}" for heading, told in resting_on(judged.grounds))

@@ -236,14 +236,14 @@ def described(content: Copy) -> Iterator[str]:
     ['Acme: Port = 80']
     """
     if isinstance(content, NoTree):
-        yield "the key was not there"
+        yield "the key does not exist"
     elif isinstance(content, Container):
         yield f"keys {content.keys}" + ("" if content.exportable else " (cannot be exported)")
     else:
         told = list(_keys(content, "", MOST_TOLD + 1))
         yield from (told[:MOST_TOLD] or ["the key, without values"])
         if len(told) > MOST_TOLD:
-            yield "and further keys"
+            yield "and more keys"
 
 
 def _keys(key: RegistryKey, path: str, most: int) -> list[str]:

@@ -19,12 +19,12 @@ from clusckpt_spec.formats.trace import Observation, Trace, TraceLine
 from clusckpt_spec.register import rule
 
 _TOLD: Final[dict[type[AnyEvent], Callable[[Any], str]]] = {
-    events.RegCreateKeyEx: lambda one: f"On {one.node} somebody creates {one.key}",
+    events.RegCreateKeyEx: lambda one: f"On {one.node} a process creates {one.key}",
     events.RegSetValueEx: lambda one: (
-        f"On {one.node} somebody writes {one.key}\\{one.name} = {described_value(one.value)}"
+        f"On {one.node} a process writes {one.key}\\{one.name} = {described_value(one.value)}"
     ),
-    events.RegDeleteValue: lambda one: f"On {one.node} somebody deletes {one.key}\\{one.name}",
-    events.RegDeleteTree: lambda one: f"On {one.node} somebody deletes {one.key} with all under it",
+    events.RegDeleteValue: lambda one: f"On {one.node} a process deletes {one.key}\\{one.name}",
+    events.RegDeleteTree: lambda one: f"On {one.node} a process deletes {one.key} and its subkeys",
     events.CryptGenKey: lambda one: f"On {one.node} container {one.container} gets keys {one.keys}",
     events.RegOpenKeyEx: lambda one: f"On {one.node} a process opens {one.key} and keeps it open",
     events.RegCloseKey: lambda one: f"On {one.node} every handle to {one.key} is closed",
@@ -35,13 +35,13 @@ _TOLD: Final[dict[type[AnyEvent], Callable[[Any], str]]] = {
         f"On {one.node} the cluster service {_may(one.writable)} write container {one.container}"
     ),
     events.ClusterResourceControl: lambda one: (
-        f"{one.resource} is sent {one.code}{_input(one.input)}"
+        f"{one.resource} receives {one.code}{_input(one.input)}"
     ),
     events.CreateClusterResource: lambda one: f"Resource {one.resource} is created in {one.group}",
     events.OnlineClusterResource: lambda one: f"{one.resource} is asked to come online",
     events.OfflineClusterResource: lambda one: f"{one.resource} is asked to go offline",
     events.FailClusterResource: lambda one: f"{one.resource} fails",
-    events.DeleteClusterResource: lambda one: f"{one.resource} is asked to be deleted",
+    events.DeleteClusterResource: lambda one: f"Deletion of {one.resource} is requested",
     events.MoveClusterGroup: lambda one: (
         f"Group {one.group} is moved to {one.node or 'the best possible node'}"
     ),
@@ -49,16 +49,16 @@ _TOLD: Final[dict[type[AnyEvent], Callable[[Any], str]]] = {
     events.RestoreClusterDatabase: lambda one: (
         f"The cluster database is restored from {one.path} on {one.node}"
     ),
-    events.NodeCrash: lambda one: f"{one.node} stops at once",
-    events.NodeJoin: lambda one: f"{one.node} takes part in the cluster again",
+    events.NodeCrash: lambda one: f"{one.node} crashes",
+    events.NodeJoin: lambda one: f"{one.node} rejoins the cluster",
     events.QuorumChange: lambda one: f"The quorum resource is {one.quorum}",
     events.LoseStoredCopy: lambda one: (
         f"The stored copy of {one.checkpoint} of {one.resource} is lost"
     ),
     events.RecreateCheckpoints: lambda one: (
-        f"The recovery tool makes every copy of {one.resource} anew"
+        f"The recovery tool recreates every stored copy of {one.resource}"
     ),
-    events.CaptureDelayPasses: lambda _: "So much time passes that every change has been captured",
+    events.CaptureDelayPasses: lambda _: "The capture delay passes, so every change is captured",
 }
 
 
@@ -66,13 +66,13 @@ def told(event: AnyEvent) -> str:
     r"""A call in a sentence, with the name of the call.
 
     >>> told(events.RegSetValueEx("N1", "Software\\App", "v", 2))
-    'On N1 somebody writes Software\\App\\v = 2 (RegSetValueEx)'
+    'On N1 a process writes Software\\App\\v = 2 (RegSetValueEx)'
     """
     name = type(event).__name__
     sentence = _TOLD.get(type(event))
     if sentence is None:
         fields = msgspec.structs.asdict(event).values()
-        return f"The cluster service does {name} {' '.join(map(str, fields))}"
+        return f"The cluster service performs {name} {' '.join(map(str, fields))}"
     return f"{sentence(event)} ({name})"
 
 
@@ -159,7 +159,7 @@ def _rest(seen: Observation) -> Iterator[str]:
         about = " ".join(one for one in (event.resource, event.about) if one)
         yield f"event log: {event.id} {about}".rstrip()
     if seen.logged == ():
-        yield "event log: nothing of this"
+        yield "event log: no related entries"
     for path, files in seen.backup_files.items():
         yield f"files of the backup at {path}: {', '.join(files) or 'none'}"
 
@@ -193,7 +193,7 @@ class Slice:
 
 def _sentence(line: TraceLine) -> str:
     came = f" → {answer(line)}" if line.returned is not None else ""
-    seen = f"; seen: {', '.join(observed(line))}" if line.observed is not None else ""
+    seen = f"; observed: {', '.join(observed(line))}" if line.observed is not None else ""
     return f"{told(line.event)}{came}{seen}"
 
 
@@ -241,13 +241,13 @@ def also_allowing(judgement: Judgement) -> str:
     >>> kinds = {"ms-cmrp": VerdictKind.CONFORMS, "windows-observed": VerdictKind.VIOLATES}
     >>> reports = {name: Report(name, kind, 1) for name, kind in kinds.items()}
     >>> also_allowing(Judgement(reports, ("windows-observed",)))
-    'ms-cmrp would allow it; Windows was observed to do otherwise'
+    'ms-cmrp would allow it, but observed Windows behaviour differs'
     """
     names = {one.name for one in WINDOWS_READINGS} - set(judgement.deciding)
     allowing = [name for name in judgement.consistent if name in names]
     if not allowing or judgement.kind is not JudgementKind.VIOLATES:
         return ""
-    return f"{', '.join(allowing)} would allow it; Windows was observed to do otherwise"
+    return f"{', '.join(allowing)} would allow it, but observed Windows behaviour differs"
 
 
 MOST_UNREAD: Final = 3
@@ -260,24 +260,24 @@ def resting_on(found: Grounds | None) -> Iterator[tuple[str, str]]:
     >>> from clusckpt.oracle.tested import Unread
     >>> for heading, told in resting_on(Grounds((), (Unread(4, "Software", "N2"),), 3)):
     ...     print(f"{heading}: {told}")
-    seen to hold: nothing; no line says what came back or was seen of what the rules decide
-    not looked at: Software on N2, which the cluster service wrote at line 4
+    rules tested: none; no line has a return value or observation that a rule constrains
+    not observed: Software on N2, which the cluster service wrote at line 4
     """
     if found is None:
         return
     if not found.tested_nothing:
         part = "" if found.is_whole else f" (the first {found.lines} lines)"
-        yield "seen to hold", f"{', '.join(found.rules) or 'nothing'}{part}"
+        yield "rules tested", f"{', '.join(found.rules) or 'none'}{part}"
     else:
-        told = "nothing; no line says what came back or was seen of what the rules decide"
-        yield "seen to hold", told
+        told = "none; no line has a return value or observation that a rule constrains"
+        yield "rules tested", told
     places = [
         f"{one.root} on {one.node}, which the cluster service wrote at line {one.line}"
         for one in found.unread[:MOST_UNREAD]
     ]
     more = len(found.unread) - MOST_UNREAD
     if places:
-        yield "not looked at", "; ".join([*places, *([f"and {more} more"] if more > 0 else [])])
+        yield "not observed", "; ".join([*places, *([f"and {more} more"] if more > 0 else [])])
 
 
 def assumptions(report: Report) -> Iterator[str]:
@@ -285,18 +285,17 @@ def assumptions(report: Report) -> Iterator[str]:
     for assumed in report.assumed:
         place = "before" if assumed.before else "after"
         events = "; ".join(map(told, assumed.events))
-        yield f"assumed unlogged, right {place} line {assumed.line}: {events}"
+        yield f"assumed unlogged event, just {place} line {assumed.line}: {events}"
 
 
 MADE_ANEW: Final = (
-    "While its resource was online, a checkpointed key was deleted and made anew. Windows does not "
-    "follow the new key: what was written to it is lost when the resource next comes online (A45). "
+    "A checkpointed key was deleted and recreated while its resource was online. Windows does not "
+    "watch the new key, so changes to it are lost when the resource next comes online (A45). "
     f"{KEEP_THE_KEY}"
 )
 
 
 def explaining(found: Slice) -> Iterator[str]:
     """The lines that explain a violation, under a heading that says whether they are the fewest."""
-    length = "the fewest lines" if found.is_shortest else "lines"
-    yield f"{length} that contradict the rule:"
+    yield f"{'minimal set of lines' if found.is_shortest else 'lines'} showing the violation:"
     yield from (f"line {number}: {sentence}" for number, sentence in found.sentences)

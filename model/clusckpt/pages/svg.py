@@ -124,7 +124,7 @@ def chart(diagram: Diagram) -> Chart:
     >>> trace = bundled_trace("rc11-login-mode-flips")
     >>> diagram = drawn(trace.header, trace.lines, MSCS_PAGE_RULES)
     >>> [row.text[0] for row in chart(diagram).rows][:2]
-    ['At the start', 'SQL Server (I03) is asked to come']
+    ['Initial state', 'SQL Server (I03) is asked to come']
     """
     columns = lanes(diagram)
     numbers = {value.label: value.number for value in diagram.values}
@@ -172,7 +172,7 @@ def _row(
 
 def _text(step: Step | None) -> Iterator[str]:
     if step is None:
-        yield "At the start"
+        yield "Initial state"
         return
     yield from fitted(step.sentence, TEXT_WIDTH - TEXT_START, TEXT_LINES)
     if step.answer:

@@ -40,7 +40,7 @@ _OPTION = "--clusckpt-reading"
 _INI = "clusckpt_reading"
 _MARKER = (
     "checkpoint_cluster(nodes=..., resources=..., groups=..., owners=..., registry=..., "
-    "containers=...): the fields in which the cluster of the test differs from the default one"
+    "containers=...): override fields of the checkpoint_cluster fixture for this test"
 )
 _ORACLES: Final[WeakKeyDictionary[pytest.Item, CheckpointOracle]] = WeakKeyDictionary()
 """The oracle of each test that has asked for one."""
@@ -62,12 +62,12 @@ def __getattr__(name: str) -> object:
 def pytest_addoption(parser: pytest.Parser) -> None:
     """The readings to judge by can be chosen."""
     text = (
-        "reading that checkpoint_oracle judges by; give it again for more, and only what none "
-        f"of them explains breaks a rule (default: {DEFAULT_READING})"
+        "reading (interpretation of the rules) that checkpoint_oracle uses; if repeated, a test "
+        f"fails only when every reading rejects its trace (default: {DEFAULT_READING})"
     )
     group = parser.getgroup("clusckpt")
     group.addoption(_OPTION, action="append", default=[], metavar="NAME", help=text)
-    parser.addini(_INI, f"names of readings, as for {_OPTION}", type="args", default=[])
+    parser.addini(_INI, f"default readings for {_OPTION}", type="args", default=[])
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -83,7 +83,7 @@ def pytest_configure(config: pytest.Config) -> None:
 
 @pytest.fixture
 def checkpoint_cluster(request: pytest.FixtureRequest) -> SmallCluster:
-    """A cluster to begin with; the marker of the same name, or a call, gives another one."""
+    """A small test cluster. To customize it, call it or use the checkpoint_cluster marker."""
     from clusckpt.pytest_plugin.clusters import SmallCluster
 
     changes: dict[str, object] = {}
@@ -94,7 +94,7 @@ def checkpoint_cluster(request: pytest.FixtureRequest) -> SmallCluster:
 
 @pytest.fixture
 def checkpoint_oracle(request: pytest.FixtureRequest) -> CheckpointOracle:
-    """An oracle that is told what a system did; at the end of the test its verdict is checked."""
+    """A test oracle. Call begin(cluster), then saw(...) per event; a violation fails the test."""
     from clusckpt.pytest_plugin.oracle import CheckpointOracle
 
     oracle = CheckpointOracle(_readings(request.config))
@@ -158,9 +158,6 @@ def _readings(config: pytest.Config) -> list[Reading]:
     names = _names(config) or [DEFAULT_READING]
     for name in names:
         if name not in READINGS:
-            message = (
-                f"{_OPTION}: got {name!r}; allowed: {', '.join(READINGS)}; "
-                "next: choose one of these"
-            )
+            message = f"{_OPTION}: unknown reading {name!r}; expected one of {', '.join(READINGS)}"
             raise pytest.UsageError(message)
     return [READINGS[name] for name in dict.fromkeys(names)]

@@ -78,7 +78,7 @@ class SmallCluster:
             try:
                 converted(plain(getattr(self, name), source), kind, source)
             except UnusableInput as refused:
-                advice = f"write it like {name}={EXAMPLES[name]}"
+                advice = f"for example, use {name}={EXAMPLES[name]}"
                 raise UnusableInput(PLACE, None, refused.came, refused.allowed, advice) from None
 
     def __call__(self, **changes: Any) -> "SmallCluster":  # noqa: ANN401 - as `replace` takes them
@@ -90,8 +90,8 @@ class SmallCluster:
         known = [one.name for one in fields(self)]
         for name in changes:
             if name not in known:
-                came, allowed = f"the unknown field {quoted(name)}", ", ".join(known)
-                advice = did_you_mean(name, known, "leave it out")
+                came, allowed = f"unknown field {quoted(name)}", ", ".join(known)
+                advice = did_you_mean(name, known, "remove it")
                 raise UnusableInput(PLACE, None, came, allowed, advice)
         return replace(self, **changes)
 

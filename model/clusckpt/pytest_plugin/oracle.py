@@ -28,8 +28,8 @@ Verdict = tuple[JudgementKind, tuple[RuleID, ...]]
 
 _PLACE = "checkpoint_oracle"
 _NOTHING_TESTED = (
-    "nothing was tested, because no result was told; next: tell saw(...) what a call returned "
-    "(returned=...) or what was seen after it (states=..., registry=...)"
+    "nothing was tested because no result was recorded; pass saw() a return value "
+    "(returned=...) or an observation (states=..., registry=...)"
 )
 
 
@@ -52,13 +52,13 @@ class CheckpointOracle:
     >>> oracle.saw("RegSetValueEx", node="N1", key="Software\\Acme", name="Port", value=2,
     ...     stored={"SQL": {"Software\\Acme": {"Software\\Acme": {"Port": 1}}}})
     Traceback (most recent call last):
-    clusckpt.oracle.verdict.RuleBroken: CKPT-CAPTURE-ONLINE is broken under mscs-page:
+    clusckpt.oracle.verdict.RuleBroken: CKPT-CAPTURE-ONLINE is violated under mscs-page:
     ...
     """
 
     def __init__(self, readings: Sequence[Reading]) -> None:
         """Take the readings; there is no cluster before `begin`."""
-        needs_list(_PLACE, readings or None, "a list of readings", "write [WINDOWS_OBSERVED]")
+        needs_list(_PLACE, readings or None, "a list of readings", "use [WINDOWS_OBSERVED]")
         self._rulebooks = [rulebook(one) for one in readings]
         self._followers: dict[str, FactoredFollower] = {}
         self._header: Header | None = None
@@ -159,7 +159,7 @@ class CheckpointOracle:
                 raise
             self._expected = error.rule
             return
-        message = f"no rule is broken; expected: {expected}; {len(self._lines)} events were told"
+        message = f"expected a violation of {expected}, but found none in {len(self._lines)} events"
         raise AssertionError(message)
 
     @property
@@ -209,7 +209,7 @@ class CheckpointOracle:
 
     def _ready(self) -> ClusterNames:
         if self._names is None:
-            came, allowed = "an event before the cluster", "begin(cluster) first, then saw(...)"
+            came, allowed = "a call to saw() before begin()", "begin(cluster) first, then saw(...)"
             raise UnusableInput(_PLACE, None, came, allowed, "call begin(checkpoint_cluster)")
         return self._names
 
@@ -217,5 +217,5 @@ class CheckpointOracle:
         if self.trace is None or report.violation is None:
             return ""
         names = ", ".join(self._followers)
-        head = f"{report.violation.rule} is broken under {names}:"
+        head = f"{report.violation.rule} is violated under {names}:"
         return "\n".join((head, *story(self.trace, report.violation)))

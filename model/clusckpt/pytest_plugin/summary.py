@@ -25,7 +25,7 @@ def told(properties: Iterable[tuple[str, object]]) -> list[str]:
 
     >>> for line in told([written("conforms", ["CKPT-B", "CKPT-A"]), written("violates", [])]):
     ...     print(line)
-    2 traces followed: 1 conforms, 1 violates
+    2 traces checked: 1 conforms, 1 violates
     2 rules exercised: CKPT-A, CKPT-B
     """
     texts = [value for name, value in properties if name == KEY and isinstance(value, str)]
@@ -37,7 +37,7 @@ def told(properties: Iterable[tuple[str, object]]) -> list[str]:
     counts = ", ".join(f"{number} {verdict}" for verdict, number in sorted(verdicts.items()))
     names = f": {', '.join(sorted(rules))}" if rules else ""
     return [
-        f"{_count(len(texts), 'trace')} followed: {counts}",
+        f"{_count(len(texts), 'trace')} checked: {counts}",
         f"{_count(len(rules), 'rule')} exercised{names}",
     ]
 

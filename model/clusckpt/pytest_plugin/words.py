@@ -48,7 +48,7 @@ def _event(call: object, source: FileLine) -> Fields:
     if isinstance(call, Event | Mapping):
         return _plain(call, source)
     allowed = 'an event such as NodeCrash("N1"), or the name of a call'
-    raise source.refusal((), Fault(shown(call), allowed, "write the event with its fields"))
+    raise source.refusal((), Fault(shown(call), allowed, "pass an event object or a call name"))
 
 
 def _plain(given: object, source: FileLine) -> Fields:
@@ -58,15 +58,13 @@ def _plain(given: object, source: FileLine) -> Fields:
 def _refuse_unknown(told: Iterable[str], known: Sequence[str], source: FileLine) -> None:
     for word in told:
         if word not in known and word not in Moment.__struct_fields__:
-            advice = did_you_mean(word, known, "leave it out")
-            fault = Fault(
-                f"the unknown field {quoted(word)}", f"the fields {listed(known)}", advice
-            )
+            advice = did_you_mean(word, known, "remove it")
+            fault = Fault(f"unknown field {quoted(word)}", f"the fields {listed(known)}", advice)
             raise source.refusal((), fault)
 
 
 def _joined(told: Fields, more: Fields, source: FileLine) -> Fields:
     for name in told.keys() & more.keys():
-        fault = Fault(f"the field {quoted(name)} twice", "each field once", "leave one of them out")
+        fault = Fault(f"duplicate field {quoted(name)}", "each field once", "remove one of them")
         raise source.refusal((), fault)
     return told | more

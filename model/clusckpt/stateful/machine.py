@@ -90,7 +90,7 @@ class CheckpointMachine(RuleBasedStateMachine):
     def __init__(self) -> None:
         """Set up the cluster."""
         super().__init__()
-        needs_list("command", self.command, "a list of words", 'write ["python", "adapter.py"]')
+        needs_list("command", self.command, "a list of arguments", 'use ["python", "adapter.py"]')
         self._adapter = (
             ProcessSystem(self.command, timeout_s=self.timeout)
             if self.command
@@ -138,7 +138,7 @@ class CheckpointMachine(RuleBasedStateMachine):
         self.left_out = tuple(dict.fromkeys((*type(self).left_out, *self.left_out)))
         if not {"registry", "stored"} & set(self._capabilities.observes):
             message = (
-                "the adapter observes neither registry nor stored, so no data would be checked"
+                'the adapter must observe "registry" or "stored"; otherwise no data is checked'
             )
             raise TypeError(message)
         rules = of_products(named_reading("reading", self.reading))
@@ -177,7 +177,7 @@ class CheckpointMachine(RuleBasedStateMachine):
         if execution.violation and (broken := execution.violation.violation):
             raise RuleBroken(
                 broken.rule,
-                "\n".join((f"{broken.rule} is broken", *story(execution.trace, broken))),
+                "\n".join((f"{broken.rule} is violated", *story(execution.trace, broken))),
             )
         # Undecided is not a pass: the example does not count.
         hypothesis.reject()
@@ -185,7 +185,7 @@ class CheckpointMachine(RuleBasedStateMachine):
     def teardown(self) -> None:
         """Report what was left out, and close the system."""
         if self.left_out and hypothesis.currently_in_test_context():
-            message = f"operations left out: {', '.join(self.left_out)}"
+            message = f"skipped operations: {', '.join(self.left_out)}"
             hypothesis.event(message)
             hypothesis.note(f"# {message}")
         self._adapter.close()

@@ -32,7 +32,7 @@ def value_of(name: str, written: WrittenValue) -> Value:
     if isinstance(written, RawValue):
         return Value(name, _type_number(written.type), bytes.fromhex(written.hex))
     if not 0 <= written < 1 << 32:
-        message = f"{written} does not fit a REG_DWORD; allowed: 0 to {(1 << 32) - 1}"
+        message = f"{written} does not fit a REG_DWORD; expected 0 to {(1 << 32) - 1}"
         raise ValueError(message)
     return Value(name, RegistryType.REG_DWORD, written.to_bytes(_DWORD_BYTES, "little"))
 
@@ -139,7 +139,7 @@ def _type_number(text: str) -> int:
         return RegistryType[text].value
     if text.isascii() and text.isdigit():
         return int(text)
-    message = f"{text!r} is not a registry type; allowed: {', '.join(RegistryType.__members__)}"
+    message = f"{text!r} is not a registry type; expected {', '.join(RegistryType.__members__)}"
     raise ValueError(message)
 
 

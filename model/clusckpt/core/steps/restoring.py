@@ -207,7 +207,7 @@ def _one_more(
             further = attempted(rules, transition, name, checkpoint)
             reached.setdefault(further.state, further)
         if len(reached) > MOST_ORDERS:
-            message = f"more than {MOST_ORDERS} ends are possible when {name} comes online"
+            message = f"more than {MOST_ORDERS} outcomes are possible when {name} comes online"
             raise TooManyOrders(message)
     return frozenset(reached.values())
 

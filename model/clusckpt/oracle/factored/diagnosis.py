@@ -141,7 +141,7 @@ class Diagnosis:
             earlier,
         )
         if is_truncated:
-            more = f"{first.what}: further possibilities from earlier writes"
+            more = f"{first.what}: other values from earlier writes"
             return replace(violation, allowed=(*violation.allowed[:MOST_ALLOWED], more))
         return violation
 

@@ -280,7 +280,7 @@ class _Slicer:
 
         if follower.has_ended or not still(parts(last)):
             message = (
-                f"line {wanted.line} is not where the trace first breaks {wanted.rule} under "
+                f"line {wanted.line} is not the first violation of {wanted.rule} under "
                 f"{self._trials.rules.reading.name}; slice a violation that the oracle reports"
             )
             raise NotViolated(message)

@@ -159,8 +159,8 @@ def _legs(lines: tuple[TraceLine, ...], follower: Follower) -> tuple[Leg, ...]:
         if legs:
             return legs
     message = (
-        "no vector: in a case every event can happen, with at most 600 states possible, and what "
-        "was seen before the last event is seen on one way; use the slice itself as the test"
+        "no vector: a test vector needs possible events, at most 600 candidate states, and one "
+        "run that matches all earlier observations; use the slice as the test instead"
     )
     raise NoVector(message)
 
@@ -212,7 +212,7 @@ def _with_near_miss(file: VectorFile, found: Slice, leg: Leg) -> VectorFile:
         file.observations[one.observed] == seen and not {*returned}.isdisjoint(one.returned)
         for one in step.allowed
     ):
-        message = "no vector: what was seen last stands in no observation of a case"
+        message = "no vector: a test vector cannot express the last observation"
         raise NoVector(message)
     rule = found.violation.rule.value
     miss = NearMiss(returned, len(file.observations), rule, f"line {found.lines[-1]}")
