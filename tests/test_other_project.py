@@ -44,7 +44,7 @@ def test_its_tests_pass() -> None:
     passed = re.search(r"(\d+) passed in", ended.stdout)
 
     assert ended.returncode == 0, ended.stdout
-    assert "\n1 trace followed: 1 conforms\n" in ended.stdout
+    assert "\n1 trace checked: 1 conforms\n" in ended.stdout
     assert passed is not None
     assert int(passed[1]) > 50
 
@@ -61,7 +61,7 @@ def test_its_tests_notice_a_mistake(replicator: Path) -> None:
         "test_journal",
         "test_vectors",
     }
-    assert "RuleBroken: CKPT-RESTORE-BEFORE-ONLINE is broken" in ended.stdout
+    assert "RuleBroken: CKPT-RESTORE-BEFORE-ONLINE is violated" in ended.stdout
 
 
 def test_its_types_are_checked(replicator: Path) -> None:

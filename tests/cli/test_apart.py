@@ -18,8 +18,8 @@ TRACE = DATA / "incidents" / "rc11-login-mode-flips.jsonl"
 CLUSTER = DATA / "clusters" / "sql-key-management.yaml"
 READING = DATA / "readings" / "example.toml"
 
-READ_TOO = "a file that is also read"
-ALLOWED = "a file that the command does not use otherwise, or a new one"
+READ_TOO = "an input"
+ALLOWED = "a path that is neither an input nor another output"
 
 READ = {"traces", "files", "inputs", "baseline", "since", "diff", "fleet", "stand_ins", "invariant"}
 """The parameters that name files or folders which are read; stand-ins are gone on with."""
@@ -70,7 +70,7 @@ def test_every_path_is_read_or_written() -> None:
         ("review --fleet .", "--output", ".", READ_TOO),
         ("export a.yaml --to cluster", "--output", "a.yaml", READ_TOO),
         ("explain x --file a.yaml", "--reg", "a.yaml", READ_TOO),
-        ("explain x --reg new", "--output", "new", "the file of --reg"),
+        ("explain x --reg new", "--output", "new", "--reg"),
         ("conform --diff a.jsonl a.yaml", "--output", "a.yaml", READ_TOO),
         ("conform python a.jsonl", "--output", "a.jsonl", READ_TOO),
         ("prove --reading a.toml", "--output", "a.toml", READ_TOO),
@@ -98,8 +98,8 @@ def test_an_output_in_a_folder_of_inputs(folder: Path) -> None:
 
     assert first.exit_code != 2
     assert refusal("review . --output new.html") == (
-        f'new.html: got {READ_TOO} for --output, as "."; allowed: {ALLOWED}; '
-        "next: choose another --output"
+        f'new.html: got --output path that conflicts with an input ("."); allowed: {ALLOWED}; '
+        "next: choose another path for --output"
     )
     assert fleet.exit_code == 1
     assert (folder / "results" / "summary.html").exists()
@@ -113,7 +113,7 @@ def test_the_same_file_by_another_name(folder: Path, named: Callable[..., None] 
     if named is not None:
         named(other, folder / "a.yaml")
 
-    assert 'a file that is also read for --output, as "a.yaml"' in refusal(
+    assert '--output path that conflicts with an input ("a.yaml")' in refusal(
         f"review a.yaml --output {other}"
     )
 
@@ -124,8 +124,8 @@ def test_a_slice_takes_no_place_of_a_trace(folder: Path) -> None:
     shutil.copy("a.slice.jsonl", "a.jsonl")
 
     assert refusal("check a.jsonl a.slice.jsonl --slice .") == (
-        "a.slice.jsonl: got a trace where a slice is to be written; allowed: a folder without the "
-        "traces; next: choose another --slice"
+        "a.slice.jsonl: got an input trace that a slice would overwrite; allowed: a separate "
+        "folder; next: choose another folder for --slice"
     )
     assert (folder / "a.slice.jsonl").read_bytes() == TRACE.read_bytes()
 

@@ -14,6 +14,7 @@ from typer.testing import CliRunner, Result
 from clusckpt.cli.app import app
 from clusckpt.oracle import tested, underspecified
 from clusckpt_spec.formats.check import CheckReport
+from tests.commands import run
 from tests.test_released import RELEASED, has_all
 
 DATA = Path(__file__).parents[1] / "data" / "incidents"
@@ -82,7 +83,7 @@ def test_what_a_document_allows_is_told_beside_it() -> None:
     """That the protocol document lets a change be lost excuses nobody, and is said."""
     result = _run(LOST)
 
-    assert "  beside   ms-cmrp would allow it; Windows was observed to do otherwise\n" in (
+    assert "  note     ms-cmrp would allow it, but observed Windows behaviour differs\n" in (
         result.stdout
     )
     assert _run(LOST, "--reading", "all").stdout.startswith(
@@ -164,7 +165,7 @@ def test_a_verdict_says_what_it_rests_on() -> None:
     """The rules that were seen to hold, and nothing more: nothing was lost."""
     assert _run(MOVED).stdout == (
         f"conforms {MOVED} (4 events, windows-observed)\n"
-        "  seen to hold   CKPT-MOVE-GROUP, CKPT-ONLINE-STATES, CKPT-RESTORE-BEFORE-ONLINE\n"
+        "  rules tested   CKPT-MOVE-GROUP, CKPT-ONLINE-STATES, CKPT-RESTORE-BEFORE-ONLINE\n"
     )
 
 
@@ -172,12 +173,12 @@ def test_a_longer_trace_that_tested_nothing_says_so(tmp_path: Path) -> None:
     """Hundreds of writes, and nobody looked."""
     path = _written(tmp_path, *[WRITE] * 300)
 
-    assert "but has tested nothing" in _run(path, "--reading", "mscs-page").stdout
+    assert "but no rule was tested" in _run(path, "--reading", "mscs-page").stdout
 
 
 @pytest.mark.parametrize(
     ("last", "told"),
-    [(WRITE, "but has tested nothing"), (ONLINE, "seen to hold   nothing (the first 6 lines)")],
+    [(WRITE, "but no rule was tested"), (ONLINE, "rules tested   none (the first 6 lines)")],
 )
 def test_beyond_the_lines_that_are_gone_through(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, last: dict[str, object], told: str
@@ -215,10 +216,10 @@ def test_a_trace_that_tested_nothing_says_so(tmp_path: Path) -> None:
     (document,) = json.loads(_run(path, "--format", "json").stdout)["traces"]
 
     assert _run(path).stdout == (
-        f"conforms {path} (3 events, windows-observed), but has tested nothing\n"
-        "  seen to hold   nothing; no line says what came back or was seen of what the rules "
-        "decide\n"
-        "  not looked at  SOFTWARE\\Probe on NODE-C, which the cluster service wrote at line 4\n"
+        f"conforms {path} (3 events, windows-observed), but no rule was tested\n"
+        "  rules tested   none; no line has a return value or observation that a rule "
+        "constrains\n"
+        "  not observed   SOFTWARE\\Probe on NODE-C, which the cluster service wrote at line 4\n"
     )
     assert document["rests_on"] == {
         "rules": [],
@@ -232,8 +233,9 @@ def test_what_did_not_come_online_has_failed_by_itself(tmp_path: Path) -> None:
     result = _run(path)
 
     assert result.exit_code == 0
-    assert "  Probe App was seen Failed after line 2: taken as a failure of its own" in (
-        result.stdout
+    assert (
+        "  Probe App was Failed after line 2; this is treated as an unrelated resource failure"
+        in (result.stdout)
     )
 
 
@@ -244,7 +246,7 @@ def test_whoever_lost_a_setting_is_helped() -> None:
     assert "\nWhat to do now\n" in alone
     assert "What to do now" not in beside
     assert beside.endswith(
-        f"  a setting was lost; what to do: clusckpt explain --file {EDITED_OFFLINE}\n"
+        f"  a setting was lost; for recovery steps, run: clusckpt explain --file {EDITED_OFFLINE}\n"
     )
 
 
@@ -355,3 +357,46 @@ def test_reports_keep_to_their_format(
 
     assert [error.message for error in validator.iter_errors(document)] == []
     assert has_all(json.loads(msgspec.json.encode(read)), document)
+
+
+EXPORTS = Path(__file__).parents[1] / "data" / "exports"
+DESIGN = '{"format": "clusckpt-cluster/1", "nodes": ["N1"], "groups": [], "resources": []}'
+
+
+@pytest.mark.parametrize(
+    "content",
+    [
+        b"# ours\nformat: clusckpt-cluster/1\nnodes: [N1]\n",
+        DESIGN.encode(),
+        DESIGN.replace(", ", ",\r\n").encode("utf-16"),
+        (EXPORTS / "sql-key-management" / "cluster.reg").read_bytes(),
+        (EXPORTS / "logs" / "events-german.csv").read_bytes(),
+    ],
+    ids=["yaml", "json", "utf-16", "reg", "log"],
+)
+def test_a_design_or_export_suggests_review(tmp_path, content):
+    """The file is recognized by its contents."""
+    path = tmp_path / "cluster"
+    path.write_bytes(content)
+    result = run("check", path)
+
+    assert result.returncode == 2
+    assert f"  hint: run clusckpt review {path};" in result.stderr
+
+
+@pytest.mark.parametrize(
+    "text", ["", "hello", '{"call": "NodeCrash", "node": "N1"}', '{"format": "clusckpt-trace/1", ']
+)
+def test_a_damaged_trace_does_not_suggest_review(tmp_path, text):
+    """It keeps the error that names the damage."""
+    path = tmp_path / "trace.jsonl"
+    path.write_text(text, encoding="utf-8")
+    result = run("check", path)
+
+    assert result.returncode == 2
+    assert "design, export or log" not in result.stderr
+
+
+def test_a_missing_file_is_one_line():
+    """The message leads with the file and the problem."""
+    assert run("check", "nofile.yaml").stderr == "clusckpt: nofile.yaml: file not found\n"

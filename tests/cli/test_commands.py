@@ -72,7 +72,7 @@ def test_check_tells_which_readings_are_needed() -> None:
     assert result.exit_code == 0
     assert result.stdout.startswith("allowed only under readings {windows-observed} ")
     assert "consistent with  windows-observed, vcs-regrep\n" in result.stdout
-    assert "not with         ms-cmrp: CKPT-RESTORE-BEFORE-ONLINE at line 6\n" in result.stdout
+    assert "rejected by      ms-cmrp: CKPT-RESTORE-BEFORE-ONLINE at line 6\n" in result.stdout
 
 
 def test_check_takes_traces_together() -> None:
@@ -83,10 +83,10 @@ def test_check_takes_traces_together() -> None:
     assert together.exit_code == one.exit_code == 0
     assert together.stdout.endswith(
         "all 2 traces together are consistent with windows-observed, vcs-regrep\n"
-        f"  not with         mscs-page: CKPT-RESTORE-BEFORE-ONLINE at line 6, {DISPUTED}\n"
-        f"  not with         kb174070: CKPT-RESTORE-BEFORE-ONLINE at line 6, {DISPUTED}\n"
-        f"  not with         ms-cmrp: CKPT-RESTORE-BEFORE-ONLINE at line 6, {DISPUTED}\n"
-        f"  not with         live-pair: CKPT-RESTORE-BEFORE-ONLINE at line 5, {CONFORMING}\n"
+        f"  rejected by      mscs-page: CKPT-RESTORE-BEFORE-ONLINE at line 6, {DISPUTED}\n"
+        f"  rejected by      kb174070: CKPT-RESTORE-BEFORE-ONLINE at line 6, {DISPUTED}\n"
+        f"  rejected by      ms-cmrp: CKPT-RESTORE-BEFORE-ONLINE at line 6, {DISPUTED}\n"
+        f"  rejected by      live-pair: CKPT-RESTORE-BEFORE-ONLINE at line 5, {CONFORMING}\n"
     )
     assert one.stdout.startswith(f"conforms {CONFORMING} (4 events, ms-cmrp)\n")
     assert "together" not in one.stdout
@@ -110,7 +110,7 @@ def test_the_command_that_shows_it_again_works(tmp_path: Path) -> None:
     trace.write_text(BREAKING.read_text(encoding="utf-8"), encoding="utf-8")
     reading.write_text(OURS, encoding="utf-8")
     result = _run("check", "--reading", reading, trace)
-    (again,) = re.findall("  again    clusckpt (.*)", result.stdout)
+    (again,) = re.findall("  rerun    clusckpt (.*)", result.stdout)
 
     assert result.exit_code == 1
     assert _run(*shlex.split(again)).stdout == result.stdout
@@ -159,8 +159,8 @@ def test_check_warns_of_a_key_that_is_made_anew() -> None:
 @pytest.mark.parametrize(
     ("trace", "said"),
     [
-        (INFERRED, "the outcome was inferred and not reported, so this is no evidence:"),
-        (CONFORMING, "says nothing about any choice, next to windows-observed"),
+        (INFERRED, "the outcome was inferred, not reported, so this is not evidence:"),
+        (CONFORMING, "no evidence for or against any choice (base: windows-observed)"),
     ],
 )
 def test_check_says_what_is_no_evidence(trace: Path, said: str) -> None:
@@ -173,7 +173,7 @@ def test_check_has_no_evidence_where_nothing_explains() -> None:
     result = _run("check", BREAKING, "--evidence", "--reading", "mscs-page")
 
     assert result.exit_code == 1
-    assert "no evidence: no reading explains the trace" in result.stdout
+    assert "no evidence: no reading allows the trace" in result.stdout
 
 
 def test_check_in_json_under_every_reading() -> None:
@@ -367,8 +367,8 @@ def test_demo_shows_all_three() -> None:
     ("arguments", "message"),
     [
         (("check", "missing.jsonl"), "missing.jsonl"),
-        (("check", CONFORMING, "--reading", "nonsense"), "allowed: mscs-page"),
-        (("prove", "--reading", "nonsense"), "allowed: mscs-page"),
+        (("check", CONFORMING, "--reading", "nonsense"), "expected one of mscs-page"),
+        (("prove", "--reading", "nonsense"), "expected one of mscs-page"),
         (("rules", "CKPT-CAPTURE-ONLIN"), "CKPT-CAPTURE-ONLINE"),
         (("rules", "--advice", "nonsense"), '"nonsense" is no advice; allowed:'),
         (("prove", "--only", "CKPT-NONE"), "CKPT-NONE"),

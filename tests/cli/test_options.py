@@ -53,9 +53,10 @@ def test_neither(chosen: str) -> None:
         chosen_reading(chosen)
 
     assert not names_a_file(chosen)
+    assert refused.value.message.startswith("unknown reading ")
     assert refused.value.message.endswith(
-        f" is not a reading; allowed: {', '.join(READINGS)}, or the path of a TOML file in "
-        "clusckpt-reading/1 (with .toml at its end or a separator in it)"
+        f"; expected one of {', '.join(READINGS)}, or the path of a clusckpt-reading/1 file "
+        "(it must end in .toml or contain a path separator)"
     )
     assert len(refused.value.message) < 400
 

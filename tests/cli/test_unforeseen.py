@@ -33,12 +33,10 @@ def test_it_is_one_line(
 
     assert ended.value.code == 2
     assert bool(trace) == bool(asked)
-    assert told == (
-        r"clusckpt: got an error that it does not know: ArithmeticError (no\u001b[31m\u000away)"
-    )
+    assert told == (r"clusckpt: internal error: ArithmeticError (no\u001b[31m\u000away)")
     assert rest.partition(", ")[2] == (
-        f"version {metadata.version('clusckpt')}; next: report this line; with {TRACEBACK}=1 in "
-        "the environment the same command tells more"
+        f"version {metadata.version('clusckpt')}; please report this message, "
+        f"and set {TRACEBACK}=1 for a traceback"
     )
 
 
@@ -54,8 +52,5 @@ def test_running_out_of_memory_is_undecided(monkeypatch, error):
 
     assert (done.returncode, done.stderr) == (
         3,
-        (
-            "clusckpt: out of memory, so there is no result; free some memory, or use a smaller "
-            "--jobs\n"
-        ),
+        ("clusckpt: out of memory; free some memory or use a smaller --jobs\n"),
     )

@@ -64,7 +64,7 @@ def test_a_right_list(order: tuple[str, ...]) -> None:
         ),
         (
             Observation(output=output(*KEYS, ending=Ending.SINGLE)),
-            "output buffer for A: the bytes do not end with 2 terminators",
+            "output buffer for A: the buffer does not end with 2 NUL terminators",
             "output buffer for A: a MULTI_SZ with double terminator",
         ),
     ],

@@ -86,7 +86,7 @@ def test_too_many_orders_are_undecided(monkeypatch: pytest.MonkeyPatch) -> None:
     report = _replayed(2.0, (MOVE, 10.0, "N2"), (WRITE, 11.0, "N1"))
 
     assert report.kind is VerdictKind.UNDECIDED
-    assert "a smaller skew in the header" in report.decisive
+    assert "reduce the skew in the header" in report.decisive
 
 
 def test_too_many_states_between_orders_are_undecided(monkeypatch: pytest.MonkeyPatch) -> None:

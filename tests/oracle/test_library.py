@@ -37,14 +37,12 @@ VALUE = (
 )
 NODE = 'a node of the cluster: "N1", "N2"; next: correct the name, or add the node to the cluster'
 A_HEADER = (
-    'a Header; next: take load_trace("trace.jsonl").header, checkpoint_cluster.header, or write '
-    'Header("clusckpt-trace/1", cluster), where load_cluster("cluster.yaml") reads a cluster'
+    'a Header; next: use load_trace("trace.jsonl").header, checkpoint_cluster.header, or '
+    'Header("clusckpt-trace/1", load_cluster("cluster.yaml"))'
 )
-A_LINE = (
-    'TraceLine; next: take load_trace("trace.jsonl").lines, or write [TraceLine(2, event), ...]'
-)
-AN_EVENT = 'an event; next: write one of clusckpt_spec.formats.events, such as NodeCrash("N1")'
-A_STATE = "a ClusterState; next: make one with initial_state(header)"
+A_LINE = 'TraceLine; next: use load_trace("trace.jsonl").lines or [TraceLine(2, event), ...]'
+AN_EVENT = 'an event; next: use a class from clusckpt_spec.formats.events, such as NodeCrash("N1")'
+A_STATE = "a ClusterState; next: create one with initial_state(header)"
 PLAIN = "texts, numbers, lists and mappings, as in a file; next: write what is meant by it"
 NO_VALUE = (
     "what no file can hold (Encoding objects of type msgspec._core.StructMeta is unsupported)"
@@ -69,13 +67,13 @@ LOOKED_AT_N3 = Observation(registry={"N3": {}})
 
 def rules(name: str) -> str:
     """What is wanted in place of something that is no rulebook."""
-    return f'a rulebook, such as WINDOWS_OBSERVED_RULES; next: write rulebook(reading("{name}"))'
+    return f'a rulebook, such as WINDOWS_OBSERVED_RULES; next: use rulebook(reading("{name}"))'
 
 
 def a_reading(name: str) -> str:
     """What is wanted in place of something that is no reading."""
     such_as = "clusckpt_spec.readings.WINDOWS_OBSERVED"
-    return f'a reading, such as {such_as}; next: write reading("{name}")'
+    return f'a reading, such as {such_as}; next: use reading("{name}")'
 
 
 def writing(value: object, view: str = "native") -> RegSetValueEx:

@@ -161,7 +161,7 @@ def test_what_cannot_happen() -> None:
     assert report.kind is VerdictKind.CONFORMS
     report = _checked(_header(KEY), (DllOnline("A"), None, None))
     assert report.violation is not None
-    assert report.violation.allowed == ("it cannot happen here",)
+    assert report.violation.allowed == ("the event is impossible in this state",)
 
 
 def test_steps_of_the_service_can_be_logged() -> None:
@@ -212,7 +212,7 @@ def test_allowed_values_are_listed_by_number_and_not_all() -> None:
     assert report.violation is not None
     listed = [text.rpartition(" = ")[2] for text in report.violation.allowed[:-1]]
     assert listed == ["1", "2", "3", "4", "5", "7", "8", "9"]
-    assert report.violation.allowed[-1].endswith(": 3 further possibilities")
+    assert report.violation.allowed[-1].endswith(": 3 more possible values")
 
 
 def test_too_many_states_are_undecided(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -224,7 +224,7 @@ def test_too_many_states_are_undecided(monkeypatch: pytest.MonkeyPatch) -> None:
 
     assert report.kind is VerdictKind.UNDECIDED
     assert report.decisive.endswith(
-        "a trace that names fewer resources, or sees them more often, would decide"
+        "to get a verdict, trace fewer resources or observe them more often"
     )
 
 

@@ -63,7 +63,7 @@ def test_a_violation_needs_every_state(monkeypatch: pytest.MonkeyPatch) -> None:
     header, lines = _header(), _lines(*ONLINE, (MoveClusterGroup("G", "N2"), last))
 
     assert replay(header, lines, MSCS_PAGE_RULES, SearchMode.LIKELY).decisive == (
-        "no likely run explains line 6; every possible one would decide"
+        "no likely run matches line 6; a verdict needs an exhaustive search"
     )
     assert judge(header, lines, [MSCS_PAGE], [MSCS_PAGE]).kind is JudgementKind.UNDECIDED
 

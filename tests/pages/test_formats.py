@@ -40,7 +40,7 @@ def test_html_of_a_long_trace_draws_what_explains_the_violation(tmp_path: Path) 
     path = written(tmp_path, "long.jsonl", long)
     _, page = check(path, "--format", "html", "--reading", "mscs-page")
 
-    assert "Drawn are only the lines that contradict the rule." in page
+    assert "Only the lines that show the violation are drawn." in page
     assert f"Step 3, line {MOST_STEPS + 3}: Group G is moved to N2" in page
 
 
@@ -70,8 +70,8 @@ def test_html_with_evidence(tmp_path: Path) -> None:
     """With --evidence the page says what the trace says about open choices."""
     path = written(tmp_path, "good.jsonl", trace(ONLINE, MOVE))
 
-    assert "Evidence for open choices" in check(path, "--format", "html", "--evidence")[1]
-    assert "Evidence for open choices" not in check(path, "--format", "html")[1]
+    assert "Evidence on ambiguous rules" in check(path, "--format", "html", "--evidence")[1]
+    assert "Evidence on ambiguous rules" not in check(path, "--format", "html")[1]
 
 
 def test_junit_has_a_case_for_each_trace(tmp_path: Path) -> None:

@@ -48,11 +48,11 @@ def test_a_violation_fails_and_says_why() -> None:
     assert lines[3].startswith("   because  CKPT-RESTORE-BEFORE-ONLINE Restore before online: “")
     seen = lines[1].removeprefix("   got      ")
     assert lines[-4:-1] == [
-        "the fewest lines that contradict the rule:",
+        "minimal set of lines showing the violation:",
         "line 2: R is asked to come online (OnlineClusterResource)",
-        f"line 3: Group G is moved to N2 (MoveClusterGroup) → ERROR_SUCCESS (0); seen: {seen}",
+        f"line 3: Group G is moved to N2 (MoveClusterGroup) → ERROR_SUCCESS (0); observed: {seen}",
     ]
-    assert lines[-1] == "again: clusckpt check --reading mscs-page t.jsonl"
+    assert lines[-1] == "rerun: clusckpt check --reading mscs-page t.jsonl"
 
 
 def test_what_conforms_passes() -> None:

@@ -50,7 +50,7 @@ def test_verdict_then_reasons_then_diagram() -> None:
     """The verdict comes first, then got, allowed and because, then the diagram and the steps."""
     text = violating().text
     order = ["Violates CKPT-RESTORE-BEFORE-ONLINE at line 3", "got", "allowed", "because"]
-    order += ["What happened, where", "The steps"]
+    order += ["Timeline", "Steps"]
     places = [text.index(one) for one in order]
 
     assert places == sorted(places)
@@ -138,7 +138,7 @@ def test_nothing_unprintable_is_left() -> None:
 @pytest.mark.parametrize(
     ("kind", "told"),
     [
-        (JudgementKind.UNSPECIFIED, "Unspecified: the documents do not rule it out"),
+        (JudgementKind.UNSPECIFIED, "Unspecified: the sources do not rule it out"),
         (JudgementKind.UNDECIDED, "Undecided: look at line 2"),
     ],
 )
@@ -157,7 +157,7 @@ def test_the_fewest_lines_are_told() -> None:
     found = subject(unrestored())
     text = Reader(page([replace(found, judged=explained(unrestored()))])).text
 
-    assert "The fewest lines that contradict the rule" in text
+    assert "Minimal set of lines showing the violation" in text
     assert text[text.index("line 2") + 1] == "R is asked to come online (OnlineClusterResource)"
     assert "The fewest lines" not in page([found])
 
@@ -168,7 +168,9 @@ def test_what_is_assumed_is_said() -> None:
     lacking = msgspec.structs.replace(told.header, missing=("registry",))
     text = page([subject(Trace(lacking, told.lines))])
 
-    assert "assumed unlogged, right after line 2: On N1 somebody writes Software\\App\\v" in text
+    assert (
+        "assumed unlogged event, just after line 2: On N1 a process writes Software\\App\\v" in text
+    )
 
 
 def test_several_traces_are_taken_together() -> None:

@@ -34,12 +34,14 @@ def oracle() -> CheckpointOracle:
 
 def test_a_broken_rule_is_told_at_once(oracle: CheckpointOracle) -> None:
     """The exception has the rule and the story; asked again, the oracle raises it again."""
-    with pytest.raises(RuleBroken, match="CKPT-CAPTURE-ONLINE is broken under mscs-page") as broken:
+    with pytest.raises(
+        RuleBroken, match="CKPT-CAPTURE-ONLINE is violated under mscs-page"
+    ) as broken:
         oracle.saw(CHANGE, returned=0, stored=OLD)
     text = str(broken.value)
 
     assert broken.value.rule is RuleID.CAPTURE_ONLINE
-    assert " 2. On N1 somebody writes Software\\Acme\\Port = 2 (RegSetValueEx)" in text
+    assert " 2. On N1 a process writes Software\\Acme\\Port = 2 (RegSetValueEx)" in text
     assert f"got      stored copy of {KEY} of SQL, key {KEY}: Port = 1" in text
     assert f"allowed  stored copy of {KEY} of SQL, key {KEY}: Port = 2" in text
     assert "because  CKPT-CAPTURE-ONLINE " in text
@@ -79,7 +81,7 @@ def test_a_rule_that_is_to_be_broken(oracle: CheckpointOracle) -> None:
 def test_a_rule_that_was_to_be_broken_and_is_not(oracle: CheckpointOracle) -> None:
     """The block fails if nothing is broken, and if another rule is."""
     with (
-        pytest.raises(AssertionError, match="no rule is broken; expected: CKPT-CAPTURE-ONLINE"),
+        pytest.raises(AssertionError, match="expected a violation of CKPT-CAPTURE-ONLINE, but"),
         oracle.breaks("CKPT-CAPTURE-ONLINE"),
     ):
         oracle.saw(CHANGE, returned=0)
@@ -113,7 +115,7 @@ def test_a_broken_trace_is_not_left_behind(oracle: CheckpointOracle) -> None:
     [
         (lambda one: one.saw("OnlineClusterResource", resource="Web"), 'unknown resource "Web"'),
         (lambda one: one.saw("OnlineResource", resource="SQL"), 'unknown call "OnlineResource"'),
-        (lambda one: one.saw("NodeCrash", nod="N1"), 'the unknown field "nod"'),
+        (lambda one: one.saw("NodeCrash", nod="N1"), 'got unknown field "nod"'),
         (lambda one: one.saw("NodeCrash", node="N1", returned="OK"), "OK"),
         (lambda one: one.saw("NodeCrash", node=b"N1"), "got b'N1' at node"),
         (lambda one: one.saw("NodeCrash", node="N1", states={"SQL": "Up"}), "Up"),
@@ -130,12 +132,12 @@ def test_a_broken_trace_is_not_left_behind(oracle: CheckpointOracle) -> None:
         (lambda one: one.saw(None), "got null; allowed: an event such as"),
         (lambda one: one.saw("NodeCrash", node="N1", state={}), 'write "states" if you meant that'),
         (lambda one: one.saw("NodeCrash", node="N1", return_=0), 'write "returned" if you'),
-        (lambda one: one.saw(NodeCrash("N1"), node="N2"), 'got the field "node" twice'),
-        (lambda one: one.saw(CHANGE, observed=OFFLINE, states={}), 'the field "states" twice'),
+        (lambda one: one.saw(NodeCrash("N1"), node="N2"), 'got duplicate field "node"'),
+        (lambda one: one.saw(CHANGE, observed=OFFLINE, states={}), 'duplicate field "states"'),
         (lambda _: CheckpointOracle("mscs-page"), 'got "mscs-page"; allowed: a list of readings'),
         (lambda _: CheckpointOracle(MSCS_PAGE), "; allowed: a list of readings; next: write ["),
         (lambda _: CheckpointOracle([]), "got null; allowed: a list of readings; next: write ["),
-        (lambda _: CheckpointOracle(["mscs-page"]), 'next: write reading("mscs-page")'),
+        (lambda _: CheckpointOracle(["mscs-page"]), 'next: use reading("mscs-page")'),
     ],
 )
 def test_what_cannot_be_told(
@@ -201,7 +203,7 @@ def test_a_field_of_another_kind(field: str, value: object, refusal: str) -> Non
     with pytest.raises(UnusableInput) as refused:
         SmallCluster()(**{field: value})
 
-    advice = f"write it like {field}={EXAMPLES[field]}"
+    advice = f"for example, use {field}={EXAMPLES[field]}"
     assert str(refused.value) == f"checkpoint_cluster: {refusal}; next: {advice}"
 
 

@@ -46,8 +46,8 @@ def test_of_a_system_that_swallows(checkpoint_cluster, checkpoint_oracle):
 BEGIN = "checkpoint_oracle.begin(checkpoint_cluster)"
 ONLINE = '"OnlineClusterResource", resource="SQL"'
 NOTHING = (
-    "checkpoint_oracle: nothing was tested, because no result was told; next: tell saw(...) what a "
-    "call returned (returned=...) or what was seen after it (states=..., registry=...)"
+    "checkpoint_oracle: nothing was tested because no result was recorded; pass saw() a "
+    "return value (returned=...) or an observation (states=..., registry=...)"
 )
 
 OLDER = """
@@ -93,7 +93,7 @@ def test_an_older_pytest(pytester: pytest.Pytester) -> None:
     result = pytester.runpytest_subprocess("-p", "older", "-p", "no:xdist", "-p", "no:pytest_cov")
 
     result.assert_outcomes(passed=2, failed=1)
-    result.stdout.fnmatch_lines(["2 traces followed: 1 conforms, 1 violates"])
+    result.stdout.fnmatch_lines(["2 traces checked: 1 conforms, 1 violates"])
 
 
 @pytest.mark.parametrize(
@@ -137,7 +137,7 @@ def test_the_verdict_is_checked_at_the_end(pytester: pytest.Pytester) -> None:
     result = pytester.runpytest_inprocess()
 
     result.assert_outcomes(failed=1)
-    result.stdout.fnmatch_lines(["*RuleBroken: CKPT-*", "1 trace followed: 1 violates"])
+    result.stdout.fnmatch_lines(["*RuleBroken: CKPT-*", "1 trace checked: 1 violates"])
 
 
 def test_the_plugin_loads_next_to_nothing() -> None:
@@ -194,7 +194,7 @@ def test_the_marker_changes_the_cluster(pytester: pytest.Pytester) -> None:
 
     result.assert_outcomes(passed=1, errors=1)
     result.stdout.fnmatch_lines(
-        ['*UnusableInput: checkpoint_cluster: got the unknown field "node"; allowed: nodes, *']
+        ['*UnusableInput: checkpoint_cluster: got unknown field "node"; allowed: nodes, *']
     )
 
 
@@ -238,5 +238,5 @@ def test_the_summary_adds_up() -> None:
     properties: list[tuple[str, object]] = [("clusckpt", "conforms: "), ("owner", "clusckpt")]
 
     assert oracle.verdicts() == []
-    assert told(properties) == ["1 trace followed: 1 conforms", "0 rules exercised"]
+    assert told(properties) == ["1 trace checked: 1 conforms", "0 rules exercised"]
     assert told([]) == []

@@ -126,7 +126,7 @@ def test_a_bug_shrinks_to_five_steps(bug):
     steps = [note for note in notes if note.startswith("state.") and "teardown" not in note]
 
     assert 1 < len(steps) <= 5
-    assert any("left out: delete_value" in note for note in notes)
+    assert any("skipped operations: delete_value" in note for note in notes)
     with pytest.raises(RuleBroken, match=failure.value.rule):
         exec("\n".join(steps), {"state": machine()})  # noqa: S102
 

@@ -118,7 +118,7 @@ def _show_violation(console: Console, judged: Judged) -> None:
         _show_one(console, escape(where), violation)
     if len(report.violations) > 1:
         console.print(
-            f"  {len(report.violations)} violations; each time, checking resumed from the trace's state"
+            f"  {len(report.violations)} violations; checking resumed from each observed state"
         )
     if not judged.judgement.all_tried:
         console.print("  the trace is long, so not every choice for ambiguous rules was tried")

@@ -65,16 +65,16 @@ def test_the_forms_of_an_empty_list(size: int, ending: Ending) -> None:
 @pytest.mark.parametrize(
     ("data", "ending", "message"),
     [
-        (b"A\0\0", Ending.DOUBLE, "3 bytes are not a whole number of characters"),
-        (b"A\0\0\0", Ending.DOUBLE, "the bytes do not end with 2 terminators"),
-        (b"A\0", Ending.SINGLE, "the bytes do not end with 1 terminators"),
-        (b"A\0\0\0\0\0", Ending.SINGLE, "an empty string stands before the end of the list"),
+        (b"A\0\0", Ending.DOUBLE, "odd buffer size for UTF-16: 3 bytes"),
+        (b"A\0\0\0", Ending.DOUBLE, "the buffer does not end with 2 NUL terminators"),
+        (b"A\0", Ending.SINGLE, "the buffer does not end with 1 NUL terminators"),
+        (b"A\0\0\0\0\0", Ending.SINGLE, "the list contains an empty string before its end"),
         (
             b"A\0\0\0\0\0B\0\0\0\0\0",
             Ending.DOUBLE,
-            "an empty string stands before the end of the list",
+            "the list contains an empty string before its end",
         ),
-        (bytes(6), Ending.DOUBLE, "an empty string stands before the end of the list"),
+        (bytes(6), Ending.DOUBLE, "the list contains an empty string before its end"),
     ],
 )
 def test_malformed_lists(data: bytes, ending: Ending, message: str) -> None:
@@ -91,4 +91,6 @@ def test_strings_that_no_list_can_hold(bad: str) -> None:
     with pytest.raises(MalformedList) as raised:
         encoded(["A", bad])
 
-    assert str(raised.value) == f"{bad!r} cannot stand in a list: its end would not be found"
+    assert (
+        str(raised.value) == f"invalid MULTI_SZ item {bad!r}: it must not be empty or contain NUL"
+    )

@@ -172,4 +172,4 @@ def test_faults_of_form() -> None:
 
     assert listing.fault(bytes(2)) is None
     assert listing.fault(bytes(4)) == "an empty list of 4 bytes"
-    assert listing.fault(b"A") == "1 bytes are not a whole number of characters"
+    assert listing.fault(b"A") == "odd buffer size for UTF-16: 1 bytes"

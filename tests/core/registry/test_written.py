@@ -56,9 +56,9 @@ def test_short_forms(written: str | int, raw: RawValue) -> None:
 @pytest.mark.parametrize(
     ("written", "message"),
     [
-        (-1, "-1 does not fit a REG_DWORD; allowed: 0 to 4294967295"),
-        (1 << 32, "4294967296 does not fit a REG_DWORD; allowed: 0 to 4294967295"),
-        (RawValue("REG_WORD", ""), "'REG_WORD' is not a registry type; allowed: REG_NONE, "),
+        (-1, "-1 does not fit a REG_DWORD; expected 0 to 4294967295"),
+        (1 << 32, "4294967296 does not fit a REG_DWORD; expected 0 to 4294967295"),
+        (RawValue("REG_WORD", ""), "'REG_WORD' is not a registry type; expected REG_NONE, "),
         (RawValue("REG_SZ", "6"), "non-hexadecimal number found"),
     ],
 )

@@ -59,7 +59,9 @@ def test_too_many_ends_are_not_followed(monkeypatch: pytest.MonkeyPatch) -> None
     cluster.write("N1", "Software\\L0\\Inner", "edited offline")
     cluster.control("A", ADD, "Software\\L0\\Inner")
 
-    with pytest.raises(TooManyOrders, match="more than 1 ends are possible when A comes online"):
+    with pytest.raises(
+        TooManyOrders, match="more than 1 outcomes are possible when A comes online"
+    ):
         step(cluster.state, OnlineClusterResource("A"))
 
 

@@ -177,12 +177,12 @@ def test_explanation_names_every_party() -> None:
     text = explain_cycle(chain(ASK, ASK))
     lines = text.splitlines()
 
-    assert lines[0] == "deadlock: 8 parties wait for each other, for ever:"
+    assert lines[0] == "deadlock: 8 parties wait for each other in a cycle:"
     assert len(lines) == 1 + 3 * 8
     assert lines[-3:] == [
         "  ResourceControl of R0",
         "    waits for Online of R0:",
-        "    a DLL answers no code for a resource while it is inside another call for it",
+        "    a resource DLL handles only one call at a time for each resource",
     ]
     for waiting in ("Online of R1", "the resource monitor of R0", "ResourceControl of R1"):
         assert lines.count(f"  {waiting}") == 1
@@ -191,7 +191,7 @@ def test_explanation_names_every_party() -> None:
 def test_explanation_says_why_there_is_none() -> None:
     """Where there is no deadlock the text says so, and cites the rule."""
     assert explain_cycle(chain(ADD, ADD)) == (
-        "no deadlock: nobody waits for a party that waits for it. The cluster service answers "
+        "no deadlock: the wait-for graph has no cycle. The cluster service handles "
         "checkpoint codes itself and passes none to a resource DLL (CKPT-NOT-PASSED-TO-DLL)."
     )
 

@@ -31,7 +31,7 @@ def test_a_slice_is_written_and_told(tmp_path: Path) -> None:
         "rc11-login-mode-flips.slice.jsonl",
         "rc11-login-mode-flips.vector.json",
     ]
-    assert f"{BREAKING}:3 explained by 2 lines\n" in result.stderr
+    assert f"{BREAKING}:3 minimized to 2 lines\n" in result.stderr
     assert f"clusckpt check --reading windows-observed {name}.slice.jsonl" in result.stderr
 
 
@@ -40,7 +40,7 @@ def test_the_lines_that_explain_are_always_shown() -> None:
     text = _run("check", BREAKING).stdout
     (found,) = json.loads(_run("check", "--format", "json", BREAKING).stdout)["traces"]
 
-    assert "  explain  the fewest lines that contradict the rule:\n" in text
+    assert "  slice    minimal set of lines showing the violation:\n" in text
     assert "           line 2: SQL Server (I03) is asked to come online" in text
     assert found["slice"]["is_shortest"]
     assert [one["line"] for one in found["slice"]["lines"]] == [2, 3]
@@ -56,7 +56,9 @@ def test_what_has_no_slice_is_said(tmp_path: Path, monkeypatch: pytest.MonkeyPat
     result = _run("check", BREAKING, "--slice", tmp_path)
 
     assert result.exit_code == 1
-    assert f"{BREAKING}: no slice, for the violation depends on what is not known" in result.stderr
+    assert (
+        f"{BREAKING}: no slice: the violation depends on unlogged events or timing" in result.stderr
+    )
 
 
 def test_a_slice_is_judged_as_the_whole(tmp_path: Path) -> None:
@@ -91,4 +93,4 @@ def test_a_folder_that_cannot_be_written_to(tmp_path: Path) -> None:
     result = _run("check", "--reading", "mscs-page", BREAKING, "--slice", tmp_path / "file")
 
     assert isinstance(result.exception, UnusableInput)
-    assert result.exception.advice == "choose another --slice"
+    assert result.exception.advice == "choose another folder for --slice"

@@ -173,7 +173,7 @@ def test_what_conforms_has_no_slice() -> None:
     whole = trace(header(), (OnlineClusterResource("R0"), Observation({"R0": "Online"})))
     other = Violation(2, "OnlineClusterResource", "x", ("y",), RuleID.ONLINE_STATES)
 
-    with pytest.raises(NotViolated, match="line 2 is not where the trace first breaks"):
+    with pytest.raises(NotViolated, match="line 2 is not the first violation of"):
         sliced(whole.header, whole.lines, MSCS_PAGE_RULES, other)
     with pytest.raises(NotViolated, match="the trace has no line 9"):
         sliced(whole.header, whole.lines, MSCS_PAGE_RULES, replace(other, line=9))
