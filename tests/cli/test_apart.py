@@ -83,7 +83,8 @@ def test_an_output_that_is_an_input(
     before = contents(folder)
 
     assert refusal(f"{command} {option} {file}") == (
-        f"{file}: got {what} for {option}; allowed: {ALLOWED}; next: choose another {option}"
+        f"{file}: got a path for {option} that conflicts with {what}; allowed: {ALLOWED}; "
+        f"next: choose another path for {option}"
     )
     assert contents(folder) == before
 
@@ -98,7 +99,7 @@ def test_an_output_in_a_folder_of_inputs(folder: Path) -> None:
 
     assert first.exit_code != 2
     assert refusal("review . --output new.html") == (
-        f'new.html: got --output path that conflicts with an input ("."); allowed: {ALLOWED}; '
+        f'new.html: got a path for --output that conflicts with an input ("."); allowed: {ALLOWED}; '
         "next: choose another path for --output"
     )
     assert fleet.exit_code == 1
@@ -113,7 +114,7 @@ def test_the_same_file_by_another_name(folder: Path, named: Callable[..., None] 
     if named is not None:
         named(other, folder / "a.yaml")
 
-    assert '--output path that conflicts with an input ("a.yaml")' in refusal(
+    assert 'a path for --output that conflicts with an input ("a.yaml")' in refusal(
         f"review a.yaml --output {other}"
     )
 

@@ -156,7 +156,7 @@ def test_a_capture_or_a_restore(
 @pytest.mark.parametrize("form", ["text", "junit", "html"])
 def test_the_observation_that_would_tell_is_named(form: str) -> None:
     """Every form for people says which copy to look at."""
-    told = f"{RESTORE}; the stored copy of SOFTWARE\\Probe of Probe App ("
+    told = f"{RESTORE}; to distinguish the two, record the stored copy of SOFTWARE\\Probe of Probe App ("
 
     assert told in _run(LOST, "--format", form).stdout
 
@@ -197,7 +197,7 @@ def test_a_long_trace_is_explained_by_the_value_that_was_lost(tmp_path: Path) ->
     told = _run(_written(tmp_path, ONLINE, WRITE, *others, MOVE | {"observed": seen})).stdout
 
     assert re.findall(r"^ +line (\d+): ", told, re.MULTILINE) == ["2", "3", "604"]
-    assert "  ms-cmrp would allow these lines; " in told
+    assert "  ms-cmrp would allow these lines, but " in told
 
 
 @pytest.mark.parametrize("options", [(), ("--reading", "windows-observed")])
@@ -207,7 +207,7 @@ def test_a_key_that_a_cmdlet_deleted(tmp_path: Path, options: tuple[str, ...]) -
     path = tmp_path / "trace.jsonl"
     path.write_text(text.replace("RegDeleteTree", "Remove-Item"), encoding="utf-8")
 
-    assert "New-Item -Force deletes a key that is there" in _run(path, *options).stdout
+    assert "New-Item -Force deletes an existing key" in _run(path, *options).stdout
 
 
 def test_a_trace_that_tested_nothing_says_so(tmp_path: Path) -> None:
@@ -258,10 +258,8 @@ def test_a_first_line_that_is_no_header(tmp_path: Path) -> None:
         path.write_text(f"{text}\n", encoding="utf-8")
         told.append(_run(path).stderr)
 
-    assert told[0].startswith(
-        f"clusckpt: {path}:1: an event, on the first line, which is no header\n"
-    )
-    assert told[1].startswith(f"clusckpt: {path}:1: text that is not JSON ")
+    assert told[0].startswith(f"clusckpt: {path}:1: an event instead of a trace header\n")
+    assert told[1].startswith(f"clusckpt: {path}:1: invalid JSON ")
     assert all(
         'begin the file with a line such as {"format": "clusckpt-trace/1"' in one for one in told
     )
@@ -271,8 +269,8 @@ def test_a_first_line_that_is_no_header(tmp_path: Path) -> None:
 def broken(tmp_path: Path) -> tuple[Path, str, str]:
     """A file with a typo in its second line, and its message in reports and on stderr."""
     path = _written(tmp_path, {"call": "NodeCrash", "nod": "NODE-A"})
-    problem = f'{path}:2: the unknown field "nod" at nod'
-    expected, hint = 'the fields "call", "node"', 'write "node" if you meant that'
+    problem = f'{path}:2: unknown field "nod" at nod'
+    expected, hint = 'the fields "call", "node"', 'did you mean "node"?'
     return (
         path,
         f"{problem}; expected {expected} ({hint})",
@@ -299,9 +297,9 @@ def test_an_unreadable_trace_does_not_cost_the_others(broken: tuple[Path, str, s
     assert document["unreadable"] == [
         {
             "trace": str(path),
-            "got": 'the unknown field "nod" at nod',
+            "got": 'unknown field "nod" at nod',
             "allowed": 'the fields "call", "node"',
-            "next": 'write "node" if you meant that',
+            "next": 'did you mean "node"?',
             "line": 2,
         }
     ]
@@ -322,6 +320,14 @@ def test_only_unreadable_traces(broken: tuple[Path, str, str]) -> None:
     assert len(json.loads(in_json.stdout)["unreadable"]) == 2
 
 
+REWORDED = {
+    "somebody deletes": "a process deletes",
+    "makes every copy of SQL anew": "recreates every stored copy of SQL",
+    "; seen: ": "; observed: ",
+}
+"""The only differences from the first release: wording in the sentences of a slice."""
+
+
 @pytest.mark.parametrize(
     ("then", "arguments"),
     [
@@ -337,7 +343,10 @@ def test_reports_say_what_they_said(
 ) -> None:
     """All that the first release printed for programs is there, with its values."""
     monkeypatch.chdir(RELEASED)
-    before = json.loads((RELEASED / "check" / f"{then}.json").read_text(encoding="utf-8"))
+    text = (RELEASED / "check" / f"{then}.json").read_text(encoding="utf-8")
+    for old, new in REWORDED.items():
+        text = text.replace(old, new)
+    before = json.loads(text)
 
     assert has_all(json.loads(_run(*arguments, "--format", "json").stdout), before)
 

@@ -146,7 +146,7 @@ def test_check_refutes_no_choice_that_another_reading_explains() -> None:
 
 def test_check_warns_of_a_key_that_is_made_anew() -> None:
     """Where data are lost because a script made the key anew, the way to avoid it is told."""
-    advice = "New-Item -Force deletes a key that is there"
+    advice = "New-Item -Force deletes an existing key"
     (document,) = json.loads(_run("check", "--format", "json", MADE_ANEW).stdout)["traces"]
 
     assert advice in _run("check", MADE_ANEW).stdout

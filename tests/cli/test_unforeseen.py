@@ -23,7 +23,7 @@ def test_it_is_one_line(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str], asked: str
 ) -> None:
     """Type, place and version, and how to get the traceback, which comes first if it was asked."""
-    monkeypatch.setattr(check, "trace_file", failing)
+    monkeypatch.setattr(check, "read_trace", failing)
     monkeypatch.setattr(sys, "argv", ["clusckpt", "check", "a.jsonl"])
     monkeypatch.setenv(TRACEBACK, asked)
     with pytest.raises(SystemExit) as ended:

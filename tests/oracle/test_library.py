@@ -32,7 +32,7 @@ from clusckpt_spec.readings import KB174070, MSCS_PAGE, UnknownReading, reading
 KEY = "Software\\Acme"
 SEE = "see docs/reference/formats.md for the format"
 VALUE = (
-    'text or a whole number from 0 to 4294967295 or an object with the fields "type", "hex"; '
+    'text or an integer from 0 to 4294967295 or an object with the fields "type", "hex"; '
     f"next: correct the value; {SEE}"
 )
 NODE = 'a node of the cluster: "N1", "N2"; next: correct the name, or add the node to the cluster'
@@ -43,11 +43,12 @@ A_HEADER = (
 A_LINE = 'TraceLine; next: use load_trace("trace.jsonl").lines or [TraceLine(2, event), ...]'
 AN_EVENT = 'an event; next: use a class from clusckpt_spec.formats.events, such as NodeCrash("N1")'
 A_STATE = "a ClusterState; next: create one with initial_state(header)"
-PLAIN = "texts, numbers, lists and mappings, as in a file; next: write what is meant by it"
+PLAIN = "strings, numbers, lists and mappings; next: convert the value to one of these types"
 NO_VALUE = (
-    "what no file can hold (Encoding objects of type msgspec._core.StructMeta is unsupported)"
+    "a value that cannot be serialized "
+    "(Encoding objects of type msgspec._core.StructMeta is unsupported)"
 )
-NO_NODE = 'got the unknown node "N3"'
+NO_NODE = 'got unknown node "N3"'
 VIEW = f'"32", "64", "native"; next: correct the value; {SEE}'
 
 HEADER = Header(
@@ -90,19 +91,27 @@ def header(**changed: object) -> Header:
 @pytest.mark.parametrize(
     ("call", "came", "allowed"),
     [
-        (lambda: step(7, CHANGE, KB), "step: got 7", A_STATE),
-        (lambda: step(STATE, "NodeCrash"), 'step: got "NodeCrash"', AN_EVENT),
-        (lambda: step(STATE, NodeCrash), f"step: got {NodeCrash}", AN_EVENT),
-        (lambda: step(STATE, CHANGE, "mscs-page"), 'step: got "mscs-page"', rules("mscs-page")),
-        (lambda: step(STATE, CHANGE, "a.toml"), 'step: got "a.toml"', rules("windows-observed")),
+        (lambda: step(7, CHANGE, KB), "step: got invalid value 7", A_STATE),
+        (lambda: step(STATE, "NodeCrash"), 'step: got invalid value "NodeCrash"', AN_EVENT),
+        (lambda: step(STATE, NodeCrash), f"step: got invalid value {NodeCrash}", AN_EVENT),
+        (
+            lambda: step(STATE, CHANGE, "mscs-page"),
+            'step: got invalid value "mscs-page"',
+            rules("mscs-page"),
+        ),
+        (
+            lambda: step(STATE, CHANGE, "a.toml"),
+            'step: got invalid value "a.toml"',
+            rules("windows-observed"),
+        ),
         (lambda: step(STATE, NodeCrash("N3")), f"step: {NO_NODE} at node", NODE),
         (lambda: step(STATE, MoveClusterGroup("GA", "N3")), f"step: {NO_NODE} at node", NODE),
-        (lambda: step(STATE, writing(1.5)), "step: got 1.5 at value", VALUE),
-        (lambda: step(STATE, writing(value=True)), "step: got true at value", VALUE),
-        (lambda: step(STATE, writing(b"1")), "step: got b'1' at value", VALUE),
-        (lambda: step(STATE, writing(1, "x64")), 'step: got "x64" at view', VIEW),
+        (lambda: step(STATE, writing(1.5)), "step: got invalid value 1.5 at value", VALUE),
+        (lambda: step(STATE, writing(value=True)), "step: got invalid value true at value", VALUE),
+        (lambda: step(STATE, writing(b"1")), "step: got invalid value b'1' at value", VALUE),
+        (lambda: step(STATE, writing(1, "x64")), 'step: got invalid value "x64" at view', VIEW),
         (lambda: step(STATE, writing(NodeCrash)), f"step: got {NO_VALUE}", PLAIN),
-        (lambda: initial_state("a.yaml"), 'initial_state: got "a.yaml"', A_HEADER),
+        (lambda: initial_state("a.yaml"), 'initial_state: got invalid value "a.yaml"', A_HEADER),
         (
             lambda: initial_state(header(registry={"N3": {}})),
             f"initial_state: {NO_NODE} at registry.N3",
@@ -110,18 +119,26 @@ def header(**changed: object) -> Header:
         ),
         (
             lambda: initial_state(header(registry={"N1": {KEY: {"Port": 1.5}}})),
-            f"initial_state: got 1.5 at registry.N1.{KEY}.Port",
+            f"initial_state: got invalid value 1.5 at registry.N1.{KEY}.Port",
             VALUE,
         ),
         (
             lambda: initial_state(header(cluster=Cluster(CLUSTER_FORMAT, "N1", (), ()))),
-            'initial_state: got "N1" at cluster.nodes',
-            "a list; next: put it in brackets: a list of one",
+            'initial_state: got invalid value "N1" at cluster.nodes',
+            "a list; next: put the value in square brackets to make it a list",
         ),
-        (lambda: replay("a.jsonl", [], KB), 'replay: got "a.jsonl"', A_HEADER),
-        (lambda: replay(HEADER, "a.jsonl", KB), 'replay: got "a.jsonl"', f"a list of {A_LINE}"),
-        (lambda: replay(HEADER, [7], KB), "replay: got 7", f"a {A_LINE}"),
-        (lambda: replay(HEADER, [TraceLine(2, "A")], KB), 'replay: got "A"', AN_EVENT),
+        (lambda: replay("a.jsonl", [], KB), 'replay: got invalid value "a.jsonl"', A_HEADER),
+        (
+            lambda: replay(HEADER, "a.jsonl", KB),
+            'replay: got invalid value "a.jsonl"',
+            f"a list of {A_LINE}",
+        ),
+        (lambda: replay(HEADER, [7], KB), "replay: got invalid value 7", f"a {A_LINE}"),
+        (
+            lambda: replay(HEADER, [TraceLine(2, "A")], KB),
+            'replay: got invalid value "A"',
+            AN_EVENT,
+        ),
         (
             lambda: replay(HEADER, [TraceLine(3, NodeCrash("N3"))], KB),
             f"replay:3: {NO_NODE} at node",
@@ -132,9 +149,17 @@ def header(**changed: object) -> Header:
             f"replay:2: {NO_NODE} at observed.registry.N3",
             NODE,
         ),
-        (lambda: replay(HEADER, [], "kb174070"), 'replay: got "kb174070"', rules("kb174070")),
-        (lambda: rulebook("mscs-pages"), 'rulebook: got "mscs-pages"', a_reading("mscs-page")),
-        (lambda: rulebook(None), "rulebook: got null", a_reading("windows-observed")),
+        (
+            lambda: replay(HEADER, [], "kb174070"),
+            'replay: got invalid value "kb174070"',
+            rules("kb174070"),
+        ),
+        (
+            lambda: rulebook("mscs-pages"),
+            'rulebook: got invalid value "mscs-pages"',
+            a_reading("mscs-page"),
+        ),
+        (lambda: rulebook(None), "rulebook: got invalid value null", a_reading("windows-observed")),
     ],
 )
 def test_wrong_arguments(call: Callable[[], object], came: str, allowed: str) -> None:

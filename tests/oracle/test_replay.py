@@ -161,7 +161,7 @@ def test_what_cannot_happen() -> None:
     assert report.kind is VerdictKind.CONFORMS
     report = _checked(_header(KEY), (DllOnline("A"), None, None))
     assert report.violation is not None
-    assert report.violation.allowed == ("the event is impossible in this state",)
+    assert report.violation.allowed == ("it cannot happen here",)
 
 
 def test_steps_of_the_service_can_be_logged() -> None:

@@ -117,26 +117,38 @@ def test_a_broken_trace_is_not_left_behind(oracle: CheckpointOracle) -> None:
         (lambda one: one.saw("OnlineResource", resource="SQL"), 'unknown call "OnlineResource"'),
         (lambda one: one.saw("NodeCrash", nod="N1"), 'got unknown field "nod"'),
         (lambda one: one.saw("NodeCrash", node="N1", returned="OK"), "OK"),
-        (lambda one: one.saw("NodeCrash", node=b"N1"), "got b'N1' at node"),
+        (lambda one: one.saw("NodeCrash", node=b"N1"), "got invalid value b'N1' at node"),
         (lambda one: one.saw("NodeCrash", node="N1", states={"SQL": "Up"}), "Up"),
         (lambda one: one.begin(SmallCluster()(owners={"G": "N9"})), 'unknown node "N9"'),
         (
             lambda one: one.begin(SmallCluster()(resources={"R": "Software"})),
-            'got "Software" at resources.R; allowed: a list; ',
+            'got invalid value "Software" at resources.R; allowed: a list; ',
         ),
-        (lambda one: one.begin(SmallCluster()(nodes=(1, 2))), "got 1 at nodes[0]"),
+        (lambda one: one.begin(SmallCluster()(nodes=(1, 2))), "got invalid value 1 at nodes[0]"),
         (lambda one: one.begin(SmallCluster()(nodes=())), "nodes"),
-        (lambda one: one.begin(SmallCluster(nodes="N1")), 'got "N1" at nodes; allowed: a list; '),
-        (lambda one: one.begin("cluster.yaml"), 'got "cluster.yaml"; allowed: a Header; '),
+        (
+            lambda one: one.begin(SmallCluster(nodes="N1")),
+            'got invalid value "N1" at nodes; allowed: a list; ',
+        ),
+        (
+            lambda one: one.begin("cluster.yaml"),
+            'got invalid value "cluster.yaml"; allowed: a Header; ',
+        ),
         (lambda one: one.saw(NodeCrash), '\'>; allowed: an event such as NodeCrash("N1"), or '),
-        (lambda one: one.saw(None), "got null; allowed: an event such as"),
-        (lambda one: one.saw("NodeCrash", node="N1", state={}), 'write "states" if you meant that'),
-        (lambda one: one.saw("NodeCrash", node="N1", return_=0), 'write "returned" if you'),
+        (lambda one: one.saw(None), "got invalid value null; allowed: an event such as"),
+        (lambda one: one.saw("NodeCrash", node="N1", state={}), 'did you mean "states"?'),
+        (lambda one: one.saw("NodeCrash", node="N1", return_=0), 'did you mean "returned"?'),
         (lambda one: one.saw(NodeCrash("N1"), node="N2"), 'got duplicate field "node"'),
         (lambda one: one.saw(CHANGE, observed=OFFLINE, states={}), 'duplicate field "states"'),
-        (lambda _: CheckpointOracle("mscs-page"), 'got "mscs-page"; allowed: a list of readings'),
-        (lambda _: CheckpointOracle(MSCS_PAGE), "; allowed: a list of readings; next: write ["),
-        (lambda _: CheckpointOracle([]), "got null; allowed: a list of readings; next: write ["),
+        (
+            lambda _: CheckpointOracle("mscs-page"),
+            'got invalid value "mscs-page"; allowed: a list of readings',
+        ),
+        (lambda _: CheckpointOracle(MSCS_PAGE), "; allowed: a list of readings; next: use ["),
+        (
+            lambda _: CheckpointOracle([]),
+            "got invalid value null; allowed: a list of readings; next: use [",
+        ),
         (lambda _: CheckpointOracle(["mscs-page"]), 'next: use reading("mscs-page")'),
     ],
 )
@@ -193,9 +205,17 @@ def test_words_of_calls_and_observations_differ() -> None:
 @pytest.mark.parametrize(
     ("field", "value", "refusal"),
     [
-        ("nodes", "N1", 'got "N1" at nodes; allowed: a list'),
-        ("resources", ["SQL"], "got a list of 1 at resources; allowed: an object"),
-        ("registry", {"N1": {KEY: 2.5}}, f"got 2.5 at registry.N1.{KEY}; allowed: an object"),
+        ("nodes", "N1", 'got invalid value "N1" at nodes; allowed: a list'),
+        (
+            "resources",
+            ["SQL"],
+            "got invalid value (a list of length 1) at resources; allowed: an object",
+        ),
+        (
+            "registry",
+            {"N1": {KEY: 2.5}},
+            f"got invalid value 2.5 at registry.N1.{KEY}; allowed: an object",
+        ),
     ],
 )
 def test_a_field_of_another_kind(field: str, value: object, refusal: str) -> None:

@@ -124,8 +124,8 @@ def test_a_reading_that_there_is_not(pytester: pytest.Pytester) -> None:
     result.stderr.fnmatch_lines(
         [
             (
-                f"ERROR: --clusckpt-reading: got 'windows'; allowed: {', '.join(READINGS)}; "
-                "next: choose one of these"
+                f"ERROR: --clusckpt-reading: unknown reading 'windows'; "
+                f"expected one of {', '.join(READINGS)}"
             )
         ]
     )

@@ -6,7 +6,7 @@ from clusckpt.importers.reader import Contents
 from clusckpt.importers.reading import EVERY_READER
 from tests.fuzz.outcome import survives
 
-LOG = "a cluster log, or entries of the event log as text"
+LOG = "a cluster log or event log entries as text"
 
 
 @pytest.mark.parametrize(

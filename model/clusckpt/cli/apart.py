@@ -79,6 +79,6 @@ def _refuse(path: Path, name: str, used: Path, other: str) -> None:
     option = WRITTEN[name]
     conflict = WRITTEN.get(other, "an input")
     alias = "" if path == used else f" ({quoted(str(used))})"
-    problem = f"{option} path that conflicts with {conflict}{alias}"
+    problem = f"a path for {option} that conflicts with {conflict}{alias}"
     allowed = "a path that is neither an input nor another output"
     raise UnusableInput(str(path), None, problem, allowed, f"choose another path for {option}")

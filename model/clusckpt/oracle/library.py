@@ -21,7 +21,7 @@ from clusckpt.files.sources import FileLine
 from clusckpt.files.trace_checks import ClusterNames
 from clusckpt.files.trace_file import header_of
 from clusckpt.files.trace_line import CALLS, event_of, line_of
-from clusckpt.files.wording import closest, shown
+from clusckpt.files.wording import closest, invalid
 from clusckpt.oracle.factored import replay as unchecked_replay
 from clusckpt.oracle.search_mode import SearchMode
 from clusckpt.oracle.verdict import Report
@@ -166,7 +166,7 @@ def needs_list(place: str, given: object, allowed: str, advice: str) -> None:
         UnusableInput: if it cannot.
     """
     if isinstance(given, str) or not isinstance(given, Iterable):
-        raise UnusableInput(place, None, shown(given), allowed, advice)
+        raise UnusableInput(place, None, invalid(given), allowed, advice)
 
 
 _HEADER: Final = (
@@ -200,26 +200,26 @@ def _line(line: TraceLine, names: ClusterNames) -> TraceLine:
 
 def _needs(place: str, given: object, kind: type, allowed: str, advice: str) -> None:
     if not isinstance(given, kind):
-        raise UnusableInput(place, None, shown(given), allowed, advice)
+        raise UnusableInput(place, None, invalid(given), allowed, advice)
 
 
 def _needs_event(place: str, event: object) -> None:
     if type(event) not in CALLS.values():
         advice = 'use a class from clusckpt_spec.formats.events, such as NodeCrash("N1")'
-        raise UnusableInput(place, None, shown(event), "an event", advice)
+        raise UnusableInput(place, None, invalid(event), "an event", advice)
 
 
 def _needs_rules(place: str, rules: object) -> None:
     if not isinstance(rules, Rulebook):
         allowed = "a rulebook, such as WINDOWS_OBSERVED_RULES"
         advice = f"use rulebook({_reading_meant(rules)})"
-        raise UnusableInput(place, None, shown(rules), allowed, advice)
+        raise UnusableInput(place, None, invalid(rules), allowed, advice)
 
 
 def _needs_reading(place: str, given: object) -> None:
     if not isinstance(given, Reading):
         allowed = "a reading, such as clusckpt_spec.readings.WINDOWS_OBSERVED"
-        raise UnusableInput(place, None, shown(given), allowed, f"use {_reading_meant(given)}")
+        raise UnusableInput(place, None, invalid(given), allowed, f"use {_reading_meant(given)}")
 
 
 def _reading_meant(given: object) -> str:

@@ -102,9 +102,7 @@ def impossible(line: TraceLine) -> Violation:
     """An event that cannot happen in any state that remains possible."""
     rule = rule_of_impossible(line.event)
     name = type(line.event).__name__
-    return Violation(
-        line.number, name, f"{name} happened", ("the event is impossible in this state",), rule
-    )
+    return Violation(line.number, name, f"{name} happened", ("it cannot happen here",), rule)
 
 
 def wrong_status(every: list[Candidate], line: TraceLine) -> Violation:
@@ -118,7 +116,7 @@ def wrong_status(every: list[Candidate], line: TraceLine) -> Violation:
 
 def _status_text(status: Status) -> str:
     if status is Status.UNSPECIFIED_FAILURE:
-        return "an error status (the sources do not specify which)"
+        return "a failing status that the documents do not name"
     return status_name(status.value)
 
 

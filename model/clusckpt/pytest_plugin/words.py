@@ -6,7 +6,7 @@ from typing import Final, cast
 from clusckpt.files.conversion import plain
 from clusckpt.files.sources import Fault, FileLine
 from clusckpt.files.trace_line import CALLS
-from clusckpt.files.wording import did_you_mean, listed, quoted, shown
+from clusckpt.files.wording import did_you_mean, invalid, listed, quoted
 from clusckpt_spec.formats.events import AnyEvent, Event
 from clusckpt_spec.formats.trace import Moment, Observation
 
@@ -48,7 +48,7 @@ def _event(call: object, source: FileLine) -> Fields:
     if isinstance(call, Event | Mapping):
         return _plain(call, source)
     allowed = 'an event such as NodeCrash("N1"), or the name of a call'
-    raise source.refusal((), Fault(shown(call), allowed, "pass an event object or a call name"))
+    raise source.refusal((), Fault(invalid(call), allowed, "pass an event object or a call name"))
 
 
 def _plain(given: object, source: FileLine) -> Fields:

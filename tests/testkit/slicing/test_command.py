@@ -93,4 +93,4 @@ def test_a_folder_that_cannot_be_written_to(tmp_path: Path) -> None:
     result = _run("check", "--reading", "mscs-page", BREAKING, "--slice", tmp_path / "file")
 
     assert isinstance(result.exception, UnusableInput)
-    assert result.exception.advice == "choose another folder for --slice"
+    assert result.exception.advice == "choose another --slice"
