@@ -99,8 +99,8 @@ def test_an_output_in_a_folder_of_inputs(folder: Path) -> None:
 
     assert first.exit_code != 2
     assert refusal("review . --output new.html") == (
-        f'new.html: got a path for --output that conflicts with an input ("."); allowed: {ALLOWED}; '
-        "next: choose another path for --output"
+        'new.html: got a path for --output that conflicts with an input ("."); '
+        f"allowed: {ALLOWED}; next: choose another path for --output"
     )
     assert fleet.exit_code == 1
     assert (folder / "results" / "summary.html").exists()

@@ -156,7 +156,8 @@ def test_a_capture_or_a_restore(
 @pytest.mark.parametrize("form", ["text", "junit", "html"])
 def test_the_observation_that_would_tell_is_named(form: str) -> None:
     """Every form for people says which copy to look at."""
-    told = f"{RESTORE}; to distinguish the two, record the stored copy of SOFTWARE\\Probe of Probe App ("
+    told = f"{RESTORE}; to distinguish the two, record "
+    told += "the stored copy of SOFTWARE\\Probe of Probe App ("
 
     assert told in _run(LOST, "--format", form).stdout
 

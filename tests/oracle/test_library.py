@@ -184,7 +184,9 @@ def test_a_reading_is_shown_in_brief() -> None:
     with pytest.raises(UnknownReading) as no_name:
         reading(MSCS_PAGE)
 
-    assert str(no_rules.value).startswith("step: got Reading(name='kb174070', summary=")
+    assert str(no_rules.value).startswith(
+        "step: got invalid value Reading(name='kb174070', summary="
+    )
     assert str(no_rules.value).endswith(f"…; allowed: {rules('kb174070')}")
     assert str(no_name.value).startswith("no reading has the name 'Reading(name=")
 
