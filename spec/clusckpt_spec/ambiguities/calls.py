@@ -41,8 +41,9 @@ CALL_AMBIGUITIES: tuple[Ambiguity, ...] = (
             "codes?"
         ),
         evidence=(
-            "The MsCS page names entries added with the plain code; [MS-CMRP] 3.1.4.3.1.23 says "
-            "existing registry checkpoints. The output does not include the view."
+            "The MsCS page mentions only entries added with the plain add code, while [MS-CMRP] "
+            "3.1.4.3.1.23 refers to all existing registry checkpoints. The output does not "
+            "include the view."
         ),
         scope=Scope.INTERFACE,
         choices=(
@@ -85,8 +86,8 @@ CALL_AMBIGUITIES: tuple[Ambiguity, ...] = (
         id=AmbiguityID.A17,
         question="What does a list code return when there is no output buffer?",
         evidence=(
-            "The reference pages for both list codes: ERROR_SUCCESS may be returned, not "
-            "ERROR_MORE_DATA."
+            "The reference pages for both list codes say that ERROR_SUCCESS may be returned "
+            "instead of ERROR_MORE_DATA."
         ),
         scope=Scope.INTERFACE,
         choices=(
@@ -139,8 +140,8 @@ CALL_AMBIGUITIES: tuple[Ambiguity, ...] = (
         id=AmbiguityID.A41,
         question="Does a failed add have side effects?",
         evidence=(
-            "Not documented. The crypto page names two errors for containers that cannot be "
-            "exported; that nothing is associated then is inferred."
+            "Not documented. The page for the crypto add code lists two errors for containers "
+            "that cannot be exported. That no checkpoint is added in those cases is inferred."
         ),
         scope=Scope.BEHAVIOUR,
         choices=(
@@ -229,8 +230,8 @@ CRYPTO_AMBIGUITIES: tuple[Ambiguity, ...] = (
         id=AmbiguityID.A39,
         question="Is a key container captured again when it changes?",
         evidence=(
-            "[MS-CMRP] 3.1.4.3.1.24 has only a MAY, without the SHOULD of the registry codes; "
-            'MsCS "Checkpointing" mentions only registry trees.'
+            "[MS-CMRP] 3.1.4.3.1.24 says only MAY, where the registry codes also say SHOULD. MsCS "
+            '"Checkpointing" mentions only registry trees.'
         ),
         scope=Scope.BEHAVIOUR,
         choices=(

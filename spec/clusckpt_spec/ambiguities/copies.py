@@ -17,7 +17,7 @@ CAPTURE_AMBIGUITIES: tuple[Ambiguity, ...] = (
         id=AmbiguityID.A1,
         question="Must a change made while online be captured, and how soon?",
         evidence=(
-            'MsCS "Checkpointing" says whenever anything changes, with no exceptions; KB174070 '
+            'MsCS "Checkpointing" says "Whenever anything changes", with no exceptions; KB174070 '
             'says "ensures"; [MS-CMRP] 3.1.4.3.1.21 says MAY detect and SHOULD monitor; the log '
             'in KB897666 shows captures "due to timer".'
         ),
@@ -122,7 +122,7 @@ CAPTURE_AMBIGUITIES: tuple[Ambiguity, ...] = (
             "root covers the same key?"
         ),
         evidence=(
-            'MsCS "Checkpointing" says whenever anything changes; the RegNotifyChangeKeyValue '
+            'MsCS "Checkpointing" says "Whenever anything changes"; the RegNotifyChangeKeyValue '
             "page says that it does not detect changes made by RegRestoreKey. That the Cluster "
             "service uses these two functions is inferred."
         ),

@@ -99,7 +99,7 @@ PATH_AMBIGUITIES: tuple[Ambiguity, ...] = (
         question="Which registry view does the plain add code use on 64-bit Windows?",
         evidence=(
             "[MS-CMRP] 3.1.4.3.1.21 and 3.1.4.3.1.28 both say the default registry of the server; "
-            "the MsCS page of the plain code does not mention a 32-bit caller."
+            "the MsCS page for the plain add code does not mention a 32-bit caller."
         ),
         scope=Scope.INTERFACE,
         choices=(

@@ -60,7 +60,7 @@ class FaultRecord(_Part, frozen=True):
 
 
 class TriedRecord(_Part, frozen=True):
-    """Coverage of one kind of data, key or life cycle: the number of programs, or why it is zero."""
+    """The number of programs that covered a kind of data, key or life cycle, or why none did."""
 
     group: str
     kind: str

@@ -156,8 +156,8 @@ _DECIDED_BY_MS_CMRP: Decisions = {
     AmbiguityID.A1: (
         "eventual",
         (
-            "[MS-CMRP] 3.1.4.3.1.21: SHOULD monitor changes and take another checkpoint when one "
-            "is detected, so the capture follows the change."
+            "[MS-CMRP] 3.1.4.3.1.21: SHOULD monitor changes and take another checkpoint when a "
+            "change is detected, so the capture follows the change."
         ),
     ),
     AmbiguityID.A2: (
@@ -182,7 +182,7 @@ _DECIDED_BY_MS_CMRP: Decisions = {
         "plain-kind-only",
         (
             "[MS-CMRP] 3.1.4.3.1.22: the checkpoint MUST have been associated with the control of "
-            "3.1.4.3.1.21, which is the plain one."
+            "3.1.4.3.1.21, which is the plain add code."
         ),
     ),
     AmbiguityID.A12: (
@@ -203,11 +203,11 @@ _DECIDED_BY_MS_CMRP: Decisions = {
     ),
     AmbiguityID.A27: (
         "fatal",
-        "The MUST restore of [MS-CMRP] 3.1.4.3.1.21 has no exception for a copy that is missing.",
+        "The MUST restore of [MS-CMRP] 3.1.4.3.1.21 has no exception for a missing copy.",
     ),
     AmbiguityID.A39: (
         "not-monitored",
-        "[MS-CMRP] 3.1.4.3.1.24 has no SHOULD monitor for crypto, only a MAY.",
+        "[MS-CMRP] 3.1.4.3.1.24 says only MAY, not SHOULD, about monitoring key containers.",
     ),
     AmbiguityID.A44: (
         "should-dominates",
