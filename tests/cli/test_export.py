@@ -53,7 +53,7 @@ def test_the_published_log_has_a_sensible_verdict(tmp_path: Path) -> None:
     assert "OnlineClusterResource" in observed.stdout
     assert "RegDeleteTree" in observed.stdout
     assert every.stdout.startswith("allowed only under readings {ms-cmrp, windows-observed} ")
-    assert "not with         mscs-page: CKPT-CAPTURE-ONLINE at line 2\n" in every.stdout
+    assert "rejected by      mscs-page: CKPT-CAPTURE-ONLINE at line 2\n" in every.stdout
 
 
 def test_what_is_not_in_the_trace_is_told() -> None:
