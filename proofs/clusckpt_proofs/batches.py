@@ -51,7 +51,7 @@ class Batch:
         terms = obligation.refutation()
         key = frozenset(term.get_id() for term in terms)
         if key in self._proved:
-            return Answer(Result.HOLDS, (f"the same terms as {self._proved[key][0]}: one proof",))
+            return Answer(Result.HOLDS, (f"same formula and proof as {self._proved[key][0]}",))
         shared = obligation.kind in SHARING and self._refuted(terms)
         answer = Answer(Result.HOLDS) if shared else obligation.discharge()
         if answer.result is Result.HOLDS:

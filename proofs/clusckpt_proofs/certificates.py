@@ -66,7 +66,7 @@ class NoEvidence(ValueError):
 
     def __init__(self, name: str) -> None:
         """Take the name of the obligation."""
-        super().__init__(f"{name} holds, but gives no refutation and no run to be certified")
+        super().__init__(f"{name} holds but has no formula or run to write as a certificate")
 
 
 def certify(
@@ -117,7 +117,7 @@ def encoded(written: Manifest) -> bytes:
 
 def _make(directory: Path) -> None:
     if directory.exists() and any(directory.iterdir()):
-        message = "the directory for certificates is not empty"
+        message = "folder is not empty; choose a new or empty folder"
         raise FileExistsError(None, message, str(directory))
     for place in _PLACES.values():
         (directory / place).parent.mkdir(parents=True, exist_ok=True)

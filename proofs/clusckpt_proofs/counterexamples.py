@@ -53,14 +53,14 @@ _ASTRAY: Schedule = (
 _SAVING: Schedule = (*_CHANGED, ("begin_offline", (R1,)))
 
 RUNS: Mapping[str, Schedule] = {
-    "a change that still waits": _CHANGED,
-    "a backup while a change waits": (*_CHANGED, ("backup", ())),
+    "a change not yet captured": _CHANGED,
+    "a backup before the capture": (*_CHANGED, ("backup", ())),
     "a crash before the capture": _CRASHED,
     "a change after the restore": (*_SET_UP, *_RESTORED, ("write", (N1, A, NEW))),
-    "a restore that failed": _ASTRAY,
-    "online although a restore failed": (*_ASTRAY, ("complete_online", (R1,))),
+    "a failed restore": _ASTRAY,
+    "online after a failed restore": (*_ASTRAY, ("complete_online", (R1,))),
     "online again after a crash": (*_CRASHED, ("complete_online", (R1,))),
-    "an offline before the capture": (*_SAVING, ("complete_offline", (R1,))),
+    "offline before the capture": (*_SAVING, ("complete_offline", (R1,))),
     "online without a restore": (*_SET_UP, ("write", (N1, A, NEW)), *_ONLINE),
 }
 """The runs, each under a name that says what happens in it."""
@@ -162,7 +162,7 @@ def _shown(invariant: Invariant, reading: Reading) -> Answer:
     """The answer to the obligation: the run that breaks the invariant, told."""
     found = refuted(invariant, reading)
     if found is None:
-        story = f"no known run breaks it under {reading.name}, and it is not proved"
+        story = f"the invariant is not proved under {reading.name}, and no counterexample is known"
         return Answer(Result.FAILS, (story,))
     program = told_program(reading)
     told = (instance_name(program, instance) for instance in found.schedule)
@@ -187,5 +187,5 @@ def told_as_traces(reading: Reading) -> Iterator[tuple[Refuted, Trace]]:
         if not promised(invariant, reading) and arises(invariant, reading):
             found = refuted(invariant, reading)
             if found is not None:
-                title = f"{invariant.name} is not promised by {reading.name}: {found.cause}"
+                title = f"{invariant.name} is not guaranteed by {reading.name}: {found.cause}"
                 yield found, retold(told_carrier(reading), found.schedule, title)

@@ -55,19 +55,19 @@ def explained(obligation: Obligation) -> Explanation:
 def _steps(done: Executed) -> Iterator[Row]:
     for number, instance in enumerate(done.schedule, start=1):
         before, after = done.states[number - 1 : number + 1]
-        changes = tuple(changed(done.program, before, after)) or ("changes nothing",)
+        changes = tuple(changed(done.program, before, after)) or ("no change",)
         yield Row(f"{number}. {instance_name(done.program, instance)}", changes)
 
 
 def _start(done: Executed, run: Run) -> Row:
     """The first state; of one that need not be initial, all that the claim speaks of."""
     if run.start == "initial":
-        return Row("at the start", ("an initial state",))
+        return Row("start", ("an initial state",))
     if not isinstance(run.shows, Breaks):
-        return Row("at the start", ("a state in which all that is promised holds",))
+        return Row("start", ("a state that satisfies all invariants",))
     claim = named(run.shows.invariant, done.program.specification.invariants)
     spoken_of = mentioned(claim.formula(done.program.state))
-    return Row("at the start", tuple(facts(done.program, done.states[0], spoken_of)))
+    return Row("start", tuple(facts(done.program, done.states[0], spoken_of)))
 
 
 def _told(done: Executed, run: Run) -> tuple[tuple[str, ...], str]:
@@ -76,22 +76,28 @@ def _told(done: Executed, run: Run) -> tuple[tuple[str, ...], str]:
     match run.shows:
         case Breaks(invariant=name, without=premise):
             claim = named(name, specification.invariants)
-            dropped = f"Without its premise {premise!r} it does not hold:" if premise else "Broken:"
-            return (claim.purpose, dropped), f"breaks {name}"
+            dropped = (
+                f"Without the premise {premise!r}, the invariant is violated:"
+                if premise
+                else "This run violates the invariant as stated for mscs-page:"
+            )
+            return (claim.purpose, dropped), f"The final state violates {name}."
         case Happens(action=name, step=step):
-            return (named(name, specification.actions).purpose,), f"step {step} does {name}"
+            return (named(name, specification.actions).purpose,), f"Step {step} executes {name}."
         case Met(invariant=name, step=step):
             purpose = named(name, specification.invariants).purpose
-            return (purpose,), f"after step {step} every premise of {name} holds"
+            return (purpose,), f"All premises of {name} hold after step {step}."
         case Applies(theorem=name, step=step):
             theorems: tuple[ActionTheorem | StepTheorem, ...] = (
                 *specification.theorems,
                 *specification.step_theorems,
             )
             purpose = named(name, theorems).purpose
-            return (purpose,), f"in step {step} every premise of {name} holds"
+            return (purpose,), f"All premises of {name} hold in step {step}."
         case Stuck(action=name):
-            return (named(name, specification.actions).purpose,), f"now {name} may not happen"
+            return (
+                named(name, specification.actions).purpose,
+            ), f"The action {name} is not enabled in the final state."
 
 
 def facts(program: Program, state: Concrete, spoken_of: frozenset[str]) -> Iterator[str]:

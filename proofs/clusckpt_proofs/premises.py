@@ -118,11 +118,11 @@ def _needed(finite: FiniteSystem, invariant: Invariant, premise: str) -> Callabl
     def discharge() -> Answer:
         found = finite.counterexample(invariant, premise)
         if isinstance(found, str):
-            return Answer(Result.UNKNOWN, (f"the solver gave up: {found}",))
+            return Answer(Result.UNKNOWN, (f"the solver returned unknown: {found}",))
         if found is None:
-            return Answer(Result.FAILS, (f"it holds without the premise {premise!r} too",))
+            return Answer(Result.FAILS, (f"the premise {premise!r} is not needed",))
         if not found.breaks(invariant, premise):
-            return Answer(Result.FAILS, ("the counterexample does not hold when executed",))
+            return Answer(Result.FAILS, ("execution did not confirm the counterexample",))
         run = found.run(invariant, premise)
         return Answer(Result.HOLDS, found.story, run, found.satisfied)
 

@@ -82,7 +82,7 @@ def _head(declaration: z3.FuncDeclRef) -> _Written:
     if kind in _OPERATORS:
         return _Written(_OPERATORS[kind])
     if kind not in _NAMED:
-        message = f"the certificates have no operator {name!r}"
+        message = f"operator {name!r} is not supported in certificates"
         raise ValueError(message)
     domain = [_sort(declaration.domain(at)) for at in range(declaration.arity())]
     target = _sort(declaration.range())

@@ -157,8 +157,8 @@ def valid(refutation: list[Term]) -> Answer:
     if answer == z3.unsat:
         return Answer(Result.HOLDS)
     if answer == z3.sat:
-        return Answer(Result.FAILS, ("the solver found a state in which it does not hold",))
-    return Answer(Result.UNKNOWN, (f"the solver gave up: {solver.reason_unknown()}",))
+        return Answer(Result.FAILS, ("the solver found a counterexample",))
+    return Answer(Result.UNKNOWN, (f"the solver returned unknown: {solver.reason_unknown()}",))
 
 
 def everywhere_obligations(specification: Specification, reading: Reading) -> Iterator[Obligation]:

@@ -120,7 +120,7 @@ def _happens(witness_run: WitnessRun, action: Action) -> Callable[[], Answer]:
                 f"step {number} of the witness run: {instance_name(witness_run.program, instance)}"
             )
             return witness_run.shown(Happens(action=action.name, step=number), story)
-        return _not_found(f"the witness run never does {action.name}")
+        return _not_found(f"the witness run never executes {action.name}")
 
     return discharge
 
@@ -139,7 +139,7 @@ def _met(witness_run: WitnessRun, invariant: Invariant) -> Callable[[], Answer]:
                     return witness_run.shown(
                         shows, f"after step {number} of the witness run, for {whom}"
                     )
-        return _not_found("the premises are never met in the witness run")
+        return _not_found("the premises never hold in the witness run")
 
     return discharge
 
@@ -158,7 +158,7 @@ def _applies(witness_run: WitnessRun, theorem: ActionTheorem) -> Callable[[], An
                     shows = Applies(theorem=theorem.name, elements=chosen, step=number)
                     return witness_run.shown(shows, f"step {number} of the witness run, for {whom}")
         return _not_found(
-            f"the premises are never met where the witness run does {theorem.action.name}"
+            f"the premises never hold when the witness run executes {theorem.action.name}"
         )
 
     return discharge
@@ -179,7 +179,7 @@ def _arises(witness_run: WitnessRun, theorem: StepTheorem) -> Callable[[], Answe
                     whom = _named(witness_run, theorem, chosen)
                     shows = Applies(theorem=theorem.name, elements=chosen, step=number)
                     return witness_run.shown(shows, f"step {number} of the witness run, for {whom}")
-        return _not_found("the premises are never met in the witness run")
+        return _not_found("the premises never hold in the witness run")
 
     return discharge
 
@@ -188,7 +188,7 @@ def _deadlock(reading: Reading) -> Answer:
     program, start = call_program(reading)
     stuck = run(program, start, DEADLOCK)[-1]
     if program.step(stuck, ("answer", (R1, R1))) is not None:
-        return _not_found("the code that was passed on can still be answered")
+        return _not_found("no deadlock: the forwarded control code can still return")
     shown = recorded(program, start, DEADLOCK, Stuck(action="answer", elements=(R1, R1)))
     story = " ; ".join(instance_name(program, instance) for instance in DEADLOCK)
     return Answer(Result.HOLDS, (story,), shown)

@@ -30,7 +30,7 @@ def test_each_trace_is_allowed_under_its_reading(tmp_path: Path) -> None:
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
 def test_the_page_does_not_allow_them(tmp_path: Path) -> None:
-    """The trace of a change that still waits violates the page."""
+    """The trace of a change not yet captured violates the page."""
     _run("prove", "--reading", "ms-cmrp", "--counterexamples", str(tmp_path))
     trace = tmp_path / "ms-cmrp-captured_while_online.jsonl"
 
@@ -44,5 +44,5 @@ def test_nothing_is_overwritten(tmp_path: Path) -> None:
     status, out = _run("prove", "--reading", "live-pair", "--counterexamples", str(tmp_path))
 
     assert status == 2
-    assert "File exists" in out
+    assert "file already exists" in out
     assert there.read_text(encoding="utf-8") == "mine"

@@ -47,9 +47,9 @@ def test_a_counterexample_is_a_table() -> None:
 
     assert status == 0
     assert out.splitlines()[0] == f"holds  {NEEDED}"
-    for part in ("CKPT-NOT-PASSED-TO-DLL: ", "Without its premise 'checkpoint code'", "1. call_"):
+    for part in ("CKPT-NOT-PASSED-TO-DLL: ", "Without the premise 'checkpoint code'", "1. call_"):
         assert part in out
-    assert out.splitlines()[-1] == "breaks checkpoint_code_is_answerable"
+    assert out.splitlines()[-1] == "The final state violates checkpoint_code_is_answerable."
 
 
 def test_a_proof_is_explained_without_a_table() -> None:
@@ -68,7 +68,7 @@ def test_an_explanation_in_json() -> None:
     assert status == 0
     assert told["name"] == NEEDED
     assert [row["what"].split("(")[0] for row in told["rows"]] == [
-        "at the start",
+        "start",
         "1. call_entry_point",
     ]
 
@@ -78,7 +78,7 @@ def test_an_unknown_name_is_refused() -> None:
     status, _, error = _run("--explain", NEEDED.removesuffix("e"))
 
     assert status == 2
-    assert "the nearest are: mscs-page/calls/needed/" in error
+    assert "similar names: mscs-page/calls/needed/" in error
 
 
 def test_certificates_need_all_rules(tmp_path: Path) -> None:
@@ -86,7 +86,7 @@ def test_certificates_need_all_rules(tmp_path: Path) -> None:
     status, _, error = _run(*ONE_RULE, "--certificates", str(tmp_path / "new"))
 
     assert status == 2
-    assert "certificates are written for all rules" in error
+    assert "cannot be combined with --certificates" in error
     assert not (tmp_path / "new").exists()
 
 

@@ -52,7 +52,7 @@ def test_the_same_terms_are_proved_once() -> None:
     _, shared = discharged([first, second])
 
     assert shared.result is Result.HOLDS
-    assert shared.story == (f"the same terms as {first.name}: one proof",)
+    assert shared.story == (f"same formula and proof as {first.name}",)
 
 
 def test_other_terms_are_not_shared() -> None:

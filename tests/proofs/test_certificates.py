@@ -44,8 +44,6 @@ def test_what_gives_no_evidence_is_not_certified(
     )
     monkeypatch.setattr(engine, "obligations", lambda *_: [silent])
 
-    with pytest.raises(
-        NoEvidence, match="witness/silent holds, but gives no refutation and no run"
-    ):
+    with pytest.raises(NoEvidence, match="witness/silent holds but has no formula or run"):
         list(certify(tmp_path / "new", [MSCS_PAGE]))
     assert not (tmp_path / "new" / "manifest.json").exists()

@@ -44,10 +44,10 @@ def test_immediate_capture_breaks_nothing(reading: Reading) -> None:
 @pytest.mark.parametrize(
     ("name", "reading", "cause"),
     [
-        ("captured_while_online", OBSERVED, "a change that still waits"),
+        ("captured_while_online", OBSERVED, "a change not yet captured"),
         ("offline_change_overwritten", OBSERVED, "a crash before the capture"),
-        ("own_data_while_online", OBSERVED, "online although a restore failed"),
-        ("restored_before_online", LIVE_PAIR, "a change that still waits"),
+        ("own_data_while_online", OBSERVED, "online after a failed restore"),
+        ("restored_before_online", LIVE_PAIR, "a change not yet captured"),
     ],
 )
 def test_what_breaks_a_rule(name: str, reading: Reading, cause: str) -> None:
@@ -82,7 +82,7 @@ def test_each_is_a_trace_that_its_reading_allows(reading: Reading) -> None:
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
 def test_the_page_does_not_allow_a_change_that_waits() -> None:
-    """The trace of a change that still waits violates the page's rule of capture."""
+    """The trace of a change not yet captured violates the page's rule of capture."""
     told = {one.invariant.name: trace for one, trace in told_as_traces(OBSERVED)}
     trace = told["captured_while_online"]
     verdict = replay(trace.header, trace.lines, rulebook(MSCS_PAGE))

@@ -16,12 +16,12 @@ def test_a_counterexample_is_told_step_by_step() -> None:
 
     assert told.result is Result.HOLDS
     assert told.rules[0].startswith("CKPT-INSTANCES: ")
-    assert "Without its premise 'no conflict' it does not hold:" in told.says
-    assert start.what == "at the start"
+    assert "Without the premise 'no conflict', the invariant is violated:" in told.says
+    assert start.what == "start"
     assert any(fact.startswith("status(R") and fact.endswith(" = online") for fact in start.facts)
     assert step.what.startswith("1. restore(R")
     assert any(fact.startswith("registry(N") and " -> " in fact for fact in step.facts)
-    assert told.ending == "breaks own_data_while_online"
+    assert told.ending == "The final state violates own_data_while_online."
 
 
 def test_a_witness_is_told_from_an_initial_state() -> None:
@@ -38,15 +38,15 @@ def test_premises_that_are_met_are_told() -> None:
     invariant = _explained("mscs-page/checkpoints/witness/own_data_while_online")
     theorem = _explained("mscs-page/checkpoints/witness/restore_brings_the_copy")
 
-    assert "every premise of own_data_while_online holds" in invariant.ending
-    assert "every premise of restore_brings_the_copy holds" in theorem.ending
+    assert "All premises of own_data_while_online hold" in invariant.ending
+    assert "All premises of restore_brings_the_copy hold" in theorem.ending
 
 
 def test_a_deadlock_is_told() -> None:
     """The witness of a cycle of waits ends where the code cannot be answered."""
     told = _explained("mscs-page/calls/witness/ordinary_code_closes_a_cycle")
 
-    assert told.ending == "now answer may not happen"
+    assert told.ending == "The action answer is not enabled in the final state."
 
 
 def test_a_proof_has_no_steps() -> None:

@@ -106,7 +106,7 @@ def test_a_timeout_outside_the_decidable_fragment():
     result = check_invariant(busy, timeout=0)
 
     assert (result.verdict, result.status) == ("unknown", 3)
-    assert "leaves the decidable fragment" in result.warnings[0]
+    assert "is outside the decidable fragment" in result.warnings[0]
 
 
 @pytest.mark.parametrize(

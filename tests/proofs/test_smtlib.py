@@ -60,5 +60,5 @@ def test_other_operators_are_refused() -> None:
     """A term with an operator that no term of the specification has is not written."""
     number = z3.Int("number")
 
-    with pytest.raises(ValueError, match="the certificates have no operator '>'"):
+    with pytest.raises(ValueError, match="operator '>' is not supported in certificates"):
         text([number > 0], "sat")

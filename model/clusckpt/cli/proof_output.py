@@ -47,7 +47,7 @@ def show_explanation(console: Console, explanation: Explanation) -> None:
         console.print(line, markup=False)
     if not explanation.rows:
         return
-    table = Table("step", "what holds, or changed")
+    table = Table("step", "state or changes")
     for row in explanation.rows:
         table.add_row(escape(row.what), escape("\n".join(row.facts)), end_section=True)
     console.print(table)
@@ -64,20 +64,21 @@ def write_counterexamples(console: Console, readings: Sequence[Reading], folder:
     from clusckpt_proofs.counterexamples import told_as_traces
 
     make_folder(folder, "--counterexamples")
-    table = Table("reading", "not promised as on the page", "because of", "trace")
+    table = Table("reading", "violated invariant", "cause", "trace")
     for reading in readings:
         for found, trace in told_as_traces(reading):
             path = folder / f"{reading.name}-{found.invariant.name}.jsonl"
             _write(path, dump_trace(trace))
             table.add_row(reading.name, found.invariant.name, found.cause, path.name)
     console.print(table)
-    console.print(f"in {escape(str(folder))}: each is allowed under its reading, as")
+    console.print(f"Output folder: {escape(str(folder))}")
+    console.print("Each trace conforms to its own reading. To confirm this, run:")
     console.print("  clusckpt check --reading READING TRACE", highlight=False)
-    console.print("says; without --reading, it says which readings allow it.")
+    console.print("Omit --reading to see which readings allow a trace.")
 
 
 def _write(path: Path, text: str) -> None:
     if path.exists():
-        message = f"{path}: File exists"
+        message = f"{path}: file already exists; choose another folder"
         raise typer.BadParameter(message, param_hint="--counterexamples")
     write_file(path, text.encode(), "--counterexamples")

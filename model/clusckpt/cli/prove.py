@@ -48,46 +48,63 @@ class Verdict(Protocol):
     def story(self) -> tuple[str, ...]: ...  # noqa: D102 - as there
 
 
+_RESULTS = "Explanations and evidence"
+_QUERIES = "Your own invariants"
+
 Only = Annotated[
-    str | None, typer.Option("--only", help="Discharge the obligations of this rule only.")
+    str | None,
+    typer.Option(
+        "--only",
+        metavar="RULE",
+        help="Prove only the obligations of this rule. `clusckpt rules` lists the rule IDs.",
+    ),
 ]
 Readings = Annotated[
     list[str] | None,
     typer.Option(
         "--reading",
-        help="A reading to prove under, by name or as a TOML file; may be repeated. Default: all.",
+        metavar="NAME",
+        help="The built-in reading (interpretation of the sources) to prove under. Can be "
+        "repeated. Default: all, or windows-observed with --invariant.",
     ),
 ]
 Summary = Annotated[
-    bool, typer.Option("--summary", help="Print the totals only, not a line per obligation.")
+    bool, typer.Option("--summary", help="Print only the totals, not one line per obligation.")
 ]
 
 Jobs = Annotated[
     int | None,
-    typer.Option("--jobs", min=1, help="How many processes to use. Default: one for each core."),
+    typer.Option("--jobs", min=1, help="Number of worker processes. Default: one per CPU core."),
 ]
 Certificates = Annotated[
     Path | None,
     typer.Option(
         "--certificates",
-        help="Write every obligation as SMT-LIB 2 or as a run, with a manifest, to this folder, "
-        "which must be new or empty. `python -m clusckpt_proofs.recheck FOLDER` checks them.",
+        metavar="FOLDER",
+        help="Write proof certificates (SMT-LIB 2 files, runs and a manifest) to a new or empty "
+        "folder. Verify them with `python -m clusckpt_proofs.recheck FOLDER`.",
+        rich_help_panel=_RESULTS,
     ),
 ]
 Explain = Annotated[
     str | None,
     typer.Option(
         "--explain",
-        help="Explain the one obligation of this name: what it says, and its counterexample or "
-        "run as a table of steps with what each changed.",
+        metavar="OBLIGATION",
+        help="Show the result of one obligation. If it has a witness or counterexample, show "
+        "each step and what it changed.",
+        rich_help_panel=_RESULTS,
     ),
 ]
 Counterexamples = Annotated[
     Path | None,
     typer.Option(
         "--counterexamples",
-        help="Write a trace to this folder for every rule of the page that a reading does not "
-        "promise: a run that breaks it, which `clusckpt check` accepts under that reading.",
+        metavar="FOLDER",
+        help="Write a counterexample trace for each mscs-page invariant that a reading does not "
+        "guarantee. With --invariant, write the traces of your queries here (default: "
+        "counterexamples).",
+        rich_help_panel=_RESULTS,
     ),
 ]
 InvariantFile = Annotated[
@@ -95,9 +112,9 @@ InvariantFile = Annotated[
     typer.Option(
         "--invariant",
         metavar="FILE.py",
-        help="Check your own invariants and reachability queries in z3py. "
-        "The file is Python and is executed. The default reading is windows-observed, and traces "
-        "go to --counterexamples (default: counterexamples).",
+        help="Check the invariants and reachability queries in a z3py file. "
+        "The file is executed as Python code.",
+        rich_help_panel=_QUERIES,
     ),
 ]
 SearchScope = Annotated[
@@ -105,14 +122,25 @@ SearchScope = Annotated[
     typer.Option(
         "--scope",
         metavar="NODES RESOURCES KEYS",
-        help="With --invariant: the cluster to search for a violation.",
+        help="Cluster size for the counterexample search.",
+        rich_help_panel=_QUERIES,
     ),
 ]
 Steps = Annotated[
-    int, typer.Option("--steps", min=0, help="With --invariant: the longest run to search.")
+    int,
+    typer.Option(
+        "--steps", min=0, help="Maximum length of a counterexample.", rich_help_panel=_QUERIES
+    ),
 ]
 Timeout = Annotated[
-    float, typer.Option("--timeout", min=0, help="With --invariant: seconds for each query.")
+    float,
+    typer.Option(
+        "--timeout",
+        metavar="SECONDS",
+        min=0,
+        help="Time limit for each query.",
+        rich_help_panel=_QUERIES,
+    ),
 ]
 
 
@@ -133,17 +161,19 @@ def prove(  # noqa: PLR0913, PLR0917 - what can be asked for is a parameter each
 ) -> None:
     """Prove the invariants with Z3 for any cluster size, or check your own.
 
-    Every invariant holds at the start and after every action (initial, step); actions do what
-    their theorems say (theorem); everything that is spoken of can happen (witness); without a
-    premise there is a counterexample (needed). A change that waits is captured in the end
-    (progress), any conflict can cost a resource its data (collision), and where a reading does not
-    promise a rule of the page, a run breaks it (counterexample).
-
     Example: clusckpt prove --only CKPT-CAPTURE-ONLINE
+
+    Each proof obligation has a kind. The invariants are inductive (initial, step), actions satisfy
+    their theorems (theorem), pending changes are eventually captured (progress), and every key
+    collision can lose data (collision). Executed runs show that the properties are not vacuous
+    (witness), that each premise of an invariant is required (needed), and where a reading
+    guarantees less than Microsoft's "Checkpointing" page (counterexample).
+
+    Exit status: 0 all obligations hold, 1 an obligation fails, 2 invalid input, 3 undecided.
     """
     if invariant is not None:
         if only or certificates or explain:
-            message = "it cannot be combined with --only, --certificates or --explain"
+            message = "cannot be combined with --only, --certificates or --explain"
             raise typer.BadParameter(message, param_hint="--invariant")
         readings = [chosen_reading(name) for name in reading or [WINDOWS_OBSERVED.name]]
         folder = counterexamples or Path("counterexamples")
@@ -247,13 +277,13 @@ def _require_covered(readings: Sequence[Reading]) -> None:
     for reading in readings:
         if reading not in PROVED_READINGS:
             names = ", ".join(entry.name for entry in PROVED_READINGS)
-            message = f"the transition system does not cover {reading.name!r} yet; allowed: {names}"
+            message = f"no proofs exist for the reading {quoted(reading.name)}; use one of: {names}"
             raise typer.BadParameter(message, param_hint="--reading")
 
 
 def _require_all(only: RuleID | None) -> None:
     if only is not None:
-        message = "certificates are written for all rules, since the re-check asks for all of them"
+        message = "cannot be combined with --certificates, which must cover all rules"
         raise typer.BadParameter(message, param_hint="--only")
 
 
@@ -270,7 +300,8 @@ def explaining(console: Console, readings: Sequence[Reading], name: str, form: F
     found = {obligation.name: obligation for obligation in obligations(readings)}
     if name not in found:
         near = difflib.get_close_matches(name[:_LONGEST_NAME], found, cutoff=0.4)
-        message = f"no obligation is called {quoted(name)}; the nearest are: {', '.join(near)}"
+        hint = f"similar names: {', '.join(near)}" if near else "`clusckpt prove` lists the names"
+        message = f"unknown obligation {quoted(name)}; {hint}"
         raise typer.BadParameter(message, param_hint="--explain")
     explanation = explained(found[name])
     if form is Format.JSON:

@@ -89,7 +89,7 @@ def explained(
         done((reached, instance))
         reached = further
     if reached != abstraction.state(outcome.state):
-        return reached, "the transition system comes to another state"
+        return reached, "the transition system reaches a different state"
     return reached, ""
 
 
@@ -156,6 +156,6 @@ class _Explorer:
                     continue
                 steps += 1
                 if after not in successors:
-                    reason = "the reference model has no event that does this"
+                    reason = "the reference model has no event for this step"
                     return steps, Disagreement(None, instance, before, after, reason)
         return steps, None

@@ -71,7 +71,7 @@ def _event(
                 inexact.append((event, outcome, instances))
     if inexact and not exactly:
         return min(inexact, key=lambda found: (len(found[2]), found[2]))
-    message = f"the reference model has no event that does {waiting[0]}"
+    message = f"the reference model has no event for {waiting[0]}"
     raise ValueError(message)
 
 

@@ -13,9 +13,11 @@ from clusckpt_proofs.exactness import EXACT_READINGS, Compared
 from clusckpt_proofs.exactness.portions import all_portions, portion
 from clusckpt_spec.system.workers import in_parallel
 
-DESCRIPTION = """Compare, on every design of two nodes, two resources and up to two keys, what the
-networkx analysis flags, what the transition system can reach, and what the reference model
-executes. Exit status: 0 if all three agree on every design, 1 if not."""
+DESCRIPTION = """Check that the collision analysis is exact on small designs. For every design with
+two nodes, two resources and up to two keys, compare the resources that the networkx analysis flags,
+those that lose data in a reachable state of the transition system, and those that lose data when
+the reference model executes a schedule."""
+STATUSES = "Exit status: 0 all three agree on every design, 1 they disagree, 2 invalid usage."
 
 NAMES = [reading.name for reading in EXACT_READINGS]
 
@@ -56,9 +58,24 @@ def table(names: Sequence[str], found: Sequence[Compared]) -> Table:
 
 
 def _parser() -> argparse.ArgumentParser:
-    parser = argparse.ArgumentParser("python -m clusckpt_proofs.exactness", description=DESCRIPTION)
-    parser.add_argument("--reading", nargs="+", choices=NAMES, default=NAMES, metavar="NAME")
-    parser.add_argument("--jobs", type=int, default=os.cpu_count() or 1, help="processes")
+    parser = argparse.ArgumentParser(
+        "python -m clusckpt_proofs.exactness", description=DESCRIPTION, epilog=STATUSES
+    )
+    parser.add_argument(
+        "--reading",
+        nargs="+",
+        choices=NAMES,
+        default=NAMES,
+        metavar="NAME",
+        help=f"readings to check (default: {', '.join(NAMES)})",
+    )
+    parser.add_argument(
+        "--jobs",
+        type=int,
+        default=os.cpu_count() or 1,
+        metavar="N",
+        help="number of worker processes (default: one per CPU core)",
+    )
     return parser
 
 

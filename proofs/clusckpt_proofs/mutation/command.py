@@ -4,7 +4,6 @@ import os
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
-from pathlib import Path
 from typing import Annotated
 
 import typer
@@ -12,7 +11,7 @@ from rich.console import Console
 from rich.progress import Progress
 
 from clusckpt.cli.answers import opened, write_json
-from clusckpt.cli.options import Format
+from clusckpt.cli.options import Format, FormatOption, OutputOption
 from clusckpt.files.errors import UnusableInput
 from clusckpt_proofs.mutation.report import document, show
 from clusckpt_proofs.mutation.score import Told, scored
@@ -27,40 +26,54 @@ _UNUSABLE, _UNKNOWN = 2, 3
 def mutate(
     *,
     reading: Annotated[
-        list[str] | None, typer.Option(help="A reading by name; may be repeated. Default: all.")
+        list[str] | None,
+        typer.Option(metavar="NAME", help="Use only this reading. Can be repeated. Default: all."),
     ] = None,
     action: Annotated[
-        list[str] | None, typer.Option(help="An action by name; may be repeated. Default: all.")
+        list[str] | None,
+        typer.Option(
+            metavar="NAME", help="Mutate only this action. Can be repeated. Default: all."
+        ),
     ] = None,
     sample: Annotated[
-        int, typer.Option(min=0, help="Draw so many mutants of each action; 0 takes them all.")
+        int,
+        typer.Option(
+            metavar="N",
+            min=0,
+            show_default=False,
+            help="Test a random sample of N mutants per action. Default: 0, which tests all.",
+        ),
     ] = 0,
     quick: Annotated[
         bool,
         typer.Option(
             "--quick",
-            help="Do not ask whether a claim catches what the model or the witness run does, "
-            "nor look in the larger instance: what stays open there is unknown.",
+            help="Skip the proofs for mutants that the reference model or the witness run kills, "
+            "and skip the larger finite scope. Undecided mutants are reported as unknown.",
         ),
     ] = False,
-    seed: Annotated[int, typer.Option(help="Draw other mutants with --sample.")] = 0,
+    seed: Annotated[int, typer.Option(metavar="N", help="Random seed for --sample.")] = 0,
     jobs: Annotated[
-        int, typer.Option(min=1, help="How many processes judge mutants.")
+        int,
+        typer.Option(
+            metavar="N",
+            min=1,
+            show_default=False,
+            help="Number of worker processes. Default: one per CPU core.",
+        ),
     ] = os.cpu_count() or 1,
-    form: Annotated[
-        Format, typer.Option("--format", help="How the score is written.")
-    ] = Format.TEXT,
-    output: Annotated[
-        Path | None, typer.Option(help="Write to this file instead of standard output.")
-    ] = None,
+    form: FormatOption = Format.TEXT,
+    output: OutputOption = None,
 ) -> None:
-    """Score the rules by mutation: who notices a slip in a clause, and which ones does nobody?
-
-    A mutant is killed by a claim that fails, by the reference model, which does otherwise on a
-    small cluster, or by the witness run; or it is proved equivalent.
-    Exit status 0: all of them. 1: some survived. 3: some are unknown, and none survived.
+    """Run mutation testing on the specification's actions and report the score.
 
     Example: python -m clusckpt_proofs.mutation --reading mscs-page --action delete
+
+    A mutant is killed if a proof fails, if it disagrees with the reference model on a small
+    cluster, or if the witness run becomes impossible. Equivalent mutants are not scored.
+
+    Exit status: 0 all mutants are killed or equivalent, 1 a mutant survived, 2 invalid input,
+    3 none survived but some are unknown.
     """
     _allowed("--reading", reading or [], list(READINGS))
     known = {one.name: None for entry in SPECIFICATIONS.values() for one in entry.actions}
@@ -85,14 +98,16 @@ def main() -> None:
     try:
         typer.run(mutate)
     except (UnusableInput, WorkerCrashed) as fault:
-        sys.stderr.write(f"{fault}\n")
+        sys.stderr.write(f"{fault.message if isinstance(fault, UnusableInput) else fault}\n")
         sys.exit(_UNUSABLE if isinstance(fault, UnusableInput) else _UNKNOWN)
 
 
 def _allowed(option: str, chosen: list[str], allowed: list[str]) -> None:
     for name in chosen:
         if name not in allowed:
-            message = f"{name!r} is not known; allowed: {', '.join(allowed)}"
+            message = (
+                f"unknown {option.removeprefix('--')} {name!r}; use one of: {', '.join(allowed)}"
+            )
             raise typer.BadParameter(message, param_hint=option)
 
 
@@ -101,7 +116,7 @@ def _progress() -> Iterator[Told]:
     """A progress bar on a terminal."""
     terminal = Console(stderr=True)
     with Progress(console=terminal, transient=True, disable=not terminal.is_terminal) as progress:
-        bar = progress.add_task("reading the clauses", total=None)
+        bar = progress.add_task("preparing mutants", total=None)
 
         def told(what: str, done: int, whole: int) -> None:
             progress.update(bar, description=what, completed=done, total=whole)

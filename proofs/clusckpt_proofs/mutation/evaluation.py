@@ -85,7 +85,7 @@ class Reader:
         declared = term.decl()
         kind = _KINDS.get(declared.kind(), "")
         if not kind:
-            message = f"clauses are not made of {declared.name()}"
+            message = f"unsupported operator in a clause: {declared.name()}"
             raise ValueError(message)
         parts = tuple(self.read(part) for part in term.children())
         names = frozenset().union(*(part.names for part in parts))

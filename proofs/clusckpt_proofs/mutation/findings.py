@@ -30,7 +30,11 @@ def difference(bench: Bench, mutant: Clause, case: Case) -> Iterator[str]:
     )
     original, mutated = _worlds(bench, mutant, case)
     allowed, happens = original.formula(bench.clause.guard), mutated.formula(mutant.guard)
-    verb = {(True, True): "does", (True, False): "does not happen as", (False, True): "happens as"}
+    verb = {
+        (True, True): "changes the effect of",
+        (True, False): "disables",
+        (False, True): "enables",
+    }
     yield f"the mutant {verb.get((allowed, happens), 'differs in')} {bench.action.name}({shown})"
     if allowed and happens:
         yield from _unlike(bench, original, mutated, case)

@@ -12,7 +12,7 @@ from clusckpt_proofs.mutation.equivalence import equivalent
 from clusckpt_proofs.mutation.finite import Case
 from clusckpt_proofs.mutation.mutants import Mutant
 
-_UNDECIDED = "no difference was found, and none was proved absent"
+_UNDECIDED = "no difference was found, but equivalence was not proved"
 
 
 class Fate(StrEnum):
@@ -76,7 +76,7 @@ class Judge:
         try:
             return self._judged(mutant)
         except TimeoutError as timeout:
-            return Judgement(mutant, Fate.UNKNOWN, reason=f"the solver gave up: {timeout}")
+            return Judgement(mutant, Fate.UNKNOWN, reason=f"the solver returned unknown: {timeout}")
 
     def _judged(self, mutant: Mutant) -> Judgement:
         moments = self.bench.off_witness_run(mutant.clause)

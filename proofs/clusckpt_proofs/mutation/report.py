@@ -80,7 +80,7 @@ def _table(findings: Iterable[Finding], key: Callable[[Finding], str]) -> dict[s
 
 
 def _killers(score: Score) -> Table:
-    table = Table("claim, or carrier of the reference model", "kills at least")
+    table = Table("killed by (property or finite scope)", "mutants (at least)")
     for name, mutants in score.kills.most_common():
         table.add_row(name, str(mutants))
     return table

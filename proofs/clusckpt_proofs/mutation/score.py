@@ -56,12 +56,12 @@ def scored(chosen: Sequence[Task], *, jobs: int = 1, told: Told = lambda *_: Non
     Raises:
         WorkerCrashed: if a process ended before its work.
     """
-    prints = _each(fingerprint, chosen, jobs, partial(told, "reading the clauses"))
+    prints = _each(fingerprint, chosen, jobs, partial(told, "preparing mutants"))
     alike: dict[str, Task] = {}
     for value, task in zip(prints, chosen, strict=True):
         first = alike.setdefault(value, replace(task, readings=()))
         alike[value] = replace(task, readings=(*first.readings, *task.readings))
-    judgements = _each(judged, list(alike.values()), jobs, partial(told, "judging"))
+    judgements = _each(judged, list(alike.values()), jobs, partial(told, "testing mutants"))
     return Score(tuple(finding for found in judgements for finding in found))
 
 

@@ -113,9 +113,9 @@ def check_invariant(
     if chosen is None or chosen not in READINGS.values():
         source, problem = (
             "reading",
-            f"{getattr(reading, 'name', reading)!r}, which has no proved invariants",
+            f"unsupported reading {getattr(reading, 'name', reading)!r}",
         )
-        raise UnusableInput(source, None, problem, ", ".join(READINGS), "choose one of these")
+        raise UnusableInput(source, None, problem, ", ".join(READINGS), "use a built-in reading")
     first, *others = (
         given if isinstance(given, Query) else Query(given) for given in (query, *lemmas)
     )
@@ -283,11 +283,11 @@ class _Check:
             warnings.append("the search timed out before the requested number of steps")
         if not is_finite(self._formula):
             warnings.append(
-                "the formula leaves the decidable fragment: it uses arithmetic or another theory"
+                "the formula is outside the decidable fragment: it uses a theory such as arithmetic"
             )
         elif cycle := sort_cycle(self._system, self._formula):
             warnings.append(
-                "the formula leaves the decidable fragment: its quantifiers close the "
+                "the formula is outside the decidable fragment: its quantifiers create the sort "
                 f"cycle {' -> '.join(cycle)}"
             )
         result = partial(self._result, warnings=tuple(warnings))

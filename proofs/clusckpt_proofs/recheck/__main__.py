@@ -14,12 +14,13 @@ from clusckpt_proofs.recheck.earlier import own_faults, settled, told
 from clusckpt_proofs.recheck.findings import Finding, Status, Unusable, overall
 from clusckpt_spec.system.workers import WorkerCrashed, in_parallel
 
-DESCRIPTION = """Check certificates that `clusckpt prove --certificates` wrote, without the engine:
-ask z3 and cvc5 about every file of terms, execute every run again, and compare all of it with the
-manifest, the register and the specification. Certificates of an earlier version are checked against
-the specification that they were made from; what differs from today's is told."""
-STATUSES = """Exit status: 0 everything agrees, 1 something disagrees, 2 nothing that can be
-checked, 3 a solver gave up or ran out of time."""
+DESCRIPTION = """Verify the certificates written by `clusckpt prove --certificates`, independently
+of the proof engine. Run Z3 and cvc5 on every SMT-LIB file, replay every run, and compare the
+results with the manifest, the rule register and the specification. Certificates from an earlier
+version are verified against the specification that they were generated from; differences from the
+current specification are reported but are not failures."""
+STATUSES = """Exit status: 0 all certificates are valid, 1 a check failed, 2 invalid input or cvc5
+is not installed, 3 a solver returned unknown or timed out."""
 TIMEOUT_SECONDS = 20.0
 INTERRUPTED = 130
 """The exit status after Ctrl-C, as shells have it."""
@@ -69,8 +70,8 @@ def recheck(directory: Path, jobs: int, milliseconds: int, console: Console) -> 
     named = ", ".join(f"{name} {version}" for name, version in versions().items())
     beyond = len(coverage.beyond(manifest))
     console.print(
-        f"recheck: {len(manifest.obligations)} obligations ({beyond} beyond those that follow from "
-        f"the specification alone) under {', '.join(manifest.readings)}, "
+        f"recheck: {len(manifest.obligations)} obligations ({beyond} not required by the current "
+        f"specification) under {', '.join(manifest.readings)}, "
         f"{len(manifest.files)} files, {named}"
     )
     findings = [
@@ -94,7 +95,7 @@ def recheck(directory: Path, jobs: int, milliseconds: int, console: Console) -> 
 
 def _require_cvc5() -> None:
     if find_spec("cvc5") is None:
-        message = "cvc5, the second solver, is not installed: pip install cvc5"
+        message = "cvc5 is not installed; install it with: python -m pip install cvc5"
         raise Unusable(message)
 
 
@@ -102,14 +103,21 @@ def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(
         prog="python -m clusckpt_proofs.recheck", description=DESCRIPTION, epilog=STATUSES
     )
-    parser.add_argument("directory", type=Path, help="what `clusckpt prove --certificates` wrote")
+    parser.add_argument("directory", type=Path, metavar="FOLDER", help="the folder of certificates")
     cores = os.cpu_count() or 1
-    parser.add_argument("--jobs", type=int, default=cores, help="processes; default: all cores")
+    parser.add_argument(
+        "--jobs",
+        type=int,
+        default=cores,
+        metavar="N",
+        help="number of worker processes (default: one per CPU core)",
+    )
     parser.add_argument(
         "--timeout",
         type=float,
         default=TIMEOUT_SECONDS,
-        help="seconds that a solver may take for one file; default: %(default)s",
+        metavar="SECONDS",
+        help="time limit for each solver on each file (default: %(default)g)",
     )
     return parser
 

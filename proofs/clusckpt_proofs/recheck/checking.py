@@ -58,13 +58,13 @@ def _checked(task: Task) -> Iterator[Finding]:
 
 def _answer_faults(task: Task, text: str) -> Iterator[Finding]:
     """Every solver that does not say what is expected."""
-    about = f", about {task.serves[0].name}" if task.serves else ""
+    about = f" (obligation {task.serves[0].name})" if task.serves else ""
     for name, answer_of in SOLVERS.items():
         answer = answer_of(text, task.milliseconds)
         if answer.startswith("unknown"):
-            yield Finding(Status.UNKNOWN, task.file.path, f"{name} answers {answer}{about}")
+            yield Finding(Status.UNKNOWN, task.file.path, f"{name} returned {answer}{about}")
         elif answer != task.file.expected:
-            message = f"{name} answers {answer}, and {task.file.expected} is expected{about}"
+            message = f"{name} returned {answer}, expected {task.file.expected}{about}"
             yield disagreement(task.file.path, message)
 
 
@@ -75,13 +75,13 @@ def _text_faults(task: Task, text: str) -> Iterator[Finding]:
         if wanted is not None and (
             wanted.refutation is None or not _COMPARISON.states(text, wanted.refutation())
         ):
-            yield difference(entry.name, f"{task.file.path} does not state its terms")
+            yield difference(entry.name, f"{task.file.path} does not match the specification")
 
 
 def _run_faults(task: Task, content: bytes) -> Iterator[Finding]:
     run = _run(content)
     if run is None:
-        yield disagreement(task.file.path, "the file is not a run in the format")
+        yield disagreement(task.file.path, "invalid run file")
         return
     fault = execution_fault(run)
     if fault is not None:
@@ -92,7 +92,7 @@ def _run_faults(task: Task, content: bytes) -> Iterator[Finding]:
         wanted = called_for(entry.reading).get(entry.name)
         of = (run.reading, run.specification) == (entry.reading, entry.specification)
         if not of or (wanted is not None and not (wanted.shows and wanted.shows(run))):
-            yield disagreement(entry.name, f"{task.file.path} is a run that shows something else")
+            yield disagreement(entry.name, f"{task.file.path} is not a run for this obligation")
 
 
 def _unsatisfying(task: Task, text: str, file: File) -> Iterator[Finding]:
@@ -102,9 +102,11 @@ def _unsatisfying(task: Task, text: str, file: File) -> Iterator[Finding]:
         return  # That is said of the run itself.
     answer = SOLVERS["z3"](asserting(text, equations(run, text)), task.milliseconds)
     if answer.startswith("unknown"):
-        yield Finding(Status.UNKNOWN, file.path, f"z3 answers {answer} of it in {task.file.path}")
+        yield Finding(
+            Status.UNKNOWN, file.path, f"z3 returned {answer} for this run and {task.file.path}"
+        )
     elif answer != "sat":
-        yield disagreement(file.path, f"the run is no example of the terms in {task.file.path}")
+        yield disagreement(file.path, f"the run does not satisfy the formula in {task.file.path}")
 
 
 def _run(content: bytes) -> Run | None:

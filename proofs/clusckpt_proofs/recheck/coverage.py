@@ -20,9 +20,8 @@ def require_readings(manifest: Manifest) -> None:
     """
     unknown = sorted(set(manifest.readings) - set(READINGS))
     if unknown or not manifest.readings:
-        message = (
-            f"the manifest is about the readings {unknown or 'none'}; known: {', '.join(READINGS)}"
-        )
+        problem = f"unknown readings {unknown}" if unknown else "no readings"
+        message = f"the manifest lists {problem}; expected: {', '.join(READINGS)}"
         raise Unusable(message)
 
 
@@ -36,7 +35,7 @@ def obligation_faults(manifest: Manifest) -> Iterator[Finding]:
     )
     for reading in manifest.readings:
         for name in sorted(called_for(reading).keys() - times.keys()):
-            yield difference(name, "the specification calls for it, and no certificate shows it")
+            yield difference(name, "missing certificate for a required obligation")
     expected = {file.path: file.expected for file in manifest.files}
     for entry in manifest.obligations:
         yield from _faults(manifest, entry, {expected.get(path) for path in entry.files})
@@ -45,17 +44,17 @@ def obligation_faults(manifest: Manifest) -> Iterator[Finding]:
 def _faults(manifest: Manifest, entry: Certificate, shown: set[str | None]) -> Iterator[Finding]:
     reading, specification, kind, *_ = (*entry.name.split("/"), "", "")
     if (reading, specification, kind) != (entry.reading, entry.specification, entry.kind):
-        yield disagreement(entry.name, "the name is not that of its reading, system and kind")
+        yield disagreement(entry.name, "the name does not match the reading, system and kind")
     if entry.reading not in manifest.readings or entry.specification not in SPECIFICATIONS:
-        yield disagreement(entry.name, "its reading or its system is not one of the manifest's")
+        yield disagreement(entry.name, "unlisted reading or unknown system")
         return
     wanted = called_for(entry.reading).get(entry.name)
     if wanted is not None and tuple(wanted.rules) != entry.rules:
-        yield difference(entry.name, "its rules are not those that the specification cites")
+        yield difference(entry.name, "the rule IDs do not match the specification")
     if shown != _evidence(entry.kind):
-        yield disagreement(entry.name, "its files are not the evidence that its kind needs")
+        yield disagreement(entry.name, "wrong file types for this kind of obligation")
     if shown == {"sat"}:
-        yield disagreement(entry.name, "terms that can hold together show nothing without a run")
+        yield disagreement(entry.name, "a satisfiable formula requires a run as evidence")
 
 
 def _evidence(kind: str) -> set[str]:
@@ -67,9 +66,9 @@ def rule_faults(manifest: Manifest) -> Iterator[Finding]:
     """Every rule that the register does not have, and every rule of it that nothing certifies."""
     cited = {rule for entry in manifest.obligations for rule in entry.rules}
     for rule in sorted(cited - {str(known) for known in RULES}):
-        yield difference(rule, "the register has no such rule")
+        yield difference(rule, "unknown rule ID")
     for missing in sorted(rules_called_for(manifest.readings) - cited):
-        yield difference(missing, "the rule has no certificate, and is not listed as pending")
+        yield difference(missing, "the rule has no certificate and is not listed as pending")
 
 
 def beyond(manifest: Manifest) -> list[str]:

@@ -23,15 +23,15 @@ def load(directory: Path) -> Manifest:
     """
     path = directory / MANIFEST
     if path.is_symlink() or not path.is_file():
-        message = f"{directory} has no {MANIFEST}; `clusckpt prove --certificates` writes it"
+        message = f"{path}: file not found; create it with `clusckpt prove --certificates FOLDER`"
         raise Unusable(message)
     if path.stat().st_size > LARGEST_MANIFEST:
-        message = f"{path} is larger than {LARGEST_MANIFEST} bytes, so it is not read"
+        message = f"{path}: file is larger than the limit of {LARGEST_MANIFEST} bytes"
         raise Unusable(message)
     try:
         return msgspec.json.decode(path.read_bytes(), type=Manifest)
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
-        message = f"{path} is not in {CERTIFICATES_FORMAT}: {error}"
+        message = f"{path}: invalid {CERTIFICATES_FORMAT} manifest: {error}"
         raise Unusable(message) from error
 
 
@@ -43,11 +43,11 @@ def file_faults(directory: Path, manifest: Manifest) -> Iterator[Finding]:
         if times > 1:
             yield disagreement(path, "the manifest lists the file more than once")
     for path in sorted(used - set(listed)):
-        yield disagreement(path, "an obligation needs the file, and the manifest does not list it")
+        yield disagreement(path, "the file is used by an obligation but not listed in the manifest")
     for path in sorted(set(listed) - used):
-        yield disagreement(path, "no obligation needs the file")
+        yield disagreement(path, "no obligation uses the file")
     for path in sorted(_present(directory) - {*listed, MANIFEST}):
-        yield disagreement(path, "the file is there, and the manifest does not list it")
+        yield disagreement(path, "the file is not listed in the manifest")
     for file in manifest.files:
         yield from _content_faults(directory, file)
 
@@ -55,9 +55,9 @@ def file_faults(directory: Path, manifest: Manifest) -> Iterator[Finding]:
 def _content_faults(directory: Path, file: File) -> Iterator[Finding]:
     content = content_of(directory, file)
     if content is None:
-        yield disagreement(file.path, "the file is missing, too large, or not a plain file")
+        yield disagreement(file.path, "the file is missing, too large, or not a regular file")
     elif sha256(content).hexdigest() != file.sha256:
-        yield disagreement(file.path, "the file is not the one that the manifest lists (SHA-256)")
+        yield disagreement(file.path, "the SHA-256 hash does not match the manifest")
 
 
 def content_of(directory: Path, file: File) -> bytes | None:

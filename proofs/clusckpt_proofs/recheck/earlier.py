@@ -32,12 +32,12 @@ class _Induction:
         actions = sorted({action for _, action in self.steps})
         for claim in claims:
             if claim not in self.initial:
-                yield f"initial/{claim}", "no certificate shows it of the first states"
+                yield f"initial/{claim}", "missing certificate for the initial states"
             if not actions:
-                yield f"step/{claim}", "no certificate shows that any action keeps it"
+                yield f"step/{claim}", "missing certificates for all actions"
             for action in actions:
                 if (claim, action) not in self.steps:
-                    yield f"step/{claim}/{action}", "no certificate shows that the action keeps it"
+                    yield f"step/{claim}/{action}", "missing certificate for this action"
         yield from self._strangers()
 
     def _strangers(self) -> Iterator[tuple[str, str]]:
@@ -48,14 +48,14 @@ class _Induction:
         for (claim, action), lines in self.steps.items():
             own = [*given, relations[action], shown.get(claim)]
             if [*lines[:-1], _denied(lines[-1])] != own:
-                yield f"step/{claim}/{action}", "it speaks of another specification than the others"
+                yield f"step/{claim}/{action}", "the specification differs between certificates"
         assumed = given[-1] if given else ""
         for formula in shown.values():
             assumed = assumed.replace(formula, "", 1)
         if "forall" in assumed:
             yield (
                 "step",
-                "the steps assume what no certificate shows",
+                "the induction assumes an invariant that has no certificate",
             )
 
 
@@ -76,7 +76,7 @@ def own_faults(directory: Path, manifest: Manifest) -> Iterator[Finding]:
             _, _, _, claim, *action = entry.name.split("/")
             induction = found[_system(entry)]
             if len(asserted) < len(("invariants", "relation", "denial")) and action:
-                yield disagreement(entry.name, "its file does not state a step")
+                yield disagreement(entry.name, "the file is not an induction step")
             elif action:
                 induction.steps[claim, action[0]] = asserted
             else:
@@ -116,8 +116,8 @@ def told(findings: Iterable[Finding]) -> Iterator[str]:
     for one in findings:
         alike[_NAMED.sub("", one.message)].append(one)
     for first, *others in alike.values():
-        more = f", and {len(others)} more like it" if others else ""
-        yield f"differs from today: {first.message} ({first.subject}{more})"
+        more = f" and {len(others)} similar" if others else ""
+        yield f"differs from the current specification: {first.message} ({first.subject}{more})"
 
 
 def _system(entry: Certificate) -> str:

@@ -42,7 +42,7 @@ def tables(run: Run, specification: Specification) -> tuple[dict[str, Table], di
 def _all_of(run: Run, given: Mapping[str, Any], wanted: Iterable[Declaration]) -> dict[str, Table]:
     declared = {entry.name: entry for entry in wanted}
     for name in sorted(declared.keys() ^ given.keys()):
-        message = f"the table of {name!r} is {'missing' if name in declared else 'not called for'}"
+        message = f"the table of {name!r} is {'missing' if name in declared else 'unexpected'}"
         raise NotARun(message)
     return {name: _table(run, entry, entry.domain, given[name]) for name, entry in declared.items()}
 
@@ -52,7 +52,7 @@ def _table(run: Run, entry: Declaration, domain: tuple[str, ...], given: object)
         return tuple(_table(run, entry, domain[1:], part) for part in given)
     if not domain and is_element(run, entry.range, given):
         return given
-    message = f"the table of {entry.name!r} is not of its shape"
+    message = f"the table of {entry.name!r} has the wrong shape"
     raise NotARun(message)
 
 
@@ -88,7 +88,7 @@ class Executed:
             NotARun: if it is not one: a table or an element is not there, or a step may not happen.
         """
         if run.specification not in SPECIFICATIONS or run.reading not in READINGS:
-            message = "there is no such specification or reading"
+            message = "unknown specification or reading"
             raise NotARun(message)
         specification = SPECIFICATIONS[run.specification]
         rigid, state = tables(run, specification)
@@ -134,13 +134,13 @@ class Executed:
         kind = initial if self.run.start == "initial" else invariants
         for name, formula in {**specification.axioms(symbols), **kind}.items():
             if not self.holds(formula, self.states[0]):
-                message = f"the first state is not as it says: {name!r} does not hold"
+                message = f"invalid first state: {name!r} does not hold"
                 raise NotARun(message)
 
     def _after(self, number: int, instance: Instance) -> Concrete:
         state = self.program.step(self.states[-1], instance)
         if state is None:
-            message = f"step {number}, {instance[0]}{instance[1]}, may not happen"
+            message = f"step {number}, {instance[0]}{instance[1]}, is not enabled"
             raise NotARun(message)
         return state
 
@@ -162,7 +162,7 @@ def execution_fault(run: Run) -> str | None:
     """Why a run is not the evidence that it says it is; None if it is."""
     try:
         done = executed(run)
-        return None if _is_shown(done, run.shows) else "it does not show what it says"
+        return None if _is_shown(done, run.shows) else "the run does not demonstrate its claim"
     except NotARun as fault:
         return str(fault)
 

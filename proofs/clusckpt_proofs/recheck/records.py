@@ -33,7 +33,7 @@ class Record(
 
 
 class Sizes(Record, frozen=True, kw_only=True):
-    """How many elements each sort of a finite instance has."""
+    """The finite scope of a run: the number of elements in each sort."""
 
     node: Size
     resource: Size
@@ -42,21 +42,21 @@ class Sizes(Record, frozen=True, kw_only=True):
 
 
 class Step(Record, frozen=True, kw_only=True):
-    """An action with the numbers of the elements that it is done to."""
+    """An action and its arguments, given as element numbers."""
 
     action: Name
     elements: tuple[Number, ...] = ()
 
 
 class Happens(Record, tag="happens", tag_field="what", frozen=True, kw_only=True):
-    """The step of that number does the action."""
+    """The run executes `action` in step number `step`."""
 
     action: Name
     step: Number
 
 
 class Met(Record, tag="met", tag_field="what", frozen=True, kw_only=True):
-    """After so many steps, all premises of an invariant hold for the elements."""
+    """All premises of `invariant` hold for `elements` after `step` steps."""
 
     invariant: Name
     elements: tuple[Number, ...] = ()
@@ -64,7 +64,7 @@ class Met(Record, tag="met", tag_field="what", frozen=True, kw_only=True):
 
 
 class Applies(Record, tag="applies", tag_field="what", frozen=True, kw_only=True):
-    """In the step of that number, all premises of a theorem hold for the elements."""
+    """All premises of `theorem` hold for `elements` in step number `step`."""
 
     theorem: Name
     elements: tuple[Number, ...] = ()
@@ -72,11 +72,12 @@ class Applies(Record, tag="applies", tag_field="what", frozen=True, kw_only=True
 
 
 class Breaks(Record, tag="breaks", tag_field="what", frozen=True, kw_only=True):
-    """The run ends in a state in which an invariant does not hold.
+    """The final state of the run violates `invariant`.
 
-    Less a premise, it is the invariant of the run's own reading, and it did hold before the last
-    step, unless the run is from an initial state. With every premise (`without` is not given), it
-    is the invariant as any reading promises it, and the run shows that its own does not.
+    If `without` names a premise, the invariant is that of the run's reading with this premise
+    removed. It must hold before the last step, unless the run starts from an initial state. If
+    `without` is absent, the invariant is taken as any reading states it, and the run shows that its
+    own reading does not guarantee it.
     """
 
     invariant: Name
@@ -84,7 +85,7 @@ class Breaks(Record, tag="breaks", tag_field="what", frozen=True, kw_only=True):
 
 
 class Stuck(Record, tag="stuck", tag_field="what", frozen=True, kw_only=True):
-    """After the run an action may not happen."""
+    """`action` is not enabled for `elements` in the final state of the run."""
 
     action: Name
     elements: tuple[Number, ...] = ()
@@ -95,11 +96,11 @@ Shown = Happens | Met | Applies | Breaks | Stuck
 
 
 class Run(Record, frozen=True, kw_only=True):
-    """A run of a finite instance: tables of the cluster and of its first state, then the steps.
+    """A run in a finite scope: tables for the rigid symbols and first state, then the steps.
 
-    A table is an element number or a truth value, or a list of tables, one for each element of the
-    symbol's next argument. `start` says what the first state is: an initial one, or any in which
-    all that is promised holds.
+    A table is an element number, a Boolean, or a list with one table for each value of the symbol's
+    next argument. `start` is `initial` if the first state is an initial state, and `promised` if it
+    is any state that satisfies the reading's invariants.
     """
 
     specification: Name
@@ -113,7 +114,7 @@ class Run(Record, frozen=True, kw_only=True):
 
 
 class File(Record, frozen=True, kw_only=True):
-    """A file of the directory, its SHA-256, and what is expected of it."""
+    """A certificate file, its SHA-256 hash and its expected result."""
 
     path: Path
     sha256: Hash
@@ -121,7 +122,7 @@ class File(Record, frozen=True, kw_only=True):
 
 
 class Certificate(Record, frozen=True, kw_only=True):
-    """An obligation, and the files that show it; obligations with the same terms share a file."""
+    """A proof obligation and its files. Obligations with the same formula share a file."""
 
     name: Name
     kind: Name
@@ -132,14 +133,14 @@ class Certificate(Record, frozen=True, kw_only=True):
 
 
 class Solver(Record, frozen=True, kw_only=True):
-    """The solver whose answers are expected, with its version."""
+    """The name and version of the solver that produced the expected results."""
 
     name: Name
     version: Name
 
 
 class Manifest(Record, frozen=True, kw_only=True):
-    """All obligations under some readings, and every file of the directory but this one."""
+    """All proof obligations for the listed readings, and every other file in the folder."""
 
     format: Literal["clusckpt-certificates/1"]
     generator: Name

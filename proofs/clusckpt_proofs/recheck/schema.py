@@ -31,7 +31,7 @@ def schema() -> dict[str, Any]:
         "$schema": "https://json-schema.org/draft/2020-12/schema",
         "$id": "https://clusckpt.invalid/schemas/certificates-1.json",
         "title": CERTIFICATES_FORMAT,
-        "description": "The manifest of a directory of certificates, or one of its runs.",
+        "description": "The manifest of a certificate folder, or one of its run files.",
         "anyOf": list(references),
         "$defs": definitions,
     }

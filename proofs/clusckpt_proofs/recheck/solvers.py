@@ -28,7 +28,7 @@ def z3_answer(text: str, milliseconds: int) -> Answered:
     try:
         solver.add(z3.parse_smt2_string(text, ctx=context))
     except z3.Z3Exception as error:
-        return f"not read: {_first_line(error)}"
+        return f"parse error: {_first_line(error)}"
     answer = solved(solver)
     return f"unknown: {solver.reason_unknown()}" if answer == z3.unknown else str(answer)
 
@@ -52,10 +52,10 @@ def cvc5_answer(text: str, milliseconds: int) -> Answered:
         while not (command := parser.nextCommand()).isNull():
             said.append(command.invoke(solver, symbols).strip())
     except (RuntimeError, ValueError) as error:
-        return f"not read: {_first_line(error)}"
+        return f"parse error: {_first_line(error)}"
     # A declaration says nothing, and a fault is said too: one question has one answer.
     answers = [answer for answer in said if answer]
-    return answers[0] if len(answers) == 1 else f"not read: {' '.join(answers) or 'no answer'}"
+    return answers[0] if len(answers) == 1 else f"parse error: {' '.join(answers) or 'no output'}"
 
 
 SOLVERS: Mapping[str, Callable[[str, int], Answered]] = {"z3": z3_answer, "cvc5": cvc5_answer}
@@ -84,15 +84,15 @@ def refusal(text: str) -> str | None:
     >>> refusal("(set-logic ALL)\n(assert true)\n(check-sat)\n") is None
     True
     >>> refusal('(set-option :diagnostic-output-channel "x")\n(check-sat)\n')
-    'line 1 is not a declaration, an assertion or the question at the end'
+    'line 1 is not a declaration, an assertion or the final (check-sat)'
     """
     lines = text.splitlines()
     if not lines or lines[-1] != _ASK or lines.count(_ASK) != 1:
-        return "the file does not ask one question, at its end"
+        return "the file must have exactly one (check-sat), on its last line"
     for number, line in enumerate(lines, start=1):
         remark = number == 1 and line in (_REMARK + "unsat", _REMARK + "sat")
         if not remark and not _harmless(line):
-            return f"line {number} is not a declaration, an assertion or the question at the end"
+            return f"line {number} is not a declaration, an assertion or the final (check-sat)"
     return None
 
 

@@ -63,7 +63,7 @@ def test_a_model_that_does_less_disagrees() -> None:
     found = compare(SMALLEST, lazy).disagreement
 
     assert found is not None
-    assert found.reason == "the transition system comes to another state"
+    assert found.reason == "the transition system reaches a different state"
     assert found.event is not None
 
 
@@ -87,7 +87,7 @@ def test_a_model_that_keeps_copies_disagrees() -> None:
     found = compare(SMALLEST, replace(MSCS_PAGE_RULES, deletion=keeping)).disagreement
 
     assert found is not None
-    assert found.reason == "the transition system comes to another state"
+    assert found.reason == "the transition system reaches a different state"
 
 
 def test_a_step_that_the_model_lacks_is_found() -> None:
@@ -97,7 +97,7 @@ def test_a_step_that_the_model_lacks_is_found() -> None:
 
     assert found is not None
     assert found.instance is not None
-    assert found.reason == "the reference model has no event that does this"
+    assert found.reason == "the reference model has no event for this step"
     assert found.instance[0] == "restore"
 
 
@@ -124,4 +124,4 @@ def test_a_model_that_forgets_what_is_due_disagrees() -> None:
     found = compare(carrier, deaf).disagreement
 
     assert found is not None
-    assert found.reason == "the transition system comes to another state"
+    assert found.reason == "the transition system reaches a different state"

@@ -35,7 +35,7 @@ def test_several_steps_can_be_one_event() -> None:
 
 def test_what_the_model_does_not_do_is_refused() -> None:
     """A step that no event of the model does is no part of a trace."""
-    with pytest.raises(ValueError, match="no event that does") as refused:
+    with pytest.raises(ValueError, match="no event for") as refused:
         retold(CARRIER, (("restore", (0, 0)),), "")
 
-    assert str(refused.value) == "the reference model has no event that does ('restore', (0, 0))"
+    assert str(refused.value) == "the reference model has no event for ('restore', (0, 0))"

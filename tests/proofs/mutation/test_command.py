@@ -68,8 +68,8 @@ def test_two_processes_find_the_same(
 @pytest.mark.parametrize(
     ("arguments", "said"),
     [
-        (["--reading", "nobody"], "'nobody' is not known; allowed: mscs-page, "),
-        (["--action", "nothing"], "'nothing' is not known; allowed: write, "),
+        (["--reading", "nobody"], "unknown reading 'nobody'; use one of: mscs-page, "),
+        (["--action", "nothing"], "unknown action 'nothing'; use one of: write, "),
         ([*CHOSEN, "--output", "/nowhere/score"], "score: got a file that cannot be written"),
     ],
 )

@@ -102,5 +102,5 @@ def test_rows_and_solver_agree() -> None:
 
 def test_other_operators_are_refused() -> None:
     """A term that clauses are not made of is not evaluated to something else."""
-    with pytest.raises(ValueError, match=r"^clauses are not made of \+$"):
+    with pytest.raises(ValueError, match=r"^unsupported operator in a clause: \+$"):
         Reader().read(z3.Int("a") + z3.Int("b"))

@@ -84,7 +84,7 @@ def test_a_survivor_has_a_story() -> None:
     assert judgement.case is not None
     story = list(difference(bench("light"), judgement.mutant.clause, judgement.case))
 
-    assert story[0].startswith("the mutant does light(R1)")
+    assert story[0].startswith("the mutant changes the effect of light(R1)")
     assert "  lit(R2) becomes false instead of true" in story
     assert story[-1].startswith("where lit(R2)")
 
@@ -95,7 +95,7 @@ def test_a_guard_has_a_story() -> None:
     assert judgement.case is not None
     story = list(difference(bench("light"), judgement.mutant.clause, judgement.case))
 
-    assert story[0] == "the mutant happens as light(R1)"
+    assert story[0] == "the mutant enables light(R1)"
 
 
 @pytest.mark.parametrize("name", ["light", "dim"])

@@ -10,7 +10,7 @@ GOOD = """; clusckpt: the answer is unsat
 (assert (and a (not a)))
 (check-sat)
 """
-LINE = "line {} is not a declaration, an assertion or the question at the end"
+LINE = "line {} is not a declaration, an assertion or the final (check-sat)"
 
 
 def test_a_text_of_allowed_commands_is_let_through() -> None:
@@ -29,8 +29,12 @@ def test_a_text_of_allowed_commands_is_let_through() -> None:
         ("(assert (and a (not a)))", "(assert |a|)", LINE.format(4)),
         ("(set-logic ALL)", "(set-option :print-success true)", LINE.format(2)),
         ("; clusckpt", "; other", LINE.format(1)),
-        ("(check-sat)\n", "", "the file does not ask one question, at its end"),
-        ("(assert", "(check-sat)\n(assert", "the file does not ask one question, at its end"),
+        ("(check-sat)\n", "", "the file must have exactly one (check-sat), on its last line"),
+        (
+            "(assert",
+            "(check-sat)\n(assert",
+            "the file must have exactly one (check-sat), on its last line",
+        ),
     ],
 )
 def test_anything_else_is_refused(old: str, new: str, message: str) -> None:
@@ -40,7 +44,7 @@ def test_anything_else_is_refused(old: str, new: str, message: str) -> None:
 
 def test_an_empty_text_is_refused() -> None:
     """A file that asks nothing is refused."""
-    assert refusal("") == "the file does not ask one question, at its end"
+    assert refusal("") == "the file must have exactly one (check-sat), on its last line"
 
 
 def test_assertions_are_added_before_the_question() -> None:
@@ -61,4 +65,4 @@ def test_only_whole_names_are_declared() -> None:
 @pytest.mark.parametrize("name", SOLVERS)
 def test_what_a_solver_cannot_read_is_no_answer(name: str) -> None:
     """A text with an unknown symbol is not answered with sat or unsat."""
-    assert SOLVERS[name](GOOD.replace("(not a)", "(not b)"), 20_000).startswith("not read: ")
+    assert SOLVERS[name](GOOD.replace("(not a)", "(not b)"), 20_000).startswith("parse error: ")

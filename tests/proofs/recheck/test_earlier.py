@@ -39,7 +39,7 @@ def test_what_differs_from_today_is_told(capsys: pytest.CaptureFixture[str]) -> 
     _, *differences, last = capsys.readouterr().out.splitlines()
 
     assert status == 0
-    assert all(line.startswith("differs from today: ") for line in differences)
+    assert all(line.startswith("differs from the current specification: ") for line in differences)
     assert any("has no 'one_call_at_a_time' under this reading" in line for line in differences)
     assert last == "recheck: 0 findings; agrees"
 
@@ -47,14 +47,14 @@ def test_what_differs_from_today_is_told(capsys: pytest.CaptureFixture[str]) -> 
 def test_a_step_that_is_missing_is_found() -> None:
     """An invariant that one action is not shown to keep is not proved."""
     assert _faults(WRITTEN, _without(load(WRITTEN), STEP)) == [
-        f"{STEP}: no certificate shows that the action keeps it"
+        f"{STEP}: missing certificate for this action"
     ]
 
 
 def test_an_invariant_that_is_only_assumed_is_found() -> None:
     """Every invariant that the steps assume has to be shown itself."""
     assert _faults(WRITTEN, _without(load(WRITTEN), "/one_code_at_a_time")) == [
-        "mscs-page/calls/step: the steps assume what no certificate shows"
+        "mscs-page/calls/step: the induction assumes an invariant that has no certificate"
     ]
 
 
@@ -79,5 +79,5 @@ def test_a_step_of_another_specification_is_found(copy: Path, change: Callable[[
     )
     (copy / MANIFEST).write_bytes(encoded(msgspec.structs.replace(manifest, files=files)))
 
-    assert any("another specification" in one for one in _faults(copy, load(copy)))
+    assert any("specification differs" in one for one in _faults(copy, load(copy)))
     assert main([str(copy), "--jobs", "1"]) == 1

@@ -14,7 +14,7 @@ from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.lists import LISTS
 
-NOT_SHOWN = "it does not show what it says"
+NOT_SHOWN = "the run does not demonstrate its claim"
 THEOREM = "/answer_has_the_containers"
 
 
@@ -77,15 +77,15 @@ def _number_for_truth(run: Run) -> Run:
 @pytest.mark.parametrize(
     ("change", "message"),
     [
-        (_first_state, "the first state is not as it says: 'silent' does not hold"),
-        (_reading, "there is no such specification or reading"),
-        (_step, "step 1, answer(0, 0), may not happen"),
+        (_first_state, "invalid first state: 'silent' does not hold"),
+        (_reading, "unknown specification or reading"),
+        (_step, "step 1, answer(0, 0), is not enabled"),
         (_action, "the specification has no 'write' under this reading"),
         (_elements, "[0, 2] are not elements of ['resource', 'resource']"),
         (_missing_table, "the table of 'checkpoint_code' is missing"),
-        (_further_table, "the table of 'under' is not called for"),
-        (_short_table, "the table of 'runs' is not of its shape"),
-        (_number_for_truth, "the table of 'runs' is not of its shape"),
+        (_further_table, "the table of 'under' is unexpected"),
+        (_short_table, "the table of 'runs' has the wrong shape"),
+        (_number_for_truth, "the table of 'runs' has the wrong shape"),
     ],
 )
 def test_what_is_no_run_is_told(
@@ -135,5 +135,5 @@ def test_a_state_that_breaks_a_promise_is_no_start(runs: dict[str, Run]) -> None
 
     assert run.start == "promised"
     assert execution_fault(replace(run, state=run.state | {"passed": passed})) == (
-        "the first state is not as it says: 'passed_means_issued' does not hold"
+        "invalid first state: 'passed_means_issued' does not hold"
     )

@@ -102,7 +102,7 @@ def test_a_missing_file_is_found(copy: Path, capsys: pytest.CaptureFixture[str])
     faults = list(file_faults(copy, load(copy)))
 
     assert [str(one) for one in faults] == [
-        f"{path}: the file is missing, too large, or not a plain file"
+        f"{path}: the file is missing, too large, or not a regular file"
     ]
     assert overall(faults) is Status.DISAGREES
     assert capsys.readouterr().out == ""
@@ -113,7 +113,7 @@ def test_a_further_file_is_found(copy: Path) -> None:
     (copy / "unsat" / "more.smt2").write_text("(check-sat)\n", encoding="ascii")
 
     assert [str(one) for one in file_faults(copy, load(copy))] == [
-        "unsat/more.smt2: the file is there, and the manifest does not list it"
+        "unsat/more.smt2: the file is not listed in the manifest"
     ]
 
 
@@ -123,7 +123,7 @@ def test_an_altered_file_is_found(copy: Path) -> None:
     _write(copy / path, (copy / path).read_bytes() + b"\n")
 
     assert [str(one) for one in file_faults(copy, load(copy))] == [
-        f"{path}: the file is not the one that the manifest lists (SHA-256)"
+        f"{path}: the SHA-256 hash does not match the manifest"
     ]
 
 
@@ -134,7 +134,7 @@ def test_a_link_is_not_followed(copy: Path, tmp_path: Path) -> None:
     (copy / path).symlink_to(tmp_path / "elsewhere")
 
     assert [str(one) for one in file_faults(copy, load(copy))] == [
-        f"{path}: the file is missing, too large, or not a plain file"
+        f"{path}: the file is missing, too large, or not a regular file"
     ]
 
 
@@ -147,7 +147,7 @@ def test_a_proof_of_something_else_is_found(copy: Path) -> None:
     )
 
     assert [str(one) for one in _asked(copy, manifest, path)] == [
-        f"{entry.name}: {path} does not state its terms"
+        f"{entry.name}: {path} does not match the specification"
     ]
 
 
@@ -165,7 +165,7 @@ def test_a_wrong_expectation_is_found(copy: Path) -> None:
     found = _asked(copy, manifest, path)
 
     assert {one.subject for one in found} <= {path, entry.name}
-    assert f"{path}: z3 answers sat, and unsat is expected, about {entry.name}" in map(str, found)
+    assert f"{path}: z3 returned sat, expected unsat (obligation {entry.name})" in map(str, found)
     assert overall(found) is Status.DISAGREES
 
 
@@ -181,8 +181,8 @@ def test_a_wrong_verdict_in_the_manifest_is_found(written: Path) -> None:
     found = _asked(written, msgspec.structs.replace(manifest, files=files), path)
 
     assert [str(one) for one in found] == [
-        f"{path}: z3 answers unsat, and sat is expected, about {entry.name}",
-        f"{path}: cvc5 answers unsat, and sat is expected, about {entry.name}",
+        f"{path}: z3 returned unsat, expected sat (obligation {entry.name})",
+        f"{path}: cvc5 returned unsat, expected sat (obligation {entry.name})",
     ]
 
 
@@ -205,7 +205,7 @@ def test_a_command_that_writes_is_refused(copy: Path) -> None:
     manifest = _replaced(copy, path, lambda text: command + text)
 
     assert [one.message for one in _asked(copy, manifest, path)] == [
-        "line 1 is not a declaration, an assertion or the question at the end"
+        "line 1 is not a declaration, an assertion or the final (check-sat)"
     ]
     assert not outside.exists()
 
@@ -217,7 +217,7 @@ def test_a_run_that_may_not_happen_is_found(copy: Path) -> None:
     manifest = _replaced(copy, path, lambda text: text.replace('"steps":[', wrong))
 
     assert [one.message for one in _asked(copy, manifest, path)] == [
-        "step 1, begin_offline(0,), may not happen"
+        "step 1, begin_offline(0,), is not enabled"
     ]
 
 
@@ -243,7 +243,9 @@ def test_a_counterexample_of_other_terms_is_found(written: Path) -> None:
     others = tuple(crossed if one is calls else one for one in manifest.obligations)
     found = _asked(written, msgspec.structs.replace(manifest, obligations=others), terms)
 
-    assert [str(one) for one in found] == [f"{run}: the run is no example of the terms in {terms}"]
+    assert [str(one) for one in found] == [
+        f"{run}: the run does not satisfy the formula in {terms}"
+    ]
 
 
 def _manifest_faults(manifest: Manifest) -> Iterator[str]:
@@ -263,7 +265,7 @@ def test_an_obligation_that_is_left_out_is_found(written: Path) -> None:
     fewer = tuple(one for one in manifest.obligations if one is not left_out)
 
     assert list(_manifest_faults(msgspec.structs.replace(manifest, obligations=fewer))) == [
-        f"{left_out.name}: the specification calls for it, and no certificate shows it"
+        f"{left_out.name}: missing certificate for a required obligation"
     ]
 
 
@@ -275,8 +277,8 @@ def test_an_unknown_rule_is_found(written: Path) -> None:
     others = (*manifest.obligations[:-1], citing)
 
     assert list(_manifest_faults(msgspec.structs.replace(manifest, obligations=others))) == [
-        f"{last.name}: its rules are not those that the specification cites",
-        "CKPT-NONE: the register has no such rule",
+        f"{last.name}: the rule IDs do not match the specification",
+        "CKPT-NONE: unknown rule ID",
     ]
 
 
@@ -287,7 +289,7 @@ def test_a_rule_without_certificate_is_found(written: Path) -> None:
     others = tuple(one for one in manifest.obligations if rule not in one.rules)
     found = list(_manifest_faults(msgspec.structs.replace(manifest, obligations=others)))
 
-    assert f"{rule}: the rule has no certificate, and is not listed as pending" in found
+    assert f"{rule}: the rule has no certificate and is not listed as pending" in found
 
 
 def test_evidence_of_another_kind_is_found(written: Path) -> None:
@@ -298,19 +300,19 @@ def test_evidence_of_another_kind_is_found(written: Path) -> None:
     others = tuple(weaker if one is proof else one for one in manifest.obligations)
 
     assert list(_manifest_faults(msgspec.structs.replace(manifest, obligations=others))) == [
-        f"{proof.name}: its files are not the evidence that its kind needs"
+        f"{proof.name}: wrong file types for this kind of obligation"
     ]
 
 
 @pytest.mark.parametrize(
     ("change", "message"),
     [
-        ({"format": "clusckpt-certificates/9"}, "is not in clusckpt-certificates/1"),
+        ({"format": "clusckpt-certificates/9"}, "invalid clusckpt-certificates/1 manifest"),
         ({"readings": ["nonsense"]}, "known: mscs-page"),
         ({"surplus": 1}, "surplus"),
         (
             {"files": [{"path": "../outside.smt2", "sha256": "0" * 64, "expected": "unsat"}]},
-            "is not in clusckpt-certificates/1",
+            "invalid clusckpt-certificates/1 manifest",
         ),
     ],
 )
