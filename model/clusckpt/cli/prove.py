@@ -166,7 +166,7 @@ def prove(  # noqa: PLR0913, PLR0917 - what can be asked for is a parameter each
     Each proof obligation has a kind. The invariants are inductive (initial, step), actions satisfy
     their theorems (theorem), pending changes are eventually captured (progress), and every key
     collision can lose data (collision). Executed runs show that the properties are not vacuous
-    (witness), that each premise of an invariant is required (needed), and where a reading
+    (witness), that induction fails without each premise (needed), and where a reading
     guarantees less than Microsoft's "Checkpointing" page (counterexample).
 
     Exit status: 0 all obligations hold, 1 an obligation fails, 2 invalid input, 3 undecided.
