@@ -30,7 +30,7 @@ def test_a_witness_is_told_from_an_initial_state() -> None:
 
     assert told.rows[0].facts == ("an initial state",)
     assert [row.what for row in told.rows if "pass_on(" in row.what] == ["5. pass_on(R1, R2)"]
-    assert told.ending == "step 5 does pass_on"
+    assert told.ending == "Step 5 executes pass_on."
 
 
 def test_premises_that_are_met_are_told() -> None:

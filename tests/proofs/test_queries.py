@@ -9,6 +9,7 @@ import z3
 from z3 import And, Implies, Not
 
 from clusckpt import replay, rulebook
+from clusckpt.files.errors import UnusableInput
 from clusckpt_proofs import check_invariant
 from clusckpt_proofs.queries import DELETED, ONLINE, Bounds, invariant, load_queries, reachable
 from clusckpt_spec.readings import READINGS
@@ -143,3 +144,11 @@ def test_the_command(tmp_path):
 
     assert (done.returncode, result["steps"], other.read_text("utf-8")) == (1, ["crash"], "kept")
     assert run("check", result["trace"], "--format", "html").returncode == 0
+
+
+def test_missing_file(tmp_path):
+    """A missing file is reported like any other input file, not as a Python exception."""
+    with pytest.raises(UnusableInput) as error:
+        load_queries(tmp_path / "missing.py")
+
+    assert error.value.description == "file not found"

@@ -65,6 +65,8 @@ def write_counterexamples(console: Console, readings: Sequence[Reading], folder:
 
     make_folder(folder, "--counterexamples")
     table = Table("reading", "violated invariant", "cause", "trace")
+    for column in table.columns:
+        column.overflow = "fold"  # never truncate a file name
     for reading in readings:
         for found, trace in told_as_traces(reading):
             path = folder / f"{reading.name}-{found.invariant.name}.jsonl"

@@ -11,6 +11,7 @@ from rich.console import Console
 from rich.progress import Progress
 
 from clusckpt.cli.answers import opened, write_json
+from clusckpt.cli.app import Command
 from clusckpt.cli.options import Format, FormatOption, OutputOption
 from clusckpt.files.errors import UnusableInput
 from clusckpt_proofs.mutation.report import document, show
@@ -95,8 +96,10 @@ def main() -> None:
 
     If a process has crashed, nothing is known, and the status is 3.
     """
+    app = typer.Typer(add_completion=False)
+    app.command(cls=Command)(mutate)
     try:
-        typer.run(mutate)
+        app()
     except (UnusableInput, WorkerCrashed) as fault:
         sys.stderr.write(f"{fault.message if isinstance(fault, UnusableInput) else fault}\n")
         sys.exit(_UNUSABLE if isinstance(fault, UnusableInput) else _UNKNOWN)

@@ -65,8 +65,9 @@ def _list(console: Console, score: Score, fate: Fate) -> None:
 
 def _counted(title: str, findings: Iterable[Finding], key: Callable[[Finding], str]) -> Table:
     table = Table(title, "mutants", *(fate.value for fate in Fate))
+    table.columns[0].no_wrap = True
     for column in table.columns[1:]:
-        column.justify = "right"
+        column.justify, column.overflow = "right", "fold"
     for name, counts in _table(findings, key).items():
         table.add_row(name, str(sum(counts.values())), *(str(counts[fate]) for fate in Fate))
     return table

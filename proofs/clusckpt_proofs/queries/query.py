@@ -15,6 +15,7 @@ from typing import Any, Final, NoReturn
 import z3
 
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.source_text import read_source
 from clusckpt.files.wording import did_you_mean, escaped
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import Declaration, Symbols, declarations
@@ -115,8 +116,8 @@ def load_queries(path: str | Path) -> list[Query]:
         UnusableInput: if it cannot be read, raises an exception, or has no query.
     """
     names: dict[str, object] = {"__name__": "__query__", "__file__": str(path)}
+    source = read_source(path)
     with _located(str(path), None):
-        source = Path(path).read_bytes()
         is_utf16 = source.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
         tree = ast.parse(source.decode("utf-16") if is_utf16 else source, str(path))
         defined = Counter(node.name for node in tree.body if isinstance(node, ast.FunctionDef))

@@ -47,7 +47,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
     for finding in findings:
         console.print(f"{finding.status.name.lower():9} {finding}", markup=False)
     status = overall(findings)
-    console.print(f"recheck: {len(findings)} findings; {status.name.lower()}")
+    noun = "finding" if len(findings) == 1 else "findings"
+    console.print(f"recheck: {len(findings)} {noun}; {status.name.lower()}")
     return status
 
 

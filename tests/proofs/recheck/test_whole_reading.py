@@ -193,7 +193,7 @@ def test_no_time_is_unknown(written: Path) -> None:
     slow = max(texts, key=lambda path: (written / path).stat().st_size)
     found = _asked(written, manifest, slow, 1)
 
-    assert {one.message.split(" answers ")[0] for one in found} == {"z3", "cvc5"}
+    assert {one.message.split(" returned ")[0] for one in found} == {"z3", "cvc5"}
     assert overall(found) is Status.UNKNOWN
 
 
@@ -308,7 +308,7 @@ def test_evidence_of_another_kind_is_found(written: Path) -> None:
     ("change", "message"),
     [
         ({"format": "clusckpt-certificates/9"}, "invalid clusckpt-certificates/1 manifest"),
-        ({"readings": ["nonsense"]}, "known: mscs-page"),
+        ({"readings": ["nonsense"]}, "expected: mscs-page"),
         ({"surplus": 1}, "surplus"),
         (
             {"files": [{"path": "../outside.smt2", "sha256": "0" * 64, "expected": "unsat"}]},
@@ -334,7 +334,7 @@ def test_an_unusable_manifest_has_status_2(
 def test_no_manifest_has_status_2(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     """Where there is no manifest there is nothing to check."""
     assert main([str(tmp_path / "missing")]) == 2
-    assert "`clusckpt prove --certificates` writes it" in capsys.readouterr().err
+    assert "file not found; create it with `clusckpt prove" in capsys.readouterr().err
 
 
 def test_without_cvc5_it_says_what_to_install(
