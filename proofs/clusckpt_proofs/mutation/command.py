@@ -101,7 +101,8 @@ def main() -> None:
     try:
         app()
     except (UnusableInput, WorkerCrashed) as fault:
-        sys.stderr.write(f"{fault.message if isinstance(fault, UnusableInput) else fault}\n")
+        lines = fault.lines if isinstance(fault, UnusableInput) else (str(fault),)
+        sys.stderr.writelines(f"{line}\n" for line in lines)
         sys.exit(_UNUSABLE if isinstance(fault, UnusableInput) else _UNKNOWN)
 
 

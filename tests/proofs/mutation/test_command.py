@@ -70,7 +70,7 @@ def test_two_processes_find_the_same(
     [
         (["--reading", "nobody"], "unknown reading 'nobody'; use one of: mscs-page, "),
         (["--action", "nothing"], "unknown action 'nothing'; use one of: write, "),
-        ([*CHOSEN, "--output", "/nowhere/score"], "score: got a file that cannot be written"),
+        ([*CHOSEN, "--output", "/nowhere/score"], "score: a file that cannot be written"),
     ],
 )
 def test_unusable_input(
