@@ -1,6 +1,6 @@
-"""`clusckpt conform`: does an implementation follow the rules?
+"""`clusckpt conform`: options and help.
 
-What it does is in `conforming`, which is imported only when it is asked for.
+The implementation is in `conforming`, which is imported lazily to keep start-up fast.
 """
 
 from dataclasses import dataclass
@@ -37,99 +37,175 @@ class Disruption(StrEnum):
     DATABASE_RESTORE = "database-restore"
 
 
-SuiteOption = Annotated[
-    Suite,
-    typer.Option(
-        "--suite",
-        help="quick: fixed test cases for slow systems, with at most 3 resets and 40 moves. It "
-        "saves its trace and progress in --artifacts (default: clusckpt-quick), and resumes.",
-    ),
-]
-AllowOption = Annotated[
-    list[Disruption] | None,
-    typer.Option("--allow", help="Add a disruptive case to the quick suite. Repeatable."),
-]
-ShrinkOption = Annotated[
-    bool,
-    typer.Option("--shrink", help="Shrink the quick suite's failures. This takes many resets."),
-]
-KeyPrefixOption = Annotated[
-    str | None,
-    typer.Option(
-        "--key-prefix", metavar="KEY", help="Put all test keys under this subkey of Software."
-    ),
-]
-DryRunOption = Annotated[
-    bool, typer.Option("--dry-run", help="List what a run may change. The adapter is not started.")
-]
-RequireOption = Annotated[
-    list[str] | None,
-    typer.Option(
-        "--require", metavar="RULE", help="Exit with 3 if this rule was not tested. Repeatable."
-    ),
-]
+_IMPLEMENTATION = "Implementation (instead of COMMAND)"
+_RULES = "Rules"
+_PROGRAMS = "Test programs"
+_SAFETY = "Real clusters"
+_RESULTS = "Results"
+
 Command = Annotated[
     list[str] | None,
-    typer.Argument(help="The adapter and its arguments, after --.", show_default=False),
+    typer.Argument(
+        metavar="COMMAND...", help="The adapter and its arguments, after --.", show_default=False
+    ),
 ]
 ModelOption = Annotated[
     str | None,
-    typer.Option("--model", help="Test the reference model itself under this reading."),
+    typer.Option(
+        "--model",
+        metavar="READING",
+        help="Test the reference model under this reading.",
+        rich_help_panel=_IMPLEMENTATION,
+    ),
 ]
 ConsoleOption = Annotated[
     Path | None,
     typer.Option(
         "--console",
-        help="Ask a person, who makes the calls by hand: some 65 questions. This file keeps the "
-        "answers, and with it a session goes on where it stopped.",
+        metavar="FILE",
+        help="Test a cluster manually: you run each command and enter the result (about 65 "
+        "questions). FILE saves your answers so that you can resume.",
+        rich_help_panel=_IMPLEMENTATION,
     ),
 ]
 ReadingsOption = Annotated[
     list[str] | None,
     typer.Option(
         "--reading",
-        help=(
-            "Judge by this reading; give it again for more, and only what none of them explains "
-            f"is a violation: {', '.join(READINGS)}, or the path of a TOML file."
-        ),
+        metavar="NAME",
+        help=f"Interpretation of the documents to test against: {', '.join(READINGS)}, or a TOML "
+        "file. Repeatable; the implementation passes if one reading allows all its behavior.",
         show_default="mscs-page, kb174070, windows-observed",
+        rich_help_panel=_RULES,
     ),
 ]
 RulesOption = Annotated[
     list[str] | None,
-    typer.Option("--rules", help="Look for violations of this rule only; give it again for more."),
+    typer.Option(
+        "--rules", metavar="RULE", help="Test only this rule. Repeatable.", rich_help_panel=_RULES
+    ),
+]
+RequireOption = Annotated[
+    list[str] | None,
+    typer.Option(
+        "--require",
+        metavar="RULE",
+        help="Exit with status 3 if this rule was not tested. Repeatable.",
+        rich_help_panel=_RULES,
+    ),
+]
+KeepGoingOption = Annotated[
+    bool,
+    typer.Option(
+        "--keep-going",
+        help="After a violation, continue testing the other rules.",
+        rich_help_panel=_RULES,
+    ),
+]
+SuiteOption = Annotated[
+    Suite,
+    typer.Option(
+        "--suite",
+        metavar="NAME",
+        help="random: generated programs. quick: fixed test cases for slow systems, with at most "
+        "3 resets and 40 moves. The quick suite saves its traces and progress in --artifacts "
+        "(default: clusckpt-quick) and resumes after an interruption.",
+        rich_help_panel=_PROGRAMS,
+    ),
 ]
 BudgetOption = Annotated[
     list[str] | None,
     typer.Option(
         "--budget",
-        help="So many programs (200) or seconds (60s); both may be given.",
-        show_default="200 programs; for a person 12 short ones at most",
+        metavar="LIMIT",
+        help="Limit in programs (200) or seconds (60s). Repeat to set both.",
+        show_default="200 programs; at most 12 with --console",
+        rich_help_panel=_PROGRAMS,
     ),
 ]
-SeedOption = Annotated[int, typer.Option("--seed", min=0, help="The same seed, the same programs.")]
+SeedOption = Annotated[
+    int,
+    typer.Option(
+        "--seed",
+        min=0,
+        metavar="N",
+        help="Random seed for generating programs.",
+        rich_help_panel=_PROGRAMS,
+    ),
+]
 DatabaseOption = Annotated[
     Path | None,
-    typer.Option("--database", help="Keep failing programs here; the next run begins with them."),
-]
-ArtifactsOption = Annotated[
-    Path | None,
     typer.Option(
-        "--artifacts", help="Write each failing program here: trace, script, slice and test vector."
+        "--database",
+        metavar="FOLDER",
+        help="Save failing programs here and replay them first on the next run.",
+        rich_help_panel=_PROGRAMS,
+    ),
+]
+ShrinkOption = Annotated[
+    bool,
+    typer.Option(
+        "--shrink",
+        help="Shrink the quick suite's failures. This takes many resets.",
+        rich_help_panel=_PROGRAMS,
     ),
 ]
 TimeoutOption = Annotated[
     float,
-    typer.Option("--timeout", min=0.1, max=3600, help="Seconds that each answer may take."),
+    typer.Option(
+        "--timeout",
+        min=0.1,
+        max=3600,
+        metavar="SECONDS",
+        help="Time to wait for each adapter response.",
+        rich_help_panel=_SAFETY,
+    ),
 ]
-KeepGoingOption = Annotated[
-    bool, typer.Option("--keep-going", help="Go on to look for violations of other rules.")
+AllowOption = Annotated[
+    list[Disruption] | None,
+    typer.Option(
+        "--allow",
+        metavar="NAME",
+        help=f"Add a disruptive case to the quick suite: {', '.join(Disruption)}. Repeatable.",
+        rich_help_panel=_SAFETY,
+    ),
+]
+KeyPrefixOption = Annotated[
+    str | None,
+    typer.Option(
+        "--key-prefix",
+        metavar="KEY",
+        help="Put all test keys under this subkey of Software.",
+        rich_help_panel=_SAFETY,
+    ),
+]
+DryRunOption = Annotated[
+    bool,
+    typer.Option(
+        "--dry-run",
+        help="List what a run may change, without starting the adapter.",
+        rich_help_panel=_SAFETY,
+    ),
+]
+ArtifactsOption = Annotated[
+    Path | None,
+    typer.Option(
+        "--artifacts",
+        metavar="FOLDER",
+        help="Write each violation here as a trace, replay script, minimized trace and vector.",
+        rich_help_panel=_RESULTS,
+    ),
 ]
 DiffOption = Annotated[
     tuple[Path, Path] | None,
-    typer.Option("--diff", help="Compare two JSON reports, OLD and NEW, rule by rule."),
+    typer.Option(
+        "--diff",
+        metavar="OLD NEW",
+        help="Compare two JSON reports rule by rule.",
+        rich_help_panel=_RESULTS,
+    ),
 ]
-FormatOption = Annotated[ReportFormat, typer.Option("--format", help="How the report is written.")]
+FormatOption = Annotated[ReportFormat, typer.Option("--format", help="Report format.")]
 
 
 @dataclass(frozen=True, slots=True)
@@ -180,22 +256,24 @@ def conform(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
     dry_run: DryRunOption = False,
     require: RequireOption = None,
 ) -> None:
-    """Run generated programs on an implementation and report the first rule that it breaks.
+    """Test an implementation against the checkpoint rules.
 
-    COMMAND is an adapter that speaks clusckpt-adapter/1 on its standard input and output. The
-    program that breaks a rule is shrunk to the shortest one and told step by step, with what came
-    (got), what was allowed, and the sentence that says so (because). The status is 0 if it
-    conforms within the budget, 1 if it violates a rule, 2 if the adapter does not start or an
-    option is wrong, 3 if it was undecided or the adapter faulted.
+    Example: clusckpt conform -- python my_adapter.py
 
-    To begin with: clusckpt conform -- python my_adapter.py
+    COMMAND starts an adapter that speaks clusckpt-adapter/1 on standard input and output.
+    Hypothesis generates test programs (sequences of calls), and clusckpt checks each result. The
+    first program that violates a rule is shrunk and printed step by step, with the observed result
+    (got), the allowed results and the rule (because).
 
-    For a minute, by one reading, with what was found as files:
+    Exit status: 0 no violation within the budget, 1 violation, 2 invalid option or the adapter did
+    not start, 3 undecided or adapter fault.
+
+    Test against one reading for a minute and save the failures:
     clusckpt conform --reading mscs-page --budget 60s --artifacts found -- ./adapter --verbose
 
-    The model itself: clusckpt conform --model windows-observed --reading mscs-page
+    Test the reference model: clusckpt conform --model windows-observed --reading mscs-page
 
-    Two reports: clusckpt conform --diff old.json new.json
+    Compare two reports: clusckpt conform --diff old.json new.json
     """
     from clusckpt.cli.conforming import compared, conformance
 

@@ -51,7 +51,7 @@ def write_vectors(result: Result, directory: Path) -> None:
     for stem, finding in named(result):
         reason = _written(finding, readings[finding.readings[0]], directory, stem)
         if reason:
-            console.print(f"no vector of {stem}: {reason}")
+            console.print(f"no test vector written for {stem}: {reason}")
 
 
 def _written(finding: Finding, reading: Reading, directory: Path, stem: str) -> str:
@@ -59,7 +59,7 @@ def _written(finding: Finding, reading: Reading, directory: Path, stem: str) -> 
     rules, trace = rulebook(reading), finding.execution.trace
     violation = replay(trace.header, trace.lines, rules).violation
     if violation is None:
-        return f"{reading.name} explains its trace by itself"
+        return f"the trace alone does not violate {reading.name}"
     found = sliced(trace.header, trace.lines, rules, violation)
     return write_slice(directory, stem, found, rules).why_no_vector
 
@@ -116,8 +116,8 @@ def _check_one(*systems: object) -> None:
     number = sum(bool(one) for one in systems)
     if number != 1:
         message = (
-            f"got {number} of them; allowed: one of COMMAND, --model and --console; "
-            "next: name the adapter after --, as in clusckpt conform -- python my_adapter.py"
+            "give exactly one of COMMAND, --model and --console. "
+            "Example: clusckpt conform -- python my_adapter.py"
         )
         raise typer.BadParameter(message, param_hint="COMMAND")
 
@@ -129,14 +129,14 @@ def _check_suite(asked: Asked) -> None:
         ignored = {"--budget": asked.budgets, "--rules": asked.rules, "--database": asked.database}
     for option, value in ignored.items():
         if value:
-            message = f"it does not apply to --suite {asked.suite}"
+            message = f"cannot be used with --suite {asked.suite}"
             raise typer.BadParameter(message, param_hint=option)
 
 
 _DISRUPTIVE: Final = {
     "FailClusterResource": "fails a test resource",
     "NodeCrash": "stops a node, with all groups on it",
-    "QuorumChange": "fills the quorum or takes it away, which stops every node",
+    "QuorumChange": "fills the quorum, or disconnects it, which stops every node",
     "RestoreClusterDatabase": "replaces the cluster database and stops the other nodes",
     "LoseStoredCopy": "deletes a test checkpoint's file from the quorum",
 }
@@ -144,7 +144,7 @@ _DISRUPTIVE: Final = {
 
 def _dry_run(asked: Asked, plan: Plan) -> Iterator[str]:
     keys, containers, disruptive = plan.sandbox.keys, TEST_CONTAINERS, list(_DISRUPTIVE)
-    yield "Nothing was run. An adapter receives only the calls that it declares."
+    yield "Dry run: nothing was changed. A real run sends only calls that the adapter declares."
     if asked.suite is Suite.QUICK:
         cases = [case for case in CASES if case.disruption in {"", *asked.allow}]
         calls = Counter(type(event).__name__ for case in cases for event in case.events)
@@ -224,8 +224,8 @@ def _initialized(system: SystemUnderTest) -> Capabilities:
     except SystemFault as error:
         fault = error.fault
         came = f"{fault.kind} at {fault.method}: {fault.detail}"
-        allowed = "an adapter that answers initialize of clusckpt-adapter/1"
-        place = "the adapter"
+        allowed = "a clusckpt-adapter/1 adapter that responds to initialize"
+        place = "adapter"
         raise UnusableInput(place, None, came, allowed, fault.advice) from error
 
 

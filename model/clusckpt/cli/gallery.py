@@ -1,4 +1,4 @@
-"""`clusckpt gallery`: is every planted bug caught, and nothing accused that is only odd?"""
+"""`clusckpt gallery`: check that the kit catches planted bugs and passes valid variants."""
 
 from collections.abc import Callable, Iterator, Sequence
 from pathlib import Path
@@ -22,20 +22,29 @@ MOST_JOBS = 64
 
 OnlyOption = Annotated[
     list[str] | None,
-    typer.Option("--only", help="Run the exhibit of this name only; give it again for more."),
+    typer.Option("--only", metavar="NAME", help="Run only this test case. Repeatable."),
 ]
-ListFlag = Annotated[bool, typer.Option("--list", help="Print the names of the exhibits.")]
+ListFlag = Annotated[
+    bool,
+    typer.Option("--list", help="List the test cases: bug is a planted bug, odd a valid variant."),
+]
 BudgetOption = Annotated[
     list[str] | None,
     typer.Option(
         "--budget",
-        help="What each exhibit may use: programs (200), seconds (60s), or both.",
+        metavar="LIMIT",
+        help="Limit per test case, in programs (200) or seconds (60s). Repeat to set both.",
         show_default=f"{PROGRAMS} programs",
     ),
 ]
-SeedOption = Annotated[int, typer.Option("--seed", min=0, help="The same seed, the same programs.")]
+SeedOption = Annotated[
+    int, typer.Option("--seed", min=0, metavar="N", help="Random seed for generating programs.")
+]
 JobsOption = Annotated[
-    int, typer.Option("--jobs", min=1, max=MOST_JOBS, help="So many exhibits at a time.")
+    int,
+    typer.Option(
+        "--jobs", min=1, max=MOST_JOBS, metavar="N", help="Number of test cases to run in parallel."
+    ),
 ]
 
 
@@ -48,14 +57,16 @@ def gallery(
     output: OutputOption = None,
     listed: ListFlag = False,  # noqa: FBT002 - a command-line switch
 ) -> None:
-    """Run the conformance kit on implementations with a planted bug, and on odd ones.
-
-    A bug must be caught for the rule that it breaks, or for one that its exhibit names as broken
-    along with it; the kit is not told which. What is odd and allowed must not be accused. Both
-    rates are printed, with the median time and program length to the first finding. The status is
-    0 if all is as it should be, else 1.
+    """Check that conformance testing catches planted bugs and passes valid variants.
 
     Example: clusckpt gallery --only "skip capture" --budget 20
+
+    Each planted bug must be reported under the rule that it violates, or under a related rule
+    that its test case lists. The test run does not know the rule in advance. Unusual but valid
+    implementations must pass. The report gives both rates, and the median time and program length
+    to the first violation.
+
+    Exit status: 0 if every result is as expected, otherwise 1.
     """
     if listed:
         _list(output)
@@ -78,8 +89,8 @@ def _list(output: Path | None) -> None:
 def _chosen(only: Sequence[str]) -> list[str]:
     for name in only:
         if name not in EXHIBITS:
-            advice = did_you_mean(name, EXHIBITS, "take a name that clusckpt gallery --list prints")
-            message = f"{quoted(name)} is not an exhibit; next: {advice}"
+            advice = did_you_mean(name, EXHIBITS, "list the names with clusckpt gallery --list")
+            message = f"unknown test case {quoted(name)} ({advice})"
             raise typer.BadParameter(message, param_hint="--only")
     return list(dict.fromkeys(only)) or list(EXHIBITS)
 

@@ -28,17 +28,28 @@ from clusckpt_spec.register import rule
 
 OutputFolder = Annotated[
     Path | None,
-    typer.Option("--output", help="Write all files to this folder, with runners in C and Node.js."),
+    typer.Option(
+        "--output", metavar="FOLDER", help="Write the vectors and the C and Node.js runners here."
+    ),
 ]
 RegenerateFlag = Annotated[
-    bool, typer.Option("--regenerate", help="With --output: generate the files anew first.")
+    bool,
+    typer.Option(
+        "--regenerate", help="With --output: regenerate the vectors instead of copying them."
+    ),
 ]
-ListFlag = Annotated[bool, typer.Option("--list", help="List every case.")]
+ListFlag = Annotated[bool, typer.Option("--list", help="List all test cases.")]
 CheckFlag = Annotated[
-    bool, typer.Option("--check", help="Generate all files and compare them with those shipped.")
+    bool,
+    typer.Option("--check", help="Regenerate the vectors and compare with the installed files."),
 ]
-RuleOption = Annotated[str | None, typer.Option("--rule", help="List the cases of this rule.")]
-CaseOption = Annotated[str | None, typer.Option("--explain", help="Tell the case with this ID.")]
+RuleOption = Annotated[
+    str | None, typer.Option("--rule", metavar="RULE", help="List the test cases for this rule.")
+]
+CaseOption = Annotated[
+    str | None,
+    typer.Option("--explain", metavar="ID", help="Show a test case's steps and allowed results."),
+]
 
 
 def vectors(
@@ -50,14 +61,15 @@ def vectors(
     output: OutputFolder = None,
     regenerate: RegenerateFlag = False,
 ) -> None:
-    """Show the test vectors, write them to a folder, or compare them with what is generated.
-
-    Without options: the files, with what they cover.
+    """List, export or verify the language-independent test vectors.
 
     Example: clusckpt vectors --rule CKPT-CAPTURE-ONLINE
+
+    A test vector is a sequence of calls with every result that the rules allow, stored as JSON.
+    Without options, the command lists the vector files and their coverage.
     """
     if regenerate and output is None:
-        message = "got no folder to write to; next: name one with --output"
+        message = "requires --output FOLDER"
         raise typer.BadParameter(message, param_hint="--regenerate")
     with opened(None) as console:
         if check:
@@ -79,10 +91,10 @@ def _summary(console: Console) -> None:
         console.print(
             f"[bold]{name:16}[/bold] {entry.cases:5} cases {entry.steps:6} steps  {title}"
         )
-    console.print(f"\n{manifest.cases} cases, {escape(str(folder()))}")
+    console.print(f"\n{manifest.cases} cases in {escape(str(folder()))}")
     covered = manifest.coverage
     for what in covered.__struct_fields__:
-        console.print(f"{what}: {len(getattr(covered, what))}")
+        console.print(f"{what} covered: {len(getattr(covered, what))}")
 
 
 def _list(console: Console, of_rule: str | None) -> None:
@@ -111,15 +123,15 @@ def _differences(console: Console) -> int:
     for name, content in files.items():
         file = folder().joinpath(name)
         if not file.is_file() or file.read_bytes() != content:
-            wrong.append(f"{name} is not what is generated")
+            wrong.append(f"{name} differs from the generated file")
     for fault in wrong:
         console.print(f"[red]{escape(fault)}[/red]")
     if wrong:
         console.print(
-            "write them anew with `clusckpt vectors --regenerate --output FOLDER`, and look at why"
+            "run `clusckpt vectors --regenerate --output FOLDER` and review the differences"
         )
     else:
-        console.print(f"{len(files)} files are as generated")
+        console.print(f"{len(files)} files are up to date")
     return len(wrong)
 
 

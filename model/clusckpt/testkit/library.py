@@ -50,7 +50,7 @@ def conform(  # noqa: PLR0913 - the options of the command
         SystemFault: if an adapter does not start or shut down.
     """
     for name, value in {"readings": readings, "allow": allow, "require": require}.items():
-        needs_list("conform", value, "a list", f"write {name}=[...]")
+        needs_list("conform", value, "a list", f"use {name}=[...]")
     suite, allowed = converted(
         [suite, list(allow)], tuple[Suite, list[Disruption]], FileLine("conform")
     )
@@ -79,7 +79,7 @@ def _opened(system: Factory | SystemUnderTest | Sequence[str], timeout: float) -
             "conform",
             system,
             "a class, or a command as a list",
-            'write conform(MyClass) or conform(["python", "adapter.py"])',
+            'call conform(MyClass) or conform(["python", "adapter.py"])',
         )
         return ProcessSystem(cast("Sequence[str]", system), timeout_s=timeout)
     return system

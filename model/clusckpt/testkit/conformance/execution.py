@@ -196,5 +196,5 @@ def _checked(
     try:
         return parse_line(msgspec.json.encode(fields).decode(), method, number, names)
     except UnusableInput as error:
-        detail = f"got {error.came}; allowed: {error.allowed}"
+        detail = f"{error.came}; expected {error.allowed}"
         raise SystemFault(Fault(FaultKind.WRONG_ANSWER, method, detail, error.advice)) from error

@@ -27,7 +27,7 @@ class Program(msgspec.Struct, frozen=True):
         return Header(
             TRACE_FORMAT,
             start.cluster,
-            title="a program of the conformance run",
+            title="a conformance test program",
             registry=start.registry,
             containers=start.containers,
         )

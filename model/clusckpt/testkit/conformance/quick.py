@@ -100,7 +100,7 @@ class _QuickRun:
     def _why_skipped(self, case: Case) -> str:
         needs = {"RegSetValueEx", "OnlineClusterResource", *case.needs}
         if missing := sorted(needs.difference(self._session.capabilities.calls)):
-            return f"the adapter has no {', '.join(missing)}"
+            return f"the adapter does not support {', '.join(missing)}"
         if case.disruption and case.disruption not in self._options.allow:
             return f"needs --allow {case.disruption}"
         observes = self._session.capabilities.observes
@@ -131,7 +131,13 @@ class _QuickRun:
                 str(path), None, f"an unreadable file ({error})", "saved progress", advice
             ) from error
         if saved.run != fresh.run:
-            raise UnusableInput(str(path), None, f"the progress of {saved.run}", fresh.run, advice)
+            raise UnusableInput(
+                str(path),
+                None,
+                f"saved progress of a different run: {saved.run}",
+                fresh.run,
+                advice,
+            )
         self._log(f"resuming after {len(saved.traces)} cases; delete {path} to start again")
         return saved
 
@@ -184,7 +190,7 @@ class _QuickRun:
         self._log("setting up the cluster")
         if not session.reset(start_of(cases, capabilities)):
             refused = [case for case in cases if case.optional] or cases
-            self._skipped |= {case.name: "the adapter cannot set it up" for case in refused}
+            self._skipped |= {case.name: "the adapter cannot set up this case" for case in refused}
             self._run_stage([case for case in cases if case not in refused])
             return
         whole, lines = start_of(cases, capabilities), list[TraceLine]()

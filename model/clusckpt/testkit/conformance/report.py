@@ -56,32 +56,35 @@ def why_not(rule: RuleID, result: Result) -> str:
     if about and not any(one.needs <= kinds for one in about):
         nearest = min(about, key=lambda one: len(one.needs - kinds))
         missing = sorted(kind.__name__ for kind in nearest.needs - kinds)
-        return f"the implementation has no {' and no '.join(missing)}"
+        return f"the implementation does not support {' or '.join(missing)}"
     if not any(_has(reading, rule) for reading in result.plan.readings):
-        return "no reading that judges has this rule"
+        return "none of the selected readings has this rule"
     if result.plan.rules and rule not in result.plan.rules:
-        return "the run was asked for other rules"
+        return "not selected by --rules"
     return _why_not_observed(rule, result)
 
 
 def _why_not_observed(rule: RuleID, result: Result) -> str:
     if rule is RuleID.CAPTURE_ONLINE and not result.findings:
         return (
-            "nothing told a capture from the save at offline; that takes CaptureDelayPasses, "
-            "and stored copies, a failure or a crash"
+            "no test distinguished a capture from the save at offline; this needs "
+            "CaptureDelayPasses and either observable stored copies, a resource failure or "
+            "a node crash"
         )
     seen, shown = (
         blamed_instead(["stored"]).get(rule),
         blamed_instead(result.capabilities.observes).get(rule),
     )
     if shown is not None:
-        unseen = "" if shown is seen else "the implementation does not show its stored copies, and "
-        return f"{unseen}a breach shows as one of {shown}"
+        unseen = (
+            "" if shown is seen else "the implementation does not expose its stored copies, so "
+        )
+        return f"{unseen}a violation is reported as {shown}"
     if result.suite:
-        return "no case that ran could have refuted it"
+        return "no executed case could detect a violation"
     if result.findings and not result.plan.keep_going:
-        return "the run ended at the first rule that was broken; --keep-going goes on"
-    return "no program of this budget showed it; give a bigger budget, or name it with --rules"
+        return "the run stopped at the first violation; use --keep-going to continue"
+    return "no program within the budget tested it; increase --budget or select it with --rules"
 
 
 def _has(reading: Reading, rule: RuleID) -> bool:
@@ -168,13 +171,13 @@ def _tried(kind: Kind, result: Result) -> TriedRecord:
     if programs:
         reason = ""
     elif missing:
-        reason = f"the implementation has no {' and no '.join(missing)}"
+        reason = f"the implementation does not support {' or '.join(missing)}"
     elif result.suite:
-        reason = "no case that ran has it"
+        reason = "no executed case covers it"
     elif result.findings and not result.plan.keep_going:
-        reason = "the run ended at the first rule that was broken; --keep-going goes on"
+        reason = "the run stopped at the first violation; use --keep-going to continue"
     else:
-        reason = "no program of this budget had it"
+        reason = "no program within the budget covered it"
     return TriedRecord(kind.group, kind.name, programs, reason)
 
 
@@ -193,12 +196,12 @@ def load_report(path: Path) -> ConformanceReport:
     try:
         return msgspec.json.decode(content.decode(encoding_of(content)), type=ConformanceReport)
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
-        raise _unusable(path, f"no report ({error})") from error
+        raise _unusable(path, f"an invalid conformance report ({error})") from error
 
 
 def _unusable(path: Path, came: str) -> UnusableInput:
-    allowed = f"a report in {CONFORMANCE_FORMAT}"
-    advice = "write one with clusckpt conform --format json --output FILE"
+    allowed = f"a {CONFORMANCE_FORMAT} report"
+    advice = "create one with clusckpt conform --format json --output FILE"
     return UnusableInput(str(path), None, came, allowed, advice)
 
 
@@ -269,11 +272,12 @@ def told(found: Difference) -> tuple[str, ...]:
     """The difference in lines.
 
     >>> told(Difference(mended=("CKPT-IN-BACKUP",)))
-    ('mended: CKPT-IN-BACKUP',)
+    ('fixed: CKPT-IN-BACKUP',)
     """
+    labels = {"mended": "fixed"}
     lines = [
-        f"{name.replace('_', ' ')}: {', '.join(rules)}"
+        f"{labels.get(name, name.replace('_', ' '))}: {', '.join(rules)}"
         for name, rules in msgspec.structs.asdict(found).items()
         if rules
     ]
-    return tuple(lines) or ("no rule came out otherwise",)
+    return tuple(lines) or ("no rule changed its result",)

@@ -78,8 +78,9 @@ class Sandbox:
             or is_shared(path)
             or path[1] in {"MICROSOFT", "WOW6432NODE", "CLASSES"}
         ):
-            source, allowed = "--key-prefix", "a key below Software that Windows does not own"
-            raise UnusableInput(source, None, quoted(text), allowed, "use Software\\ClusckptTest")
+            source, allowed = "--key-prefix", "a subkey of Software that Windows does not own"
+            problem = f"an unusable prefix {quoted(text)}"
+            raise UnusableInput(source, None, problem, allowed, "use Software\\ClusckptTest")
         return cls(prefix)
 
     @property
@@ -126,13 +127,13 @@ class Sandbox:
         for name in chain(
             filterfalse(self.owns, keys), filterfalse(_is_test_container, containers)
         ):
-            problem = f"{quoted(name)}, which is not a test key or test container"
+            problem = f"a key or container outside the test area: {quoted(name)}"
             raise UnusableInput(
                 source,
                 None,
                 problem,
-                "what --dry-run lists",
-                "use the --key-prefix that it was made with, or remove it",
+                "only the keys and containers that --dry-run lists",
+                "use the --key-prefix that the program was saved with, or delete the file",
             )
         return Program(start, tuple(filter(self.allows, map(self._moved, program.events))))
 

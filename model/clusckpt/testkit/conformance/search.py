@@ -139,8 +139,9 @@ def budget(*texts: str) -> Budget:
         most = MOST_SECONDS if found and found["unit"] else MOST_PROGRAMS
         if found is None or not 0 < number <= most:
             message = (
-                f"{text[:40]!r} is not a budget; allowed: a number of programs from 1 to "
-                f"{MOST_PROGRAMS}, such as 200, or of seconds from 1 to {MOST_SECONDS}, such as 60s"
+                f"invalid budget {text[:40]!r}; expected a number of programs from 1 to "
+                f"{MOST_PROGRAMS}, such as 200, or of seconds from 1 to {MOST_SECONDS}, such "
+                "as 60s"
             )
             raise BadBudget(message)
         if found["unit"]:

@@ -184,9 +184,9 @@ class Session:
             return
         for call in self.capabilities.calls:
             if call not in CALLS and (meant := closest(call, CALLS)):
-                detail = f"`calls` names {quoted(call)}, which no trace has"
+                detail = f"`calls` lists unknown call {quoted(call)}"
                 fault = Fault(
-                    FaultKind.WRONG_ANSWER, "initialize", detail, f"write {quoted(meant)}"
+                    FaultKind.WRONG_ANSWER, "initialize", detail, f"did you mean {quoted(meant)}?"
                 )
                 yield FaultSeen(fault, self._latest)
         for call in self.capabilities.calls:
@@ -284,8 +284,8 @@ class Session:
 
 
 def _unkept(name: str, where: str) -> Fault:
-    detail = f"`{where}` names it, and it was never there when it was asked for"
-    return Fault(FaultKind.UNSUPPORTED, name, detail, f"mend it, or take it off `{where}`")
+    detail = f"it is declared in `{where}`, but the adapter never provided it"
+    return Fault(FaultKind.UNSUPPORTED, name, detail, f"implement it, or remove it from `{where}`")
 
 
 def broken_rule(report: Report | None) -> RuleID | None:
@@ -326,7 +326,7 @@ def _program(path: Path, sandbox: Sandbox) -> Program:
         with path.open("rb") as stream:
             program = msgspec.json.decode(stream.read(LARGEST_KEPT), type=Program)
     except (OSError, msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
-        raise _unusable(path, f"no program ({error})") from error
+        raise _unusable(path, f"an invalid saved program ({error})") from error
     names = ClusterNames.of(program.start.cluster)
     found = [fault for _, fault in header_faults(program.header)]
     for event in program.events:
@@ -339,5 +339,7 @@ def _program(path: Path, sandbox: Sandbox) -> Program:
 
 
 def _unusable(path: Path, came: str) -> UnusableInput:
-    allowed = "a directory of programs that clusckpt conform has kept"
-    return UnusableInput(str(path), None, came, allowed, "remove it, or choose another --database")
+    allowed = "a program saved by clusckpt conform --database"
+    return UnusableInput(
+        str(path), None, came, allowed, "delete the file, or choose another --database"
+    )

@@ -38,7 +38,7 @@ def set_up(start: ResetParams) -> tuple[str, ...]:
         group = next(one for one in cluster.groups if one.name == resource.group)
         roots = (
             ", ".join(root.key + _in_view(root.view) for root in resource.registry_checkpoints)
-            or "no roots"
+            or "no registry checkpoints"
         )
         owner = group.owner or cluster.nodes[0]
         above = f", depends on {', '.join(resource.dependencies)}" if resource.dependencies else ""
@@ -53,7 +53,7 @@ def set_up(start: ResetParams) -> tuple[str, ...]:
         )
         lines.append(f"On {node}: {values or ', '.join(tree)}.")
     for node, held in start.containers.items():
-        lines.append(f"On {node} containers: {', '.join(held)}.")
+        lines.append(f"Key containers on {node}: {', '.join(held)}.")
     return tuple(lines)
 
 

@@ -34,23 +34,23 @@ def _verdict(document: ConformanceReport) -> Iterator[str]:
     if document.required_not_tested:
         yield f"  required, but not tested: {', '.join(document.required_not_tested)}"
     if document.consistent:
-        explains = "explains" if len(document.consistent) == 1 else "each explain"
-        yield f"  {' and '.join(document.consistent)} {explains} everything that was seen"
+        explains = "is consistent" if len(document.consistent) == 1 else "are each consistent"
+        yield f"  {' and '.join(document.consistent)} {explains} with all observations"
         for choice in document.own_choices:
-            yield f"  no document decides, and it chose {choice}"
+            yield f"  implementation choice (left open by the documents): {choice}"
     elif document.findings:
         asked = ", ".join(one.reading for one in document.readings)
-        yield f"  none of these readings explains everything that was seen: {asked}"
+        yield f"  no reading is consistent with all observations; checked: {asked}"
     if document.undecided:
         in_part = f"{document.undecided} of {document.executions} executions"
-        yield f"  too many states remained possible to judge {in_part} to the end"
+        yield f"  {in_part} were only partly checked: too many possible states"
     if document.interrupted:
-        yield "  stopped before the budget was used up; this is what was seen so far"
+        yield "  interrupted before the budget was used up; results are partial"
     rate = document.executions / document.seconds if document.seconds else 0.0
     yield (
         f"  {document.programs} programs, {document.executions} executions in "
-        f"{document.seconds:.1f} s ({rate:.0f} a second); budget {document.budget}, "
-        f"seed {document.seed}"
+        f"{document.seconds:.1f} s ({rate:.0f} per second); budget {document.budget}, seed "
+        f"{document.seed}"
     )
     if document.programs_not_run:
         yield f"  {document.programs_not_run} more programs did not run: the adapter refused them"
@@ -103,22 +103,24 @@ def _pairs(document: ConformanceReport) -> Iterator[str]:
         yield from _listed("pairs not covered", missing)
     if document.features_not_supported:
         yield from _listed(
-            "features that the adapter has no calls for", document.features_not_supported
+            "features that the adapter does not support", document.features_not_supported
         )
 
 
 def _found(document: ConformanceReport) -> Iterator[str]:
     for one in document.findings:
         whole = len(document.readings) > len(one.readings)
-        what = "the nearest reading does not explain" if whole else "no reading explains"
+        what = "the closest reading does not allow" if whole else "no reading allows"
         yield ""
-        yield f"violates {one.rule}: {what} this program of {_calls(one)}"
+        yield f"violates {one.rule}: {what} the result of this program ({_calls(one)})"
         yield from one.story
         if one.instead_of:
             rules = ", ".join(one.instead_of)
-            yield f"   As far as the implementation can be seen, a breach of {rules} shows so."
+            yield (
+                f"   With what the adapter can observe, this is how a violation of {rules} appears."
+            )
         if not one.steady:
-            yield "   The implementation answered otherwise when the program was run once more."
+            yield "   Not reproducible: the implementation behaved differently on a rerun."
 
 
 def _calls(one: FindingRecord) -> str:
@@ -129,8 +131,8 @@ def _calls(one: FindingRecord) -> str:
 def _faults(document: ConformanceReport) -> Iterator[str]:
     for one in document.faults:
         yield ""
-        yield f"fault: {one.kind} at {one.method} ({one.times} times): {one.detail}"
-        yield f"  next: {one.advice}"
+        yield f"fault: {one.kind} at {one.method} (count: {one.times}): {one.detail}"
+        yield f"  hint: {one.advice}"
 
 
 def _tried(document: ConformanceReport) -> Iterator[str]:
@@ -145,10 +147,10 @@ def _tried(document: ConformanceReport) -> Iterator[str]:
         if not one.programs:
             reasons.setdefault(one.reason, []).append(one.kind)
     for reason, names in reasons.items():
-        yield from _listed(f"not tried, since {reason}", names)
+        yield from _listed(f"not tried ({reason})", names)
     seldom = [one.kind for one in document.tried if 0 < one.programs < SELDOM]
     if seldom and not document.suite and document.verdict == "conforms":
-        yield from _listed("tried seldom; a larger --budget tries more", seldom)
+        yield from _listed("rarely tried (increase --budget for more coverage)", seldom)
 
 
 def _rules(document: ConformanceReport) -> Iterator[str]:
@@ -166,7 +168,7 @@ def _rules(document: ConformanceReport) -> Iterator[str]:
         yield from _listed("", rules)
     yield from _listed("calls", _counted(document.calls))
     if document.unsupported:
-        yield from _listed("not supported or refused, and left out", _counted(document.unsupported))
+        yield from _listed("skipped as unsupported or refused", _counted(document.unsupported))
 
 
 def _other_readings(document: ConformanceReport) -> Iterator[str]:
@@ -174,11 +176,11 @@ def _other_readings(document: ConformanceReport) -> Iterator[str]:
     if not document.refutations:
         return
     yield ""
-    yield "For information: a product that follows another reading of the documents would differ."
+    yield "Note: the implementation differs from these other readings. This is not a violation."
     for one in document.refutations:
         yield f"  {one.readings[0]}, after {_calls(one)} ({one.rule}):"
-        yield f"    here     {textwrap.shorten(one.got, 200)}"
-        yield f"    there    {textwrap.shorten(' or '.join(one.allowed), 200)}"
+        yield f"    got      {textwrap.shorten(one.got, 200)}"
+        yield f"    allowed  {textwrap.shorten(' or '.join(one.allowed), 200)}"
 
 
 def _counted(calls: Mapping[str, int]) -> list[str]:

@@ -98,7 +98,7 @@ _DATA: Final[dict[Kind, Callable[[_Named], bool]]] = {
     Kind("data", f"text of more than {_LONG} characters"): lambda named: (
         isinstance(named[1], str) and len(named[1]) > _LONG
     ),
-    Kind("data", "text in several scripts"): lambda named: (
+    Kind("data", "non-ASCII text"): lambda named: (
         isinstance(named[1], str) and not named[1].isascii()
     ),
     Kind("data", "REG_EXPAND_SZ"): _of_type("REG_EXPAND_SZ"),
@@ -145,22 +145,22 @@ _KEYS: Final[dict[Kind, Callable[[_Held], bool]]] = {
         for _, root in held.roots
         if lies_under(root, place)
     ),
-    Kind("keys", f"{_MANY} values or more in one"): lambda held: (
+    Kind("keys", f"{_MANY} or more values in one key"): lambda held: (
         max(held.keys.values(), default=0) >= _MANY
     ),
-    Kind("keys", "names in several scripts"): lambda held: any(
+    Kind("keys", "non-ASCII names"): lambda held: any(
         not name.isascii() for place in held.keys for name in place
     ),
-    Kind("keys", "a neighbour that begins like a root"): _begins_alike,
-    Kind("keys", "roots within roots"): lambda held: any(
+    Kind("keys", "a sibling key whose name starts with a root's name"): _begins_alike,
+    Kind("keys", "nested roots"): lambda held: any(
         one != other and (lies_under(one, other) or lies_under(other, one))
         for one, other in _pairs_of_roots(held)
     ),
-    Kind("keys", "roots side by side"): lambda held: any(
+    Kind("keys", "sibling roots"): lambda held: any(
         not lies_under(one, other) and not lies_under(other, one)
         for one, other in _pairs_of_roots(held)
     ),
-    Kind("keys", "one key for two resources"): lambda held: any(
+    Kind("keys", "a key shared by two resources"): lambda held: any(
         resource != owner and one == other
         for at, (resource, one) in enumerate(held.roots)
         for owner, other in held.roots[at + 1 :]
@@ -220,7 +220,7 @@ _LIFE: Final[dict[Kind, _Life]] = dict(
             "a node that joins later", events.NodeCrash, events.NodeJoin, events.MoveClusterGroup
         ),
         (
-            Kind("life cycles", "a key made anew", frozenset({events.RegDeleteTree, _WRITE})),
+            Kind("life cycles", "a recreated key", frozenset({events.RegDeleteTree, _WRITE})),
             _made_anew,
         ),
         (
@@ -236,9 +236,9 @@ _LIFE: Final[dict[Kind, _Life]] = dict(
             events.DeleteClusterResource,
             events.CreateClusterResource,
         ),
-        _life("a backup brought back", events.BackupClusterDatabase, events.RestoreClusterDatabase),
-        _life("a key in use at its restore", events.RegOpenKeyEx, _ONLINE),
-        _life("a quorum that cannot be written", events.QuorumChange),
+        _life("a restored backup", events.BackupClusterDatabase, events.RestoreClusterDatabase),
+        _life("a key in use during its restore", events.RegOpenKeyEx, _ONLINE),
+        _life("an unwritable quorum", events.QuorumChange),
     ]
 )
 

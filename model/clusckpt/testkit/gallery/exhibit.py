@@ -44,23 +44,23 @@ class Exhibit:
         return frozenset(self.also_broken if self.rule is None else (self.rule, *self.also_broken))
 
 
-_SETTLED: Final = "a call is answered when all that it sets going has ended"
+_SETTLED: Final = "a call returns only after its effects have completed"
 
 UNSEEN_BUGS: Final[Mapping[str, str]] = MappingProxyType(
     {
         "accept a second online request": (
-            f"{_SETTLED}, so none meets a resource that is still coming online"
+            f"{_SETTLED}, so no request finds a resource that is still coming online"
         ),
         "answer success for a failed resource": (
-            "the cluster service may bring a failed resource online at any moment, and success is "
-            "the right answer then"
+            "the cluster service may bring a failed resource online at any time, and "
+            "success is then the correct status"
         ),
         "save what is terminated": (
-            "whether the resource DLL went offline in time is not observed, and had it done so, "
-            "the save would be right"
+            "the kit cannot observe whether the resource DLL went offline in time; if it "
+            "did, the save is correct"
         ),
         "survive a failed restore silently": (
-            "an event log may be filtered, so an event that is missing from it shows nothing"
+            "an event log may be filtered, so a missing event proves nothing"
         ),
     }
 )
@@ -69,10 +69,10 @@ UNSEEN_BUGS: Final[Mapping[str, str]] = MappingProxyType(
 UNSEEN_CHOICES: Final[Mapping[AmbiguityID, str]] = MappingProxyType(
     {
         **OUT_OF_ALPHABET,
-        AmbiguityID.A3: f"{_SETTLED}, so no change falls between online and offline",
+        AmbiguityID.A3: f"{_SETTLED}, so no change happens while a resource is pending",
         AmbiguityID.A42: (
-            f"{_SETTLED}, so no crash falls into a deletion; copies that stay behind without one "
-            "are a bug that is exhibited"
+            f"{_SETTLED}, so no crash interrupts a deletion; a separate test case covers "
+            "copies that are left behind without a crash"
         ),
     }
 )

@@ -54,7 +54,7 @@ def _restoring(name: str, what: Callable[[RegistryKey], RegistryKey]) -> Exhibit
     """A product whose restores lose something."""
     rules = replace(WINDOWS_OBSERVED_RULES, replacement=lambda _, copy: what(copy))
     return _bug(
-        f"restore {name}", f"A restore goes {name}.", _RESTORES, partial(ModelSystem, rules)
+        f"restore {name}", f"Restores each tree {name}.", _RESTORES, partial(ModelSystem, rules)
     )
 
 
@@ -181,7 +181,7 @@ def _orders() -> Iterator[Exhibit]:
         name = event.__name__
         yield _bug(
             f"notice no change after {name}",
-            f"After {name} changes are not captured any more.",
+            f"Changes are no longer captured after {name}.",
             _CAPTURES,
             partial(_DeafAfter, event),
         )
@@ -227,7 +227,7 @@ def _identities() -> Iterator[Exhibit]:
     for what, identity in identities.items():
         yield _bug(
             f"name copies after {what}",
-            f"Two checkpoints have one copy if {what} is the same.",
+            f"Two checkpoints share one stored copy if {what} is the same.",
             _SHARED,
             partial(ModelSystem, WINDOWS_OBSERVED_RULES, behaviour=partial(_mixed_up, identity)),
         )

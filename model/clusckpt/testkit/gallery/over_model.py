@@ -23,70 +23,73 @@ from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID
 
 _R = RuleID
-_RESTORED = "what is seen is a tree or container that is not as a restore would leave it"
-_VIEW = "the first copy that the add takes is of the wrong tree"
+_RESTORED = "the observed tree or container differs from what a restore would leave"
+_VIEW = "the add takes its initial copy from the wrong tree"
 
 ALSO_BROKEN: Final[Mapping[str, Mapping[RuleID, str]]] = MappingProxyType(
     {
         "lose checkpoints in a backup": {
-            _R.RESTORE_BEFORE_ONLINE: "it shows when an online finds no copy after the restore",
-            _R.RESTORE_DATABASE: "it shows in the copies when the backup is restored",
+            _R.RESTORE_BEFORE_ONLINE: "the next online after the database restore finds no stored copy",
+            _R.RESTORE_DATABASE: "the stored copies are wrong after the backup is restored",
         },
         "one copy for a key name": {
-            _R.KB_CAPTURE_AT_ADD: "the copy of the other resource is no longer that of its add",
-            _R.OFFLINE_OVERWRITTEN: "the copy of the other resource changes while that is offline",
+            _R.KB_CAPTURE_AT_ADD: "the other resource's copy differs from the one taken at its add",
+            _R.OFFLINE_OVERWRITTEN: "the other resource's copy changes while that resource is offline",
         },
         "merge instead of replace": {_R.RESTORE_BEFORE_ONLINE: _RESTORED},
         "copy an empty tree when the root is gone": {
-            _R.RESTORE_BEFORE_ONLINE: "the empty copy is no copy that a restore could start from",
+            _R.RESTORE_BEFORE_ONLINE: "the next restore uses the empty copy instead of the last good one",
         },
         "keep the container that is there": {_R.RESTORE_BEFORE_ONLINE: _RESTORED},
         "restore after online": {
-            _R.CAPTURE_ONLINE: "a tree that is restored late is captured before it is whole",
+            _R.CAPTURE_ONLINE: "a tree that is restored late is captured while still incomplete",
         },
         "restart without restore": {_R.RESTORE_BEFORE_ONLINE: _RESTORED},
         "rely on the save at offline": {
-            _R.CAPTURE_ONLINE: "the page and KB174070 state the same rule, and the page's is named",
+            _R.CAPTURE_ONLINE: (
+                "Microsoft's Checkpointing page and KB174070 state the same rule; the report "
+                "cites the former"
+            ),
         },
         "case-sensitive duplicate check": {
-            _R.ADD_REGISTRY: "it is the add code that answers success for a root that is listed",
+            _R.ADD_REGISTRY: "the add code returns success for a root that is already listed",
         },
         "ignore the 32-bit view": {_R.KB_CAPTURE_AT_ADD: _VIEW},
         "take the 64-bit view for the 32-bit one": {_R.KB_CAPTURE_AT_ADD: _VIEW},
         "list what failed to be added": {
-            _R.GET_CRYPTO: "no code had put anything on the list, so the one that lists is named",
+            _R.GET_CRYPTO: "no control code added the entry, so the list code is blamed",
         },
         "leave the copy of a deleted crypto checkpoint": {
-            _R.IN_BACKUP: "the copy shows as a file too many in a backup",
+            _R.IN_BACKUP: "the copy appears as an extra file in a backup",
         },
         "keep a deleted crypto checkpoint on the list": {
-            _R.GET_CRYPTO: "the list should be empty, so the code that lists is named",
+            _R.GET_CRYPTO: "the list should be empty, so the list code is blamed",
         },
         "restore lists without copies": {
-            _R.RESTORE_BEFORE_ONLINE: "the online after it restores the copy of today",
+            _R.RESTORE_BEFORE_ONLINE: "the next online restores the current copy instead of the backed-up one",
         },
         "capture on a full quorum": {
-            _R.OFFLINE_OVERWRITTEN: "a copy that no rule had made is told of by this rule",
+            _R.OFFLINE_OVERWRITTEN: "this rule reports stored copies that no rule accounts for",
         },
         "leave the save at offline to the timer": {
-            _R.RESTORE_BEFORE_ONLINE: "after a move the new node has not what was not saved",
+            _R.RESTORE_BEFORE_ONLINE: "after a move, the new node lacks the unsaved changes",
         },
         "no save at offline": {
-            _R.RESTORE_BEFORE_ONLINE: "the online after it brings back what was stored before",
+            _R.RESTORE_BEFORE_ONLINE: "the next online restores the older stored copy",
         },
         "survive a failed restore against the MUST": {
-            _R.ONLINE_STATES: "the request answers success at once, which no online may here",
+            _R.ONLINE_STATES: "the request returns success immediately, which is not allowed here",
         },
         "come online without a copy": {
-            _R.ONLINE_STATES: "the request answers success at once, which no online may here",
+            _R.ONLINE_STATES: "the request returns success immediately, which is not allowed here",
         },
         "restore half-way over an open key": {
-            _R.OFFLINE_OVERWRITTEN: "half of an offline edit is overwritten",
+            _R.OFFLINE_OVERWRITTEN: "part of an offline edit is overwritten",
             _R.RESTORE_BEFORE_ONLINE: "the tree is neither the old one nor the stored copy",
         },
         "give up after the first failure": {
             _R.RESTORE_BEFORE_ONLINE: _RESTORED,
-            _R.OFFLINE_OVERWRITTEN: "an offline edit of a tree that can be restored stays",
+            _R.OFFLINE_OVERWRITTEN: "an offline edit survives in a tree that could have been restored",
         },
     }
 )
@@ -208,7 +211,10 @@ CHOICE_ODD: Final = (
     replace(
         _other_choices(
             "choose saved for A2",
-            "An offline saves every checkpoint: the page does not ask for that, nor forbid it.",
+            (
+                "Every checkpoint is saved at offline, which Microsoft's Checkpointing page "
+                "neither requires nor forbids."
+            ),
             {_A.A2: "saved"},
         ),
         ambiguities=frozenset(),  # not every choice is allowed: other readings ask for the save
@@ -220,7 +226,10 @@ CHOICE_ODD: Final = (
     ),
     _other_choices(
         "lists in the order of the adds, and nothing in no bytes",
-        "Where the page leaves lists and failures open, the choices that say most are made.",
+        (
+            "Uses the most specific behavior wherever the documents leave lists and failures "
+            "unspecified."
+        ),
         {
             _A.A15: "order-of-add",
             _A.A16: "no-bytes",
@@ -231,7 +240,10 @@ CHOICE_ODD: Final = (
     ),
     _other_choices(
         "ends an empty list once, and asks for a buffer",
-        "An empty list is one terminator, and a call without a buffer answers more data.",
+        (
+            "An empty list is a single terminator, and a call without a buffer returns "
+            "ERROR_MORE_DATA."
+        ),
         {_A.A16: "one-terminator", _A.A17: "more-data"},
     ),
 )

@@ -66,7 +66,7 @@ def codes_wait_for_no_dll(
         return
     rule = RuleID.NOT_PASSED_TO_DLL
     if outcome.status is Status.ERROR_IO_PENDING:
-        yield violation(rule, f"{event.code} is pending", "an answer at once")
+        yield violation(rule, f"{event.code} is pending", "an immediate result")
     for name, resource in sorted(before.resources.items()):
         now = outcome.state.resources.get(name)
         if now is None or now.state is not resource.state:
@@ -109,9 +109,15 @@ def list_changes_as_asked(
     if now != expected:
         yield violation(rule, f"{name} lists {sorted(now)}", f"{sorted(expected)}")
     elif listed is not None and (name, listed.name) in after.copies:
-        yield violation(rule, f"a copy of {listed.given} stays", "its copy is dropped (A33)")
+        yield violation(
+            rule, f"the stored copy of {listed.given} remains", "its stored copy is deleted (A33)"
+        )
     elif not _only_list_changed(reading, before, after, name):
-        yield violation(rule, "more changed than the list", "one entry and its copy")
+        yield violation(
+            rule,
+            "something other than the list changed",
+            "only one entry and its stored copy change",
+        )
 
 
 @monitor_of(RuleID.GET_REGISTRY, RuleID.GET_CRYPTO, RuleID.NAMES_CASELESS)
@@ -143,7 +149,7 @@ def list_is_told(
             f"ERROR_SUCCESS with {sorted(expected)}",
         )
     if outcome.state != before:
-        yield violation(rule, "the cluster changed", "a list changes nothing")
+        yield violation(rule, "the cluster changed", "a list code changes nothing")
 
 
 @monitor_of(RuleID.TYPE_GET_REGISTRY, RuleID.TYPE_GET_CRYPTO)

@@ -59,7 +59,7 @@ def online_answers(
         allowed.append((Status.UNSPECIFIED_FAILURE, ResourceState.FAILED))
     yield from _wrong_answer(RuleID.ONLINE_STATES, before, outcome, name, allowed)
     if allowed and not _persists(outcome.state, name, online=True):
-        got = f"{name} is not to stay online"
+        got = f"the persistent state of {name} is Offline"
         yield violation(RuleID.ONLINE_STATES, got, "its persistent state is Online")
 
 
@@ -74,7 +74,9 @@ def offline_answers(
         allowed = _offline_answers(before, name)
         yield from _wrong_answer(rule, before, outcome, name, allowed)
         if allowed and not _persists(outcome.state, name, online=False):
-            yield violation(rule, f"{name} is to stay online", "its persistent state is Offline")
+            yield violation(
+                rule, f"the persistent state of {name} is Online", "its persistent state is Offline"
+            )
     if isinstance(event, FailClusterResource):
         name = fold(event.resource)
         runs = _is_in(before, name, *_RUNNING)
@@ -94,8 +96,8 @@ def deletes_what_nothing_needs(
     if refusal is not None:
         yield from wrong_refusal(rule, before, outcome, refusal)
     elif outcome.status is not Status.ERROR_SUCCESS or name in outcome.state.resources:
-        got = f"{outcome.status.name} to the deletion of {name}"
-        yield violation(rule, got, f"ERROR_SUCCESS, and {name} is gone")
+        got = f"deleting {name} returned {outcome.status.name}"
+        yield violation(rule, got, f"ERROR_SUCCESS, and {name} is deleted")
 
 
 @monitor_of(RuleID.MOVE_GROUP)
@@ -133,8 +135,8 @@ def failover_has_a_reason(
         if new not in targets:
             yield violation(
                 RuleID.FAILOVER,
-                f"{group} went to {new} by {type(event).__name__}",
-                f"{group} on one of {sorted(targets)}, if there is a reason",
+                f"{type(event).__name__} moved {group} to {new}",
+                f"{group} on one of {sorted(targets)}, and only after a move or failure",
             )
 
 
@@ -177,8 +179,8 @@ def offline_after_dependents(
             if _is_in(after, other, *_RUNNING) and not held_up:
                 yield violation(
                     RuleID.OFFLINE_STATES,
-                    f"{name} is offline while {other}, which needs it, is {_told(after, other)}",
-                    f"{other} offline before {name}",
+                    f"{name} is offline while its dependent {other} is {_told(after, other)}",
+                    f"{other} goes offline before {name}",
                 )
 
 
@@ -344,7 +346,7 @@ def _wrong_return(
             yield violation(
                 RuleID.MOVE_GROUP,
                 f"{name} is {_told(after, name)} after the move of {group}",
-                f"{name} {'Online' if name in wanted else 'at rest'}, its persistent state",
+                f"{name} {'Online' if name in wanted else 'not running'}, its persistent state",
             )
 
 

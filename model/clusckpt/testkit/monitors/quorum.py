@@ -20,7 +20,11 @@ def lost_quorum_stops_everything(
         up = sorted(name for name, node in after.nodes.items() if node.up)
         running = sorted(name for name, one in after.resources.items() if one.state not in RESTING)
         if up or running:
-            yield violation(rule, f"{up} take part, {running} run", "nothing without a quorum")
+            yield violation(
+                rule,
+                f"active nodes: {up}; running resources: {running}",
+                "nothing runs without a quorum",
+            )
     if isinstance(event, QuorumChange):
         kept = all(
             (after.nodes[name].registry, after.nodes[name].containers)
@@ -28,7 +32,11 @@ def lost_quorum_stops_everything(
             for name, node in before.nodes.items()
         )
         if not kept or not after.copies == before.copies:  # noqa: SIM201 - `!=` of rpds is another question
-            yield violation(rule, "a copy or a node's data changed", "they stay as they were")
+            yield violation(
+                rule,
+                "a stored copy or a node's data changed",
+                "stored copies and node data are unchanged",
+            )
 
 
 @monitor_of(RuleID.CAPTURE_ONLINE)
@@ -45,5 +53,5 @@ def nothing_is_stored_without_room(
             yield violation(
                 RuleID.CAPTURE_ONLINE,
                 f"a copy of {checkpoint.folded} of {name} was stored; the quorum is {after.quorum}",
-                "the copies that were there",
+                "the stored copies are unchanged",
             )

@@ -42,7 +42,7 @@ def failed_restore_is_told(
         ):
             yield violation(
                 RuleID.RESTORE_BEFORE_ONLINE,
-                f"{name} goes on, and no event tells that {entry.given} was not restored",
+                f"{name} continues, but no event reports that {entry.given} was not restored",
                 f"event {_failure(name, entry).id} for {entry.given} in the event log",
             )
 
@@ -59,7 +59,7 @@ def failure_has_a_cause(
             if told and not _is_blocked(reading, after, name, entry):
                 yield violation(
                     RuleID.RESTORE_BEFORE_ONLINE,
-                    f"the restore of {entry.given} of {name} failed for no reason",
+                    f"the restore of {entry.given} of {name} failed without a cause",
                     f"{entry.given} restored: nothing blocks it on {after.owner_of(name)}",
                 )
 
@@ -126,7 +126,7 @@ def containers_change_by_restores_only(
                 yield violation(
                     RuleID.CRYPTO_CONTAINERS,
                     f"container {container} on {node} became {now.get(container)}",
-                    f"{was.get(container)}, or what is stored",
+                    f"{was.get(container)}, or the stored copy",
                 )
 
 

@@ -112,7 +112,7 @@ def shortened(begun: Run, program: Program) -> tuple[Run, Violation]:
     """
     found = first_violation(begun, program)
     if found is None:
-        message = "the program breaks no rule, so no part of it does; give one that does"
+        message = "cannot shrink a program that violates no rule"
         raise ValueError(message)
     rule = found[1].rule
 

@@ -25,7 +25,7 @@ PAGE_BUGS: tuple[PlantedBug, ...] = (
     PlantedBug(
         "capture without subkeys",
         RuleID.CAPTURE_ONLINE,
-        "The copy has the values of the root and none of its subkeys.",
+        "The stored copy contains the root's values but none of its subkeys.",
         replace(_PAGE, capture=clauses.roots_captured_without_subkeys),
     ),
     PlantedBug(
@@ -37,13 +37,13 @@ PAGE_BUGS: tuple[PlantedBug, ...] = (
     PlantedBug(
         "restore after online",
         RuleID.RESTORE_BEFORE_ONLINE,
-        "The resource is online first, and its checkpoints are restored afterwards.",
+        "The resource comes online before its checkpoints are restored.",
         replace(_PAGE, waits=clauses.waits_for_nothing),
     ),
     PlantedBug(
         "restore to the old node",
         RuleID.RESTORE_BEFORE_ONLINE,
-        "Checkpoints are restored on the node where the group started, wherever it is now.",
+        "Checkpoints are restored on the group's first owner, even after a move.",
         replace(_PAGE, target=clauses.on_the_first_owner),
     ),
     PlantedBug(
@@ -55,31 +55,31 @@ PAGE_BUGS: tuple[PlantedBug, ...] = (
     PlantedBug(
         "keep the checkpoint of a deleted resource",
         RuleID.DELETED_WITH_RESOURCE,
-        "The resource goes, and its copies stay on the quorum.",
+        "The resource is deleted, but its stored copies remain on the quorum.",
         replace(_PAGE, deletion=clauses.resource_deleted_alone),
     ),
     PlantedBug(
         "lose checkpoints in a backup",
         RuleID.IN_BACKUP,
-        "The backup has the lists of checkpoints and not the stored copies.",
+        "The backup contains the checkpoint lists but not the stored copies.",
         replace(_PAGE, backup=clauses.backed_up_without_copies),
     ),
     PlantedBug(
         "one copy for a key name",
         RuleID.INSTANCES,
-        "Copies are kept by the name of the key: two resources with the same key share one.",
+        "Copies are stored by key name, so two resources with the same key share one copy.",
         replace(_PAGE, capture=clauses.captured_by_key_name),
     ),
     PlantedBug(
         "pass codes to the resource DLL",
         RuleID.NOT_PASSED_TO_DLL,
-        "A checkpoint code reaches the DLL of an online resource, which hangs and is failed.",
+        "A checkpoint control code reaches the DLL of an online resource, which hangs and fails.",
         behaviour=codes.passed_to_the_dll,
     ),
     PlantedBug(
         "merge instead of replace",
         RuleID.TREE_REPLACED,
-        "A restore writes the copy into the tree and takes nothing away.",
+        "A restore merges the stored copy into the existing tree and deletes nothing.",
         replace(_PAGE, replacement=clauses.merged),
     ),
     PlantedBug(
@@ -91,7 +91,7 @@ PAGE_BUGS: tuple[PlantedBug, ...] = (
     PlantedBug(
         "keep the container that is there",
         RuleID.CRYPTO_CONTAINERS,
-        "A key container that the node already has is not restored over.",
+        "A restore does not overwrite a key container that already exists on the node.",
         replace(_PAGE, restoration=clauses.keeps_containers),
     ),
 )
@@ -101,26 +101,26 @@ KB174070_BUGS: tuple[PlantedBug, ...] = (
     PlantedBug(
         "no copy at add",
         RuleID.KB_CAPTURE_AT_ADD,
-        "An add to a resource that is not online takes no first copy.",
+        "Adding a checkpoint to a resource that is not online takes no initial copy.",
         behaviour=codes.no_copy_at_add,
     ),
     PlantedBug(
         "restart without restore",
         RuleID.KB_RESTORE_AT_ONLINE,
-        "A failed resource is brought online on its node as it is.",
+        "A failed resource is restarted on its node without a restore.",
         behaviour=life.restarted_as_it_is,
     ),
     PlantedBug(
         "no save at offline",
         RuleID.KB_SAVE_AT_OFFLINE,
-        "An orderly offline saves nothing; judged by the article that asks for it.",
+        "An orderly offline saves nothing, although KB174070 requires a save.",
         _PAGE,
         KB174070,
     ),
     PlantedBug(
         "rely on the save at offline",
         RuleID.KB_CAPTURE_ONLINE,
-        "Updates wait for the offline to be saved, and a crash loses them.",
+        "Changes are saved only at offline, so a crash loses them.",
         replace(KB174070_RULES, capture=clauses.nothing_captured),
         KB174070,
     ),
@@ -131,19 +131,19 @@ CODE_BUGS: tuple[PlantedBug, ...] = (
     PlantedBug(
         "case-sensitive duplicate check",
         RuleID.NAMES_CASELESS,
-        "A root that is listed in another case is added a second time.",
+        "A root that is already listed in different letter case is added again.",
         replace(_PAGE, comparison=compared_with_case),
     ),
     PlantedBug(
         "strip a leading backslash",
         RuleID.ADD_REGISTRY,
-        "The add code takes a path with a leading backslash instead of failing.",
+        "The add code accepts a path with a leading backslash instead of failing.",
         behaviour=codes.backslash_stripped,
     ),
     PlantedBug(
         "ignore the 32-bit view",
         RuleID.ADD_REGISTRY_32BIT,
-        "The 32-bit add code adds the root of the native view.",
+        "The 32-bit add code adds the root in the native view.",
         behaviour=codes.taken_for(
             ControlCode.ADD_REGISTRY_CHECKPOINT_32BIT, ControlCode.ADD_REGISTRY_CHECKPOINT
         ),
@@ -159,13 +159,13 @@ CODE_BUGS: tuple[PlantedBug, ...] = (
     PlantedBug(
         "delete what is not listed",
         RuleID.DELETE_REGISTRY,
-        "The delete of a root that is not listed succeeds.",
+        "Deleting a root that is not listed succeeds.",
         behaviour=codes.unknown_deleted,
     ),
     PlantedBug(
         "list nothing while offline",
         RuleID.GET_REGISTRY,
-        "Only a resource that is online lists its roots.",
+        "The list code returns no roots unless the resource is online.",
         behaviour=codes.list_empty_offline,
     ),
     PlantedBug(
@@ -177,25 +177,25 @@ CODE_BUGS: tuple[PlantedBug, ...] = (
     PlantedBug(
         "list what failed to be added",
         RuleID.ADD_CRYPTO_EX,
-        "The extended add code fails, and the container is listed all the same.",
+        "The extended add code fails but still adds the container to the list.",
         behaviour=codes.listed_though_it_failed,
     ),
     PlantedBug(
         "leave the copy of a deleted crypto checkpoint",
         RuleID.DELETE_CRYPTO,
-        "The checkpoint is off the list, and its copy stays on the quorum.",
+        "The checkpoint is removed from the list, but its stored copy remains on the quorum.",
         behaviour=codes.crypto_copy_left,
     ),
     PlantedBug(
         "keep a deleted crypto checkpoint on the list",
         RuleID.DELETE_CRYPTO,
-        "The delete answers success, and the container is listed and restored as before.",
+        "The delete returns success, but the container is still listed and restored.",
         behaviour=codes.crypto_kept_listed,
     ),
     PlantedBug(
         "list roots for containers",
         RuleID.GET_CRYPTO,
-        "The code that lists key containers lists registry roots.",
+        "The list code for key containers returns registry roots.",
         behaviour=codes.taken_for(
             ControlCode.GET_CRYPTO_CHECKPOINTS, ControlCode.GET_REGISTRY_CHECKPOINTS
         ),
@@ -203,7 +203,7 @@ CODE_BUGS: tuple[PlantedBug, ...] = (
     PlantedBug(
         "list roots for a type",
         RuleID.TYPE_GET_REGISTRY,
-        "A code that is not supported lists the roots of a resource.",
+        "An unsupported control code returns the roots of a resource.",
         behaviour=codes.types_list(
             ControlCode.TYPE_GET_REGISTRY_CHECKPOINTS, CheckpointKind.REGISTRY
         ),
@@ -211,7 +211,7 @@ CODE_BUGS: tuple[PlantedBug, ...] = (
     PlantedBug(
         "list containers for a type",
         RuleID.TYPE_GET_CRYPTO,
-        "A code that is not supported lists the containers of a resource.",
+        "An unsupported control code returns the key containers of a resource.",
         behaviour=codes.types_list(ControlCode.TYPE_GET_CRYPTO_CHECKPOINTS, CheckpointKind.CRYPTO),
     ),
 )
@@ -221,13 +221,13 @@ LIFE_BUGS: tuple[PlantedBug, ...] = (
     PlantedBug(
         "accept a second online request",
         RuleID.ONLINE_STATES,
-        "A request is accepted while the resource is coming online already.",
+        "An online request is accepted while the resource is already coming online.",
         behaviour=life.accepted_twice,
     ),
     PlantedBug(
         "answer success for a failed resource",
         RuleID.OFFLINE_STATES,
-        "A failed resource that is asked to go offline answers success.",
+        "Taking a failed resource offline returns success.",
         behaviour=life.failed_counts_as_offline,
     ),
     PlantedBug(
@@ -245,13 +245,13 @@ LIFE_BUGS: tuple[PlantedBug, ...] = (
     PlantedBug(
         "run on after a crash",
         RuleID.FAILOVER,
-        "What ran on a node that went down still counts as running there.",
+        "Resources on a crashed node are still reported as running there.",
         behaviour=life.online_after_a_crash,
     ),
     PlantedBug(
         "restore lists without copies",
         RuleID.RESTORE_DATABASE,
-        "A restored database has the lists of the backup and the copies of today.",
+        "A database restore brings back the checkpoint lists but keeps the current stored copies.",
         behaviour=life.lists_restored_alone,
     ),
 )

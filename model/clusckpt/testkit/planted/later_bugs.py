@@ -31,7 +31,7 @@ DELAY_BUGS: tuple[PlantedBug, ...] = (
     PlantedBug(
         "watch a tree once",
         RuleID.CAPTURE_ONLINE,
-        "The watch on a tree is not set again after a capture, so later changes go unnoticed.",
+        "The change notification is not renewed after a capture, so later changes are missed.",
         _OBSERVED,
         WINDOWS_OBSERVED,
         delays.armed_once,
@@ -39,7 +39,7 @@ DELAY_BUGS: tuple[PlantedBug, ...] = (
     PlantedBug(
         "keep deleted keys in the copy",
         RuleID.CAPTURE_ONLINE,
-        "A late capture adds to the old copy and takes nothing out of it.",
+        "A delayed capture merges into the old copy, so deleted keys remain in it.",
         _OBSERVED,
         WINDOWS_OBSERVED,
         delays.kept_what_was_deleted,
@@ -47,7 +47,7 @@ DELAY_BUGS: tuple[PlantedBug, ...] = (
     PlantedBug(
         "capture after the resource is offline",
         RuleID.OFFLINE_OVERWRITTEN,
-        "The timer runs on when the resource is offline, and offline changes are captured.",
+        "The capture timer keeps running after offline, so offline changes are captured.",
         _OBSERVED,
         WINDOWS_OBSERVED,
         delays.captured_after_offline,
@@ -55,20 +55,20 @@ DELAY_BUGS: tuple[PlantedBug, ...] = (
     PlantedBug(
         "leave the save at offline to the timer",
         RuleID.KB_SAVE_AT_OFFLINE,
-        "An orderly offline saves nothing, though what changed last has not been captured.",
+        "An orderly offline saves nothing, even if the latest changes have not been captured.",
         rulebook(_choosing(WINDOWS_OBSERVED, AmbiguityID.A2, "not-saved")),
         WINDOWS_OBSERVED,
     ),
     PlantedBug(
         "hold on to a deleted root",
         RuleID.CAPTURE_ONLINE,
-        "A root is deleted and made anew while online, and the new key is never captured.",
+        "A root that is deleted and recreated while online is never captured again.",
         rulebook(_choosing(MSCS_PAGE, AmbiguityID.A45, "not-followed")),
     ),
     PlantedBug(
         "save what is terminated",
         RuleID.KB_SAVE_AT_OFFLINE,
-        "A resource that does not go offline in time is terminated, and saved as it is.",
+        "A resource that is terminated after an offline timeout is still saved.",
         _OBSERVED,
         WINDOWS_OBSERVED,
         delays.saved_when_terminated,
@@ -76,7 +76,7 @@ DELAY_BUGS: tuple[PlantedBug, ...] = (
     PlantedBug(
         "capture on a full quorum",
         RuleID.CAPTURE_ONLINE,
-        "A capture says that it has stored its copy on a quorum that has no room for it.",
+        "A capture reports success although the quorum is full.",
         behaviour=delays.captured_without_room,
     ),
 )
@@ -86,7 +86,7 @@ FAILURE_BUGS: tuple[PlantedBug, ...] = (
     PlantedBug(
         "survive a failed restore silently",
         RuleID.RESTORE_BEFORE_ONLINE,
-        "A restore fails, the resource comes online, and no event tells of it.",
+        "A restore fails and the resource comes online, but no event is logged.",
         _OBSERVED,
         WINDOWS_OBSERVED,
         hardship.failed_silently,
@@ -108,7 +108,7 @@ FAILURE_BUGS: tuple[PlantedBug, ...] = (
     PlantedBug(
         "restore half-way over an open key",
         RuleID.TREE_REPLACED,
-        "A restore that meets an open key has replaced a part of the tree before it fails.",
+        "A restore that is blocked by an open key replaces part of the tree before it fails.",
         _OBSERVED,
         WINDOWS_OBSERVED,
         hardship.restored_half_way,
@@ -116,26 +116,29 @@ FAILURE_BUGS: tuple[PlantedBug, ...] = (
     PlantedBug(
         "give up after the first failure",
         RuleID.KB_RESTORE_AT_ONLINE,
-        "One restore fails, and the other checkpoints of the resource are not restored either.",
+        "After one restore fails, the resource's other checkpoints are not restored.",
         rulebook(_choosing(WINDOWS_OBSERVED, AmbiguityID.A26, "all-or-nothing")),
         WINDOWS_OBSERVED,
     ),
     PlantedBug(
         "bring back the checkpoints of a deleted resource",
         RuleID.DELETED_WITH_RESOURCE,
-        "A new resource gets the checkpoints that a backup has for a deleted one of its name.",
+        (
+            "A new resource inherits the backed-up checkpoints of a deleted resource with the "
+            "same name."
+        ),
         behaviour=hardship.resurrected,
     ),
     PlantedBug(
         "come online before a dependency",
         RuleID.ONLINE_STATES,
-        "A resource is brought online while one that it depends on stays offline.",
+        "A resource comes online while one of its providers is offline.",
         behaviour=hardship.independent(OnlineClusterResource),
     ),
     PlantedBug(
         "go offline before a dependent",
         RuleID.OFFLINE_STATES,
-        "A resource is taken offline while one that depends on it stays online.",
+        "A resource goes offline while one of its dependents is online.",
         behaviour=hardship.independent(OfflineClusterResource),
     ),
     PlantedBug(
@@ -149,13 +152,13 @@ FAILURE_BUGS: tuple[PlantedBug, ...] = (
     PlantedBug(
         "run on without a quorum",
         RuleID.FAILOVER,
-        "The quorum is lost, and the nodes go on as if it were there.",
+        "The nodes keep running after the quorum is lost.",
         behaviour=hardship.run_on_without_quorum,
     ),
     PlantedBug(
         "keep what is captured from the peer",
         RuleID.RESTORE_BEFORE_ONLINE,
-        "A product that copies all the time copies to the quorum, and to no other node.",
+        "A product that replicates continuously copies to the quorum but not to the other nodes.",
         rulebook(LIVE_PAIR),
         LIVE_PAIR,
         hardship.kept_to_itself,

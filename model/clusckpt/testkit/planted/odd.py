@@ -125,76 +125,79 @@ def compared_in_lower_case(given: str) -> Folded:
 LEGAL_BUT_ODD: tuple[LegalButOdd, ...] = (
     LegalButOdd(
         "saves at offline, as KB174070 says",
-        "An orderly offline saves every checkpoint; judged by the article that says so.",
+        "An orderly offline saves every checkpoint, as KB174070 describes.",
         KB174070_RULES,
         KB174070,
     ),
     LegalButOdd(
         "saves at offline, though the page does not ask for it",
-        "An offline renews the copy of every tree with what the online resource has on its node.",
+        "Taking a resource offline refreshes every stored copy from the owner node.",
         MSCS_PAGE_RULES,
         behaviour=renewed_at_offline,
     ),
     LegalButOdd(
         "captures every tree at any change",
-        "More copies are renewed than needed, each with a tree whose resource is online.",
+        "Any change captures more trees than necessary, but only for online resources.",
         replace(MSCS_PAGE_RULES, capture=every_tree_captured),
     ),
     LegalButOdd(
         "restores into the names that are there",
-        "Keys and values keep the case in which the node knows them; names have no case.",
+        "A restore keeps the letter case of existing keys and values; names are case-insensitive.",
         replace(MSCS_PAGE_RULES, replacement=written_into),
     ),
     LegalButOdd(
         "backs up resources as if at rest",
-        "The backup has every checkpoint; that a resource ran is not part of it.",
+        "The backup contains every checkpoint but does not record which resources were running.",
         replace(MSCS_PAGE_RULES, backup=backed_up_at_rest),
     ),
     LegalButOdd(
         "compares names in lower case",
-        "Which case a comparison folds to cannot be seen.",
+        "Names are compared in lower case instead of upper case, which is not observable.",
         replace(MSCS_PAGE_RULES, comparison=compared_in_lower_case),
     ),
     LegalButOdd(
         "captures at once, though it may wait",
-        "Every change while online is captured by itself, before anything else happens.",
+        "Every change made while online is captured immediately and separately.",
         replace(WINDOWS_OBSERVED_RULES, capture=MSCS_PAGE_RULES.capture),
         WINDOWS_OBSERVED,
     ),
     LegalButOdd(
         "captures all that waits at any change",
-        "Each change has every tree on the node stored that still waits to be captured.",
+        "Each change triggers all pending captures on the node.",
         replace(WINDOWS_OBSERVED_RULES, capture=every_waiting_tree_captured),
         WINDOWS_OBSERVED,
     ),
     LegalButOdd(
         "captures as late as it may",
-        "Nothing is captured before the delay has passed, and then one copy has all changes.",
+        "Nothing is captured until the delay has passed; one capture then covers all changes.",
         WINDOWS_OBSERVED_RULES,
         WINDOWS_OBSERVED,
         without(CaptureCheckpoint, TakeSnapshot),
     ),
     LegalButOdd(
         "follows a root that was made anew",
-        "A key that takes the place of a deleted root is captured, as the documents have it.",
+        "A key that replaces a deleted root is captured, as the documents specify.",
         rulebook(with_choice(WINDOWS_OBSERVED, AmbiguityID.A45, "followed")),
         with_choice(WINDOWS_OBSERVED, AmbiguityID.A45, "either"),
     ),
     LegalButOdd(
         "captures what another resource restored",
-        "A restore for one resource is a change that another one captures at once.",
+        "A restore for one resource counts as a change that another resource captures immediately.",
         replace(WINDOWS_OBSERVED_RULES, recapture=MSCS_PAGE_RULES.capture),
         WINDOWS_OBSERVED,
     ),
     LegalButOdd(
         "takes no notice of what another resource restored",
-        "A restore for one resource is not seen by another one that has the same key.",
+        (
+            "A restore for one resource does not trigger a capture for another resource with "
+            "the same key."
+        ),
         replace(WINDOWS_OBSERVED_RULES, recapture=ignored),
         WINDOWS_OBSERVED,
     ),
     LegalButOdd(
         "takes no notice of changes between online and offline",
-        "What changes while a resource is coming online is not captured, nor restored again.",
+        "Changes made while a resource is coming online are neither captured nor overwritten.",
         replace(WINDOWS_OBSERVED_RULES, between=ignored),
         WINDOWS_OBSERVED,
     ),

@@ -19,13 +19,19 @@ def main(arguments: Sequence[str] | None = None) -> None:
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(
         prog="python -m clusckpt.testkit.systems",
-        description="The reference model behind clusckpt-adapter/1, one JSON-RPC object a line.",
+        description=(
+            "Serve the reference model as a clusckpt-adapter/1 adapter (JSON-RPC, one object "
+            "per line)."
+        ),
     )
     parser.add_argument(
-        "--reading", choices=tuple(READINGS), default=MSCS_PAGE.name, help="what it follows"
+        "--reading",
+        choices=tuple(READINGS),
+        default=MSCS_PAGE.name,
+        help="the reading that the model follows",
     )
     parser.add_argument(
-        "--seed", type=int, default=0, help="which of several allowed outcomes it has"
+        "--seed", type=int, default=0, help="random seed for choosing among allowed outcomes"
     )
     return parser
 

@@ -226,7 +226,7 @@ class _Tail:
 def _detached(stream: IO[bytes] | None) -> int:
     """The descriptor of a stream of `Popen`, which from now on its reader closes."""
     if stream is None:
-        message = "the standard streams of an adapter are pipes"
+        message = "the adapter's standard streams must be pipes"
         raise ValueError(message)
     descriptor = os.dup(stream.fileno())
     stream.close()

@@ -28,15 +28,16 @@ _STEPS: Final[dict[type[events.Event], str]] = {
     events.RegDeleteValue: "on {node}: reg delete {path}{view} {value_name} /f",
     events.RegDeleteTree: "on {node}: reg delete {path}{view} /f",
     events.RegOpenKeyEx: f"on {{node}}, in a window that stays open: $handle = {_OPEN}",
-    events.RegCloseKey: "on {node}, in the window in which {key} was opened: $handle.Close()",
+    events.RegCloseKey: "on {node}, in the window where you opened {key}: $handle.Close()",
     events.RegSetKeySecurity: "on {node}: {permit} SYSTEM to write the key {path}{view} (Set-Acl)",
     events.CryptSetProvParam: (
         "on {node}: {permit} SYSTEM to write the file of the container {container} in "
         r"%ProgramData%\Microsoft\Crypto\RSA\MachineKeys (icacls)"
     ),
     events.CryptGenKey: (
-        "on {node}: make new machine keys (exportable: {exportable}) in the container {container} "
-        "(CryptGenKey, or CspParameters with UseMachineKeyStore), and note them as {keys}"
+        "on {node}: generate new machine keys (exportable: {exportable}) in the container "
+        "{container} (CryptGenKey, or CspParameters with UseMachineKeyStore), and label "
+        "them {keys}"
     ),
     events.CreateClusterResource: (
         "Add-ClusterResource -Name {resource} -Group {group} -ResourceType 'Generic Application'"
@@ -46,18 +47,21 @@ _STEPS: Final[dict[type[events.Event], str]] = {
     events.FailClusterResource: "Test-ClusterResourceFailure -Name {resource}",
     events.DeleteClusterResource: "Remove-ClusterResource -Name {resource} -Force",
     events.MoveClusterGroup: "Move-ClusterGroup -Name {group}{to_node}",
-    events.NodeCrash: "stop {node} at once, without a shutdown: cut its power",
-    events.NodeJoin: "start {node} if it is off; then Start-ClusterNode -Name {node}",
+    events.NodeCrash: "power off {node} without shutting it down",
+    events.NodeJoin: "start {node} if it is off, then run Start-ClusterNode -Name {node}",
     events.BackupClusterDatabase: "call BackupClusterDatabase with the path {path_name}",
     events.RestoreClusterDatabase: (
         "on {node}: call RestoreClusterDatabase with the path {path_name} (bForce: {force})"
     ),
-    events.QuorumChange: "have the quorum resource {quorum} (online; full disk; or lost)",
+    events.QuorumChange: (
+        "put the quorum resource in the state {quorum} (online: usable; full: disk full; "
+        "lost: unreachable)"
+    ),
     events.LoseStoredCopy: (
         "delete the file of the checkpoint {checkpoint} from the folder of {resource} on the quorum"
     ),
-    events.RecreateCheckpoints: "have the recovery tool make the checkpoints of {resource} anew",
-    events.CaptureDelayPasses: "change nothing for one minute",
+    events.RecreateCheckpoints: "recreate the checkpoints of {resource} with the recovery tool",
+    events.CaptureDelayPasses: "wait one minute without changing anything",
 }
 """What to do for each event; steps of the cluster service itself are nothing to do."""
 
@@ -82,13 +86,14 @@ _CODES: Final = {
         "if ($alike.Count -eq 1 -and $alike[0].Key -eq {key}) {{ "
         "Remove-ClusterCheckpoint -ResourceName {resource} -CryptoCheckpoint "
         "-CheckpointName {provider} -Force }} "
-        "else {{ 'Send the control code with a program of yours: others could go as well.' }}"
+        "else {{ 'Send the control code from your own program: "
+        "the cmdlet could remove other checkpoints.' }}"
     ),
     "CLUSCTL_RESOURCE_GET_CRYPTO_CHECKPOINTS": (
         "Get-ClusterCheckpoint -ResourceName {resource} -CryptoCheckpoint"
     ),
 }
-_SEND = "send the control code {code} to {resource} with a program of yours: {buffers}"
+_SEND = "send the control code {code} to {resource} from your own program: {buffers}"
 _BEYOND_CMDLETS = ("input_bytes", "host_node", "caller")
 _WILDCARD: Final = re.compile(r"[*?\[\]]")
 _CHOOSING: Final = re.compile(

@@ -49,8 +49,8 @@ _WITHOUT_STATUS = (
 
 _HINTS = (
     "",
-    f"Type {BACK} to take the last answer back, and Ctrl-C to stop: every answer is kept.",
-    "Where values are asked for, you can paste what reg query prints; two empty lines end it.",
+    f"Type {BACK} to undo the last answer. Press Ctrl-C to stop; all answers are saved.",
+    "When asked for a value, you can paste the output of reg query, followed by two empty lines.",
 )
 
 
@@ -95,7 +95,7 @@ class ConsoleSystem:
         self._calls = 0
         self._nodes = start.cluster.nodes
         self._down.clear()
-        again = " again, as for the last program" if start == self._start else ""
+        again = " again, as for the previous program" if start == self._start else ""
         self._start = start
         self._dialogue.tell(f"Set up{again}:")
         for step in _steps(start):
@@ -109,8 +109,8 @@ class ConsoleSystem:
         """Have the person make a call, wait for what it sets going, and tell what it returned."""
         method = type(event).__name__
         if method not in DOABLE:
-            detail = "the cluster service does this by itself, and nobody can call it"
-            fault = Fault(FaultKind.REFUSES, method, detail, "leave the call out of the program")
+            detail = "this is an internal step of the cluster service and cannot be called"
+            fault = Fault(FaultKind.REFUSES, method, detail, "remove the call from the program")
             raise SystemFault(fault)
         self._calls += 1
         of = f" of {self._most_calls}" if self._most_calls else ""
@@ -120,8 +120,8 @@ class ConsoleSystem:
             self._dialogue.tell(step)
             return Answer()
         question = (
-            f"{step} -- its status, once nothing is pending? 0 if it succeeded, a number, a name "
-            "such as ERROR_ALREADY_EXISTS, or none"
+            f"{step} -- Wait until nothing is pending, then enter the status: 0 for success, "
+            "an error number, a name such as ERROR_ALREADY_EXISTS, or none"
         )
         answer = self._ask(method, question, status_fault)
         return Answer(None if answer == _NONE else _status(answer))
@@ -182,7 +182,7 @@ def _status(answer: str) -> int | str:
 def _steps(start: ResetParams) -> Iterator[str]:
     """What has to be so at the start, one thing at a time."""
     cluster = start.cluster
-    bits = "" if cluster.platform == "x64" else " of a 32-bit Windows"
+    bits = "" if cluster.platform == "x64" else " running 32-bit Windows"
     yield f"a cluster with the nodes {', '.join(cluster.nodes)}{bits}, all of them up"
     for group in cluster.groups:
         owner = "" if group.owner is None else f", owned by {group.owner}"
@@ -197,8 +197,8 @@ def _steps(start: ResetParams) -> Iterator[str]:
             else ", ".join(resource.possible_owners)
         )
         yield (
-            f"the resource {resource.name} in {resource.group}, offline; it depends on {needs}; "
-            f"possible owners: {hosts}; checkpoints: {kept}"
+            f"the resource {resource.name} in {resource.group}, offline; depends on: "
+            f"{needs}; possible owners: {hosts}; checkpoints: {kept}"
         )
     for node, tree in start.registry.items():
         for key, values in tree.items():
@@ -208,4 +208,4 @@ def _steps(start: ResetParams) -> Iterator[str]:
             yield f"on {node} the key HKLM\\{key}: {shown or 'no values'}"
     for node, containers in start.containers.items():
         for text, keys in containers.items():
-            yield f"on {node} the machine key container {text}, with keys that you note as {keys}"
+            yield f"on {node} the machine key container {text}; label its keys {keys}"

@@ -44,7 +44,7 @@ def status_fault(answer: str) -> str | None:
         fits = LEAST_STATUS <= int(answer[:20], 0) <= MOST_STATUS
     except ValueError:
         fits = False
-    return None if fits else f"a number of 32 bits, none, or one of {', '.join(Status.__members__)}"
+    return None if fits else f"a 32-bit number, none, or one of {', '.join(Status.__members__)}"
 
 
 def one_of(names: Iterable[str]) -> Check:
@@ -86,9 +86,9 @@ def anything(answer: str) -> str | None:
     """A check that takes every answer but none at all.
 
     >>> anything(""), anything("x")
-    ('some text', None)
+    ('a non-empty answer', None)
     """
-    return None if answer else "some text"
+    return None if answer else "a non-empty answer"
 
 
 Ask = Callable[[str, Check], str]
@@ -130,7 +130,7 @@ def _each(
         return {}
     listed = ", ".join(map(quoted_for_powershell, names))
     shown = literally(question, names).format(resource=listed, group=listed)
-    order = " of each, in this order, with commas between them" if len(names) > 1 else ""
+    order = " of each, in this order, separated by commas" if len(names) > 1 else ""
     answer = ask(f"{shown}{order}? (or {_UNSEEN})", several_of((*allowed, _UNSEEN), len(names)))
     answers = zip(names, parted(answer), strict=True)
     return {name: one for name, one in answers if one != _UNSEEN}
@@ -157,7 +157,7 @@ def _key(
     held: dict[str, WrittenValue | None] = {}
     for name in names:
         if fold(key) not in printed or not printed[fold(key)].tells(name):
-            question = f"{query}: the value {name or '(Default)'}? {_VALUE}"
+            question = f"{query}: what is the value {name or '(Default)'}? Enter {_VALUE}"
             answer = ask(question, partial(_value_fault, key=key, name=name))
             if answer == _UNSEEN:
                 return _UNSEEN
@@ -215,8 +215,8 @@ def _value(answer: str) -> WrittenValue | None:
 def _keys(ask: Ask, node: str, text: str) -> str | None:
     question = (
         f"on {quoted_for_powershell(node)}: which keys are in the machine key container "
-        f"{quoted_for_powershell(text)}? "
-        f"What you noted them as, {_ABSENT}, or {_UNSEEN}"
+        f"{quoted_for_powershell(text)}? Enter the label that you gave them, {_ABSENT}, or "
+        f"{_UNSEEN}"
     )
     answer = ask(question, anything)
     return None if answer == _ABSENT else answer
@@ -227,8 +227,9 @@ def _roots(ask: Ask, name: str) -> tuple[str, ...] | None:
         "Get-ClusterCheckpoint -ResourceName {resource} -RegistryCheckpoint", [name]
     )
     question = (
-        f"{command.format(resource=quoted_for_powershell(name))}: its keys? "
-        f'As a list, such as ["Software\\\\Acme"]; [] if there are none (or {_UNSEEN})'
+        f"{command.format(resource=quoted_for_powershell(name))}: which keys are listed? "
+        'Enter a JSON list, such as ["Software\\\\Acme"]; [] if there are none (or '
+        f"{_UNSEEN})"
     )
     answer = ask(question, _roots_fault)
     return None if answer == _UNSEEN else _listed(answer)
@@ -240,7 +241,7 @@ def _roots_fault(answer: str) -> str | None:
     try:
         roots = _listed(answer)
     except (msgspec.DecodeError, UnicodeError, RecursionError):
-        return f"a list of texts, with each backslash twice, or {_UNSEEN}"
+        return f"a JSON list of strings with each backslash doubled, or {_UNSEEN}"
     return next((fault.allowed for root in roots if (fault := key_fault(root))), None)
 
 

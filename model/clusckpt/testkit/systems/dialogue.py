@@ -25,6 +25,23 @@ _MOST_SESSION_BYTES: Final = 64 * 1024 * 1024
 BACK: Final = "back"
 """The answer that takes the one before it back."""
 
+_REWORDED: Final = {
+    "its status, once nothing is pending? 0 if it succeeded, a number": (
+        "Wait until nothing is pending, then enter the status: 0 for success, an error number"
+    ),
+    "with commas between them": "separated by commas",
+    ": the value ": ": what is the value ",
+    "? text in double quotes": "? Enter text in double quotes",
+    "What you noted them as": "Enter the label that you gave them",
+    "its keys? As a list": "which keys are listed? Enter a JSON list",
+    "with a program of yours": "from your own program",
+    "others could go as well": "the cmdlet could remove other checkpoints",
+}
+"""Phrases in the questions of version 0.2.0, and their current wording.
+
+Session files store the text of each question, so rewording a question needs an entry here.
+"""
+
 Check = Callable[[str], str | None]
 """Says what is allowed if an answer cannot be used; None if it can."""
 
@@ -38,8 +55,8 @@ class TakenBack(UnusableInput):
 
     def __init__(self, session: Path | None) -> None:
         """Say how to go on where nobody asks again."""
-        came = f"{BACK}, and the last answer is taken back"
-        advice = "run the same command again: it goes on with that question"
+        came = f'"{BACK}", which undid the last answer'
+        advice = "run the same command again to continue from that question"
         super().__init__(str(session or "the console"), None, came, "another answer", advice)
 
 
@@ -67,7 +84,7 @@ class Dialogue:
     >>> dialogue.ask("How many?", lambda answer: None if answer.isdigit() else "a number")
     '7'
     >>> questions.getvalue().splitlines()
-    ['How many?', '> got "seven"; allowed: a number; next: answer again', '> ']
+    ['How many?', '> invalid answer "seven"; expected a number', '> ']
     """
 
     def __init__(self, answers: IO[str], questions: IO[str], session: Path | None = None) -> None:
@@ -84,10 +101,10 @@ class Dialogue:
     def way_on(self) -> str:
         """What to do to go on with a session that has ended."""
         if self._session is None:
-            return "begin again, and answer as the question says"
+            return "start again and answer in the form that each question asks for"
         file = escaped(str(self._session))
         named = f'"{file}"' if " " in file else file
-        return f"resume with the same session file: the same command with --console {named}"
+        return f"run the same command with --console {named}"
 
     def tell(self, text: str) -> None:
         """Show a line above the next question that has no answer yet: what to do before it."""
@@ -135,8 +152,8 @@ class Dialogue:
                 allowed = check(answer) if len(answer) <= LONGEST_ANSWER else "a shorter answer"
                 if allowed is None:
                     return answer
-                self._write(f"got {quoted(answer)}; allowed: {allowed}; next: answer again")
-        return self._end(f"no answer could be used, after {MOST_TRIES} tries")
+                self._write(f"invalid answer {quoted(answer)}; expected {allowed}")
+        return self._end(f"no valid answer after {MOST_TRIES} attempts")
 
     def _next(self) -> str:
         """The next answer: a line, or all that `reg query` prints, up to two empty lines."""
@@ -145,7 +162,9 @@ class Dialogue:
             return line.strip()
         lines, size = [line], len(line)
         while size <= LONGEST_ANSWER and any(lines[-2:]):
-            lines.append(line := self._line("" if line else "one more empty line ends it > "))
+            lines.append(
+                line := self._line("" if line else "enter one more empty line to finish > ")
+            )
             size += len(line)
         return "\n".join(lines).rstrip("\n")
 
@@ -162,17 +181,17 @@ class Dialogue:
             line = self._answers.readline(LONGEST_ANSWER + 2)
         except KeyboardInterrupt:
             line = ""
-        return line.rstrip("\r\n") if line else self._end("the answers have ended")
+        return line.rstrip("\r\n") if line else self._end("end of input")
 
     def _end(self, reason: str) -> NoReturn:
         self._ended = reason
-        self._write("", f"Stopped: {reason}. To go on, {self.way_on}")
+        self._write("", f"Stopped: {reason}. To continue, {self.way_on}")
         raise SessionEnded(reason)
 
     def _take_back(self) -> None:
         """Forget the last answer, in the session file as well."""
         if not self._known:
-            self._write("there is no answer to take back")
+            self._write("there is no answer to undo")
             return
         self._known.pop()
         self._save()
@@ -184,11 +203,15 @@ class Dialogue:
         self._questions.flush()
 
     def _refuse_other(self, answered: Answered, question: str, check: Check) -> None:
-        if answered.question == question and check(answered.answer) is None:
+        is_same = question in {answered.question, _reworded(answered.question)}
+        if is_same and check(answered.answer) is None:
             return
-        came = f"the answer {quoted(answered.answer)} to {quoted(answered.question)}"
-        allowed = f"an answer to {quoted(question)}, which is asked now"
-        advice = "resume with the program of that session, or name a new session file"
+        came = (
+            f"a saved answer that does not fit this run: {quoted(answered.answer)} to "
+            f"{quoted(answered.question)}"
+        )
+        allowed = f"a valid answer to {quoted(question)}"
+        advice = "use the options that the session was started with, or choose a new session file"
         raise UnusableInput(str(self._session), None, came, allowed, advice)
 
     def _keep(self, answered: Answered) -> None:
@@ -199,6 +222,13 @@ class Dialogue:
         if self._session is not None:
             lines = [msgspec.json.encode(one) + b"\n" for one in self._known]
             write_file(self._session, b"".join(lines), "--console")
+
+
+def _reworded(question: str) -> str:
+    """Return a question from an older session file in its current wording."""
+    for old, new in _REWORDED.items():
+        question = question.replace(old, new)
+    return question
 
 
 def _answered(session: Path | None) -> Iterator[Answered]:
@@ -217,13 +247,13 @@ def _line(session: Path, number: int, line: bytes) -> Answered:
     try:
         return msgspec.json.decode(line, type=Answered)
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
-        came = f"a line that is no question with its answer ({cut(str(error))})"
+        came = f"an invalid session line ({cut(str(error))})"
         allowed = 'a line such as {"question": "…", "answer": "…"}'
-        advice = "remove the line and those after it, and resume from there"
+        advice = "delete this line and all later lines, then resume"
         raise UnusableInput(str(session), number, came, allowed, advice) from error
 
 
 def _unusable(session: Path, error: OSError) -> UnusableInput:
-    came = f"a session file that cannot be used ({error.strerror or error})"
-    allowed = "a file that can be read and written, or a new one in a folder that exists"
-    return UnusableInput(str(session), None, came, allowed, "name another session file")
+    came = f"an unreadable session file ({error.strerror or error})"
+    allowed = "a readable and writable file, or a new file in an existing folder"
+    return UnusableInput(str(session), None, came, allowed, "choose another session file")

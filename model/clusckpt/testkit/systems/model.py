@@ -208,8 +208,10 @@ class ModelSystem:
         _refuse(type(event).__name__, next(event_faults(event, names), None))
         outcome = self._chosen(view.state, event)
         if outcome is None:
-            detail = "the rules allow no outcome of it in this state"
-            raise _refusal(type(event).__name__, detail, "call it where it can happen")
+            detail = "the rules allow no outcome for this call in the current state"
+            raise _refusal(
+                type(event).__name__, detail, "make the call only when its preconditions hold"
+            )
         state, logged = settled(outcome, event, self._rules, self._chosen)
         self._view = StateView(state, event, outcome.listing, logged)
         names.learn(event)
@@ -226,7 +228,7 @@ class ModelSystem:
 
     def _ready(self, method: str) -> tuple[StateView, ClusterNames]:
         if self._view is None or self._names is None:
-            raise _refusal(method, "there is no cluster yet", "call reset first")
+            raise _refusal(method, "no cluster has been set up", "call reset first")
         return self._view, self._names
 
     def _chosen(self, state: ClusterState, event: AnyEvent) -> Outcome | None:
@@ -234,11 +236,11 @@ class ModelSystem:
         try:
             possible = self._behaviour(state, event, self._rules)
         except UnknownControlCode as error:
-            detail, advice = str(error), "leave the code out of the program"
+            detail, advice = str(error), "remove the control code from the program"
             fault = Fault(FaultKind.UNSUPPORTED, type(event).__name__, detail, advice)
             raise SystemFault(fault) from error
         except (KeyError, ValueError, TooManyOrders) as error:
-            advice = "call what this cluster has"
+            advice = "use only names that exist in this cluster"
             raise _refusal(type(event).__name__, str(error), advice) from error
         if len(possible) <= 1:
             return next(iter(possible), None)
@@ -262,7 +264,7 @@ def _bytes_returned(listing: Listing) -> int:
 def _refuse(method: str, found: Found | None) -> None:
     if found is not None:
         location, fault = found
-        detail = f"{fault.came} at {spelled(location)}; allowed: {fault.allowed}"
+        detail = f"{fault.came} at {spelled(location)}; expected {fault.allowed}"
         raise _refusal(method, detail, fault.advice)
 
 

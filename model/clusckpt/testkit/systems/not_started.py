@@ -28,7 +28,7 @@ def not_started(command: Sequence[str], error: Exception) -> Fault:
 
     >>> fault = not_started(["adaptr", "--fast"], FileNotFoundError(errno.ENOENT, ""))
     >>> print(fault.detail)
-    there is no program "adaptr"
+    program "adaptr" not found
     """
     detail, advice = _explained(command, error)
     return Fault(FaultKind.NOT_STARTED, "initialize", detail, advice)
@@ -37,20 +37,20 @@ def not_started(command: Sequence[str], error: Exception) -> Fault:
 def _explained(command: Sequence[str], error: Exception) -> tuple[str, str]:
     """What is wrong with a command, and what to do about it."""
     if not command or not command[0]:
-        return "no program is named", f"name one with its arguments, such as {_EXAMPLE}"
+        return "no command was given", f"give a program and its arguments, such as {_EXAMPLE}"
     program, number = command[0], getattr(error, "errno", None)
     if advice := _spelled_otherwise(command):
-        return f"there is no program {quoted(program)}", advice
+        return f"program {quoted(program)} not found", advice
     if number in _NOT_EXECUTABLE:
-        advice = f"name its interpreter before it, as in {_EXAMPLE}, or make the file executable"
-        return f"{quoted(program)} is no program that can be executed", advice
+        advice = f"put the interpreter first, as in {_EXAMPLE}, or make the file executable"
+        return f"{quoted(program)} is not executable", advice
     if number != errno.ENOENT:
         reason = getattr(error, "strerror", None) or str(error)
-        return f"the program {quoted(program)} cannot be started ({reason})", "correct the command"
+        return f"cannot start {quoted(program)} ({reason})", "check the command"
     if there := shutil.which(program):
         return _without_interpreter(program, Path(there))
-    advice = "correct the name, or install the program; its arguments are words of their own"
-    return f"there is no program {quoted(program)}", advice
+    advice = "check the name or install the program; pass each argument separately"
+    return f"program {quoted(program)} not found", advice
 
 
 def _spelled_otherwise(command: Sequence[str]) -> str:
@@ -59,26 +59,29 @@ def _spelled_otherwise(command: Sequence[str]) -> str:
     for number in range(len(command), 1, -1):
         path = " ".join(command[:number])
         if Path(path).is_file():
-            return f"put the path in quotes, because it has spaces in it: {quoted(path)}"
+            return f"quote the path, because it contains spaces: {quoted(path)}"
     if Path(program).name == program and Path(program).is_file() and not shutil.which(program):
         here = f"{os.curdir}{os.sep}{program}"
-        return f"name its folder too, as in {quoted(here)}, or its interpreter, as in {_EXAMPLE}"
+        return f"include the folder, as in {quoted(here)}, or the interpreter, as in {_EXAMPLE}"
     first, *rest = program.split() or [""]
     if rest and not Path(program).exists() and shutil.which(first):
-        return f"put no quotes around the whole command: {quoted(first)} is a word of its own"
+        return f"do not quote the whole command; pass {quoted(first)} and its arguments separately"
     return ""
 
 
 def _without_interpreter(program: str, there: Path) -> tuple[str, str]:
     """A file that is there and yet was not found: what it needs to run is not."""
     if there.suffix != Path(program).suffix:  # a console of Windows adds .cmd, and Windows does not
-        advice = f"write the whole name of the program: {quoted(there.name)}"
-        return f"{quoted(program)} is only a part of a name", advice
+        advice = f"use the full file name: {quoted(there.name)}"
+        return f"{quoted(program)} is missing its file extension", advice
     with there.open("rb") as file:
         first = file.readline(_LONGEST_FIRST_LINE).removesuffix(b"\n")
     if not first.startswith(b"#!"):
-        detail = f"the program {quoted(program)} needs a loader that this machine does not have"
-        return detail, "take a program that was made for this machine"
+        detail = f"{quoted(program)} needs a dynamic loader that is not installed"
+        return detail, "use a program built for this machine"
     interpreter = quoted(first.removeprefix(b"#!").strip(b" ").decode(errors="replace"))
-    detail = f"the first line of {quoted(program)} names {interpreter}, which is not there"
-    return detail, f"correct that line and its end, or name the interpreter, as in {_EXAMPLE}"
+    detail = f"interpreter {interpreter} in the first line of {quoted(program)} not found"
+    return (
+        detail,
+        f"check that line and its line ending, or put the interpreter first, as in {_EXAMPLE}",
+    )

@@ -194,7 +194,7 @@ class ObjectSystem:
         if values is None:
             return None
         if not isinstance(values, Mapping):
-            message = f"read_key returned {values!r}; return a dict of values, or None"
+            message = f"read_key returned {values!r}; expected a dict of values or None"
             raise TypeError(message)
         present = set(map(fold, values))
         return {name: None for name in names if fold(name) not in present} | dict(values)
@@ -207,4 +207,6 @@ class ObjectSystem:
 
 
 def _refuse(method: str) -> NoReturn:
-    raise SystemFault(Fault(FaultKind.UNSUPPORTED, method, "not passed to a plain object", ""))
+    raise SystemFault(
+        Fault(FaultKind.UNSUPPORTED, method, "not supported for a plain Python object", "")
+    )

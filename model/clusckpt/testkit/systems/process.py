@@ -58,7 +58,7 @@ def decoded_result(response: Response, kind: type[T]) -> T:
     """
     raw = response.result
     if isinstance(raw, msgspec.UnsetType):
-        message = "a response without a result"
+        message = "the response has no result"
         raise WrongResult(message)
     try:
         result = msgspec.json.decode(raw, type=kind)
@@ -75,7 +75,7 @@ def _misspelt(fields: dict[str, object], result: msgspec.Struct) -> str | None:
     known = result.__struct_fields__
     for name in fields.keys() - set(known):
         if meant := closest(name, known):
-            return f"the unknown field {shown(name)}; next: write {quoted(meant)} if you meant that"
+            return f"unknown field {shown(name)} (did you mean {quoted(meant)}?)"
     return None
 
 
@@ -86,14 +86,14 @@ def checked_answer(answer: Answer) -> str | None:
     'the status "ERROR_SUCESS"; next: write "ERROR_SUCCESS" if you meant that'
     """
     returned = answer.returned
-    advice = "write the number of the status (32 bits), its name, or null"
+    advice = "return a 32-bit status number, a status name, or null"
     if isinstance(returned, str) and returned not in Status.__members__:
         advice = did_you_mean(returned, Status.__members__, advice)
-        return f"the status {shown(returned)}; next: {advice}"
+        return f"unknown status {shown(returned)} ({advice})"
     if isinstance(returned, int) and not LEAST_STATUS <= returned <= MOST_STATUS:
-        return f"the status {cut(str(returned))}; next: {advice}"
+        return f"status {cut(str(returned))} is out of range ({advice})"
     fault = bytes_fault(answer.output)
-    return None if fault is None else f"{fault.came} at output; allowed: {fault.allowed}"
+    return None if fault is None else f"{fault.came} at output; expected {fault.allowed}"
 
 
 def checked_observation(observation: Observation, names: ClusterNames) -> str | None:
@@ -109,7 +109,7 @@ def checked_observation(observation: Observation, names: ClusterNames) -> str | 
 
 def _first(found: Iterator[Found]) -> str | None:
     for location, fault in found:
-        return f"{fault.came} at {spelled(location)}; allowed: {fault.allowed}"
+        return f"{fault.came} at {spelled(location)}; expected {fault.allowed}"
     return None
 
 
@@ -121,7 +121,7 @@ _SETTLE_S = 0.3
 _SILENCE = 0.1
 """The part of its time that a program may be silent after a log, before its first answer."""
 
-_PROTOCOL_ONLY = "write nothing but the protocol to standard output; log to standard error"
+_PROTOCOL_ONLY = "write only protocol messages to standard output, and log to standard error"
 
 
 class Conversation:
@@ -161,7 +161,7 @@ class Conversation:
                 return response
             size += len(line)
             if len(heard) > MOST_NOISE_LINES or size > MOST_NOISE_BYTES:
-                detail = f"{_told(heard)} came ({size} bytes), and no answer among them"
+                detail = f"no response in {size} bytes of output; received {_told(heard)}"
                 return Fault(FaultKind.FLOODS, method, detail, _PROTOCOL_ONLY)
         return self._no_response(method, line, heard)
 
@@ -189,28 +189,33 @@ class Conversation:
         """The response, if it is that to the last request."""
         if response.id == self._number or response.refuses_unread:
             return response
-        detail = f"the answer to request {response.id!r:.40} came, not to {self._number}"
-        advice = "answer each request once, in order, with its id"
+        detail = f"the response has id {response.id!r:.40}; expected {self._number}"
+        advice = "respond to each request once, in order, with the id of the request"
         return Fault(FaultKind.OUT_OF_ORDER, method, detail, advice)
 
     def _no_response(self, method: str, came: End | None, heard: list[str]) -> Fault:
         """What came instead of a response: the end of the output, too long a line, or nothing."""
         if came is End.TOO_LONG:
-            detail = f"a line of more than {LONGEST_LINE} bytes came"
-            return Fault(FaultKind.FLOODS, method, detail, "answer with shorter lines")
+            detail = f"an output line is longer than {LONGEST_LINE} bytes"
+            return Fault(FaultKind.FLOODS, method, detail, "send shorter responses")
         status = self.process.exit_status(_SETTLE_S) if came is End.CLOSED else None
         if heard and not status:
-            detail = f"{_told(heard)} came, and no answer"
+            detail = f"no response; received {_told(heard)}"
             return Fault(FaultKind.GARBAGE, method, detail, _PROTOCOL_ONLY)
         if came is None:
-            detail = f"no answer came in {self._timeout_s:g} s"
-            return Fault(FaultKind.HANGS, method, detail, "mend the adapter, or give it more time")
+            detail = f"no response within {self._timeout_s:g} s"
+            return Fault(
+                FaultKind.HANGS,
+                method,
+                detail,
+                "check that the adapter flushes each response, or increase --timeout",
+            )
         if status is None:
-            detail = "it closed its standard output and goes on, so no answer can come"
+            detail = "the adapter closed its standard output but is still running"
             return Fault(FaultKind.HANGS, method, detail, "keep standard output open")
         wrote = f"; standard output: {cut(heard[0])}" if heard else ""
-        detail = f"it ended with status {status} before it answered{wrote}"
-        advice = "read its standard error, and mend the adapter"
+        detail = f"the adapter exited with status {status} before responding{wrote}"
+        advice = "check the adapter's standard error for the cause"
         return Fault(FaultKind.CRASHED, method, detail, advice)
 
     def _hear(self, method: str, text: str) -> None:
@@ -226,12 +231,12 @@ def _told(heard: list[str]) -> str:
     """The lines that are no response, by their number and the text of the first.
 
     >>> _told(["ready", "waiting"]), _told(["ready"])
-    ('2 lines that are no JSON-RPC, "ready" first,', 'the line "ready", which is no JSON-RPC,')
+    ('2 lines that are not JSON-RPC, starting with "ready"', 'a line that is not JSON-RPC: "ready"')
     """
     first = quoted(heard[0])
     if len(heard) == 1:
-        return f"the line {first}, which is no JSON-RPC,"
-    return f"{len(heard)} lines that are no JSON-RPC, {first} first,"
+        return f"a line that is not JSON-RPC: {first}"
+    return f"{len(heard)} lines that are not JSON-RPC, starting with {first}"
 
 
 MOST_SHOWN = 5
@@ -243,7 +248,7 @@ _NOTHING_HAPPENED = (
     ErrorCode.INVALID_PARAMS,
     ErrorCode.CANNOT_HAPPEN,
 )
-_SCHEMA = "answer as adapter-1.schema.json says"
+_SCHEMA = "make the response match adapter-1.schema.json"
 
 
 class ProcessSystem:
@@ -325,12 +330,14 @@ class ProcessSystem:
         process.close_input()
         status = process.exit_status(self._timeout_s)
         if status is None:
-            detail = f"it still ran {self._timeout_s:g} s after it had answered"
-            raise SystemFault(Fault(FaultKind.HANGS, "shutdown", detail, "exit after the answer"))
+            detail = f"the adapter was still running {self._timeout_s:g} s after its response"
+            raise SystemFault(
+                Fault(FaultKind.HANGS, "shutdown", detail, "exit after responding to shutdown")
+            )
         if left := process.left_behind(_SETTLE_S):
             told = ", ".join(f"{one.pid} ({cut(one.command)})" for one in left[:MOST_SHOWN])
-            detail = f"{len(left)} processes still ran after it had ended: {told}"
-            advice = "end every process that the adapter starts before it exits"
+            detail = f"{len(left)} processes were still running after the adapter exited: {told}"
+            advice = "stop all child processes before the adapter exits"
             raise SystemFault(Fault(FaultKind.LEFT_BEHIND, "shutdown", detail, advice))
 
     def _start(self) -> None:
@@ -348,7 +355,7 @@ class ProcessSystem:
     def _ask(self, method: str, parameters: Parameters, kind: type[T]) -> T:
         """Send a request and decode its result; any fault but a refusal ends the process."""
         if self._running is None:
-            detail = "no adapter runs"
+            detail = "the adapter is not running"
             raise SystemFault(Fault(FaultKind.NOT_STARTED, method, detail, "call initialize first"))
         self._is_waiting = True
         response = self._running.response(method, parameters)
@@ -357,7 +364,7 @@ class ProcessSystem:
             raise self._fatal(response)
         if response.error is not None:
             detail = f"error {response.error.code}: {cut(response.error.message)}"
-            advice = "leave the call out of `calls` if the adapter never takes it"
+            advice = "if the adapter does not support this call, remove it from `calls`"
             raise SystemFault(Fault(_kind_of(response.error.code), method, detail, advice))
         try:
             return decoded_result(response, kind)

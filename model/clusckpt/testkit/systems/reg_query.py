@@ -82,12 +82,12 @@ def printed_keys(answer: str, key: str, name: str | None = None) -> dict[Folded,
     alone = _is_value(answer)
     keys = _parsed(f"{_HIVE}{key}\n{_INDENT}{answer}" if alone else answer)
     if fold(key) not in keys:
-        message = f"what reg query prints for HKLM\\{key}"
+        message = f"the output of reg query for HKLM\\{key}"
         raise NotPrinted(message)
     values = keys[fold(key)].values
     translated = name == "" and any(one.startswith("(") for one in values)
     if name is not None and fold(name) not in values and (alone or translated):
-        message = f"the line with the value {name or '(Default)'}, or what it holds"
+        message = f"the line for the value {name or '(Default)'}, or its data"
         raise NotPrinted(message)
     return keys
 
@@ -104,7 +104,7 @@ def _parsed(text: str) -> dict[Folded, PrintedKey]:
             if name or found["data"] != NOT_SET:
                 values[fold(name)] = _written(found["type"], found["data"] or "", line)
         elif not _NO_CONTENT.fullmatch(line):
-            message = f"lines as reg query prints them, and not {quoted(line)}"
+            message = f"reg query output, not {quoted(line)}"
             raise NotPrinted(message)
     return keys
 
@@ -121,5 +121,5 @@ def _written(kind: str, data: str, line: str) -> WrittenValue:
         value = written.get(kind, RawValue(kind, content.hex()))
         if value_fault(value) is None:
             return value
-    message = f"a value whose type and data fit, and not {quoted(line)}"
+    message = f"data that matches the value's type, not {quoted(line)}"
     raise NotPrinted(message)

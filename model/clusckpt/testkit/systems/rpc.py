@@ -163,7 +163,7 @@ def serve(system: SystemUnderTest, requests: IO[bytes], responses: IO[bytes]) ->
     try:
         while line := requests.readline(LONGEST_LINE + 1):
             if len(line) > LONGEST_LINE:
-                _write(responses, encoded_error(None, ErrorCode.INVALID_REQUEST, "too long a line"))
+                _write(responses, encoded_error(None, ErrorCode.INVALID_REQUEST, "line too long"))
                 return
             if not line.strip():
                 continue
@@ -186,9 +186,9 @@ def _decoded(line: bytes) -> tuple[Request, bytes] | tuple[None, bytes]:
         return msgspec.json.decode(line, type=Request), b""
     except msgspec.ValidationError as error:
         code = ErrorCode.INVALID_REQUEST
-        return None, encoded_error(None, code, f"no request of JSON-RPC 2.0: {cut(str(error))}")
+        return None, encoded_error(None, code, f"invalid JSON-RPC 2.0 request: {cut(str(error))}")
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
-        return None, encoded_error(None, ErrorCode.PARSE_ERROR, f"no JSON: {cut(str(error))}")
+        return None, encoded_error(None, ErrorCode.PARSE_ERROR, f"invalid JSON: {cut(str(error))}")
 
 
 def _answered(request: Request, methods: dict[str, Method]) -> bytes:
@@ -201,7 +201,7 @@ def _answered(request: Request, methods: dict[str, Method]) -> bytes:
 def _response(number: int | str | None, request: Request, methods: dict[str, Method]) -> bytes:
     method = methods.get(request.method)
     if method is None:
-        message = f'there is no method "{cut(request.method)}"'
+        message = f'unknown method "{cut(request.method)}"'
         return encoded_error(number, ErrorCode.METHOD_NOT_FOUND, message)
     try:
         return encoded_result(number, method(request.params))
@@ -210,7 +210,7 @@ def _response(number: int | str | None, request: Request, methods: dict[str, Met
     except SystemFault as error:
         unsupported = error.fault.kind is FaultKind.UNSUPPORTED
         code = ErrorCode.INVALID_PARAMS if unsupported else ErrorCode.CANNOT_HAPPEN
-        return encoded_error(number, code, f"{error.fault.detail}; next: {error.fault.advice}")
+        return encoded_error(number, code, f"{error.fault.detail} ({error.fault.advice})")
 
 
 def _methods(system: SystemUnderTest) -> dict[str, Method]:

@@ -91,15 +91,15 @@ def found(identity: str) -> tuple[VectorFile, Case]:
     >>> found("none")
     Traceback (most recent call last):
     ...
-    clusckpt.testkit.vectors.committed.UnknownCase: 'none' is not the ID of a committed case; ...
+    clusckpt.testkit.vectors.committed.UnknownCase: unknown test vector ID 'none'; ...
     """
     for file in committed().values():
         for case in file.cases:
             if case.id == identity:
                 return file, case
     message = (
-        f"{identity[:60]!r} is not the ID of a committed case; IDs have 12 hexadecimal digits; "
-        "`clusckpt vectors --rule RULE` lists them"
+        f"unknown test vector ID {identity[:60]!r}; an ID has 12 hexadecimal digits (list "
+        "them with `clusckpt vectors --list`)"
     )
     raise UnknownCase(message)
 
@@ -116,13 +116,13 @@ def unaccounted(known: Ledger, ids: set[str]) -> list[str]:
     >>> unaccounted(Ledger(("a", "b"), {"b": "wrong"}), {"a", "c"})
     ['c is not in the ledger']
     >>> unaccounted(Ledger(("a", "b"), {"b": "wrong"}), {"b"})
-    ['a is gone without a reason in the ledger', 'b is withdrawn and still there']
+    ['a was removed without a reason in the ledger', 'b is withdrawn but still generated']
     """
     gone = {*known.ids} - ids - {*known.withdrawn}
     return [
-        *(f"{one} is gone without a reason in the ledger" for one in sorted(gone)),
+        *(f"{one} was removed without a reason in the ledger" for one in sorted(gone)),
         *(f"{one} is not in the ledger" for one in sorted(ids - {*known.ids})),
-        *(f"{one} is withdrawn and still there" for one in sorted(ids & {*known.withdrawn})),
+        *(f"{one} is withdrawn but still generated" for one in sorted(ids & {*known.withdrawn})),
     ]
 
 
@@ -136,7 +136,7 @@ def told(file: VectorFile, case: Case) -> Iterator[str]:
     yield f"readings: {', '.join(case.readings)}"
     yield f"rules: {', '.join(case.rules)}"
     yield f"ambiguities: {', '.join(case.ambiguities) or 'none'}"
-    yield f"fails with: {', '.join(case.kills) or 'no planted bug for certain'}"
+    yield f"detects planted bugs: {', '.join(case.kills) or 'none'}"
     cluster = file.starts[case.start].cluster
     yield f"start: {case.start}, nodes {', '.join(cluster.nodes)}"
     before: Flat = {}
@@ -152,7 +152,7 @@ def _results(file: VectorFile, step: Step, before: Flat) -> Iterator[str]:
         yield f"   {mark} may return {_answer(result)}: {_changes(file, result, before)}"
     for miss in step.forbidden:
         found = _changes(file, miss, before)
-        yield f"      never {_answer(miss)}: {found} [{miss.rule}, {miss.bug}]"
+        yield f"      must not return {_answer(miss)}: {found} [{miss.rule}, {miss.bug}]"
 
 
 def _answer(result: Result | NearMiss) -> str:
@@ -163,8 +163,8 @@ def _answer(result: Result | NearMiss) -> str:
 def _changes(file: VectorFile, result: Result | NearMiss, before: Flat) -> str:
     after = flat(file.observations[result.observed])
     changed = [f"{at} = {now}" for at, now in after.items() if before.get(at) != now]
-    gone = [f"{at} is gone" for at in before if at not in after]
-    return "; ".join(changed + gone) or "nothing changes"
+    gone = [f"{at} is removed" for at in before if at not in after]
+    return "; ".join(changed + gone) or "no change"
 
 
 def flat(observation: Observation) -> Flat:
@@ -181,7 +181,7 @@ def _flat(at: str, part: Any) -> Iterator[tuple[str, str]]:  # noqa: ANN401 - an
         for name, entry in part.items():
             yield from _flat(f"{at} {name}".strip(), entry)
     elif part is None:
-        yield at, "not there"
+        yield at, "absent"
     elif isinstance(part, (list, tuple)):
         yield at, ", ".join(map(str, part)) or "none"
     else:

@@ -66,7 +66,7 @@ def crash_node(members: Membership, parameters: Parameters) -> None:
     """
     node = fold(parameters["node"])
     if node not in members.up:
-        message = f"the node {parameters['node']!r} is not up; allowed: {', '.join(members.up)}"
+        message = f"node {parameters['node']!r} is not up; expected one of {', '.join(members.up)}"
         raise ValueError(message)
     members.kill(node)
     database = members.quorum.database()
@@ -87,7 +87,7 @@ def join_node(members: Membership, parameters: Parameters) -> None:
     node = fold(parameters["node"])
     down = [one for one in members.nodes if one not in members.up]
     if node not in down:
-        message = f"the node {parameters['node']!r} is not down; allowed: {', '.join(down)}"
+        message = f"node {parameters['node']!r} is not down; expected one of {', '.join(down)}"
         raise ValueError(message)
     members.join(node)
     take_part(members, node)

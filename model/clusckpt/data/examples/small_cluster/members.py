@@ -45,7 +45,7 @@ class NodeProcess:
         except OSError:  # a broken pipe, which has another name on Windows
             line = b""
         if not line:
-            message = f"the process of a node ended while it was asked {ask!r}; see standard error"
+            message = f"a node process exited while handling {ask!r}; see standard error"
             raise NodeEnded(message)
         return json.loads(line)
 

@@ -43,7 +43,7 @@ def answered(host: Host | None, request: dict[str, Any]) -> tuple[Host | None, o
         case asked if host is not None:
             return host, REQUESTS[asked](host, request)
         case asked:
-            message = f"{asked!r} was asked of a node that rests; only 'start' is allowed"
+            message = f"a stopped node received {asked!r}; it accepts only 'start'"
             raise ValueError(message)
 
 

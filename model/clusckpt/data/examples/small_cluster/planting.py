@@ -11,11 +11,13 @@ from .planted import plant
 def add_arguments(parser: argparse.ArgumentParser) -> None:
     """Let a command line name what is to be planted: one thing, or nothing."""
     parser.add_argument(
-        "--asynchronous", action="store_true", help="read a tree, and store it one delay later"
+        "--asynchronous",
+        action="store_true",
+        help="read a changed tree, then store it one delay later",
     )
     one = parser.add_mutually_exclusive_group()
-    one.add_argument("--bug", choices=tuple(BUGS), help="plant a bug, which breaks a rule")
-    one.add_argument("--odd", choices=tuple(ODDITIES), help="plant what is odd, and allowed")
+    one.add_argument("--bug", choices=tuple(BUGS), help="enable a planted bug that violates a rule")
+    one.add_argument("--odd", choices=tuple(ODDITIES), help="enable an unusual but valid behavior")
 
 
 def plant_chosen(chosen: argparse.Namespace) -> None:

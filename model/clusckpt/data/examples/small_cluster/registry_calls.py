@@ -15,7 +15,7 @@ def registry_call(members: Membership, parameters: Parameters) -> int:
     node, key = fold(parameters["node"]), parameters["key"]
     if node not in members.nodes:
         allowed = ", ".join(members.nodes.values())
-        message = f"{parameters['node']!r} is not a node of this cluster; allowed: {allowed}"
+        message = f"unknown node {parameters['node']!r}; expected one of {allowed}"
         raise ValueError(message)
     if not is_key(key):
         return status.INVALID_PARAMETER

@@ -76,7 +76,7 @@ class _Given(dict[str, Any]):
     """Parameters of a request: one that is missing is the caller's fault, and no other key is."""
 
     def __missing__(self, name: str) -> None:
-        raise Fault(INVALID_PARAMS, f"the parameter {name!r} is missing")
+        raise Fault(INVALID_PARAMS, f"missing parameter {name!r}")
 
 
 class Service:
@@ -107,9 +107,11 @@ class Service:
             self.ended = True
             return None
         if method != "observe" and method not in CALLS:
-            raise Fault(METHOD_NOT_FOUND, f"no method {method!r}; allowed: {', '.join(CALLS)}")
+            raise Fault(
+                METHOD_NOT_FOUND, f"unknown method {method!r}; expected one of {', '.join(CALLS)}"
+            )
         if self._members is None:
-            raise Fault(NOT_READY, f"{method} came before reset; send reset first")
+            raise Fault(NOT_READY, f"{method} was called before reset; send reset first")
         if method == "observe":
             return observed(self._members, parameters)
         return _called(self._members, method, parameters)
@@ -121,7 +123,7 @@ class Service:
 
     def _reset(self, parameters: dict[str, Any]) -> None:
         if parameters.get("containers"):
-            raise Fault(INVALID_PARAMS, "there are no key containers here; leave `containers` out")
+            raise Fault(INVALID_PARAMS, "key containers are not supported; omit `containers`")
         self._end()
         self._resets += 1
         folder = self._directory / f"cluster{self._resets}"
@@ -154,7 +156,7 @@ def respond(service: Service, line: bytes) -> dict[str, Any]:
         # The other codes would say that nothing has happened, and the kit would go on.
         response["error"] = {"code": INTERNAL_ERROR, "message": repr(failure)}
     except ValueError as wrong:
-        message = f"parameters that are not as the protocol says: {wrong!r}"
+        message = f"invalid parameters: {wrong!r}"
         response["error"] = {"code": INVALID_PARAMS, "message": message}
     return response
 
@@ -165,9 +167,9 @@ def _request(line: bytes) -> dict[str, Any]:
     try:
         request = json.loads(line)
     except (ValueError, RecursionError) as wrong:
-        raise Fault(PARSE_ERROR, f"the line is not JSON: {wrong}") from wrong
+        raise Fault(PARSE_ERROR, f"invalid JSON: {wrong}") from wrong
     if not isinstance(request, dict) or not isinstance(request.get("method"), str):
-        raise Fault(INVALID_REQUEST, "a request is an object with the field method")
+        raise Fault(INVALID_REQUEST, "a request must be an object with a method field")
     return request
 
 
@@ -182,7 +184,7 @@ def serve(service: Service, requests: BinaryIO, answers: BinaryIO) -> None:
 def main() -> None:
     """Serve on standard input and output."""
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--delay", type=float, default=0.3, help="of the timer, in seconds")
+    parser.add_argument("--delay", type=float, default=0.3, help="capture delay in seconds")
     add_arguments(parser)
     chosen = parser.parse_args()
     plant_chosen(chosen)

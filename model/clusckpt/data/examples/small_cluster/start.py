@@ -60,7 +60,7 @@ def _resource(one: Written, nodes: list[str], platform: str, folder: str) -> Res
         resource["checkpoints"].append(Entry(given=entry["key"], root=root, file=file))
         resource["next_file"] = number + 1
     if one.get("crypto_checkpoints"):
-        message = f"resource {one['name']!r} has crypto checkpoints; only registry ones are kept"
+        message = f"resource {one['name']!r} has crypto checkpoints, which are not supported"
         raise ValueError(message)
     return resource
 

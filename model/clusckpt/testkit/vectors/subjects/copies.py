@@ -79,7 +79,7 @@ ENDED: dict[str, Part] = {
 
 CAPTURE = Subject(
     "capture",
-    "A tree changes",
+    "Capturing registry changes",
     frozenset(
         {
             RuleID.CAPTURE_ONLINE,
@@ -129,7 +129,7 @@ RETURN: dict[str, Part] = {
 
 RESTORE = Subject(
     "restore",
-    "A tree is restored before its resource is online",
+    "Restoring a tree before its resource comes online",
     frozenset(
         {
             RuleID.RESTORE_BEFORE_ONLINE,

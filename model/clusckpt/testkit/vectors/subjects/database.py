@@ -75,7 +75,7 @@ RESTORED: dict[str, Part] = {
 
 BACKUP = Subject(
     "backup",
-    "The cluster database is backed up and restored",
+    "Backing up and restoring the cluster database",
     frozenset({RuleID.IN_BACKUP, RuleID.RESTORE_DATABASE, RuleID.DELETED_WITH_RESOURCE}),
     (AmbiguityID.A35, AmbiguityID.A36),
     {
@@ -127,7 +127,7 @@ AFTER: dict[str, Part] = {
 
 DELETION = Subject(
     "deletion",
-    "Resources and checkpoints are deleted",
+    "Deleting resources and checkpoints",
     frozenset(
         {
             RuleID.DELETED_WITH_RESOURCE,

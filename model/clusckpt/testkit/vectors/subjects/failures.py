@@ -92,7 +92,7 @@ LOGGED = start(
 
 FAILURES = Subject(
     "failures",
-    "Restores and captures fail",
+    "Failed restores and captures",
     frozenset(
         {
             RuleID.RESTORE_BEFORE_ONLINE,

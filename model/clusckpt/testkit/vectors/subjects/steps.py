@@ -86,7 +86,7 @@ STEPS: dict[str, Part] = {
 
 STEPWISE = Subject(
     "steps",
-    "Steps of the cluster service",
+    "Internal steps of the cluster service",
     frozenset(
         {
             RuleID.RESTORE_BEFORE_ONLINE,
