@@ -1,57 +1,57 @@
-/* Runs a file of clusckpt-vectors/1 against an implementation in C: write the three functions, and
+/* Runs a clusckpt-vectors/1 file against a C implementation. Define the three functions below:
      cc runner.c yours.c -o run -lcjson                  (cJSON; on Debian, install libcjson-dev)
      ./run VECTORS.json READING
-   A line a case: it passed, failed, or left for another allowed way. Status 1: a case failed. */
+   Prints pass, fail or left (took another allowed path) per case. Exits with 1 on a failure. */
 #include <cjson/cJSON.h>
 #include <stdio.h>
 #include <string.h>
 
-void reset(const cJSON *start);     /* set up the cluster of a start */
-double call(const cJSON *event);    /* make the call, and answer its status, without a sign */
-cJSON *observe(const cJSON *watch); /* look at what is watched, and answer it as in the file */
+void reset(const cJSON *start);     /* set up the initial cluster state */
+double call(const cJSON *event);    /* make the call and return its unsigned status */
+cJSON *observe(const cJSON *watch); /* return the watched state, in the format of the file */
 
 static cJSON *get(const cJSON *object, const char *name) {
     return cJSON_GetObjectItemCaseSensitive(object, name);
 }
-static int place(const cJSON *object, const char *name) { return get(object, name)->valueint; }
+static int get_int(const cJSON *object, const char *name) { return get(object, name)->valueint; }
 
 static int returned_as(double status, const cJSON *allowed) {
-    const cJSON *one;
-    cJSON_ArrayForEach(one, allowed) /* a number, or "failing" */
-        if (cJSON_IsString(one) ? status != 0 && status != 997 : one->valuedouble == status)
+    const cJSON *item;
+    cJSON_ArrayForEach(item, allowed) /* a number, or "failing" */
+        if (cJSON_IsString(item) ? status != 0 && status != 997 : item->valuedouble == status)
             return 1;
     return 0;
 }
-static void tell(const char *before, const cJSON *part) {
+static void print_json(const char *before, const cJSON *part) {
     char *text = cJSON_PrintUnformatted(part);
     fprintf(stderr, "%s%s", before, text);
     cJSON_free(text);
 }
 static const char *run(const cJSON *file, const cJSON *test, int *number) {
-    const cJSON *start = get(get(file, "starts"), get(test, "start")->valuestring), *step, *one;
+    const cJSON *start = get(get(file, "starts"), get(test, "start")->valuestring), *step, *item;
     reset(start);
     cJSON_ArrayForEach(step, get(test, "steps")) {
         const cJSON *allowed = get(step, "allowed");
-        int chosen = place(cJSON_GetArrayItem(allowed, place(step, "chosen")), "observed");
+        int chosen = get_int(cJSON_GetArrayItem(allowed, get_int(step, "chosen")), "observed");
         double status = call(get(step, "event"));
         cJSON *seen = observe(get(start, "watch"));
-        int right = 0, goes_on = 0;
-        cJSON_ArrayForEach(one, allowed) {
-            int observed = place(one, "observed");
+        int right = 0, on_path = 0;
+        cJSON_ArrayForEach(item, allowed) {
+            int observed = get_int(item, "observed");
             const cJSON *wanted = cJSON_GetArrayItem(get(file, "observations"), observed);
-            int fits = returned_as(status, get(one, "returned")) && cJSON_Compare(seen, wanted, 1);
-            right |= fits, goes_on |= fits && observed == chosen;
+            int fits = returned_as(status, get(item, "returned")) && cJSON_Compare(seen, wanted, 1);
+            right |= fits, on_path |= fits && observed == chosen;
         }
         if (!right) {
-            fprintf(stderr, "  got %.0f", status), tell(", ", seen);
-            cJSON_ArrayForEach(one, allowed) {
-                tell("\n  allowed: ", get(one, "returned"));
-                tell(", ", cJSON_GetArrayItem(get(file, "observations"), place(one, "observed")));
+            fprintf(stderr, "  got %.0f", status), print_json(", ", seen);
+            cJSON_ArrayForEach(item, allowed) {
+                print_json("\n  allowed: ", get(item, "returned"));
+                print_json(", ", cJSON_GetArrayItem(get(file, "observations"), get_int(item, "observed")));
             }
             fputs("\n", stderr);
         }
         cJSON_Delete(seen), ++*number;
-        if (!goes_on) return right ? "left" : "fail";
+        if (!on_path) return right ? "left" : "fail";
     }
     return "pass";
 }
@@ -66,11 +66,11 @@ int main(int count, char **given) {
         cJSON_ArrayForEach(reading, get(test, "readings")) {
             if (strcmp(reading->valuestring, given[2])) continue;
             int number = 0;
-            const char *told = run(file, test, &number);
-            printf("%s %s step %d\n", told, get(test, "id")->valuestring, number);
-            passed += *told == 'p', failed += *told == 'f', left += *told == 'l';
+            const char *verdict = run(file, test, &number);
+            printf("%s %s step %d\n", verdict, get(test, "id")->valuestring, number);
+            passed += *verdict == 'p', failed += *verdict == 'f', left += *verdict == 'l';
         }
     fprintf(stderr, "pass %d, fail %d, left %d\n", passed, failed, left);
-    if (passed + failed + left == 0) return fputs("no case is for this reading\n", stderr), 2;
+    if (passed + failed + left == 0) return fputs("no cases for this reading\n", stderr), 2;
     return failed > 0;
 }

@@ -1,7 +1,7 @@
-// Runs a file of clusckpt-vectors/1 against an adapter that speaks clusckpt-adapter/1.
+// Runs a clusckpt-vectors/1 file against a clusckpt-adapter/1 adapter.
 // Usage: node runner.mjs VECTORS.json READING COMMAND [ARGUMENT...]
-// A line a case: it passed, failed, left for another allowed way, or was skipped, as the adapter
-// does not support it. Status 1: a case failed. Status 2: it could not be run.
+// Prints one line per case: pass, fail, left (the adapter took another allowed path) or skip (the
+// adapter does not support the case). Exit status: 1 if a case failed, 2 for a usage error.
 import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { createInterface } from "node:readline";
@@ -12,7 +12,7 @@ const file = JSON.parse(readFileSync(path, "utf8"));
 const readings = new Set(file.cases.flatMap((one) => one.readings));
 if (!readings.has(reading) || !command) {
   console.error("usage: node runner.mjs VECTORS.json READING COMMAND [ARGUMENT...]");
-  console.error(`got the reading ${reading}; allowed: ${[...readings].join(", ")}`);
+  console.error(`READING is ${reading}; this file has cases for: ${[...readings].join(", ")}`);
   process.exit(2);
 }
 const adapter = spawn(command, args, { stdio: ["pipe", "pipe", "inherit"] });
@@ -21,10 +21,10 @@ const lines = createInterface({ input: adapter.stdout })[Symbol.asyncIterator]()
 async function ask(method, params) {
   adapter.stdin.write(`${JSON.stringify({ jsonrpc: "2.0", id: 1, method, params })}\n`);
   const { value, done } = await lines.next();
-  if (done) throw new Error(`the adapter ended at ${method}`);
+  if (done) throw new Error(`the adapter exited during ${method}`);
   return JSON.parse(value);
 }
-// What was seen is right where it is the same; what was not looked at is not held against anyone.
+// Compares only what the adapter reported; anything it omitted is ignored.
 function agrees(seen, allowed) {
   const named = [seen, allowed].every((one) => one?.constructor === Object);
   if (!named) return same(seen, allowed);
@@ -42,11 +42,11 @@ function listedAs(output, ranks) {
 }
 async function run({ start, steps }) {
   const { watch, ...cluster } = file.starts[start];
-  if ((await ask("reset", cluster)).error) return ["skip", "this start is not supported"];
+  if ((await ask("reset", cluster)).error) return ["skip", "the initial state is not supported"];
   for (const [number, { event: { call, ...params }, allowed, chosen }] of steps.entries()) {
     const { result, error } = await ask(call, params);
     if (error) return ["skip", `step ${number + 1}: ${call}: ${error.message}`];
-    const lists = allowed.some((one) => one.listed || one.sizes); // `checkpoints` may be its answer
+    const lists = allowed.some((one) => one.listed || one.sizes); // `checkpoints` may echo the list
     const seen = (await ask("observe", lists ? { ...watch, checkpoints: [] } : watch)).result;
     const right = allowed.filter((one) => returnedAs(result.returned, one.returned)
       && listedAs(result.output, one.listed) && agrees(seen, file.observations[one.observed]));
@@ -55,7 +55,7 @@ async function run({ start, steps }) {
     if (right.length === 0) return ["fail", `${got}; allowed: ${allowed.map(told).join(" or ")}`];
     if (right.every((one) => one.observed !== allowed[chosen].observed)) return ["left", got];
   }
-  return ["pass", "to its end"];
+  return ["pass", "all steps matched"];
 }
 
 const counts = { pass: 0, fail: 0, left: 0, skip: 0 };

@@ -29,16 +29,16 @@ _VIEW = "the add takes its initial copy from the wrong tree"
 ALSO_BROKEN: Final[Mapping[str, Mapping[RuleID, str]]] = MappingProxyType(
     {
         "lose checkpoints in a backup": {
-            _R.RESTORE_BEFORE_ONLINE: "the next online after the database restore finds no stored copy",
+            _R.RESTORE_BEFORE_ONLINE: "an online after the database restore finds no copy",
             _R.RESTORE_DATABASE: "the stored copies are wrong after the backup is restored",
         },
         "one copy for a key name": {
-            _R.KB_CAPTURE_AT_ADD: "the other resource's copy differs from the one taken at its add",
+            _R.KB_CAPTURE_AT_ADD: "the other resource's initial copy is overwritten",
             _R.OFFLINE_OVERWRITTEN: "the other resource's copy changes while that resource is offline",
         },
         "merge instead of replace": {_R.RESTORE_BEFORE_ONLINE: _RESTORED},
         "copy an empty tree when the root is gone": {
-            _R.RESTORE_BEFORE_ONLINE: "the next restore uses the empty copy instead of the last good one",
+            _R.RESTORE_BEFORE_ONLINE: "the next restore uses the empty copy, not the good one",
         },
         "keep the container that is there": {_R.RESTORE_BEFORE_ONLINE: _RESTORED},
         "restore after online": {
@@ -66,7 +66,7 @@ ALSO_BROKEN: Final[Mapping[str, Mapping[RuleID, str]]] = MappingProxyType(
             _R.GET_CRYPTO: "the list should be empty, so the list code is blamed",
         },
         "restore lists without copies": {
-            _R.RESTORE_BEFORE_ONLINE: "the next online restores the current copy instead of the backed-up one",
+            _R.RESTORE_BEFORE_ONLINE: "the next online restores the wrong copy",
         },
         "capture on a full quorum": {
             _R.OFFLINE_OVERWRITTEN: "this rule reports stored copies that no rule accounts for",
@@ -89,7 +89,7 @@ ALSO_BROKEN: Final[Mapping[str, Mapping[RuleID, str]]] = MappingProxyType(
         },
         "give up after the first failure": {
             _R.RESTORE_BEFORE_ONLINE: _RESTORED,
-            _R.OFFLINE_OVERWRITTEN: "an offline edit survives in a tree that could have been restored",
+            _R.OFFLINE_OVERWRITTEN: "an offline edit survives in a restorable tree",
         },
     }
 )

@@ -1,50 +1,50 @@
 <#
 .SYNOPSIS
-An adapter of clusckpt-adapter/1 for a Windows failover cluster.
+Connects clusckpt conform to a Windows failover cluster (protocol clusckpt-adapter/1).
 
 .DESCRIPTION
-NOT RUN BY THE AUTHORS ON A CLUSTER: written from the documented cmdlets of the module
-FailoverClusters, PowerShell remoting and the class Microsoft.Win32.RegistryKey. Read it, and try
-it on a cluster that may break, before you rely on it.
+NOT RUN BY THE AUTHORS ON A CLUSTER: this script is based on the documentation of the
+FailoverClusters module, PowerShell remoting and Microsoft.Win32.RegistryKey. Review it and try it
+on a disposable test cluster before you rely on it.
 
-It reads requests of JSON-RPC 2.0 on standard input, one a line, and answers on standard output.
-It changes only groups that it has created itself (it knows them by their description), and only
+The adapter reads JSON-RPC 2.0 requests from standard input, one per line, and writes responses to
+standard output. It changes only groups that it created (identified by their description) and
 registry keys at or below AllowedRoots. Every node must accept PowerShell remoting.
 
-At shutdown and at end of input it restores the cluster: it restarts the nodes that it crashed,
-removes its groups, puts the AllowedRoots back as they were, and moves back the groups that a crash
-displaced. If it was killed, run it again with the same arguments and empty input; that does all of
-this but the last step.
+On shutdown or end of input, the adapter cleans up: it restarts the nodes that it crashed, removes
+its groups, restores the AllowedRoots, and moves back the groups that failed over. If the adapter
+was killed, run it again with the same arguments and empty input. That performs every cleanup step
+except moving groups back.
 
-Run it on a node that is not to crash, with Windows PowerShell, as in the example. The kit must wait
-for each answer longer than PendingSeconds and CaptureSeconds.
+Run the adapter with Windows PowerShell on a node that the tests will not crash, as in the example.
+Set the --timeout of clusckpt conform higher than PendingSeconds and CaptureSeconds.
 
 .PARAMETER AllowedRoots
-Keys below HKEY_LOCAL_MACHINE that it may write, checkpoint and delete, with their subkeys, in both
-registry views. Give the kit's --key-prefix. Without a prefix the kit uses ten keys, which
-clusckpt conform --dry-run lists; calls on keys that are not allowed are refused.
+Keys below HKEY_LOCAL_MACHINE that the adapter may write, checkpoint and delete, including their
+subkeys, in both registry views. Pass the same key as --key-prefix. Without a prefix, clusckpt uses
+the ten keys that clusckpt conform --dry-run lists. The adapter refuses calls on any other key.
 
-Each reset deletes these keys on every node, so choose one that does not exist. Existing content is
-kept in Software\ClusckptSaved until the end. Its permissions are not kept.
+Each reset deletes these keys on every node, so choose keys that do not exist. Existing content is
+saved in Software\ClusckptSaved and restored during cleanup, but its permissions are lost.
 
 .PARAMETER KeepState
-Do not restore the cluster, so that you can inspect it. The next run without this switch restores it.
+Skips cleanup so that you can inspect the cluster. The next run without this switch cleans up.
 
 .PARAMETER PendingSeconds
-How long it waits for what a call sets going.
+The maximum time to wait for a pending operation, such as an online, a move or a failover.
 
 .PARAMETER CaptureSeconds
-How long it waits in CaptureDelayPasses.
+The time that CaptureDelayPasses waits for the cluster service to capture changes.
 
 .PARAMETER Nodes
-All nodes of the cluster, for N1, N2 and so on, as the kit calls them; this one is best the last.
-Left out, the nodes have the names that the kit has for them.
+The names of all cluster nodes, which clusckpt refers to as N1, N2 and so on. List the local node
+last. If you omit this parameter, the nodes must be named N1, N2 and so on.
 
 .EXAMPLE
 clusckpt conform --suite quick --key-prefix Software\ClusckptTest --timeout 600 -- powershell.exe -NoProfile -NonInteractive -ExecutionPolicy Bypass -InputFormat None -File ClusterAdapter.ps1 -AllowedRoots Software\ClusckptTest -Nodes SQLNODE2,SQLNODE1
 
-Without -InputFormat None, PowerShell may read requests before the adapter does; without
--NonInteractive it may take them for answers to questions of its own.
+Without -InputFormat None, PowerShell may consume requests before the adapter reads them. Without
+-NonInteractive, it may treat requests as input to its own prompts.
 #>
 #Requires -Version 5.1
 #Requires -Modules FailoverClusters
@@ -61,12 +61,13 @@ Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
 $ProgressPreference = 'SilentlyContinue'
 $WarningPreference = 'SilentlyContinue' # PowerShell writes warnings to standard output
+# Cleanup finds test groups by this description, including those of earlier runs. Do not change it.
 $OwnGroup = 'Created by the clusckpt adapter; it may be removed.'
 $Sessions = @{}
-$Displaced = @{} # the owners of other groups before a crash
-# What has to be undone is recorded on each node, so that it outlasts a killed adapter.
+$Displaced = @{} # original owners of the non-test groups that failed over
+# Each node stores an undo journal, so cleanup still works after the adapter is killed.
 $Journal = 'Software\ClusckptSaved'
-# With -File, PowerShell takes a list for one text. A name of a key may have commas in it as well.
+# With -File, PowerShell passes a list as one string. Key names can also contain commas.
 $AllowedRoots = $AllowedRoots -split ',\s*(?=(?:Software|System)\\)'
 $shared = 'Software(\\Wow6432Node)?(\\(Classes|ClusckptSaved|Microsoft(\\Windows.*)?|Policies))?'
 foreach ($root in $AllowedRoots) {
@@ -82,9 +83,9 @@ foreach ($node in @($Nodes -split ',' | Where-Object { $_ -ne '' })) {
     $NamesOfKit[$node] = $called
 }
 
-#region Registry of a node
+#region Remote registry access
 
-# Runs on the node. $ErrorActionPreference and the functions of this file are not known there.
+# Runs on the node. This script's functions and preferences are not available there.
 $RegistryWork = {
     param($Action, $Key, $View, $Name, $Value)
     $ErrorActionPreference = 'Stop'
@@ -96,7 +97,7 @@ $RegistryWork = {
         'set' {
             $opened = $machine.CreateSubKey($Key)
             $content = $Value.Content
-            if ($Value.Kind -eq 'MultiString') { $content = [string[]] $content } # it came as a list
+            if ($Value.Kind -eq 'MultiString') { $content = [string[]] $content } # deserialized as a list
             $opened.SetValue($Name, $content, $Value.Kind)
             $opened.Close()
             return 0
@@ -147,12 +148,12 @@ $RegistryWork = {
             $opened = $machine.OpenSubKey($Key)
             if ($null -eq $opened) { return $false }
             $true
-            foreach ($one in $Name) {
-                if ($opened.GetValueNames() -notcontains $one) { continue }
+            foreach ($item in $Name) {
+                if ($opened.GetValueNames() -notcontains $item) { continue }
                 [pscustomobject] @{
-                    Name = $one
-                    Kind = "$($opened.GetValueKind($one))"
-                    Content = $opened.GetValue($one, $null, 'DoNotExpandEnvironmentNames')
+                    Name = $item
+                    Kind = "$($opened.GetValueKind($item))"
+                    Content = $opened.GetValue($item, $null, 'DoNotExpandEnvironmentNames')
                 }
             }
             $opened.Close()
@@ -181,12 +182,12 @@ function Test-Under([string] $Key, [string] $Root) {
 
 function Assert-Allowed([string] $Key) {
     foreach ($root in $AllowedRoots) { if (Test-Under $Key $root) { return } }
-    Stop-Unsupported "the key $Key is not at or below one of the AllowedRoots"
+    Stop-Unsupported "the key $Key is outside AllowedRoots"
 }
 
 function ConvertTo-RegistryValue($Written) {
     if ($Written -is [string]) { return @{ Kind = 'String'; Content = $Written } }
-    if ($Written -is [datetime]) { Stop-Unsupported 'PowerShell 7 reads such a text as a date' }
+    if ($Written -is [datetime]) { Stop-Unsupported 'PowerShell 7 parses this string as a date' }
     if ($Written -is [ValueType]) {
         $bits = [BitConverter]::ToInt32([BitConverter]::GetBytes([uint32] $Written), 0)
         return @{ Kind = 'DWord'; Content = $bits }
@@ -202,9 +203,9 @@ function ConvertTo-RegistryValue($Written) {
             $texts = [string[]] @($text.Split([char] 0) | Where-Object { $_ -ne '' })
             $value = @{ Kind = 'MultiString'; Content = $texts }
             if ((ConvertFrom-RegistryValue $value).hex -eq $Written.hex) { return $value }
-            Stop-Unsupported 'RegistryKey would write other bytes for this REG_MULTI_SZ'
+            Stop-Unsupported 'RegistryKey cannot write this REG_MULTI_SZ byte for byte'
         }
-        default { Stop-Unsupported "values of the type $($Written.type) cannot be written by this adapter" }
+        default { Stop-Unsupported "this adapter cannot write $($Written.type) values" }
     }
 }
 
@@ -228,7 +229,7 @@ function ConvertFrom-RegistryValue($Value) {
         }
         'Binary' { return New-RawValue 'REG_BINARY' $Value.Content }
         'None' { return New-RawValue 'REG_NONE' $Value.Content }
-        default { throw "values of the kind $($Value.Kind) cannot be read by this adapter" }
+        default { throw "this adapter cannot read $($Value.Kind) values" }
     }
 }
 
@@ -247,7 +248,7 @@ function ConvertFrom-Hex([string] $Digits) {
 #endregion
 #region Calls: each returns the status
 
-# The kit leaves out what is answered as not supported; any other error would be a fault.
+# Makes the request fail with "not supported" (-32602), so clusckpt skips the call.
 function Stop-Unsupported([string] $Reason) {
     throw [NotSupportedException] $Reason
 }
@@ -260,7 +261,7 @@ function Get-Field($Parameters, [string] $Name, $Default) {
 function Write-Key($Parameters, [string] $Action, $Name, $Value) {
     Assert-Allowed $Parameters.key
     $view = Get-Field $Parameters 'view' 'native'
-    # An answer of Invoke-Command says where it is from, and ConvertTo-Json would write that as well.
+    # The cast drops the remoting properties, which ConvertTo-Json would otherwise serialize.
     [int] (Invoke-RegistryWork $Parameters.node $Action $Parameters.key $view $Name $Value)
 }
 
@@ -281,14 +282,14 @@ function Invoke-RegCloseKey($Parameters) { Write-Key $Parameters 'close' }
 function Invoke-ClusterResourceControl($Parameters) {
     $resource = Get-OwnResource $Parameters.resource
     foreach ($field in $Parameters.PSObject.Properties) {
-        # A cmdlet takes a list of any size, as a large buffer does.
+        # A cmdlet returns a list of any size, which is equivalent to a large output buffer.
         $large = $field.Name -eq 'output_size' -and $field.Value -ge 4096
         if (-not $large -and 'call', 'resource', 'code', 'input' -notcontains $field.Name) {
-            Stop-Unsupported "a cmdlet cannot say $($field.Name)"
+            Stop-Unsupported "the cmdlets have no equivalent of $($field.Name)"
         }
     }
     $text = Get-Field $Parameters 'input' $null
-    if (-not $text -and $Parameters.code -notmatch '_GET_') { Stop-Unsupported 'a cmdlet needs an input' }
+    if (-not $text -and $Parameters.code -notmatch '_GET_') { Stop-Unsupported 'the cmdlets require an input' }
     switch ($Parameters.code) {
         'CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT' {
             Assert-Allowed $text # a restore overwrites the key
@@ -313,19 +314,19 @@ function Invoke-ClusterResourceControl($Parameters) {
         'CLUSCTL_RESOURCE_GET_CRYPTO_CHECKPOINTS' {
             $null = $resource | Get-ClusterCheckpoint -CryptoCheckpoint
         }
-        default { Stop-Unsupported "the control code $($Parameters.code) cannot be sent by a cmdlet" }
+        default { Stop-Unsupported "no cmdlet sends the control code $($Parameters.code)" }
     }
     0
 }
 
 function Split-Container([string] $Text) {
     $parts = $Text.Split([char[]] '\', 3)
-    if ($parts.Count -ne 3) { Stop-Unsupported 'a cmdlet needs a type, a provider and a key' }
+    if ($parts.Count -ne 3) { Stop-Unsupported 'the cmdlets require a type, a provider and a key' }
     $parts
 }
 
-# The cmdlet knows a checkpoint by its kind and its name, which it may take for a wildcard, and the
-# name of a key container is that of its provider: it is asked only if no other checkpoint can go.
+# Remove-ClusterCheckpoint selects by kind and name. It may expand wildcards, and it names a key
+# container by its provider. Call it only if it cannot match another checkpoint.
 function Remove-Checkpoint($Resource, [hashtable] $Kind, [string] $Name, [string] $Key) {
     $alike = @($Resource | Get-ClusterCheckpoint @Kind | Where-Object { $_.Name -eq $Name })
     $others = @($alike | Where-Object { $Key -ne '' -and $_.Key -ne $Key })
@@ -334,7 +335,7 @@ function Remove-Checkpoint($Resource, [hashtable] $Kind, [string] $Name, [string
         Stop-Unsupported 'Remove-ClusterCheckpoint could remove another checkpoint'
     }
     $null = $Resource | Remove-ClusterCheckpoint @Kind -CheckpointName $Name -Force
-    if ($alike.Count -eq 0) { Stop-Unsupported 'a cmdlet does not say that nothing was removed' }
+    if ($alike.Count -eq 0) { Stop-Unsupported 'the cmdlet returns no status for a missing checkpoint' }
 }
 
 function Invoke-CreateClusterResource($Parameters) {
@@ -373,15 +374,15 @@ function Invoke-MoveClusterGroup($Parameters) {
 
 function Invoke-NodeCrash($Parameters) {
     if ($Parameters.node -eq $env:COMPUTERNAME) {
-        Stop-Unsupported 'the adapter asks the node that it runs on, which therefore has to stay up'
+        Stop-Unsupported 'cannot crash the node that the adapter runs on'
     }
     Save-Node $Parameters.node
-    # The service is disabled first, because its recovery action would start it at once.
+    # Disable the service first, or its recovery action would restart it immediately.
     Invoke-Command -Session (Get-NodeSession $Parameters.node) -ScriptBlock {
         Set-Service -Name ClusSvc -StartupType Disabled
         Stop-Process -Name clussvc -Force
     }
-    # Until the others notice, its resources are shown as they were.
+    # Resource states are stale until the other nodes detect the failure.
     Wait-While { @(Get-UpNode) -contains $Parameters.node }
     Wait-WhilePending
     $null
@@ -393,7 +394,7 @@ function Invoke-NodeJoin($Parameters) {
         param($Type)
         Set-Service -Name ClusSvc -StartupType $Type
     }
-    # A node that has crashed a few times is kept out of the cluster for hours.
+    # A node that crashes repeatedly is quarantined for hours.
     if (@(Get-UpNode) -notcontains $Parameters.node) {
         $null = Start-ClusterNode -Name $Parameters.node -ClearQuarantine -Wait $PendingSeconds
     }
@@ -408,11 +409,11 @@ function Invoke-CaptureDelayPasses($Parameters) {
 }
 
 #endregion
-#region The cluster
+#region Cluster helpers
 
-# Cmdlets may take a name for a wildcard. What is not there has the status that the API gives.
+# Matches the name literally, because cmdlets expand wildcards. Throws the API's not-found status.
 function Get-Named($All, [string] $Name, [int] $Missing) {
-    foreach ($one in $All) { if ($one.Name -eq $Name) { return $one } }
+    foreach ($item in $All) { if ($item.Name -eq $Name) { return $item } }
     throw [ComponentModel.Win32Exception]::new($Missing)
 }
 
@@ -457,11 +458,11 @@ function Remove-OwnGroups {
     }
 }
 
-# A group would go to any other node as well, which the kit does not know.
+# The node lists must match, or a group could fail over to a node that clusckpt does not know.
 function Reset-Nodes([string[]] $Wanted) {
     $names = @(Get-ClusterNode | ForEach-Object { $_.Name })
     if ("$($names | Sort-Object)" -ne "$($Wanted | Sort-Object)") {
-        Stop-Unsupported "the nodes of the cluster are $names"
+        Stop-Unsupported "the requested nodes differ from the cluster's nodes: $names"
     }
     foreach ($node in $names) {
         if (@(Get-UpNode) -notcontains $node) { $null = Invoke-NodeJoin @{ node = $node } }
@@ -480,9 +481,9 @@ function Reset-Registry($Registry, [string[]] $Nodes) {
         foreach ($key in @($node.Value.PSObject.Properties)) {
             Assert-Allowed $key.Name
             $null = Invoke-RegistryWork $node.Name 'create' $key.Name 'native'
-            foreach ($one in @($key.Value.PSObject.Properties)) {
-                $value = ConvertTo-RegistryValue $one.Value
-                $name = $one.Name.TrimEnd([char] 0) # see ConvertFrom-Line
+            foreach ($item in @($key.Value.PSObject.Properties)) {
+                $value = ConvertTo-RegistryValue $item.Value
+                $name = $item.Name.TrimEnd([char] 0) # see ConvertFrom-Line
                 $null = Invoke-RegistryWork $node.Name 'set' $key.Name 'native' $name $value
             }
         }
@@ -505,15 +506,15 @@ function Reset-Resource($Resource) {
         $null = $made | Set-ClusterOwnerNode -Owners $Resource.possible_owners
     }
     foreach ($checkpoint in @(Get-Field $Resource 'registry_checkpoints' @())) {
-        if ((Get-Field $checkpoint 'view' 'native') -ne 'native') { Stop-Unsupported 'a cmdlet has no view' }
+        if ((Get-Field $checkpoint 'view' 'native') -ne 'native') { Stop-Unsupported 'the cmdlets cannot select a registry view' }
         Assert-Allowed $checkpoint.key
         try { $null = $made | Add-ClusterCheckpoint -RegistryCheckpoint $checkpoint.key } catch {
-            # Where there is no such key, the add may fail, and there is no such start.
+            # The add can fail if the key is missing, so this initial state is unsupported.
             Stop-Unsupported "the checkpoint $($checkpoint.key) cannot be set up: $_"
         }
     }
     if (@(Get-Field $Resource 'crypto_checkpoints' @()).Count -gt 0) {
-        Stop-Unsupported 'key containers cannot be set up by this adapter'
+        Stop-Unsupported 'this adapter cannot set up key containers'
     }
 }
 
@@ -588,7 +589,7 @@ function Save-Node([string] $Node) {
     }
 }
 
-# A step that fails does not stop the others.
+# If one cleanup step fails, the others still run.
 function Restore-Cluster {
     if ($KeepState) { return }
     $names = @(Get-ClusterNode | ForEach-Object { $_.Name })
@@ -599,7 +600,7 @@ function Restore-Cluster {
         } catch { $problems += "the node ${node}: $_" }
     }
     try {
-        # The keys wait for this, because a test resource could overwrite them again.
+        # Remove the groups first, because a test resource could overwrite the restored keys.
         Remove-OwnGroups
         foreach ($node in $names) {
             try { Restore-Registry $node } catch { $problems += "the registry of ${node}: $_" }
@@ -616,7 +617,7 @@ function Restore-Cluster {
 }
 
 #endregion
-#region Methods of the protocol
+#region Protocol methods
 
 $Calls = @(
     'RegCreateKeyEx', 'RegSetValueEx', 'RegDeleteValue', 'RegDeleteTree', 'RegOpenKeyEx',
@@ -644,10 +645,10 @@ function Get-Capabilities {
 function Reset-Cluster($Parameters) {
     $cluster = $Parameters.cluster
     if (Get-Field $Parameters 'containers' $null) {
-        Stop-Unsupported 'key containers cannot be set up by this adapter'
+        Stop-Unsupported 'this adapter cannot set up key containers'
     }
     if ((Get-Field $cluster 'platform' 'x64') -ne 'x64') {
-        Stop-Unsupported 'a 32-bit Windows cannot be set up by this adapter'
+        Stop-Unsupported 'this adapter cannot set up 32-bit Windows'
     }
     Reset-Nodes $cluster.nodes
     Remove-OwnGroups
@@ -666,9 +667,9 @@ function Get-Observation($Parameters) {
     $up = @(Get-UpNode)
     $seen = [ordered] @{ states = @{}; owners = @{}; groups = @{}; checkpoints = @{}; registry = @{} }
     $resources = @{}
-    foreach ($one in Get-ClusterResource) { $resources[$one.Name] = $one }
+    foreach ($item in Get-ClusterResource) { $resources[$item.Name] = $item }
     $groups = @{}
-    foreach ($one in Get-ClusterGroup) { $groups[$one.Name] = $one }
+    foreach ($item in Get-ClusterGroup) { $groups[$item.Name] = $item }
     foreach ($name in @(Get-Field $Parameters 'states' @() | Where-Object { $resources[$_] })) {
         $seen.states[$name] = "$($resources[$name].State)"
     }
@@ -697,7 +698,7 @@ function Get-ObservedTree([string] $Node, $Keys) {
         if (-not $there) { continue }
         $values = @{}
         foreach ($name in $key.Value) { $values[$name] = $null }
-        foreach ($one in $found) { $values[$one.Name] = ConvertFrom-RegistryValue $one }
+        foreach ($item in $found) { $values[$item.Name] = ConvertFrom-RegistryValue $item }
         $tree[$key.Name] = $values
     }
     $tree
@@ -714,8 +715,8 @@ function Invoke-Call([string] $Method, $Parameters) {
 }
 
 function Get-NativeStatus([Exception] $Thrown) {
-    for ($one = $Thrown; $null -ne $one; $one = $one.InnerException) {
-        if ($one -is [ComponentModel.Win32Exception]) { return $one.NativeErrorCode }
+    for ($item = $Thrown; $null -ne $item; $item = $item.InnerException) {
+        if ($item -is [ComponentModel.Win32Exception]) { return $item.NativeErrorCode }
     }
 }
 
@@ -726,11 +727,11 @@ function Invoke-Method([string] $Method, $Parameters) {
         'observe' { return Get-Observation $Parameters }
         'shutdown' { $null = Restore-Cluster; return $null }
     }
-    if ($Calls -cnotcontains $Method) { throw [MissingMethodException] "there is no method $Method" }
+    if ($Calls -cnotcontains $Method) { throw [MissingMethodException] "unknown method $Method" }
     Invoke-Call $Method $Parameters
 }
 
-# In a line of the protocol, each text that is a name of a node becomes its other name.
+# Translates node names in a protocol message between N1, N2, ... and the real names.
 function Rename-Node([string] $Line, [hashtable] $Names) {
     [regex]::Replace($Line, '(?<=")[\w-]+(?=")', {
         param($found)
@@ -738,7 +739,7 @@ function Rename-Node([string] $Line, [hashtable] $Names) {
     })
 }
 
-# PowerShell reads no object with an empty name, which is that of the default value of a key.
+# ConvertFrom-Json rejects empty property names, which denote a key's default value.
 function ConvertFrom-Line([string] $Line) {
     $named = $Line -replace '(?<=[{,]\s*)""(?=\s*:)', '"\u0000"'
     ConvertFrom-Json -InputObject (Rename-Node $named $NamesHere)
@@ -756,7 +757,7 @@ function Write-Fault($Id, [int] $Code, [string] $Message) {
 
 #endregion
 
-# The console would read and write in the code page of the system.
+# Use UTF-8 streams, because the console defaults to the system code page.
 $utf8 = [Text.UTF8Encoding]::new($false)
 $requests = [IO.StreamReader]::new([Console]::OpenStandardInput(), $utf8)
 $Output = [IO.StreamWriter]::new([Console]::OpenStandardOutput(), $utf8)
@@ -770,9 +771,9 @@ try {
             Write-Fault $null -32700 "$_"
             continue
         }
-        # Whatever a cmdlet returns is a [pscustomobject], numbers too.
+        # Use the full type name: any cmdlet output, even a number, matches [pscustomobject].
         if ($request -isnot [Management.Automation.PSCustomObject]) {
-            Write-Fault $null -32600 'a request is an object'
+            Write-Fault $null -32600 'a request must be a JSON object'
             continue
         }
         $id = Get-Field $request 'id' $null

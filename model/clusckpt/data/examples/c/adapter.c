@@ -1,14 +1,14 @@
-/* A cluster in one process, by the page "Checkpointing" to the letter: capture is part of a change.
- * It shows how little an adapter of clusckpt-adapter/1 needs; POSIX, and cJSON from libcjson-dev:
+/* A minimal clusckpt-adapter/1 adapter with an in-memory cluster. It follows Microsoft's page
+ * "Checkpointing" literally: changes are captured at once. Needs POSIX and cJSON (libcjson-dev):
  *   cc -Wall -Wextra -O2 -o adapter adapter.c -lcjson
  *   clusckpt conform --reading mscs-page -- ./adapter
- * Refused: other calls, MoveClusterGroup without a node, and whatever has a member of FOREIGN. */
+ * Not supported: other calls, MoveClusterGroup without a node, and the fields in UNSUPPORTED. */
 #include <cjson/cJSON.h>
 #include <regex.h>
 #include <stdio.h>
 #include <string.h>
 
-#define FOREIGN "\"(dependencies|crypto_.+|possible_owners|view|access|host_node|input_bytes)\":"
+#define UNSUPPORTED "\"(dependencies|crypto_.+|possible_owners|view|access|host_node|input_bytes)\":"
 #define NO_KEY "^$|^[\\]|[\\][\\]|[\\]$|^(HKLM|HKEY_LOCAL_MACHINE)([\\]|$)|[^\\]{256}"
 #define ADD "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT"
 #define DELETE "CLUSCTL_RESOURCE_DELETE_REGISTRY_CHECKPOINT"
@@ -18,10 +18,10 @@ static const char CAPABILITIES[] =
     "\"OfflineClusterResource\", \"MoveClusterGroup\"], "
     "\"observes\": [\"states\", \"owners\", \"registry\"]}";
 
-static cJSON *seen, *states, *owners, *registry; /* by resource, by group, and by node: keys */
-static cJSON *resources; /* as given, with the `host` where each ran last, and `copies` by root */
+static cJSON *seen, *states, *owners, *registry; /* keyed by resource, group and node */
+static cJSON *resources; /* from reset, plus `host` (current node) and `copies` (keyed by root) */
 
-/* Members of objects. cJSON compares their names without case, as a registry does. */
+/* Object helpers. Like the registry, cJSON compares names case-insensitively. */
 #define get cJSON_GetObjectItem
 #define text(object, name) cJSON_GetStringValue(get(object, name))
 static cJSON *set(cJSON *object, const char *name, cJSON *value) {
@@ -36,7 +36,7 @@ static int matches(const char *given, const char *pattern) {
     return regfree(&compiled), fits;
 }
 
-/* Registry trees. A key has its subkeys and, under the empty name, an object with its values. */
+/* Registry trees. A key holds its subkeys, plus an object of values under the empty name. */
 static cJSON *find(cJSON *key, const char *path, int create) {
     char name[256] = "";
     size_t n = strcspn(path, "\\");
@@ -45,14 +45,14 @@ static cJSON *find(cJSON *key, const char *path, int create) {
         set(below = set(key, name, cJSON_CreateObject()), "", cJSON_CreateObject());
     return below && path[n] ? find(below, path + n + 1, create) : below;
 }
-static void replace(cJSON *key, const cJSON *other) { /* by a copy of the other one's contents */
+static void replace(cJSON *key, const cJSON *other) { /* with a copy of other's contents */
     cJSON *copy = cJSON_Duplicate(other, 1), *contents = key->child;
     key->child = copy->child, copy->child = contents;
     cJSON_Delete(copy);
 }
 
-/* The rules of the page: what has come online, or to another node, is restored; what was online is
- * captured, and a tree that has not changed is stored as it was. */
+/* The checkpoint rules: restore the trees of a resource that has just come online or moved, and
+ * capture those of a resource that stayed online. Capturing an unchanged tree has no effect. */
 static void follow_rules(void) {
     cJSON *one, *stored;
     cJSON_ArrayForEach(one, resources) {
@@ -80,7 +80,7 @@ static int control(cJSON *resource, const char *code, const char *root) { /* -1:
 }
 
 /* The protocol. */
-static cJSON *reset(const cJSON *given) { /* NULL: the root of a checkpoint is not there */
+static cJSON *reset(const cJSON *given) { /* NULL: a checkpointed key does not exist */
     const cJSON *cluster = get(given, "cluster"), *one, *each;
     cJSON_Delete(seen), cJSON_Delete(resources), resources = cJSON_CreateObject();
     seen = cJSON_Parse("{\"states\": {}, \"owners\": {}, \"registry\": {}}");
@@ -102,11 +102,11 @@ static cJSON *reset(const cJSON *given) { /* NULL: the root of a checkpoint is n
     }
     return cJSON_CreateNull();
 }
-static cJSON *observe(const cJSON *wanted, cJSON *from) { /* null for what is not there */
+static cJSON *observe(const cJSON *wanted, cJSON *from) { /* JSON null if it is missing */
     if (!from) return cJSON_CreateNull();
     if (cJSON_IsString(wanted)) return cJSON_Duplicate(from, 1);
     cJSON *found = cJSON_CreateObject(), *values = get(from, "") ? get(from, "") : from, *one;
-    cJSON_ArrayForEach(one, wanted) /* names, or members that say what is wanted below them */
+    cJSON_ArrayForEach(one, wanted) /* an array of names, or an object of nested requests */
         if (one->string) set(found, one->string, observe(one, find(from, one->string, 0)));
         else set(found, one->valuestring, observe(one, get(values, one->valuestring)));
     return found;
@@ -117,7 +117,7 @@ static cJSON *answer(const char *method, const cJSON *given) { /* NULL: not supp
     int moves = !strcmp(method, "MoveClusterGroup"), status = 0;
     if (!strcmp(method, "initialize")) return cJSON_Parse(CAPABILITIES);
     if (!strcmp(method, "observe")) return observe(given, seen);
-    if (!strcmp(method, "shutdown")) /* no further line is read */
+    if (!strcmp(method, "shutdown")) /* stop reading requests */
         return freopen("/dev/null", "r", stdin) ? cJSON_CreateNull() : NULL;
     if (!strcmp(method, "reset")) return reset(given);
     if (!strcmp(method, "RegSetValueEx"))
@@ -130,20 +130,20 @@ static cJSON *answer(const char *method, const cJSON *given) { /* NULL: not supp
     else if (!get(given, "code"))
         set(states, name, cJSON_CreateString(method[1] == 'n' ? "Online" : "Offline"));
     else status = control(get(resources, name), text(given, "code"), text(given, "input"));
-    follow_rules(), follow_rules(); /* what one resource restores, another may have to capture */
+    follow_rules(), follow_rules(); /* a restore can trigger another resource's capture */
     cJSON_AddNumberToObject(result = status < 0 ? NULL : cJSON_CreateObject(), "returned", status);
     return result;
 }
 int main(void) {
-    char *line = NULL, *told;
-    for (size_t size = 0; getline(&line, &size, stdin) > 0; cJSON_free(told)) {
+    char *line = NULL, *json;
+    for (size_t size = 0; getline(&line, &size, stdin) > 0; cJSON_free(json)) {
         cJSON *reply = cJSON_Parse(line); /* the request, which becomes its response */
-        const char *method = matches(line, FOREIGN) ? "" : text(reply, "method");
+        const char *method = matches(line, UNSUPPORTED) ? "" : text(reply, "method");
         cJSON *result = answer(method, get(reply, "params"));
         if (result) set(reply, "result", result);
         else set(reply, "error", cJSON_Parse("{\"code\":-32602, \"message\":\"not supported\"}"));
         cJSON_DeleteItemFromObject(reply, "method"), cJSON_DeleteItemFromObject(reply, "params");
-        told = cJSON_PrintUnformatted(reply); /* without an id, nobody waits for it */
-        printf(get(reply, "id") ? "%s\n" : "%.0s", told), fflush(stdout), cJSON_Delete(reply);
+        json = cJSON_PrintUnformatted(reply); /* a request without an id gets no response */
+        printf(get(reply, "id") ? "%s\n" : "%.0s", json), fflush(stdout), cJSON_Delete(reply);
     }
 }

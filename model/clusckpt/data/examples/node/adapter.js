@@ -1,11 +1,11 @@
-// A cluster in one process, by the page "Checkpointing" to the letter: capture is part of a change.
-// It shows how little an adapter of clusckpt-adapter/1 needs; Node.js 20 or later, no packages:
+// A minimal clusckpt-adapter/1 adapter with an in-memory cluster. It follows Microsoft's page
+// "Checkpointing" literally: changes are captured at once. Needs Node.js 20 or later, no packages:
 //   clusckpt conform --reading mscs-page -- node adapter.js
-// Refused: other calls, dependencies, key containers, other views, input as bytes, hHostNode.
+// Not supported: other calls, dependencies, key containers, other views, input_bytes, host_node.
 "use strict";
-let nodes, owners, resources; // maps by folded name; a registry maps folded keys to their values
+let nodes, owners, resources; // keyed by case-folded name; a registry maps keys to their values
 
-// Names are compared without case, character by character.
+// Names are compared case-insensitively, character by character.
 const upper = (c) => ([...c.toUpperCase()].length === 1 ? c.toUpperCase() : c);
 const fold = (name) => [...name].map(upper).join("");
 const isKey = (key) => key.split("\\").every((part) => part.length > 0 && part.length < 256);
@@ -21,12 +21,12 @@ const tree = (keys, root) =>
   [...keys].filter(([key]) => under(root, key)).map(([key, values]) => [key, new Map(values)]);
 const drop = (keys, root) => tree(keys, root).forEach(([key]) => keys.delete(key));
 
-// The rules of the page.
+// The checkpoint rules.
 const ownerOf = (resource) => owners.get(resource.group);
 const registryOf = (resource) => nodes.get(ownerOf(resource)).keys;
 function capture(resource, root) {
   const copy = tree(registryOf(resource), root);
-  if (copy.length > 0) resource.copies.set(root, copy); // without its root, the good copy stays
+  if (copy.length > 0) resource.copies.set(root, copy); // keep the last copy if the root is gone
 }
 function changed(keys, key) {
   for (const resource of resources.values()) {
@@ -36,7 +36,7 @@ function changed(keys, key) {
   return 0;
 }
 function bringOnline(resource) {
-  if (!resource.hosts.includes(ownerOf(resource))) return 5071; // it cannot host the resource
+  if (!resource.hosts.includes(ownerOf(resource))) return 5071; // not a possible owner
   if (resource.state === "Online") return 0;
   const keys = registryOf(resource);
   for (const [root, copy] of resource.copies) {
@@ -49,7 +49,7 @@ function bringOnline(resource) {
   return 0;
 }
 
-// The calls; each answers a status.
+// The calls; each returns a status.
 const CALLS = {
   RegSetValueEx({ node, key, name, value }) {
     if (!isKey(key)) return 87; // ERROR_INVALID_PARAMETER
@@ -97,10 +97,10 @@ const CAPABILITIES = {
   protocol: "clusckpt-adapter/1", implementation: { name: "node" },
   calls: Object.keys(CALLS), observes: ["states", "owners", "registry"],
 };
-function check(one) { // a call or a resource asks for nothing that is not here
+function check(one) { // rejects a call or resource that needs an unsupported feature
   const { dependencies = [], crypto_checkpoints: crypto = [], view = "native" } = one;
   const asks = dependencies.length + crypto.length > 0 || one.host_node || "input_bytes" in one;
-  if (asks || view !== "native") throw new Error("not supported; see the head of adapter.js");
+  if (asks || view !== "native") throw new Error("not supported; see the comment at the top of adapter.js");
   return one;
 }
 const picked = (names, of) => Object.fromEntries(names.map((name) => [name, of(name)]));
@@ -142,5 +142,5 @@ require("node:readline").createInterface({ input: process.stdin }).on("line", (l
     if (error.status) answer.result = { returned: error.status };
     else answer.error = { code: -32602, message: error.message };
   }
-  if (id !== undefined) process.stdout.write(`${JSON.stringify(answer)}\n`); // else none is awaited
+  if (id !== undefined) process.stdout.write(`${JSON.stringify(answer)}\n`); // no id, no response
 });

@@ -1,14 +1,14 @@
-# A cluster in one process, by the page "Checkpointing" to the letter: capture is part of a change.
-# It shows how little an adapter of clusckpt-adapter/1 needs; Perl 5.20 or later, core modules only:
+# A minimal clusckpt-adapter/1 adapter with an in-memory cluster. It follows Microsoft's page
+# "Checkpointing" literally: changes are captured at once. Needs Perl 5.20+, core modules only:
 #   clusckpt conform --reading mscs-page -- perl adapter.pl
-# Refused: other calls, MoveClusterGroup without a node, and whatever @foreign names.
+# Not supported: other calls, MoveClusterGroup without a node, and the fields in @refused.
 use strict;
 use warnings;
 use JSON::PP ();
 
-my (%nodes, %owners, %resources);    # by folded name; a registry has folded keys with their values
+my (%nodes, %owners, %resources);    # keyed by case-folded name; a registry maps keys to values
 
-# Names are compared without case.
+# Names are compared case-insensitively.
 sub fold { return join '', map { length uc == 1 ? uc : $_ } split //, $_[0] }
 sub is_key { return $_[0] =~ /\A [^\\]{1,255} (?: \\ [^\\]{1,255} )* \z/xs }
 sub under { my ($root, $key) = @_; return $key eq $root || index($key, "$root\\") == 0 }
@@ -25,17 +25,17 @@ sub tree {
 }
 sub drop { my ($keys, $root) = @_; delete @$keys{ keys %{ tree($keys, $root) } } }
 
-# The rules of the page.
+# The checkpoint rules.
 sub registry_of { return $nodes{ $owners{ $_[0]{group} } }{keys} }
-sub capture {    # without its root, the good copy stays
+sub capture {    # keeps the last copy if the root is gone
     my ($resource, $root) = @_;
     my $copy = tree(registry_of($resource), $root);
     return %$copy ? $resource->{copies}{$root} = $copy : undef;
 }
 sub changed {
     my ($keys, $key) = @_;
-    for my $one (grep { $_->{state} eq 'Online' && registry_of($_) == $keys } values %resources) {
-        capture($one, $_) for grep { under($_, $key) } keys %{ $one->{copies} };
+    for my $item (grep { $_->{state} eq 'Online' && registry_of($_) == $keys } values %resources) {
+        capture($item, $_) for grep { under($_, $key) } keys %{ $item->{copies} };
     }
     return 0;
 }
@@ -53,7 +53,7 @@ sub bring_online {
     return 0;
 }
 
-# The calls; each answers a status.
+# The calls; each returns a status.
 sub resource { return $resources{ fold($_[0]{resource}) } }
 my %calls = (
     RegSetValueEx => sub {
@@ -63,19 +63,19 @@ my %calls = (
         return changed($keys, $key);
     },
     ClusterResourceControl => sub {
-        my $one = resource($_[0]) // return 5007;             # ERROR_RESOURCE_NOT_FOUND
+        my $item = resource($_[0]) // return 5007;             # ERROR_RESOURCE_NOT_FOUND
         my $root = fold($_[0]{input} // '');
         my ($task) = $_[0]{code} =~ /\ACLUSCTL_RESOURCE_(ADD|DELETE)_REGISTRY_CHECKPOINT\z/
             or die "the control code is not supported\n";
         return 87 if !is_key($root) || $root =~ /\A(HKLM|HKEY_LOCAL_MACHINE)(\\|\z)/;
-        return delete $one->{copies}{$root} ? 0 : 2 if $task eq 'DELETE';   # ERROR_FILE_NOT_FOUND
-        return 183 if $one->{copies}{$root};                  # ERROR_ALREADY_EXISTS
-        return capture($one, $root) ? 0 : 2;
+        return delete $item->{copies}{$root} ? 0 : 2 if $task eq 'DELETE';   # ERROR_FILE_NOT_FOUND
+        return 183 if $item->{copies}{$root};                  # ERROR_ALREADY_EXISTS
+        return capture($item, $root) ? 0 : 2;
     },
     OnlineClusterResource => sub { return bring_online(resource($_[0]) // return 5007) },
     OfflineClusterResource => sub {
-        my $one = resource($_[0]) // return 5007;
-        $one->{state} = 'Offline';
+        my $item = resource($_[0]) // return 5007;
+        $item->{state} = 'Offline';
         return 0;
     },
     MoveClusterGroup => sub {
@@ -92,8 +92,8 @@ my %calls = (
 );
 
 # The protocol.
-my @foreign = qw(dependencies crypto_checkpoints possible_owners view access host_node input_bytes);
-sub check { my ($one) = @_; defined $one->{$_} && die "not supported: $_\n" for @foreign }
+my @refused = qw(dependencies crypto_checkpoints possible_owners view access host_node input_bytes);
+sub check { my ($item) = @_; defined $item->{$_} && die "not supported: $_\n" for @refused }
 sub reset_cluster {
     my ($cluster, $registry) = @{ $_[0] }{qw(cluster registry)};
     check($_) for map { $_, @{ $_->{registry_checkpoints} // [] } } @{ $cluster->{resources} };
@@ -109,7 +109,7 @@ sub reset_cluster {
             $there->{ fold($_) } = $values->{$_} for keys %$values;
         }
     }
-    for my $one (values %resources) { capture($one, $_) for keys %{ $one->{copies} } }
+    for my $item (values %resources) { capture($item, $_) for keys %{ $item->{copies} } }
     return undef;
 }
 sub observe {

@@ -1,8 +1,8 @@
-"""JSON-RPC 2.0 on standard input and output, one object a line: `clusckpt-adapter/1`.
+"""A `clusckpt-adapter/1` adapter: JSON-RPC 2.0 on standard input and output, one object per line.
 
-Run as `python small_cluster/adapter.py [--delay SECONDS]`, where the delay is that of the capture
-timer; with `--bug NAME` or `--odd NAME` a bug or an oddity is planted in it. Everything it starts
-and every file it makes is gone when it ends.
+Run `python small_cluster/adapter.py [--delay SECONDS]`. `--bug NAME` enables a planted bug, and
+`--odd NAME` an unusual but valid behavior. On exit, the adapter stops its processes and deletes its
+files.
 """
 
 import argparse

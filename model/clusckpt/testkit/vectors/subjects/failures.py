@@ -75,13 +75,13 @@ THEN: dict[str, Part] = {
     "changed and offline": (write(5), OFFLINE),
     "changed and restarted": (write(5), FAIL, write(6), ONLINE),
     "its root is gone": (DROP, DELAY),
-    "made anew": (RecreateCheckpoints("A"),),
+    "recreated": (RecreateCheckpoints("A"),),
     "crash": (CRASH,),
     "online": (ONLINE,),
     "offline with the quorum back": (write(5), ONCE_MORE, OFFLINE),
 }
 LATE: dict[str, Part] = {
-    f"made anew, draw {draw}": (Planned(write(3), draw=draw), RecreateCheckpoints("A"))
+    f"recreated, draw {draw}": (Planned(write(3), draw=draw), RecreateCheckpoints("A"))
     for draw in range(3)
 }
 LOGGED = start(
