@@ -13,7 +13,7 @@ cJSON *observe(const cJSON *watch); /* return the watched state, in the format o
 static cJSON *get(const cJSON *object, const char *name) {
     return cJSON_GetObjectItemCaseSensitive(object, name);
 }
-static int get_int(const cJSON *object, const char *name) { return get(object, name)->valueint; }
+static int int_of(const cJSON *object, const char *name) { return get(object, name)->valueint; }
 
 static int returned_as(double status, const cJSON *allowed) {
     const cJSON *item;
@@ -22,7 +22,7 @@ static int returned_as(double status, const cJSON *allowed) {
             return 1;
     return 0;
 }
-static void print_json(const char *before, const cJSON *part) {
+static void dump(const char *before, const cJSON *part) {
     char *text = cJSON_PrintUnformatted(part);
     fprintf(stderr, "%s%s", before, text);
     cJSON_free(text);
@@ -32,21 +32,21 @@ static const char *run(const cJSON *file, const cJSON *test, int *number) {
     reset(start);
     cJSON_ArrayForEach(step, get(test, "steps")) {
         const cJSON *allowed = get(step, "allowed");
-        int chosen = get_int(cJSON_GetArrayItem(allowed, get_int(step, "chosen")), "observed");
+        int chosen = int_of(cJSON_GetArrayItem(allowed, int_of(step, "chosen")), "observed");
         double status = call(get(step, "event"));
         cJSON *seen = observe(get(start, "watch"));
         int right = 0, on_path = 0;
         cJSON_ArrayForEach(item, allowed) {
-            int observed = get_int(item, "observed");
+            int observed = int_of(item, "observed");
             const cJSON *wanted = cJSON_GetArrayItem(get(file, "observations"), observed);
             int fits = returned_as(status, get(item, "returned")) && cJSON_Compare(seen, wanted, 1);
             right |= fits, on_path |= fits && observed == chosen;
         }
         if (!right) {
-            fprintf(stderr, "  got %.0f", status), print_json(", ", seen);
+            fprintf(stderr, "  got %.0f", status), dump(", ", seen);
             cJSON_ArrayForEach(item, allowed) {
-                print_json("\n  allowed: ", get(item, "returned"));
-                print_json(", ", cJSON_GetArrayItem(get(file, "observations"), get_int(item, "observed")));
+                dump("\n  allowed: ", get(item, "returned"));
+                dump(", ", cJSON_GetArrayItem(get(file, "observations"), int_of(item, "observed")));
             }
             fputs("\n", stderr);
         }

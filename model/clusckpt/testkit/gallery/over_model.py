@@ -34,7 +34,7 @@ ALSO_BROKEN: Final[Mapping[str, Mapping[RuleID, str]]] = MappingProxyType(
         },
         "one copy for a key name": {
             _R.KB_CAPTURE_AT_ADD: "the other resource's initial copy is overwritten",
-            _R.OFFLINE_OVERWRITTEN: "the other resource's copy changes while that resource is offline",
+            _R.OFFLINE_OVERWRITTEN: "the copy of the other, offline resource changes",
         },
         "merge instead of replace": {_R.RESTORE_BEFORE_ONLINE: _RESTORED},
         "copy an empty tree when the root is gone": {

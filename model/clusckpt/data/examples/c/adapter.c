@@ -2,13 +2,13 @@
  * "Checkpointing" literally: changes are captured at once. Needs POSIX and cJSON (libcjson-dev):
  *   cc -Wall -Wextra -O2 -o adapter adapter.c -lcjson
  *   clusckpt conform --reading mscs-page -- ./adapter
- * Not supported: other calls, MoveClusterGroup without a node, and the fields in UNSUPPORTED. */
+ * Not supported: other calls, MoveClusterGroup without a node, and the fields in REFUSED. */
 #include <cjson/cJSON.h>
 #include <regex.h>
 #include <stdio.h>
 #include <string.h>
 
-#define UNSUPPORTED "\"(dependencies|crypto_.+|possible_owners|view|access|host_node|input_bytes)\":"
+#define REFUSED "\"(dependencies|crypto_.+|possible_owners|view|access|host_node|input_bytes)\":"
 #define NO_KEY "^$|^[\\]|[\\][\\]|[\\]$|^(HKLM|HKEY_LOCAL_MACHINE)([\\]|$)|[^\\]{256}"
 #define ADD "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT"
 #define DELETE "CLUSCTL_RESOURCE_DELETE_REGISTRY_CHECKPOINT"
@@ -138,7 +138,7 @@ int main(void) {
     char *line = NULL, *json;
     for (size_t size = 0; getline(&line, &size, stdin) > 0; cJSON_free(json)) {
         cJSON *reply = cJSON_Parse(line); /* the request, which becomes its response */
-        const char *method = matches(line, UNSUPPORTED) ? "" : text(reply, "method");
+        const char *method = matches(line, REFUSED) ? "" : text(reply, "method");
         cJSON *result = answer(method, get(reply, "params"));
         if (result) set(reply, "result", result);
         else set(reply, "error", cJSON_Parse("{\"code\":-32602, \"message\":\"not supported\"}"));

@@ -100,7 +100,7 @@ const CAPABILITIES = {
 function check(one) { // rejects a call or resource that needs an unsupported feature
   const { dependencies = [], crypto_checkpoints: crypto = [], view = "native" } = one;
   const asks = dependencies.length + crypto.length > 0 || one.host_node || "input_bytes" in one;
-  if (asks || view !== "native") throw new Error("not supported; see the comment at the top of adapter.js");
+  if (asks || view !== "native") throw new Error("not supported; see the top of adapter.js");
   return one;
 }
 const picked = (names, of) => Object.fromEntries(names.map((name) => [name, of(name)]));
