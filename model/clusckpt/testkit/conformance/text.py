@@ -48,7 +48,7 @@ def _verdict(document: ConformanceReport) -> Iterator[str]:
         yield "  interrupted before the budget was used up; results are partial"
     rate = document.executions / document.seconds if document.seconds else 0.0
     yield (
-        f"  {document.programs} programs, {document.executions} executions in "
+        f"  {_plural(document.programs, 'program')}, {_plural(document.executions, 'execution')} in "
         f"{document.seconds:.1f} s ({rate:.0f} per second); budget {document.budget}, seed "
         f"{document.seed}"
     )
@@ -124,8 +124,11 @@ def _found(document: ConformanceReport) -> Iterator[str]:
 
 
 def _calls(one: FindingRecord) -> str:
-    calls = len(one.trace) - 1
-    return f"{calls} {'call' if calls == 1 else 'calls'}"
+    return _plural(len(one.trace) - 1, "call")
+
+
+def _plural(number: int, noun: str) -> str:
+    return f"{number} {noun}{'s' * (number != 1)}"
 
 
 def _faults(document: ConformanceReport) -> Iterator[str]:
@@ -158,7 +161,7 @@ def _rules(document: ConformanceReport) -> Iterator[str]:
     yield ""
     yield f"exercised {len(tested)} of {len(document.rules)} rules"
     for one in tested:
-        yield f"  {one.rule:28} {one.executions:5} executions"
+        yield f"  {one.rule:28} {one.executions:5} execution{'s' * (one.executions != 1)}"
     reasons: dict[str, list[str]] = {}
     for one in document.rules:
         if one.verdict == "not exercised":
