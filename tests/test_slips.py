@@ -79,7 +79,7 @@ def test_an_adapter_that_does_not_start_is_found() -> None:
     trial = tried(slips.SMALL_CLUSTER, {"service.py": ""})
 
     assert trial.outcome is Outcome.FAULT
-    assert "it ended with status 0 before it answered" in trial.about
+    assert "the adapter exited with status 0 before responding" in trial.about
 
 
 def test_a_trial_ends_in_time() -> None:

@@ -52,7 +52,7 @@ def test_a_difference(tmp_path: Path) -> None:
 
     assert (worse.returncode, better.returncode) == (1, 0)
     assert "newly broken: CKPT-CAPTURE-ONLINE" in worse.stdout
-    assert "mended: CKPT-CAPTURE-ONLINE" in better.stdout
+    assert "fixed: CKPT-CAPTURE-ONLINE" in better.stdout
 
 
 def test_an_adapter_that_does_not_start() -> None:
@@ -61,8 +61,8 @@ def test_an_adapter_that_does_not_start() -> None:
 
     assert done.returncode == 2
     assert done.stdout == ""
-    assert done.stderr.startswith("clusckpt: the adapter: not started at initialize: ")
-    assert "expected: an adapter that answers initialize of clusckpt-adapter/1\n  hint: " in (
+    assert done.stderr.startswith("clusckpt: adapter: not started at initialize: ")
+    assert "expected: a clusckpt-adapter/1 adapter that responds to initialize\n  hint: " in (
         done.stderr
     )
 
@@ -87,11 +87,11 @@ def test_an_adapter_that_crashes_in_the_middle() -> None:
 @pytest.mark.parametrize(
     ("arguments", "message"),
     [
-        ((), "next: name the adapter after --"),
-        (("--model", "mscs-page", "--", "adapter"), "got 2 of them"),
-        (("--model", "mscs-page", "--budget", "soon"), "'soon' is not a budget"),
+        ((), "Example: clusckpt conform --"),
+        (("--model", "mscs-page", "--", "adapter"), "give exactly one of"),
+        (("--model", "mscs-page", "--budget", "soon"), "invalid budget 'soon'"),
         (("--model", "mscs-page", "--reading", "none"), '"none" is not a reading'),
-        (("--model", "mscs-page", "--rules", "CKPT-NONE"), "no rule has the ID"),
+        (("--model", "mscs-page", "--rules", "CKPT-NONE"), "unknown rule ID"),
         (("--diff", "/nowhere/old.json", "/nowhere/new.json"), "old.json: file not found"),
     ],
 )

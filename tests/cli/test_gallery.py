@@ -25,9 +25,10 @@ def test_all_is_as_it_should_be() -> None:
 
     assert status == 0
     assert (
-        "bugs caught for the right rule: 1 of 1 (100 %)\nodd ones accused: 0 of 1 (0 %)" in output
+        "bugs caught for the right rule: 1 of 1 (100 %)\n"
+        "false violations on valid variants: 0 of 1 (0 %)" in output
     )
-    assert "budget of each: 4 programs, seed 0" in output
+    assert "budget per test case: 4 programs, seed 0" in output
 
 
 def test_a_bug_that_is_not_caught_is_status_1() -> None:
@@ -35,7 +36,7 @@ def test_a_bug_that_is_not_caught_is_status_1() -> None:
     status, output = ran("--only", "give up after the first failure", "--budget", "1")
 
     assert status == 1
-    assert "NOT AS IT SHOULD BE" in output
+    assert "UNEXPECTED" in output
     assert "bugs caught for the right rule: 0 of 1 (0 %)" in output
 
 
@@ -63,7 +64,7 @@ def test_the_exhibits_are_listed() -> None:
     ("arguments", "told"),
     [
         (("--only", "skip captures"), "skip capture"),
-        (("--budget", "many"), "allowed"),
+        (("--budget", "many"), "invalid budget"),
         (("--jobs", "0"), "--jobs"),
         (("--seed", "-1"), "--seed"),
     ],

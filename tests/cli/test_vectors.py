@@ -59,7 +59,7 @@ def test_a_case_is_told() -> None:
 
     assert case.kills[0] in shown
     assert all(f"{number}. {step.event}" in shown for number, step in enumerate(case.steps, 1))
-    assert "never" in shown
+    assert "must not return" in shown
 
 
 def test_an_unknown_case_is_refused() -> None:
@@ -67,7 +67,7 @@ def test_an_unknown_case_is_refused() -> None:
     refused = run("--explain", "nothing")
 
     assert refused.exit_code == 2
-    assert "IDs have 12 hexadecimal digits" in " ".join(refused.stderr.split())
+    assert "an ID has 12 hexadecimal digits" in " ".join(refused.stderr.replace("│", "").split())
 
 
 def test_the_committed_files_pass(as_committed: dict[str, bytes]) -> None:
@@ -76,7 +76,7 @@ def test_the_committed_files_pass(as_committed: dict[str, bytes]) -> None:
 
     assert (checked.exit_code, checked.stdout) == (
         0,
-        f"{len(as_committed)} files are as generated\n",
+        f"{len(as_committed)} files are up to date\n",
     )
 
 
@@ -86,7 +86,7 @@ def test_a_changed_file_fails(as_committed: dict[str, bytes]) -> None:
     checked = run("--check")
 
     assert checked.exit_code == 1
-    assert "life.json is not what is generated" in checked.stdout
+    assert "life.json differs from the generated file" in checked.stdout
     assert "clusckpt vectors --regenerate --output" in checked.stdout
 
 
@@ -103,7 +103,7 @@ def test_what_is_shipped_is_written(tmp_path: Path) -> None:
 def test_regenerate_needs_a_folder() -> None:
     """Files that are generated anew have to go somewhere."""
     told = " ".join(run("--regenerate").stderr.replace("│", " ").split())
-    assert "name one with --output" in told
+    assert "requires --output FOLDER" in told
 
 
 def test_files_are_generated_anew(as_committed: dict[str, bytes], tmp_path: Path) -> None:

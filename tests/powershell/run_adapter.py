@@ -297,12 +297,12 @@ def test_what_it_refuses() -> None:
     assert answers == [
         {
             "code": -32602,
-            "message": f"the key {FOREIGN} is not at or below one of the AllowedRoots",
+            "message": f"the key {FOREIGN} is outside AllowedRoots",
         },
         {"code": -32000, "message": "the group Cluster Group was not created by this adapter"},
-        {"code": -32602, "message": "a cmdlet cannot say output_size"},
-        {"code": -32601, "message": "there is no method Nonsense"},
-        {"code": -32602, "message": "the nodes of the cluster are N1 N2"},
+        {"code": -32602, "message": "the cmdlets have no equivalent of output_size"},
+        {"code": -32601, "message": "unknown method Nonsense"},
+        {"code": -32602, "message": "the requested nodes differ from the cluster's nodes: N1 N2"},
     ]
     assert left.registry["N1"][FOREIGN] == {"Kept": "yes"}
     assert left.resources["Name"].state == "Online"

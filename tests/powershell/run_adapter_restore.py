@@ -81,7 +81,7 @@ def test_the_next_run_restores_what_a_killed_one_left():
 
 def test_a_foreign_key_is_not_checkpointed():
     """A restore would overwrite it."""
-    assert "not at or below" in send(ClusterResourceControl("R [1]", ADD, FOREIGN)).output
+    assert "outside AllowedRoots" in send(ClusterResourceControl("R [1]", ADD, FOREIGN)).output
 
 
 @pytest.mark.parametrize(

@@ -93,7 +93,10 @@ def test_checkpoints(name: str, *, wildcards: bool) -> None:
     )
 
     assert left.resources[name].checkpoints == [KEY, rf"{KEY}\Sub", r"1\P\A", r"1\P\B"]
-    assert "Send the control code with a program of yours: others could go as well." in left.output
+    assert (
+        "Send the control code from your own program: "
+        "the cmdlet could remove other checkpoints." in left.output
+    )
 
 
 def test_registry() -> None:

@@ -49,7 +49,7 @@ class Human:
 
     def write(self, text: str, /) -> int:
         """Read what is asked; a prompt, or what was wrong with an answer, is no question."""
-        if not text.startswith(("> ", "got ")):
+        if not text.startswith(("> ", "invalid answer ")):
             self._question = text
         return self._written.write(text)
 
@@ -65,7 +65,7 @@ class Human:
         return self._written.getvalue()
 
     def _answer(self, question: str) -> str:
-        if "its status, once" in question:
+        if "enter the status" in question:
             return self._status
         return self._seen(question)
 
@@ -90,7 +90,7 @@ class Human:
             keys = self._system.observe(ObserveParams(containers={node: (path,)})).containers
             return (keys[node][path] or "absent") if node in keys else "unseen"
         key = path.removeprefix("HKLM\\")
-        named = re.search(r"the value (.*)\? text in double quotes", question)
+        named = re.search(r"the value (.*)\? Enter text in double quotes", question)
         name = named[1] if named else "v"
         seen = self._system.observe(ObserveParams(registry={node: {key: (name,)}}))
         if node not in seen.registry:

@@ -75,7 +75,7 @@ def test_a_sitting_ends_with_a_verdict(sit: Sit, tmp_path: Path) -> None:
     assert document["verdict"] == "conforms"
     assert document["implementation"]["name"] == "a person at a console"
     assert done.read.startswith("\nProgram 1 of 2\nSet up:\n  a cluster with the nodes N1")
-    assert done.read.count('> got "hm?"; allowed: a number of 32 bits') == 2
+    assert done.read.count('> invalid answer "hm?"; expected a 32-bit number') == 2
     assert "\nStep 1 of 4. OnlineClusterResource: Start-ClusterResource -Name 'R1' -- " in done.read
     assert len(kept) == done.answers - 2
 
@@ -98,8 +98,8 @@ def test_a_sitting_is_resumed(sit: Sit, tmp_path: Path) -> None:
     again = sit(Human(ModelSystem(MSCS_PAGE), patience=0), *BUDGET)
 
     assert (left.status, left.answers) == (3, 3)
-    assert "the answers have ended" in left.report
-    assert "next: resume with the same session file" in left.report
+    assert "end of input" in left.report
+    assert "hint: run the same command with --console" in left.report
     assert back.status == 0
     assert back.answers == whole.answers - 3
     assert (again.status, again.answers) == (0, 0)
@@ -123,5 +123,5 @@ def test_another_program_is_not_resumed(sit: Sit) -> None:
     done = sit(human, *BUDGET, "--rules", "CKPT-ADD-REGISTRY")
 
     assert done.status == 2
-    assert "next: resume with the program of that session, or name a new session file" in done.read
+    assert "hint: use the options that the session was started with, or choose a new" in done.read
     assert "Traceback" not in done.read

@@ -115,7 +115,9 @@ def test_adapters_in_other_languages_conform(language: str, start: Start, tmp_pa
     result = result_of(start(*command(language, tmp_path)), Plan((MSCS_PAGE,), Budget(12)))
     document = report(result)
     exercised = {one.rule for one in document.rules if one.verdict == "conforms"}
-    left_out = [line for line in text(document) if line.startswith("not supported or refused")]
+    left_out = [
+        line for line in text(document) if line.startswith("skipped as unsupported or refused")
+    ]
 
     assert (result.faults, result.findings) == ((), ())
     assert result.verdict is VerdictKind.CONFORMS

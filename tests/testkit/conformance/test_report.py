@@ -90,7 +90,7 @@ def test_what_is_no_report_is_refused(tmp_path: Path, content: bytes) -> None:
     path = tmp_path / "report.json"
     path.write_bytes(content)
 
-    with pytest.raises(UnusableInput, match="allowed: a report in clusckpt-conformance/1"):
+    with pytest.raises(UnusableInput, match="allowed: a clusckpt-conformance/1 report"):
         load_report(path)
 
 
@@ -101,9 +101,8 @@ def test_the_story_tells_the_program() -> None:
 
     assert "\n".join(lines[:6]) == STORY
     assert lines[6].startswith("   because  CKPT-CAPTURE-ONLINE Capture on change while online: “")
-    assert "violates CKPT-CAPTURE-ONLINE: no reading explains this program of 2 calls" in text(
-        report(broken())
-    )
+    title = "violates CKPT-CAPTURE-ONLINE: no reading allows the result of this program (2 calls)"
+    assert title in text(report(broken()))
 
 
 def test_artifacts_show_the_violation_again(tmp_path: Path) -> None:
@@ -147,7 +146,7 @@ def test_junit_has_a_case_for_each_rule() -> None:
     assert failure is not None
     assert STORY in (failure.text or "")
     assert skipped is not None
-    assert skipped.get("message", "").startswith("the run ended at the first rule")
+    assert skipped.get("message", "").startswith("the run stopped at the first violation")
 
 
 def test_junit_writes_what_xml_cannot() -> None:
@@ -176,7 +175,7 @@ def test_a_difference_by_rule() -> None:
     assert found == Difference(("R0",), ("R1",), ("R2",), ("R3", "R4"))
     assert told(found)[0] == "newly broken: R0"
     assert difference(old, old) == Difference()
-    assert told(Difference()) == ("no rule came out otherwise",)
+    assert told(Difference()) == ("no rule changed its result",)
 
 
 def test_coverage_says_why_not() -> None:
@@ -184,13 +183,13 @@ def test_coverage_says_why_not() -> None:
     system = DeafParty("OnlineClusterResource", "RegSetValueEx")
     result = run(system, system.initialize(), Plan((MSCS_PAGE,), Budget(6)))
     found = verdicts(report(result))
-    backup = "the implementation has no BackupClusterDatabase and no RestoreClusterDatabase"
+    backup = "the implementation does not support BackupClusterDatabase or RestoreClusterDatabase"
 
     assert found["CKPT-IN-BACKUP"] == RuleResult("CKPT-IN-BACKUP", "not exercised", 0, backup)
     assert found["CKPT-CAPTURE-ONLINE"].verdict == "conforms"
     assert found["CKPT-CAPTURE-ONLINE"].executions > 0
-    assert found["CKPT-ROOT-DELETED"].reason == "the implementation has no RegDeleteTree"
+    assert found["CKPT-ROOT-DELETED"].reason == "the implementation does not support RegDeleteTree"
     assert found["CKPT-TREE-REPLACED"].reason == (
-        "a breach shows as one of CKPT-RESTORE-BEFORE-ONLINE"
+        "a violation is reported as CKPT-RESTORE-BEFORE-ONLINE"
     )
     assert set(report(result).calls) == {"OnlineClusterResource", "RegSetValueEx"}

@@ -84,8 +84,8 @@ def test_a_missing_capture_shows_without_copies_too() -> None:
     assert finding.rule == "CKPT-RESTORE-BEFORE-ONLINE"
     assert finding.instead_of == ("CKPT-CAPTURE-ONLINE",)
     assert (
-        "   As far as the implementation can be seen, a breach of CKPT-CAPTURE-ONLINE shows so."
-        in text(report(result))
+        "   With what the adapter can observe, "
+        "this is how a violation of CKPT-CAPTURE-ONLINE appears." in text(report(result))
     )
 
 
@@ -231,6 +231,6 @@ def test_a_few_executions_may_be_judged_in_part() -> None:
 
     assert replace(whole, undecided=2).verdict is VerdictKind.CONFORMS
     assert replace(whole, undecided=3).verdict is VerdictKind.UNDECIDED
-    assert "judge 2 of 40 executions to the end" in "".join(
+    assert "2 of 40 executions were only partly checked" in "".join(
         text(report(replace(whole, undecided=2)))
     )

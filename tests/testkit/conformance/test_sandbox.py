@@ -89,7 +89,7 @@ def test_test_keys_are_moved_not_dropped():
 def test_other_keys_never_reach_the_adapter(key):
     """A call is dropped, and a start is rejected before the first request."""
     system = Mock()
-    with pytest.raises(UnusableInput, match="not a test key"):
+    with pytest.raises(UnusableInput, match="outside the test area"):
         execute(
             system,
             CAPABILITIES,

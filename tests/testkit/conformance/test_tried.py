@@ -74,7 +74,7 @@ def test_an_interrupt_gives_what_was_seen_so_far() -> None:
 
     assert (result.programs, result.verdict) == (8, VerdictKind.UNDECIDED)
     assert result.consistent == ("windows-observed",)
-    assert any(line.startswith("  stopped before the budget was used up") for line in lines)
+    assert any(line.startswith("  interrupted before the budget was used up") for line in lines)
 
 
 @pytest.mark.parametrize(

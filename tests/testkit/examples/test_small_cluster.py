@@ -302,7 +302,7 @@ def test_what_cannot_be_answered_is_an_error(hesitant: Session, line: bytes, cod
 
 def test_key_containers_are_refused(hesitant: Session) -> None:
     """A cluster with key containers cannot be set up, and that is said."""
-    with pytest.raises(RpcError, match="there are no key containers here"):
+    with pytest.raises(RpcError, match="key containers are not supported"):
         hesitant.reset(ResetParams(START.cluster, containers={"Node1": {"1\\\\Box": "k"}}), LOOK)
 
 

@@ -26,8 +26,8 @@ CAUGHT = {
 """Some bugs, each with the number of programs within which it is found; all are by a command."""
 
 WRONG = (
-    "bug over model: one: caught for CKPT-FAILOVER after 3 programs, 1.5 s, "
-    "shown by 2 calls; NOT AS IT SHOULD BE"
+    "bug (model): one: violates CKPT-FAILOVER after 3 programs, 1.5 s, "
+    "shrunk to 2 calls; UNEXPECTED"
 )
 
 ODD = {"captures every tree at any change": 12, "small cluster lists backwards": 6}
@@ -146,12 +146,12 @@ def test_the_text_says_what_is_wrong() -> None:
 
     assert lines[:3] == (
         WRONG,
-        "  allowed: caught for CKPT-IN-BACKUP",
-        '  next: clusckpt gallery --only "one" with a larger --budget',
+        "  expected: a violation of CKPT-IN-BACKUP",
+        '  hint: run clusckpt gallery --only "one" with a larger --budget',
     )
     assert lines[-2:] == (
         "bugs caught for the right rule: 0 of 1 (0 %)",
-        "odd ones accused: 0 of 0",
+        "false violations on valid variants: 0 of 0",
     )
 
 
@@ -161,6 +161,6 @@ def test_what_shows_once_is_caught() -> None:
 
     assert once.is_as_it_should_be
     assert (
-        "shown by 2 calls, though not again; as it should be"
+        "shrunk to 2 calls, not reproducible; as expected"
         in text(gallery_report([once], Budget(3), 7))[0]
     )

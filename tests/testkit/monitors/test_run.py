@@ -100,12 +100,10 @@ def test_program_ends_with_its_first_violation() -> None:
 
 def test_program_that_breaks_nothing_is_refused() -> None:
     """There is nothing to shorten where no rule is broken, and the message says so."""
-    with pytest.raises(ValueError, match="breaks no rule") as refused:
+    with pytest.raises(ValueError, match="violates no rule") as refused:
         shortened(started(MSCS_PAGE_RULES, cluster()), happened(*LONG))
 
-    assert str(refused.value) == (
-        "the program breaks no rule, so no part of it does; give one that does"
-    )
+    assert str(refused.value) == ("cannot shrink a program that violates no rule")
 
 
 def test_broken_rule_is_told_with_its_program() -> None:

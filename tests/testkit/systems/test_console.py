@@ -138,8 +138,8 @@ def console(answers: list[str], session: Path | None = None) -> tuple[ConsoleSys
         (
             ClusterResourceControl("R", GET, output_size=3),
             (
-                "send the control code 'CLUSCTL_RESOURCE_GET_REGISTRY_CHECKPOINTS' to 'R' with a "
-                'program of yours: {"call":"ClusterResourceControl","resource":"R",'
+                "send the control code 'CLUSCTL_RESOURCE_GET_REGISTRY_CHECKPOINTS' to 'R' from "
+                'your own program: {"call":"ClusterResourceControl","resource":"R",'
                 '"code":"CLUSCTL_RESOURCE_GET_REGISTRY_CHECKPOINTS","output_size":3}'
             ),
         ),
@@ -164,8 +164,8 @@ def console(answers: list[str], session: Path | None = None) -> tuple[ConsoleSys
         (
             ClusterResourceControl("R", DELETE, f"{KEY} [1]"),
             (
-                "send the control code 'CLUSCTL_RESOURCE_DELETE_REGISTRY_CHECKPOINT' to 'R' with a "
-                'program of yours: {"call":"ClusterResourceControl","resource":"R",'
+                "send the control code 'CLUSCTL_RESOURCE_DELETE_REGISTRY_CHECKPOINT' to 'R' from "
+                'your own program: {"call":"ClusterResourceControl","resource":"R",'
                 '"code":"CLUSCTL_RESOURCE_DELETE_REGISTRY_CHECKPOINT",'
                 r'"input":"Software\\Acme [1]"}'
             ),
@@ -177,7 +177,7 @@ def console(answers: list[str], session: Path | None = None) -> tuple[ConsoleSys
                 "Where-Object Name -EQ 'P'); "
                 "if ($alike.Count -eq 1 -and $alike[0].Key -eq 'Box') { Remove-ClusterCheckpoint "
                 "-ResourceName 'R' -CryptoCheckpoint -CheckpointName 'P' -Force } else { 'Send the "
-                "control code with a program of yours: others could go as well.' }"
+                "control code from your own program: the cmdlet could remove other checkpoints.' }"
             ),
         ),
         (
@@ -219,7 +219,7 @@ def test_answers_become_an_observation() -> None:
         "  a cluster with the nodes N1, N2, all of them up",
         "  the group G, owned by N1",
         (
-            "  the resource R in G, offline; it depends on nothing; possible owners: every node; "
+            "  the resource R in G, offline; depends on: nothing; possible owners: every node; "
             "checkpoints: none"
         ),
         r"  on N1 the key HKLM\Software\Acme: Mode = 1",
@@ -229,10 +229,10 @@ def test_answers_become_an_observation() -> None:
 @pytest.mark.parametrize(
     ("answers", "returned", "complaint"),
     [
-        (["ok", "0"], 0, 'got "ok"; allowed: a number of 32 bits, none, or one of '),
+        (["ok", "0"], 0, 'invalid answer "ok"; expected a 32-bit number, none, or one of '),
         (["", "none"], None, "or none\n> > "),
-        (["4294967296", "0x80090016"], 0x80090016, 'got "4294967296"; allowed: '),
-        (["x" * 70000, "NTE_BAD_KEY"], "NTE_BAD_KEY", "; allowed: "),
+        (["4294967296", "0x80090016"], 0x80090016, 'invalid answer "4294967296"; expected '),
+        (["x" * 70000, "NTE_BAD_KEY"], "NTE_BAD_KEY", "; expected "),
     ],
 )
 def test_a_wrong_answer_is_asked_again(
@@ -248,8 +248,8 @@ def test_a_wrong_answer_is_asked_again(
 @pytest.mark.parametrize(
     ("answers", "detail"),
     [
-        ([], "the answers have ended"),
-        (["?"] * 2 * MOST_TRIES, "no answer could be used, after 100 tries"),
+        ([], "end of input"),
+        (["?"] * 2 * MOST_TRIES, "no valid answer after 100 attempts"),
     ],
 )
 def test_a_person_who_has_gone(answers: list[str], detail: str) -> None:
@@ -259,7 +259,10 @@ def test_a_person_who_has_gone(answers: list[str], detail: str) -> None:
         system.call(OnlineClusterResource("R"))
 
     assert (caught.value.fault.kind, caught.value.fault.detail) == (FaultKind.REFUSES, detail)
-    assert caught.value.fault.advice == "begin again, and answer as the question says"
+    assert (
+        caught.value.fault.advice
+        == "start again and answer in the form that each question asks for"
+    )
 
 
 @pytest.mark.parametrize("stops", [KeyboardInterrupt, None])
@@ -278,12 +281,12 @@ def test_stopping_says_how_to_go_on(
     monkeypatch.undo()
     monkeypatch.setattr(answers, "readline", Mock(return_value="0\n"))
     told = questions.getvalue()
-    with pytest.raises(SystemFault, match="the answers have ended"):
+    with pytest.raises(SystemFault, match="end of input"):
         system.call(OnlineClusterResource("T"))
-    way_on = f'resume with the same session file: the same command with --console "{session}"'
+    way_on = f'run the same command with --console "{session}"'
 
     assert caught.value.fault.advice == way_on
-    assert told.endswith(f"> \nStopped: the answers have ended. To go on, {way_on}\n")
+    assert told.endswith(f"> \nStopped: end of input. To continue, {way_on}\n")
     assert questions.getvalue() == told
     assert len(session.read_text(encoding="utf-8").splitlines()) == 1
 
@@ -341,16 +344,16 @@ def test_a_single_line_is_an_answer(answer: str, value: object) -> None:
 @pytest.mark.parametrize(
     ("answer", "allowed"),
     [
-        ("Other    REG_DWORD    0x1", "the line with the value Mode, or what it holds"),
-        ("HKEY_LOCAL_MACHINE\\Other\n\n", r"what reg query prints for HKLM\Software\Acme"),
+        ("Other    REG_DWORD    0x1", "the line for the value Mode, or its data"),
+        ("HKEY_LOCAL_MACHINE\\Other\n\n", r"the output of reg query for HKLM\Software\Acme"),
         (
             "Mode    REG_DWORD    two",
-            'a value whose type and data fit, and not "    Mode    REG_DWORD    two"',
+            'data that matches the value\'s type, not "    Mode    REG_DWORD    two"',
         ),
-        ("Mode    REG_LINK    x", 'a value whose type and data fit, and not "    Mode    REG_LINK'),
+        ("Mode    REG_LINK    x", "data that matches the value's type, not \"    Mode    REG_LINK"),
         (
             f"HKEY_LOCAL_MACHINE\\{KEY}\nC:\\>\n\n",
-            r'lines as reg query prints them, and not "C:\>"',
+            r'reg query output, not "C:\>"',
         ),
     ],
 )
@@ -360,7 +363,7 @@ def test_another_listing_is_no_answer(answer: str, allowed: str) -> None:
     seen = system.observe(ObserveParams(registry={"N1": {KEY: ("Mode",)}}))
 
     assert seen.registry["N1"][KEY] == {"Mode": None}
-    assert f"; allowed: {allowed}" in questions.getvalue()
+    assert f"; expected {allowed}" in questions.getvalue()
 
 
 def test_a_translated_default_value_is_asked_for() -> None:
@@ -370,7 +373,7 @@ def test_a_translated_default_value_is_asked_for() -> None:
     seen = system.observe(ObserveParams(registry={"N1": {KEY: ("",)}}))
 
     assert seen.registry["N1"][KEY] == {"": "x"}
-    assert "allowed: the line with the value (Default), or what it holds" in questions.getvalue()
+    assert "expected the line for the value (Default), or its data" in questions.getvalue()
 
 
 def test_an_answer_is_taken_back(tmp_path: Path) -> None:
@@ -381,7 +384,7 @@ def test_an_answer_is_taken_back(tmp_path: Path) -> None:
     seen = system.observe(ObserveParams(states=("R",), owners=("G",)))
 
     assert (seen.states, seen.owners) == ({"R": "Online"}, {"G": "N1"})
-    assert questions.getvalue().count("> there is no answer to take back\n") == 1
+    assert questions.getvalue().count("> there is no answer to undo\n") == 1
     assert '"Failed"' not in session.read_text(encoding="utf-8")
 
 
@@ -412,14 +415,14 @@ def test_a_command_that_asks_nothing_again_says_how_to_go_on(tmp_path: Path) -> 
     with pytest.raises(UnusableInput) as caught:
         system.observe(ObserveParams(states=("R",)))
 
-    assert caught.value.advice == "run the same command again: it goes on with that question"
+    assert caught.value.advice == "run the same command again to continue from that question"
     assert session.read_text(encoding="utf-8") == ""
 
 
 def test_steps_of_the_service_are_refused() -> None:
     """Nobody can make the resource DLL run by hand."""
     system, _ = console([])
-    with pytest.raises(SystemFault, match="nobody can call it"):
+    with pytest.raises(SystemFault, match="cannot be called"):
         system.call(DllOnline("R"))
 
 
@@ -452,9 +455,11 @@ def test_a_session_of_another_program_is_refused(tmp_path: Path) -> None:
     with pytest.raises(UnusableInput) as caught:
         second.call(OnlineClusterResource("S"))
 
-    assert caught.value.came.startswith('the answer "0" to "Step 1. OnlineClusterResource')
+    assert caught.value.came.startswith(
+        'a saved answer that does not fit this run: "0" to "Step 1. OnlineClusterResource'
+    )
     assert caught.value.advice == (
-        "resume with the program of that session, or name a new session file"
+        "use the options that the session was started with, or choose a new session file"
     )
 
 
@@ -469,13 +474,13 @@ def test_a_broken_session_is_refused(tmp_path: Path, content: bytes) -> None:
         console([], session)
 
     assert caught.value.line == 2
-    assert caught.value.advice == "remove the line and those after it, and resume from there"
+    assert caught.value.advice == "delete this line and all later lines, then resume"
 
 
 def test_a_session_that_cannot_be_used_is_refused(tmp_path: Path) -> None:
     """A folder is no session file, and neither is a file in a folder that is not there."""
     system, _ = console(["0"], tmp_path / "nowhere" / "session.jsonl")
-    with pytest.raises(UnusableInput, match="name another session file"):
+    with pytest.raises(UnusableInput, match="choose another session file"):
         console([], tmp_path)
     with pytest.raises(UnusableInput, match="choose another --console"):
         system.call(OnlineClusterResource("R"))

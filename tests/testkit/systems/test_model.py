@@ -187,12 +187,12 @@ def test_a_served_model_answers_alike() -> None:
     [
         (
             DllOnline("R"),
-            "the rules allow no outcome of it in this state",
-            "call it where it can happen",
+            "the rules allow no outcome for this call in the current state",
+            "make the call only when its preconditions hold",
         ),
         (
             NodeCrash("N3"),
-            'the unknown node "N3" at node; allowed: a node of the cluster: "N1", "N2"',
+            'unknown node "N3" at node; expected a node of the cluster: "N1", "N2"',
             "correct the name, or add the node to the cluster",
         ),
     ],
@@ -224,11 +224,11 @@ def test_other_control_codes_are_not_supported() -> None:
 def test_there_is_no_cluster_before_reset() -> None:
     """A call or a look before `reset` is refused, and so is a cluster that refers to nothing."""
     system = ModelSystem(MSCS_PAGE)
-    with pytest.raises(SystemFault, match="there is no cluster yet"):
+    with pytest.raises(SystemFault, match="no cluster has been set up"):
         system.call(NodeCrash("N1"))
-    with pytest.raises(SystemFault, match="there is no cluster yet"):
+    with pytest.raises(SystemFault, match="no cluster has been set up"):
         system.observe(WANTED)
-    with pytest.raises(SystemFault, match='the unknown node "N9"'):
+    with pytest.raises(SystemFault, match='unknown node "N9"'):
         system.reset(ResetParams(Cluster(CLUSTER_FORMAT, ("N1",), (Group("G", "N9"),), ())))
 
 

@@ -10,7 +10,7 @@ import pytest
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt.testkit.systems.system import FaultKind, SystemFault
 
-INTERPRETER = "name its interpreter before it, as in python adapter.py, or make the file executable"
+INTERPRETER = "put the interpreter first, as in python adapter.py, or make the file executable"
 
 
 @pytest.fixture(autouse=True)
@@ -34,40 +34,43 @@ def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 @pytest.mark.parametrize(
     ("command", "detail", "advice"),
     [
-        ("", "no program is named", "name one with its arguments, such as python adapter.py"),
+        ("", "no command was given", "give a program and its arguments, such as python adapter.py"),
         (
             "/nowhere/adaptr --fast",
-            'there is no program "/nowhere/adaptr"',
-            "correct the name, or install the program; its arguments are words of their own",
+            'program "/nowhere/adaptr" not found',
+            "check the name or install the program; pass each argument separately",
         ),
         (
             "My Tools/adapter --fast",
-            'there is no program "My"',
-            'put the path in quotes, because it has spaces in it: "My Tools/adapter"',
+            'program "My" not found',
+            'quote the path, because it contains spaces: "My Tools/adapter"',
         ),
         (
             f"'{Path(sys.executable).name} adapter.py'",
-            f'there is no program "{Path(sys.executable).name} adapter.py"',
+            f'program "{Path(sys.executable).name} adapter.py" not found',
             (
-                "put no quotes around the whole command: "
-                f'"{Path(sys.executable).name}" is a word of its own'
+                "do not quote the whole command; pass "
+                f'"{Path(sys.executable).name}" and its arguments separately'
             ),
         ),
         (
             "adapter.py",
-            'there is no program "adapter.py"',
+            'program "adapter.py" not found',
             (
-                f'name its folder too, as in ".{os.sep}adapter.py", or its interpreter, '
+                f'include the folder, as in ".{os.sep}adapter.py", or the interpreter, '
                 "as in python adapter.py"
             ),
         ),
-        ("./plain", '"./plain" is no program that can be executed', INTERPRETER),
-        ("./foreign", '"./foreign" is no program that can be executed', INTERPRETER),
-        ("'./My Tools'", '"./My Tools" is no program that can be executed', INTERPRETER),
+        ("./plain", '"./plain" is not executable', INTERPRETER),
+        ("./foreign", '"./foreign" is not executable', INTERPRETER),
+        ("'./My Tools'", '"./My Tools" is not executable', INTERPRETER),
         (
             "./from-windows",
-            r'the first line of "./from-windows" names "/bin/sh\u000d", which is not there',
-            ("correct that line and its end, or name the interpreter, as in python adapter.py"),
+            r'interpreter "/bin/sh\u000d" in the first line of "./from-windows" not found',
+            (
+                "check that line and its line ending, "
+                "or put the interpreter first, as in python adapter.py"
+            ),
         ),
     ],
 )
@@ -86,9 +89,7 @@ def test_a_command_that_no_system_takes() -> None:
     with pytest.raises(SystemFault) as caught:
         ProcessSystem(["a\0b"]).initialize()
 
-    assert caught.value.fault.detail == (
-        r'the program "a\u0000b" cannot be started (embedded null byte)'
-    )
+    assert caught.value.fault.detail == (r'cannot start "a\u0000b" (embedded null byte)')
 
 
 def test_a_path_with_spaces_starts_in_quotes(folder: Path) -> None:
@@ -96,7 +97,7 @@ def test_a_path_with_spaces_starts_in_quotes(folder: Path) -> None:
     with pytest.raises(SystemFault) as caught:
         ProcessSystem([str(folder / "My Tools" / "adapter")]).initialize()
 
-    assert caught.value.fault.detail == "it ended with status 0 before it answered"
+    assert caught.value.fault.detail == "the adapter exited with status 0 before responding"
 
 
 def test_windows_starts_whole_names_only(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -105,7 +106,5 @@ def test_windows_starts_whole_names_only(monkeypatch: pytest.MonkeyPatch) -> Non
     with pytest.raises(SystemFault) as caught:
         ProcessSystem(["npm-of-windows", "start"]).initialize()
 
-    assert caught.value.fault.detail == '"npm-of-windows" is only a part of a name'
-    assert caught.value.fault.advice == (
-        'write the whole name of the program: "npm-of-windows.cmd"'
-    )
+    assert caught.value.fault.detail == '"npm-of-windows" is missing its file extension'
+    assert caught.value.fault.advice == ('use the full file name: "npm-of-windows.cmd"')

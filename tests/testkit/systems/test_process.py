@@ -67,8 +67,8 @@ def fault_of(system: ProcessSystem) -> Fault:
     return caught.value.fault
 
 
-PROTOCOL_ONLY = "write nothing but the protocol to standard output; log to standard error"
-UNKNOWN = 'the unknown resource "Nobody" at states.Nobody; allowed: a resource of the cluster: none'
+PROTOCOL_ONLY = "write only protocol messages to standard output, and log to standard error"
+UNKNOWN = 'unknown resource "Nobody" at states.Nobody; expected a resource of the cluster: none'
 
 
 @pytest.mark.parametrize(
@@ -78,14 +78,17 @@ UNKNOWN = 'the unknown resource "Nobody" at states.Nobody; allowed: a resource o
             "crashes",
             FaultKind.CRASHED,
             "NodeCrash",
-            "it ended with status 3 before it answered; standard error: the cluster is gone",
+            (
+                "the adapter exited with status 3 before responding; "
+                "standard error: the cluster is gone"
+            ),
         ),
         (
             "logs and crashes",
             FaultKind.CRASHED,
             "NodeCrash",
             (
-                "it ended with status 3 before it answered; standard output: connecting; "
+                "the adapter exited with status 3 before responding; standard output: connecting; "
                 "standard error: the cluster is gone"
             ),
         ),
@@ -94,46 +97,46 @@ UNKNOWN = 'the unknown resource "Nobody" at states.Nobody; allowed: a resource o
             "exits early",
             FaultKind.CRASHED,
             "NodeCrash",
-            "it ended with status 0 before it answered",
+            "the adapter exited with status 0 before responding",
         ),
         (
             "floods",
             FaultKind.FLOODS,
             "NodeCrash",
             (
-                '101 lines that are no JSON-RPC, "still connecting" first, came (1616 bytes), '
-                "and no answer among them"
+                "no response in 1616 bytes of output; received 101 lines that are not JSON-RPC, "
+                'starting with "still connecting"'
             ),
         ),
         (
             "writes a long line",
             FaultKind.FLOODS,
             "NodeCrash",
-            "a line of more than 16777216 bytes came",
+            "an output line is longer than 16777216 bytes",
         ),
         (
             "answers another request",
             FaultKind.OUT_OF_ORDER,
             "NodeCrash",
-            "the answer to request 4 came, not to 3",
+            "the response has id 4; expected 3",
         ),
         (
             "answers twice",
             FaultKind.OUT_OF_ORDER,
             "NodeCrash",
-            "the answer to request 2 came, not to 3",
+            "the response has id 2; expected 3",
         ),
         (
             "writes garbage",
             FaultKind.GARBAGE,
             "NodeCrash",
-            r'the line "\u0000ÿ{]", which is no JSON-RPC, came, and no answer',
+            r'no response; received a line that is not JSON-RPC: "\u0000ÿ{]"',
         ),
         (
             "answers in version 1",
             FaultKind.GARBAGE,
             "NodeCrash",
-            'the line "{"id": 3, "result": {}}", which is no JSON-RPC, came, and no answer',
+            'no response; received a line that is not JSON-RPC: "{"id": 3, "result": {}}"',
         ),
         (
             "answers with a list",
@@ -145,7 +148,7 @@ UNKNOWN = 'the unknown resource "Nobody" at states.Nobody; allowed: a resource o
             "answers with no status",
             FaultKind.WRONG_ANSWER,
             "NodeCrash",
-            'the status "ERROR_SUCESS"; next: write "ERROR_SUCCESS" if you meant that',
+            'unknown status "ERROR_SUCESS" (did you mean "ERROR_SUCCESS"?)',
         ),
         (
             "sees what is not there",
@@ -157,7 +160,7 @@ UNKNOWN = 'the unknown resource "Nobody" at states.Nobody; allowed: a resource o
             "closes its output",
             FaultKind.HANGS,
             "NodeCrash",
-            "it closed its standard output and goes on, so no answer can come",
+            "the adapter closed its standard output but is still running",
         ),
     ],
 )
@@ -185,7 +188,7 @@ def test_an_adapter_that_hangs(
     fault = fault_of(system(misbehaviour, IMPATIENCE_S))
 
     assert (fault.kind, fault.method) == (FaultKind.HANGS, method)
-    assert fault.detail == "no answer came in 1 s"
+    assert fault.detail == "no response within 1 s"
 
 
 @pytest.mark.parametrize("misbehaviour", ["hangs at shutdown", "goes on after shutdown"])
@@ -204,7 +207,7 @@ def test_children_left_behind(system: Callable[..., ProcessSystem], misbehaviour
     fault = fault_of(system(misbehaviour))
 
     assert (fault.kind, fault.method) == (FaultKind.LEFT_BEHIND, "shutdown")
-    assert fault.detail.startswith("1 processes still ran after it had ended: ")
+    assert fault.detail.startswith("1 processes were still running after the adapter exited: ")
 
 
 def test_deep_answers_do_no_harm(system: Callable[..., ProcessSystem]) -> None:
@@ -222,7 +225,7 @@ def test_a_log_without_an_answer_is_told_soon(system: Callable[..., ProcessSyste
     assert time.monotonic() - began < 5 * IMPATIENCE_S
     assert (fault.kind, fault.method) == (FaultKind.GARBAGE, "initialize")
     assert fault.detail == (
-        'the line "listening on port 80\\u001b[2J", which is no JSON-RPC, came, and no answer'
+        'no response; received a line that is not JSON-RPC: "listening on port 80\\u001b[2J"'
     )
 
 

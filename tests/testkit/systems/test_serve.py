@@ -35,19 +35,19 @@ def answered(*lines: bytes) -> list[dict[str, Any]]:
 @pytest.mark.parametrize(
     ("line", "code", "message"),
     [
-        (b"{]\n", -32700, "no JSON: JSON is malformed: object keys must be strings (byte 1)"),
-        (b"\xff\xfe\n", -32700, "no JSON: JSON is malformed: invalid character (byte 0)"),
+        (b"{]\n", -32700, "invalid JSON: JSON is malformed: object keys must be strings (byte 1)"),
+        (b"\xff\xfe\n", -32700, "invalid JSON: JSON is malformed: invalid character (byte 0)"),
         (
             b"[]\n",
             -32600,
-            "no request of JSON-RPC 2.0: Expected `object`, got `array`",
+            "invalid JSON-RPC 2.0 request: Expected `object`, got `array`",
         ),
         (
             b'{"jsonrpc": "1.0", "id": 1, "method": "observe"}\n',
             -32600,
-            "no request of JSON-RPC 2.0: Invalid enum value '1.0' - at `$.jsonrpc`",
+            "invalid JSON-RPC 2.0 request: Invalid enum value '1.0' - at `$.jsonrpc`",
         ),
-        (request("Observe", {}), -32601, 'there is no method "Observe"'),
+        (request("Observe", {}), -32601, 'unknown method "Observe"'),
         (
             request("initialize", {"protocol": "clusckpt-adapter/2", "kit": ""}),
             -32602,
@@ -59,7 +59,10 @@ def answered(*lines: bytes) -> list[dict[str, Any]]:
         (
             request("NodeJoin", {"node": "N1"}),
             -32000,
-            "the rules allow no outcome of it in this state; next: call it where it can happen",
+            (
+                "the rules allow no outcome for this call in the current state "
+                "(make the call only when its preconditions hold)"
+            ),
         ),
     ],
 )
@@ -83,7 +86,7 @@ def test_a_long_line_ends_it(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("clusckpt.testkit.systems.rpc.LONGEST_LINE", 100)
     (wrong,) = answered(b"x" * 200 + b"\n", RESET)
 
-    assert wrong["error"] == {"code": rpc.ErrorCode.INVALID_REQUEST, "message": "too long a line"}
+    assert wrong["error"] == {"code": rpc.ErrorCode.INVALID_REQUEST, "message": "line too long"}
 
 
 def test_nothing_is_answered_after_shutdown() -> None:

@@ -70,8 +70,8 @@ def test_what_it_cannot_do_is_not_supported() -> None:
     """The kit leaves out what is answered with -32602; any other error would be a fault."""
     reasons = re.findall(r"Stop-Unsupported ['\"](.+?)['\"]", SOURCE)
 
-    assert "key containers cannot be set up by this adapter" in reasons
-    assert "a 32-bit Windows cannot be set up by this adapter" in reasons
+    assert "this adapter cannot set up key containers" in reasons
+    assert "this adapter cannot set up 32-bit Windows" in reasons
     assert "} catch [NotSupportedException] {\n            Write-Fault $id -32602" in SOURCE
 
 

@@ -78,7 +78,7 @@ def test_a_lost_id_is_found() -> None:
     """An ID that is gone without a reason is told, and an extended ledger keeps it."""
     known = Ledger(("a", "b"))
 
-    assert unaccounted(known, {"a"}) == ["b is gone without a reason in the ledger"]
+    assert unaccounted(known, {"a"}) == ["b was removed without a reason in the ledger"]
     assert msgspec.json.decode(extended(known, {"c"}), type=Ledger).ids == ("a", "b", "c")
 
 

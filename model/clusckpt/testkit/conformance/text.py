@@ -48,8 +48,8 @@ def _verdict(document: ConformanceReport) -> Iterator[str]:
         yield "  interrupted before the budget was used up; results are partial"
     rate = document.executions / document.seconds if document.seconds else 0.0
     yield (
-        f"  {_plural(document.programs, 'program')}, {_plural(document.executions, 'execution')} in "
-        f"{document.seconds:.1f} s ({rate:.0f} per second); budget {document.budget}, seed "
+        f"  {_plural(document.programs, 'program')}, {_plural(document.executions, 'execution')} "
+        f"in {document.seconds:.1f} s ({rate:.0f} per second); budget {document.budget}, seed "
         f"{document.seed}"
     )
     if document.programs_not_run:

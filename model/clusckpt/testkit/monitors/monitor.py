@@ -55,8 +55,8 @@ def violation(rule: RuleID, got: str, allowed: str) -> Violation:
     >>> print(violation(RuleID.DELETE_STATES, "R1 is gone", "R1 stays").message)
     got: R1 is gone
     allowed: R1 stays
-    because: Only an offline or failed resource on which no other depends can be deleted; every \
-other attempt fails and changes nothing.
+    because: A resource can be deleted only if it is offline or failed and no other resource \
+depends on it. Otherwise the call fails and changes nothing.
     """
     return Violation(rule, f"got: {got}\nallowed: {allowed}\nbecause: {RULES[rule].meaning}")
 

@@ -83,7 +83,7 @@ def checked_answer(answer: Answer) -> str | None:
     """Say what is wrong with an answer: its status is of 32 bits or known, its bytes are whole.
 
     >>> checked_answer(Answer("ERROR_SUCESS"))
-    'the status "ERROR_SUCESS"; next: write "ERROR_SUCCESS" if you meant that'
+    'unknown status "ERROR_SUCESS" (did you mean "ERROR_SUCCESS"?)'
     """
     returned = answer.returned
     advice = "return a 32-bit status number, a status name, or null"
@@ -102,7 +102,7 @@ def checked_observation(observation: Observation, names: ClusterNames) -> str | 
     >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster
     >>> names = ClusterNames.of(Cluster(CLUSTER_FORMAT, ("N1",), (), ()))
     >>> checked_observation(Observation(owners={"G": "N1"}), names)
-    'the unknown group "G" at owners.G; allowed: a group of the cluster: none'
+    'unknown group "G" at owners.G; expected a group of the cluster: none'
     """
     return _first(observation_faults(observation, names))
 

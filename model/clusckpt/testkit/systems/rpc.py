@@ -157,7 +157,7 @@ def serve(system: SystemUnderTest, requests: IO[bytes], responses: IO[bytes]) ->
     >>> answers = BytesIO()
     >>> serve(ModelSystem(MSCS_PAGE), BytesIO(b'{"jsonrpc":"2.0","id":1,"method":"x"}'), answers)
     >>> print(answers.getvalue().decode().strip())
-    {"jsonrpc":"2.0","id":1,"error":{"code":-32601,"message":"there is no method \"x\""}}
+    {"jsonrpc":"2.0","id":1,"error":{"code":-32601,"message":"unknown method \"x\""}}
     """
     methods = _methods(system)
     try:
