@@ -90,7 +90,7 @@ def test_an_adapter_that_crashes_in_the_middle() -> None:
         ((), "Example: clusckpt conform --"),
         (("--model", "mscs-page", "--", "adapter"), "give exactly one of"),
         (("--model", "mscs-page", "--budget", "soon"), "invalid budget 'soon'"),
-        (("--model", "mscs-page", "--reading", "none"), '"none" is not a reading'),
+        (("--model", "mscs-page", "--reading", "none"), 'unknown reading "none"'),
         (("--model", "mscs-page", "--rules", "CKPT-NONE"), "unknown rule ID"),
         (("--diff", "/nowhere/old.json", "/nowhere/new.json"), "old.json: file not found"),
     ],

@@ -38,7 +38,7 @@ STORY = """\
    Nodes N1; every resource is offline.
    R1 in group G1 on N1: Software\\App.
  1. R1 is asked to come online (OnlineClusterResource) → ERROR_SUCCESS (0)
- 2. On N1 somebody writes Software\\App\\v = 1 (RegSetValueEx) → ERROR_SUCCESS (0)
+ 2. On N1 a process writes Software\\App\\v = 1 (RegSetValueEx) → ERROR_SUCCESS (0)
    got      stored copy of Software\\App of R1: no copy
    allowed  stored copy of Software\\App of R1: a copy"""
 

@@ -41,8 +41,8 @@ MOVED = (RegCreateKeyEx("N1", KEY), ADD, MOVE, MoveClusterGroup("GA", "N1"), AGA
 TOLD = r"""CKPT-NAMES-CASELESS
 got: ERROR_SUCCESS
 allowed: ERROR_ALREADY_EXISTS, and nothing changes
-because: Two spellings of a path that differ in case alone name the same root; a list shows the \
-spelling that was added.
+because: Paths that differ only in letter case name the same root. The checkpoint list \
+preserves the case that was used to add it.
 program, judged by mscs-page:
   1. RegCreateKeyEx(node='N1', key='Software\\A') -> ERROR_SUCCESS
   2. ClusterResourceControl(resource='A', code=20971682, input='Software\\A') -> ERROR_SUCCESS
