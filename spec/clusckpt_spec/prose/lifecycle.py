@@ -5,6 +5,7 @@ one out nor add one; and a test compares them with every step that the actions c
 follows the loss of a stored copy is not drawn: it can happen in every state.
 """
 
+import re
 from dataclasses import dataclass
 from enum import StrEnum
 from types import MappingProxyType
@@ -62,7 +63,7 @@ class Arrow:
     @property
     def label(self) -> tuple[tuple[str, str], ...]:
         """What is written beside the arrow: lines of text, each with its kind."""
-        listed = ", ".join(self.actions).replace(", restore", ",\nrestore").splitlines()
+        listed = re.split(r"(?<=,) (?=restore|store_snapshot)", ", ".join(self.actions))
         lines = [("action", text) for text in listed]
         lines += [("quiet", text) for text in (self.note, ", ".join(self.only)) if text]
         if self.effect:
@@ -169,8 +170,10 @@ def _always(states: tuple[str, ...]) -> tuple[Arrow, ...]:
     """The arrows that both diagrams of a checkpoint have."""
     listed = states[1:]
     return (
-        Arrow("add", ("add_checkpoint",), (UNLISTED,), STORED, "stopped", Effect.CAPTURED),
-        Arrow("add-online", ("add_checkpoint",), (UNLISTED,), FOLLOWED, "online", Effect.CAPTURED),
+        Arrow("add", ("add_checkpoint",), (UNLISTED,), STORED, "if stopped", Effect.CAPTURED),
+        Arrow(
+            "add-online", ("add_checkpoint",), (UNLISTED,), FOLLOWED, "if online", Effect.CAPTURED
+        ),
         Arrow("remove", ("remove_checkpoint",), listed, UNLISTED, effect=Effect.DROPPED),
         Arrow("delete", ("delete",), (STORED,), UNLISTED, effect=Effect.DROPPED),
         Arrow("restore", ("restore",), (STORED,), RESTORED, effect=Effect.RESTORED),
@@ -223,7 +226,7 @@ LATER: Final = Lane(
     boxes=(
         Box("listed, with a stored copy", _LATER[1:]),
         Box("on the owner", _ACTIVE),
-        Box("changes are tracked", (FOLLOWED, CHANGED)),
+        Box("tracked", (FOLLOWED, CHANGED)),
     ),
     arrows=(
         *_always(_LATER),
@@ -243,7 +246,7 @@ LATER: Final = Lane(
         ),
         Arrow("save", ("save",), (CHANGED,), FOLLOWED, "", Effect.CAPTURED, _OBSERVED),
         Arrow("stop", ("complete_offline", "terminate"), (FOLLOWED, CHANGED), STORED),
-        Arrow("fail", ("fail", "crash"), _ACTIVE, STORED, "pending changes are lost"),
+        Arrow("fail", ("fail", "crash"), _ACTIVE, STORED, "pending changes lost"),
         Arrow(
             "cannot-restore",
             ("fail_restore", "miss_copy"),
