@@ -143,7 +143,7 @@ CONTEXT_RULES: tuple[Rule, ...] = (
             "ApiOnlineResource fails with ERROR_INVALID_STATE (0x139F) unless the resource is "
             "Initializing, Online, Offline or Failed; otherwise the persistent state becomes "
             "Online even if this attempt fails. For an Online resource it returns ERROR_SUCCESS "
-            "(0). An Initializing resource goes to Offline first. Its dependencies come online first."
+            "(0). An Initializing resource goes to Offline first. Dependencies come online first."
         ),
         source="[MS-CMRP] 3.1.4.1.18",
         grade=Grade.DOCUMENTED,
