@@ -20,11 +20,12 @@ def ran(*arguments: str | Path, typed: str = "") -> Result:
 
 
 def test_help_begins_with_an_example() -> None:
-    """The first thing that a person sees is a line to type."""
+    """The help starts with a summary, followed by a command to type."""
     text = " ".join(ran("--help").stdout.split())
 
     assert text.startswith(
-        'Usage: clusckpt explain [OPTIONS] [question] Example: clusckpt explain "'
+        "Usage: clusckpt explain [OPTIONS] [TEXT] Diagnose why a setting of a clustered service "
+        'reverted or disappeared. Example: clusckpt explain "'
     )
 
 
@@ -34,7 +35,7 @@ def test_words() -> None:
     several = ran("the port is gone")
 
     assert (one.exit_code, several.exit_code) == (0, 3)
-    assert "wrote its own saved copy over the change" in " ".join(one.stdout.split())
+    assert "wrote its stored copy over the change" in " ".join(one.stdout.split())
 
 
 def test_words_from_standard_input() -> None:
@@ -94,7 +95,7 @@ def test_a_saved_copy_alone(tmp_path: Path) -> None:
     unknown = ran("old vault after the start", "--file", SAVED, "--reg", written)
     known = ran("old vault after the start", "--file", SAVED, "--key", KEY, "--reg", written)
 
-    assert "say it with --key, as Get-ClusterCheckpoint lists it" in str(unknown.exception)
+    assert "pass the key with --key, as Get-ClusterCheckpoint lists it" in str(unknown.exception)
     assert known.exit_code == 3
     assert written.exists()
 
@@ -130,7 +131,7 @@ def test_text_stays_text() -> None:
         ([], "no lost setting"),
         (["--now", "N1", "--then", "start"], "NODE=VALUE"),
         (["--key", "a\\\\b", "--then", "start"], "doubled backslash"),
-        (["gone", "--reg", "a.reg"], "needs a saved copy"),
+        (["gone", "--reg", "a.reg"], "requires a stored copy"),
     ],
 )
 def test_wrong_input(arguments: list[str], message: str) -> None:

@@ -113,7 +113,7 @@ def test_ctrl_c_ends_every_process(tmp_path: Path) -> None:
         os.killpg(process.pid, signal.SIGINT)
         told = process.communicate()
 
-    assert told == ("", "clusckpt: interrupted half-way; run the same command again to go on\n")
+    assert told == ("", "clusckpt: interrupted; rerun the command to resume\n")
     assert process.returncode == 130
     assert ends(process.pid)
 
@@ -121,14 +121,17 @@ def test_ctrl_c_ends_every_process(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("arguments", "told"),
     [
-        ([], "name the files of one cluster, or a folder of many clusters with --fleet"),
-        (["a", "--jobs", 2], "got --jobs; allowed: only for many clusters, with --fleet"),
+        ([], "pass the files of one cluster, or a folder of clusters with --fleet"),
+        (["a", "--jobs", 2], "--jobs can only be used with --fleet"),
         (
             ["--fleet", "a", "b", "--witness"],
-            "got FILES and --witness; allowed: only for one cluster, without --fleet",
+            "FILE and --witness cannot be used with --fleet",
         ),
-        (["--fleet", "a", "--parquet"], "got no folder to write to; next: name one with --output"),
-        (["--fleet", "a", "--format", "sarif"], "got sarif; allowed for a fleet: text, json, html"),
+        (["--fleet", "a", "--parquet"], "no output folder; specify one with --output"),
+        (
+            ["--fleet", "a", "--format", "sarif"],
+            "sarif is not available with --fleet; choose from text, json, html",
+        ),
     ],
 )
 def test_options_that_do_not_fit(arguments: list[object], told: str) -> None:
@@ -144,7 +147,7 @@ def test_no_file_is_no_argument() -> None:
     require_fitting(cast("typer.Context", context))
     context.params["files"] = [Path("b")]
 
-    with pytest.raises(typer.BadParameter, match="got FILES; allowed: only for one cluster"):
+    with pytest.raises(typer.BadParameter, match="FILE cannot be used with --fleet"):
         require_fitting(cast("typer.Context", context))
 
 
@@ -161,6 +164,7 @@ def test_an_extra_that_is_missing(
 
     assert isinstance(result.exception, UnusableInput)
     assert str(result.exception) == (
-        f"{option}: got no Python package {package}; allowed: {option} with the extra fleet; "
+        f"{option}: got missing Python package {package}; "
+        'allowed: the optional "fleet" dependencies; '
         f"next: run: pip install {package}"
     )

@@ -60,7 +60,7 @@ def test_design(tmp_path: Path, *, wildcards: bool) -> None:
     left = export(CLUSTER, path, wildcards=wildcards)
 
     assert left.errors == ""
-    assert left.output == f"{path} has 2 nodes, 2 groups and 2 resources\n"
+    assert left.output == f"Wrote {path}: 2 nodes, 2 groups and 2 resources\n"
     assert (left.status, left.done, left.asked) == (0, [], [])
     assert without_ids(path) == {
         "Nodes": [
@@ -131,5 +131,5 @@ def test_a_file_that_is_there_stays(tmp_path: Path) -> None:
     left = export(CLUSTER, path)
 
     assert left.status == 1
-    assert left.errors == f"{path} is there already; name a new file\n"
+    assert left.errors == f"{path} already exists; choose a new file name\n"
     assert path.read_text() == "mine"

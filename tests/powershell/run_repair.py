@@ -102,7 +102,7 @@ def test_repair(*, wildcards: bool) -> None:
     left = ran("& $repair -Apply", wildcards=wildcards)
 
     assert (left.status, left.errors) == (0, "")
-    assert left.asked == ["    Now? (yes/no)", "    Is this done? (yes/no)"]
+    assert left.asked == ["    Take them offline now? (yes/no)", "    Is this done? (yes/no)"]
     assert {one.state for one in left.resources.values()} == {"Online"}
     assert service(left).checkpoints == [CONTAINER, OWN]
     assert left.resources[FIRST].checkpoints == [SHARED]
@@ -130,10 +130,10 @@ def test_without_apply() -> None:
     assert (left.status, left.errors, left.done, left.asked) == (0, "", [], [])
     assert left.registry["NODE4"] == REGISTRY["NODE4"]
     assert (
-        f"take offline: {SERVICE}, and with it Billing queue reader, Billing web\n" in left.output
+        f"take offline: {SERVICE}; dependents: Billing queue reader, Billing web\n" in left.output
     )
-    assert "This is not as it was reviewed" not in left.output
-    assert f"WARNING: {FIRST} is online here too" in left.output
+    assert "The cluster differs from the reviewed design" not in left.output
+    assert f"WARNING: {FIRST} is also online on this node" in left.output
 
 
 def test_not_as_reviewed() -> None:
@@ -148,7 +148,7 @@ def test_not_as_reviewed() -> None:
     left = ran("& $repair -Apply", on=replace(before, resources=more), answers=())
 
     assert left.status == 1
-    assert left.errors == "nothing was changed: review the cluster as it is now\n"
+    assert left.errors == "nothing was changed: export and review the cluster again\n"
     assert f"the list of checkpoints of {SERVICE} now has S\\New\n" in left.output
     assert (left.done, left.registry["NODE4"]) == ([], REGISTRY["NODE4"])
 
@@ -161,7 +161,7 @@ def test_not_this_time() -> None:
 
     assert_as_before(left)
     assert (
-        "refused: stopped: you did not say yes. All steps above the last are done." in left.output
+        "refused: stopped: the answer was not yes. All earlier steps are complete." in left.output
     )
     assert again.status == 0
     assert service(again).checkpoints == [CONTAINER, OWN]
@@ -178,7 +178,7 @@ def test_stopped_half_way() -> None:
     """Run again, the script goes on with the checkpoint, and asks nothing a second time."""
     stopped, left = ran(BUSY), ran(BUSY, "& $repair -Apply")
 
-    assert "stopped: the cluster is busy. All steps above the last are done." in stopped.output
+    assert "stopped: the cluster is busy. All earlier steps are complete." in stopped.output
     assert service(stopped).state == "Offline"
     assert service(left).checkpoints == [CONTAINER, OWN]
     assert {one.state for one in left.resources.values()} == {"Online"}
@@ -187,7 +187,7 @@ def test_stopped_half_way() -> None:
 
 def test_way_back_from_half_way() -> None:
     """From there the way back leads to where it began as well."""
-    late = "Has this node the latest of its keys?"
+    late = "Does this node have the latest version of its keys?"
     left = ran(BUSY, "& $back -Apply", answers=(*YES, "yes", *YES, "yes"))
 
     assert left.status == 0
@@ -200,7 +200,7 @@ def test_way_back() -> None:
     """What the service wrote since is under the old name again, and its checkpoint is of that."""
     write = f'reg.exe add "HKLM\\{OWN.replace("$", "`$")}" /v Account /d three /f'
     left = ran("& $repair -Apply", write, "& $back -Apply", answers=(*YES, *YES, "yes"))
-    loses = f"{FIRST} is online here and loses what it has in {SHARED}. Go on?"
+    loses = f"{FIRST} is online on this node and will lose its data in {SHARED}. Continue?"
 
     assert left.status == 0
     assert left.asked[3] == f"    {loses} (yes/no)"

@@ -183,7 +183,7 @@ def test_started_meanwhile():
     left = interrupted("Is this done?", there_and_back, answers=("yes", "yes", "no"))
 
     assert left.status == 1
-    assert "B was started meanwhile" in left.asked[-1]
+    assert "B was started during the repair" in left.asked[-1]
     assert left.resources["B"].checkpoints == [SHARED]
 
 

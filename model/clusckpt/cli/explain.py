@@ -23,50 +23,64 @@ class Known(StrEnum):
         return {Known.YES: True, Known.NO: False}.get(self)
 
 
+NAMES = "The setting and the service"
+FACTS = "What happened (leave out what you do not know)"
+
+
+def _name(option: str, metavar: str, text: str) -> Any:  # noqa: ANN401 - typer's own type
+    return typer.Option(
+        option, metavar=metavar, help=text, show_default=False, rich_help_panel=NAMES
+    )
+
+
 def _closed(field: str) -> Any:  # noqa: ANN401 - typer's own type
-    return typer.Option(QUESTIONS[field].option, help=QUESTIONS[field].text)
+    question = QUESTIONS[field]
+    return typer.Option(
+        question.option, help=question.text, show_default=False, rich_help_panel=FACTS
+    )
 
 
 Question = Annotated[
     str | None,
-    typer.Argument(help="What happened, in English, in quotes.", show_default=False),
+    typer.Argument(
+        metavar="TEXT",
+        help="A description of what happened, in English and in quotes.",
+        show_default=False,
+    ),
 ]
 FilesOption = Annotated[
     list[Path] | None,
     typer.Option(
         "--file",
-        help="A trace, log, event export, design, registry export (.reg) or saved copy (.CPT). "
-        "Repeat it for more files.",
+        metavar="FILE",
+        help="A trace, log, event export, design, registry export (.reg) or stored copy (.CPT). "
+        "Repeat for more files.",
     ),
 ]
-SettingOption = Annotated[str, typer.Option("--setting", help="The name of the registry value.")]
-KeyOption = Annotated[
-    str, typer.Option("--key", help=r"Its registry key, such as HKLM\SOFTWARE\Acme.")
-]
+SettingOption = Annotated[str, _name("--setting", "NAME", "The name of the registry value.")]
+KeyOption = Annotated[str, _name("--key", "KEY", r"The registry key, such as HKLM\SOFTWARE\Acme.")]
 ServiceOption = Annotated[
-    str, typer.Option("--service", help="The name of the service's cluster resource.")
+    str, _name("--service", "NAME", "The name of the service's cluster resource.")
 ]
 ChangedOnOption = Annotated[
-    str, typer.Option("--changed-on", help="The node where the setting was changed.")
+    str, _name("--changed-on", "NODE", "The node where the setting was changed.")
 ]
 RunningOnOption = Annotated[
-    str, typer.Option("--running-on", help="The node that owned the service at that time.")
+    str, _name("--running-on", "NODE", "The node that owned the service at that time.")
 ]
 RightOption = Annotated[
     str | None,
-    typer.Option("--should-be", help="The right value; empty if the value should not exist."),
+    _name("--should-be", "VALUE", "The correct value; empty if the value should not exist."),
 ]
 NowOption = Annotated[
     list[str] | None,
-    typer.Option(
-        "--now",
-        metavar="NODE=VALUE",
-        help="The value that a node has now; nothing after = if it is missing.",
-    ),
+    _name("--now", "NODE=VALUE", "A node's current value; write NODE= if the value is missing."),
 ]
 RegOption = Annotated[
     Path | None,
-    typer.Option("--reg", help="Write the saved copy to this file, for reg import."),
+    typer.Option(
+        "--reg", metavar="FILE", help="Write the stored copy to FILE, for use with reg import."
+    ),
 ]
 
 
@@ -95,14 +109,16 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
     started_outside: Annotated[Known, _closed("started_outside")] = Known.UNKNOWN,
     alternates: Annotated[Known, _closed("alternates")] = Known.UNKNOWN,
 ) -> None:
-    r"""Example: clusckpt explain "After the failover our port is the old one", in your own words.
+    r"""Diagnose why a setting of a clustered service reverted or disappeared.
 
-    Find out why a setting of a clustered service came back or is missing, where the good value is,
-    and how to repair it. The command changes nothing and needs no connection to the cluster.
+    Example: clusckpt explain "After the failover our port is the old one"
+
+    The report shows the cause, where the good value is and how to repair the setting. The command
+    changes nothing and needs no connection to the cluster.
 
     Options, files and answers at a terminal confirm facts; free text only suggests them. A repair
     is printed only for confirmed facts, after it has been replayed on the model. Exit status: 0
-    there is a verdict, 3 the cause is open.
+    a verdict was reached, 2 unusable input, 3 the cause is undecided.
 
     Example: clusckpt explain --setting Port --online no --then start
     Example: clusckpt explain "It is gone after the failover" --file cluster.txt --file N1.reg

@@ -98,8 +98,8 @@ def interview(incident: Incident, text: str | None) -> Incident:
         text = "" if sys.stdin.isatty() else sys.stdin.read()
         if not text.strip():
             message = (
-                "no lost setting is described; give a report in quotes, --then with other options, "
-                "or --file with a trace that loses one"
+                "no lost setting is described; pass a description in quotes, --then with other "
+                "options, or --file with a trace that loses a setting"
             )
             raise typer.BadParameter(message, param_hint="QUESTION")
     incident = replace(incident, text=text or "")
@@ -122,7 +122,7 @@ def _ask(question: Question, facts: Facts) -> Facts:
         matching = [known for known in question.answers if known.startswith(answer)]
         if len(matching) == 1:
             return question.answered(facts, matching[0])
-        typer.echo(f"{quoted(answer)} is not one of the answers", err=True)
+        typer.echo(f"{quoted(answer)} is not a valid answer", err=True)
 
 
 def write_stored_copy(path: Path, incident: Incident, given: ReviewInput | None) -> None:
@@ -132,7 +132,7 @@ def write_stored_copy(path: Path, incident: Incident, given: ReviewInput | None)
         UnusableInput: the files have no stored copy, or the file cannot be written.
     """
     if given is None:
-        message = "needs a saved copy; give --file with a file such as 00000001.CPT"
+        message = "requires a stored copy; pass --file with a file such as 00000001.CPT"
         raise typer.BadParameter(message, param_hint="--reg")
     write_file(path, stored_copy_as_reg(given, incident.topology), "--reg")
 

@@ -61,16 +61,16 @@ def fleet_status(asked: FleetOptions, task: Task) -> int:
         typer.BadParameter: a fleet has no answer in that form, or tables have no folder.
     """
     if asked.form not in FORMS:
-        message = f"got {asked.form}; allowed for a fleet: {', '.join(FORMS)}"
+        message = f"{asked.form} is not available with --fleet; choose from {', '.join(FORMS)}"
         raise typer.BadParameter(message, param_hint="--format")
     if asked.parquet and asked.output is None:
-        message = "got no folder to write to; next: name one with --output"
+        message = "no output folder; specify one with --output"
         raise typer.BadParameter(message, param_hint="--parquet")
     try:
         summary = _summary(asked, task)
     except KeyboardInterrupt:
-        saved = "run the same command again to go on" if asked.output else "--output would save it"
-        notes().print(f"clusckpt: interrupted half-way; {saved}")
+        saved = "rerun the command to resume" if asked.output else "use --output to save progress"
+        notes().print(f"clusckpt: interrupted; {saved}")
         return INTERRUPTED
     with opened(None) as console:
         FORMS[asked.form](console, summary)
@@ -100,7 +100,7 @@ def require(package: str, option: str) -> None:
         UnusableInput: it is not installed.
     """
     if find_spec(package) is None:
-        came, allowed = f"no Python package {package}", f"{option} with the extra fleet"
+        came, allowed = f"missing Python package {package}", 'the optional "fleet" dependencies'
         raise UnusableInput(option, None, came, allowed, f"run: pip install {package}")
 
 

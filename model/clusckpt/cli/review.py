@@ -59,13 +59,16 @@ def review(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them
     parquet: ParquetOption = False,  # noqa: FBT002 - a command-line switch
     stand_ins: StandInsOption = None,
 ) -> None:
-    """Find every collision of key names in a cluster design, each with a run that shows it.
+    """Find checkpoint key collisions in a cluster design and propose repairs.
 
-    It also warns about missing checkpoints, failed restores and, given one .reg file per node,
-    values that the next failover changes. With --fail-on advice, these warnings fail the review.
+    A collision means that two resources checkpoint the same key and can run on the same node, where
+    one overwrites the other's data.
 
-    Exit status: 0 no collision is possible, 1 there are findings, 3 the files do not say enough,
-    so that nothing is proved about a part: the answer names what is missing, and how to get it.
+    The review also warns about missing checkpoints, failed restores and, given one .reg file per
+    node, values that the next failover changes. With --fail-on advice, warnings fail the review.
+
+    Exit status: 0 no key collision, 1 findings, 2 unusable input, 3 incomplete input (the report
+    lists what is missing and how to collect it).
 
     Example: clusckpt review cluster.yaml --witness
     Example: clusckpt review cluster.yaml --format html --output review.html

@@ -25,53 +25,87 @@ class ReviewFormat(StrEnum):
     POWERSHELL = "powershell"
 
 
+ANALYSIS = "Analysis"
+GATING = "Baseline and exit status"
+
 Files = Annotated[
     list[Path] | None,
     typer.Argument(
-        help="Exports of one cluster, in any format that is read, or folders of them; all files "
-        "are put together.",
+        metavar="FILE",
+        help="Exports of one cluster in any supported format, or folders of exports. "
+        "All files are merged.",
         show_default=False,
     ),
 ]
 WitnessOption = Annotated[
-    bool, typer.Option("--witness", help="Execute and print a run that shows each finding.")
+    bool,
+    typer.Option(
+        "--witness",
+        help="Show a run on the reference model that loses data, for each finding.",
+        rich_help_panel=ANALYSIS,
+    ),
 ]
 FailOption = Annotated[
     list[str],
-    typer.Option("--fail", help="What if this node fails? Several nodes fail at once."),
+    typer.Option(
+        "--fail",
+        metavar="NODE",
+        help="Simulate the failure of this node. Repeat for nodes that fail together.",
+        show_default=False,
+        rich_help_panel=ANALYSIS,
+    ),
 ]
 RepairOption = Annotated[
-    Means, typer.Option("--repair", help="What repairs change first: names or possible owners.")
+    Means,
+    typer.Option(
+        "--repair",
+        help="The kind of repair to try first: rename keys or restrict possible owners.",
+        rich_help_panel=ANALYSIS,
+    ),
 ]
 FailOnOption = Annotated[
-    FailOn, typer.Option("--fail-on", help="The mildest finding for which the exit status is 1.")
+    FailOn,
+    typer.Option(
+        "--fail-on",
+        metavar="SEVERITY",
+        help=f"The lowest severity that gives exit status 1: {', '.join(FailOn)}.",
+        rich_help_panel=GATING,
+    ),
 ]
 BaselineOption = Annotated[
     Path | None,
-    typer.Option("--baseline", help="Known findings (clusckpt-baseline/1) that are accepted."),
+    typer.Option(
+        "--baseline",
+        metavar="FILE",
+        help="Accept the known findings in this clusckpt-baseline/1 file.",
+        rich_help_panel=GATING,
+    ),
 ]
 SinceOption = Annotated[
     Path | None,
     typer.Option(
         "--since",
-        help="An older review of this cluster (--format json), or an older export: tells which "
-        "findings ended, which are new and which stayed.",
+        metavar="FILE",
+        help="Compare with an earlier review (--format json) or export of this cluster, and list "
+        "new, resolved and remaining findings.",
+        rich_help_panel=GATING,
     ),
 ]
 FormatOption = Annotated[
     ReviewFormat,
     typer.Option(
         "--format",
+        metavar="FORMAT",
         help=(
-            "How the answer is written: html is one page for a meeting; powershell is a script "
-            "that repairs the cluster; diff repairs the file with the design, with patch -p0 in "
-            "the folder where you are, or with patch FILE DIFF anywhere."
+            f"Output format: {', '.join(ReviewFormat)}. html is a self-contained report. "
+            "powershell is a script that repairs the cluster. diff is a patch for the design file: "
+            "apply it with patch -p0 in the current folder, or with patch FILE DIFF."
         ),
     ),
 ]
 
 
-PANEL = "Many clusters"
+PANEL = "Fleet (many clusters)"
 
 LONGEST_REVIEW_S = 300.0
 """How long the review of one cluster may take, in seconds, unless the user says otherwise."""
@@ -84,9 +118,10 @@ FleetOption = Annotated[
     Path | None,
     typer.Option(
         "--fleet",
+        metavar="FOLDER",
         help=(
-            "Review every cluster in this folder: each file, and each sub-folder as a whole. "
-            "--output then names a folder for tables and a page, from which the next run goes on."
+            "Review each file and each subfolder of FOLDER as one cluster. --output then names a "
+            "folder for the tables and the HTML report; a later run resumes from it."
         ),
         rich_help_panel=PANEL,
     ),
@@ -95,9 +130,10 @@ GlobOption = Annotated[
     str,
     typer.Option(
         "--glob",
+        metavar="PATTERN",
         help=(
-            "Which files and folders in it are clusters, as in --glob=*.json or --glob=*/*. "
-            "Written with =, it stays as it is on Windows too."
+            "Select the entries of the fleet folder, as in --glob=*.json or --glob=*/*. "
+            "Use the = form so that the pattern is not expanded on Windows."
         ),
         rich_help_panel=PANEL,
     ),
@@ -107,7 +143,8 @@ JobsOption = Annotated[
     typer.Option(
         "--jobs",
         min=1,
-        help="The number of processes.",
+        metavar="N",
+        help="Number of worker processes.",
         show_default="all cores",
         rich_help_panel=PANEL,
     ),
@@ -115,19 +152,24 @@ JobsOption = Annotated[
 TimeoutOption = Annotated[
     float,
     typer.Option(
-        "--timeout", min=1, help="Seconds that one cluster may take.", rich_help_panel=PANEL
+        "--timeout",
+        min=1,
+        metavar="SECONDS",
+        help="Time limit for each cluster.",
+        rich_help_panel=PANEL,
     ),
 ]
 SchedulerOption = Annotated[
     str | None,
     typer.Option(
         "--scheduler",
-        help="Review on the Dask cluster with this scheduler, such as tcp://127.0.0.1:8786.",
+        metavar="ADDRESS",
+        help="Run the reviews on this Dask scheduler, such as tcp://127.0.0.1:8786.",
         rich_help_panel=PANEL,
     ),
 ]
 ParquetOption = Annotated[
-    bool, typer.Option("--parquet", help="Write the tables as Parquet too.", rich_help_panel=PANEL)
+    bool, typer.Option("--parquet", help="Also write the tables as Parquet.", rich_help_panel=PANEL)
 ]
 
 
@@ -145,18 +187,17 @@ def require_fitting(context: typer.Context) -> None:
     wrong = sorted(given & (OF_ONE_CLUSTER if fleet else OF_A_FLEET))
     if wrong:
         told = " and ".join(
-            "FILES" if one == "files" else f"--{one.replace('_', '-')}" for one in wrong
+            "FILE" if one == "files" else f"--{one.replace('_', '-')}" for one in wrong
         )
-        goes = "one cluster, without --fleet" if fleet else "many clusters, with --fleet"
-        message = f"got {told}; allowed: only for {goes}"
+        message = f"{told} {'cannot be used' if fleet else 'can only be used'} with --fleet"
         raise typer.BadParameter(message)
     compared = sorted(given & {"baseline", "since"})
     if compared and "stand_ins" in given:
         message = (
-            f"got --{compared[0]} with --stand-ins; allowed: one of them, because what was found "
-            "before has the names; next: look at both answers side by side"
+            f"--{compared[0]} cannot be used with --stand-ins, because earlier findings use the "
+            "real names; run the review once with each option"
         )
         raise typer.BadParameter(message)
     if not fleet and "files" not in given:
-        message = "name the files of one cluster, or a folder of many clusters with --fleet"
+        message = "no input: pass the files of one cluster, or a folder of clusters with --fleet"
         raise typer.BadParameter(message)

@@ -39,7 +39,7 @@ def review(
     Raises:
         UnusableInput: if a file or an argument cannot be used.
     """
-    needs_list("review", fail, "a list of nodes", 'write fail=["N1"]')
+    needs_list("review", fail, "a list of nodes", 'use fail=["N1"]')
     terms = Terms(
         rulebook(named_reading("review", reading)),
         fail_on=converted(fail_on, FailOn, FileLine("review")),
@@ -57,10 +57,8 @@ def review(
         )
         files = [path for path in paths if isinstance(path, str | Path)]
         if not files or files != paths:
-            source, allowed = "review", "one Cluster, or paths of files"
-            raise UnusableInput(
-                source, None, shown(design), allowed, 'write review("cluster.yaml")'
-            )
+            source, allowed = "review", "one Cluster, or file paths"
+            raise UnusableInput(source, None, shown(design), allowed, 'use review("cluster.yaml")')
         given = read_design(files)
     return document_of(review_design(given, terms), with_witnesses=witness)
 

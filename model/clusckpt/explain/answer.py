@@ -54,12 +54,12 @@ class Answer:
 
 
 _SHOW_LISTS: Final = Instruction(
-    "See which resource lists the key, or a key above it. It may be another resource of the group, "
-    "such as the network name of SQL Server.",
+    "Check which resource lists the key, or a parent key. It may be another resource in the "
+    "group, such as the network name of SQL Server.",
     ("Get-ClusterCheckpoint | Format-List | Out-String -Width 4096",),
 )
 _SHOW_EVENTS: Final = Instruction(
-    "See whether a restore failed. Run this on each node.",
+    "Check whether a restore failed. Run this on each node.",
     (
         (
             "Get-WinEvent -FilterHashtable @{LogName='System'; "
@@ -99,7 +99,8 @@ def explain(incident: Incident) -> Answer:
 
 def _outside_model(found: Lookalike, understood: tuple[str, ...], *, confirmed: bool) -> Answer:
     other = Instruction(
-        "If this does not fit, answer the closed questions at a terminal, or give the options.",
+        "If this does not fit, run the command in a terminal and answer its questions, or pass "
+        "the options.",
         ("clusckpt explain --then <WHAT HAPPENED> --online <yes|no> --on-list <yes|no>",),
     )
     return Answer(
@@ -123,12 +124,12 @@ def _open(incident: Incident, diagnosis: Diagnosis) -> Answer:
         first = f"The trace violates {observed.violated}, so it omits an event or shows a bug."
     elif not facts.lost:
         first = (
-            "No lost setting was recognized. Only simple English is read; the options always work."
+            "No lost setting was recognized in the text. Use simple English, or pass the options."
         )
     elif causes:
         first = "The facts do not establish a cause."
     else:
-        first = "No modelled cause fits these facts, so check them."
+        first = "No modelled cause fits these facts. Check that they are correct."
     candidates = [f"Possible: {HYPOTHESES[cause].summary}" for cause in causes]
     if facts.lost:
         candidates.append("Possible: It is not a checkpoint, but a file, a policy or the program.")
@@ -141,7 +142,7 @@ def _open(incident: Incident, diagnosis: Diagnosis) -> Answer:
         (first, *candidates),
         HOW_CHECKPOINTS_WORK,
         None,
-        _good_value(diagnosis.setting, states) if causes else "Not known.",
+        _good_value(diagnosis.setting, states) if causes else "Unknown.",
         (*_read_only(diagnosis.setting), _SHOW_EVENTS, _confirmation(incident, diagnosis)),
         "That depends on the cause.",
         question=" ".join(f"{question.text} ({question.option})" for question in questions),
@@ -207,7 +208,7 @@ def _repair(
     if isinstance(plan, Failure):
         text = (
             f"No repair is printed, because none passed replay for every possible cause: {plan}. "
-            "More options or files narrow the causes down."
+            "Pass more options or files to narrow down the cause."
         )
         return (*_read_only(setting), Instruction(text))
     first, *rest = map(_instruction, plan)
@@ -215,8 +216,9 @@ def _repair(
     if twin := setting.topology.twin:
         path = literal(f"HKLM:\\{twin}")
         text = (
-            "No file shows the view of the checkpoint. If this prints True, it may be the 32-bit "
-            "one: find out before you go on, and if so, run explain again with that path as --key."
+            "No file shows the registry view of the checkpoint. If this prints True, it may be "
+            "the 32-bit view. Find out before you continue, and if so, run explain again with "
+            "that path as --key."
         )
         checks.append(Instruction(text, (f"Test-Path -LiteralPath {path}",)))
     return (first, *checks, *rest)
@@ -236,7 +238,7 @@ def _confirmation(incident: Incident, diagnosis: Diagnosis) -> Instruction:
     words += (f"{option} {literal(name)}" for option, name in named.items() if name)
     words += as_options(diagnosis.facts)
     if diagnosis.cause is not None:
-        text = "If these options state the facts, run this, with the same files, to confirm them."
+        text = "If these options are correct, run this command with the same files to confirm them."
         return Instruction(text, (" ".join(words),))
     questions = open_questions(diagnosis)[:4]
     words += (f"{question.option} <{'|'.join(question.answers)}>" for question in questions)
@@ -263,8 +265,8 @@ def _good_value(setting: Setting, states: Collection[ClusterState]) -> str:
             "wrong value over it."
         )
     if not sentences:
-        gone = "On the model it is overwritten everywhere, but check the export of each node."
-        sentences.append(gone if found else "Not known.")
+        gone = "In the model, it is overwritten on every node, but check each node's export."
+        sentences.append(gone if found else "Unknown.")
     if not found or not all(map(any, found)):
         sentences.append("Look in your notes, or in a system state backup.")
     return " ".join(sentences)
@@ -290,7 +292,7 @@ def _steps(facts: Facts, cause: Cause, setting: Setting) -> Iterator[str]:
     yield f"The setting is changed on {changed_on}{state[facts.online]}."
     found = "the new value" if facts.owner_right else "the old value"
     if cause is Cause.SHARED_KEY:
-        yield "The other service starts on that node, and its saved copy replaces the key."
+        yield "The other service starts on that node, and its stored copy replaces the key."
     elif facts.then is not Then.NOTHING:
         yield f"The service starts on {first if facts.then is Then.START else second} with {found}."
 

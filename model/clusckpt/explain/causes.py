@@ -37,9 +37,9 @@ class Hypothesis:
 
 
 HOW_CHECKPOINTS_WORK: Final = (
-    "The cluster keeps a saved copy (a checkpoint) of some registry keys of a resource. It updates "
-    "the copy when a key changes on the owner node while the resource is online. Before each "
-    "start, on any node, it writes the copy over that node's key."
+    "The cluster keeps a stored copy (a checkpoint) of some registry keys of a resource. It "
+    "updates the copy when a key changes on the owner node while the resource is online. Before "
+    "each start, on any node, it writes the copy over that node's key."
 )
 _EDIT_ONLINE: Final = (
     "Change the settings of a clustered service while it is running, on the node that runs it. If "
@@ -60,8 +60,8 @@ HYPOTHESES: Final = {
         lambda facts: facts.online is False,
         RuleID.OFFLINE_OVERWRITTEN,
         "The setting was changed while the service was stopped.",
-        "The cluster does not capture such a change. When it started the service, it wrote its own "
-        "saved copy over the change.",
+        "The cluster does not capture such a change. When it started the service, it wrote its "
+        "stored copy over the change.",
         _EDIT_ONLINE,
     ),
     Cause.STARTED_OUTSIDE: Hypothesis(
@@ -69,7 +69,7 @@ HYPOTHESES: Final = {
         lambda facts: facts.started_outside,
         RuleID.OFFLINE_OVERWRITTEN,
         "The setting was changed offline, and the service was then started outside the cluster.",
-        "It worked until the cluster started the service and restored its saved copy.",
+        "It worked until the cluster started the service and restored its stored copy.",
         "Start and stop a clustered service only with the cluster tools.",
     ),
     Cause.PASSIVE_EDIT: Hypothesis(
@@ -94,9 +94,9 @@ HYPOTHESES: Final = {
         Facts(online=True, on_owner=True, listed=True, restore_failed=True),
         lambda facts: facts.restore_failed,
         RuleID.RESTORE_BEFORE_ONLINE,
-        "The cluster could not restore its saved copy on the new node.",
-        "A program had the key open, or the cluster may not write it. The service started with "
-        "what that node had.",
+        "The cluster could not restore its stored copy on the new node.",
+        "A program had the key open, or the cluster had no permission to write it. The service "
+        "started with that node's local settings.",
         "Monitor events 1024 and 1121, and close the registry editor before a failover.",
     ),
     Cause.RECREATED: Hypothesis(
@@ -128,7 +128,7 @@ HYPOTHESES: Final = {
         lambda facts: facts.then is Then.OTHER_SERVICE or (facts.shared and facts.copy_differs),
         RuleID.INSTANCES,
         "Another service checkpoints the same registry key.",
-        "When that service started on this node, the cluster wrote its saved copy over the key.",
+        "When that service started on this node, the cluster wrote its stored copy over the key.",
         "Give each service its own key, or keep the two on different nodes. clusckpt review finds "
         "every such collision and proposes a repair.",
     ),

@@ -84,7 +84,7 @@ def comparisons(files: Iterable[FileFacts]) -> tuple[Comparison, ...]:
     """Compare stored copies with what nodes have, and exports of one key with each other."""
     known = [_with_stored_copies(file) for file in files]
     found = [
-        Comparison((f"in {restore.live}", "in the saved copy"), tuple(rows(restore)))
+        Comparison((f"in {restore.live}", "in the stored copy"), tuple(rows(restore)))
         for restore in restores(known).compared
     ]
     for left, right in combinations(_live_keys(known), 2):
@@ -107,13 +107,13 @@ def stored_copy_as_reg(given: ReviewInput, topology: Topology) -> bytes:
         UnusableInput: the files have no stored copy, or several, or its key is unknown.
     """
     saved = [key for file in given.facts for key in file.keys if key.key is None]
-    allowed = "one saved copy (a file such as 00000001.CPT)"
+    allowed = "one stored copy (a file such as 00000001.CPT)"
     if len(saved) != 1:
-        came = f"{len(saved) or 'no'} saved copies"
-        raise UnusableInput(given.files[0], None, came, allowed, "give the one that you want")
+        came = f"{len(saved) or 'no'} stored copies"
+        raise UnusableInput(given.files[0], None, came, allowed, "pass exactly one with --file")
     root = next((found.key for found in restores(given.facts).compared if found.key), topology.root)
     if isinstance(root, Placeholder):
-        advice = "say it with --key, as Get-ClusterCheckpoint lists it"
-        came = "a saved copy that does not name its key"
+        advice = "pass the key with --key, as Get-ClusterCheckpoint lists it"
+        came = "a stored copy that does not name its key"
         raise UnusableInput(saved[0].file, None, came, allowed, advice)
     return reg_file(saved[0].tree, (MACHINE, *parse_path(root)))

@@ -79,13 +79,14 @@ _CERTIFICATE: Final = Lookalike(
 )
 _COORDINATOR: Final = Lookalike(
     happened=(
-        "This could be a checkpoint or not. The transaction coordinator normally keeps its "
+        "A checkpoint may or may not be the cause. The transaction coordinator normally keeps its "
         "settings in the cluster configuration."
     ),
-    good="Not known. Compare with a working cluster.",
+    good="Unknown. Compare with a working cluster.",
     advice=(
-        "See whether the coordinator resource has any checkpoint. If not, this is not one. Delete "
-        "the resource only as a last resort, because open transactions may be lost."
+        "Check whether the coordinator resource has a checkpoint. If it has none, the cause is "
+        "elsewhere. Delete the resource only as a last resort, because open transactions may be "
+        "lost."
     ),
     commands=("Get-ClusterCheckpoint | Format-List | Out-String -Width 4096",),
     avoid="Change only the clustered coordinator, not the local one.",

@@ -31,7 +31,7 @@ def format_answer(
         ("How to avoid it", _wrap(answer.avoid)),
         ("What I assumed", _paragraphs(answer.assumed, "- ")),
         ("Open questions", _wrap(answer.question)),
-        ("What the logs say", _paragraphs(logs, "- ")),
+        ("What the logs show", _paragraphs(logs, "- ")),
         *((f"What differs {' and '.join(c.titles)}", list(_differences(c))) for c in compared),
     ]
     blocks = ("\n".join((escaped(title), *lines)) for title, lines in sections if lines)
@@ -53,7 +53,7 @@ def _instructions(answer: Answer) -> Iterator[str]:
         yield from _wrap(instruction.text, f"{number}. ")
         yield from (f"       {escaped(command)}" for command in instruction.commands)
     if any("<" in command for instruction in answer.now for command in instruction.commands):
-        yield from _wrap("Replace each <...> first; the commands do not run with it.")
+        yield from _wrap("Replace each <...> placeholder before you run the commands.")
 
 
 def _differences(comparison: Comparison) -> Iterator[str]:
@@ -62,7 +62,7 @@ def _differences(comparison: Comparison) -> Iterator[str]:
         yield f"  {escaped(key)}  {escaped(value)}".rstrip()
         yield from (f"    {first}: {here}", f"    {second}: {there}")
     if len(comparison.rows) > MAX_ROWS:
-        yield f"  and {len(comparison.rows) - MAX_ROWS} more; --format json has them all"
+        yield f"  and {len(comparison.rows) - MAX_ROWS} more; use --format json to list all"
     if not comparison.rows:
         yield "  Nothing."
 

@@ -5,7 +5,7 @@
   source: http://blogs.msdn.com/b/ewanf/archive/2008/12/13/performance-story-about-traceflag-t1118-and-the-cluster-registry-checkpoint-service.aspx
   verdict: checkpoint
   says:
-  - saved copy over the change
+  - stored copy over the change
   - Possibly in the registry of the other node
   - restart at a planned time
 - asked: One of our clustered mail services won't come online. The startup type is Disabled. I set it
@@ -79,6 +79,6 @@
   source: https://lifeofageekadmin.com/resolving-distributed-transaction-issues-with-biztalk-ms-dtc-and-clustered-mssql-servers/
   verdict: open
   says:
-  - could be a checkpoint or not
+  - may or may not be the cause
   - open transactions may be lost
   - Which settings were changed

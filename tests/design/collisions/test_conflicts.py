@@ -147,8 +147,8 @@ def test_group_that_can_move_nowhere() -> None:
     (undecided,) = analysis(here, bound, other).undecided
 
     assert undecided.reason == (
-        'no node is a possible owner of every resource in the group "GA", and which node owns it '
-        "is not known"
+        'no node is a possible owner of every resource in the group "GA", and its current owner '
+        "is unknown"
     )
     assert analysis(here, bound, other, owners={"GA": "N1"}).free == ("A", "Disk", "B")
     assert pairs(analysis(here, bound, other, owners={"GA": "N2"})) == [
@@ -168,7 +168,7 @@ def test_unknown_possible_owners() -> None:
 
     assert found.conflicts == ()
     assert [(one.resources, one.key.text, one.reason) for one in found.undecided] == [
-        (("A", "B"), KEY, 'the possible owners of "B" are not known')
+        (("A", "B"), KEY, 'the possible owners of "B" are unknown')
     ]
     assert found.free == ("C",)
 
@@ -178,9 +178,7 @@ def test_unknown_possible_owners_in_the_group() -> None:
     silent = resource("Disk", owners=None, group="GA")
     found = analysis(resource("A", KEY, group="GA"), silent, resource("B", KEY))
 
-    assert [one.reason for one in found.undecided] == [
-        'the possible owners of "Disk" are not known'
-    ]
+    assert [one.reason for one in found.undecided] == ['the possible owners of "Disk" are unknown']
     assert found.free == ("Disk",)
 
 
@@ -199,7 +197,7 @@ def test_a_reason_names_few() -> None:
     found = analysis(resource("A", KEY, group="GA"), *silent, resource("B", KEY))
 
     assert found.undecided[0].reason == (
-        'the possible owners of "D0" and of "D1" and of "D2" and of "D3" and 2 more are not known'
+        'the possible owners of "D0", "D1", "D2", "D3" and 2 more are unknown'
     )
 
 

@@ -89,5 +89,5 @@ def test_possible_owners_that_are_known_in_part() -> None:
 
     assert [one.nodes for one in find_conflicts(design).conflicts] == [("N1",)]
     assert [one.reason for one in find_conflicts(apart).undecided] == [
-        'the possible owners of "A" are not known'
+        'the possible owners of "A" are unknown'
     ]

@@ -82,8 +82,8 @@ def test_across_nodes() -> None:
     )
     assert witness.replaced_at == 5
     assert witness.story == (
-        r"at step 5, restoring Software\X of B on N1 replaced what A had left there while it was "
-        "online; step 5 also stored it as the checkpoint of A"
+        r"at step 5, restoring Software\X for B on N1 overwrote the data of A, which was online "
+        "there; step 5 also captured the wrong data into the stored copy of A"
     )
 
 
@@ -191,8 +191,8 @@ def test_containers_across_nodes() -> None:
         Effect(Part.CONTAINER, "N1", "keys of A", "keys of B"),
     )
     assert witness.story == (
-        r"at step 3, restoring 1\P\k of B on N1 replaced what A had left there while it was "
-        "online; the stored copy of A still holds its own keys"
+        r"at step 3, restoring 1\P\k for B on N1 overwrote the data of A, which was online "
+        "there; the stored copy of A still holds its own keys"
     )
 
 
@@ -322,6 +322,6 @@ def test_no_loss_is_a_bug() -> None:
         witnesses(cluster, rules)
 
     assert str(raised.value) == (
-        r"the witness of A and B over Software\X on N1 does not end in the loss: "
-        "the data are not those of the other"
+        r"the witness for A and B at Software\X on N1 does not end in data loss: "
+        "the key does not hold the other resource's data"
     )

@@ -11,9 +11,9 @@ from clusckpt.design.fleet.task import Task
 from clusckpt.design.review.terms import FailOn
 from clusckpt.files.errors import UnusableInput
 
-ALLOWED = "allowed: files, of at most 268435456 bytes (256 MiB) for one cluster"
-LEAVE_OUT = "next: leave it out with --glob"
-LINK = f"got a symbolic link, which is not followed; {ALLOWED}; next: put a copy of the file there"
+ALLOWED = "allowed: regular files, at most 268435456 bytes (256 MiB) per cluster"
+LEAVE_OUT = "next: exclude it with --glob"
+LINK = f"got a symbolic link, which is not followed; {ALLOWED}; next: replace the link with a copy of the file"
 
 
 @pytest.fixture
@@ -58,8 +58,8 @@ def test_a_pattern_names_something_below(folder: Path, pattern: str) -> None:
         clusters_in(folder, pattern)
 
     assert str(refusal.value) == (
-        f'{folder}: got a folder in which nothing matches "{pattern}"; allowed: a pattern of files '
-        "or folders below it, such as *.json or */*; next: choose another --glob, or none"
+        f'{folder}: got no entry that matches "{pattern}"; allowed: a pattern that matches '
+        "files or subfolders, such as *.json or */*; next: change or omit --glob"
     )
 
 
@@ -70,7 +70,7 @@ def test_a_fleet_is_a_folder(folder: Path) -> None:
 
     assert str(refusal.value) == (
         f"{folder / 'a.json'}: got no such folder; allowed: a folder of clusters; "
-        "next: check the name of the folder"
+        "next: check the folder name"
     )
 
 
@@ -114,7 +114,7 @@ def test_what_is_no_file_is_not_opened(folder: Path) -> None:
     read = read_cluster(folder, folder / "pipe", Task())
 
     assert [str(one) for one in read.refused] == [
-        f"pipe: got neither a file nor a folder that can be listed; {ALLOWED}; {LEAVE_OUT}"
+        f"pipe: got neither a regular file nor a readable folder; {ALLOWED}; {LEAVE_OUT}"
     ]
 
 
@@ -125,7 +125,7 @@ def test_too_much_is_not_read(folder: Path, monkeypatch: pytest.MonkeyPatch) -> 
 
     assert [one.path for one in read.files] == ["site/one/w.txt", "site/one/x.txt"]
     assert [one.path for one in read.refused] == ["site/two.txt"]
-    assert read.refused[0].came == "a file too large to be reviewed in a fleet"
+    assert read.refused[0].came == "a file that is too large for a fleet review"
 
 
 def test_too_many_files_are_not_read(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -134,7 +134,7 @@ def test_too_many_files_are_not_read(folder: Path, monkeypatch: pytest.MonkeyPat
     read = read_cluster(folder, folder / "site", Task())
 
     assert [one.path for one in read.files] == ["site/one/w.txt"]
-    assert [one.came for one in read.refused] == ["more files than are read"]
+    assert [one.came for one in read.refused] == ["too many files"]
 
 
 def test_a_file_that_has_gone_is_told(folder: Path) -> None:

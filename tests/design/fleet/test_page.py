@@ -19,12 +19,12 @@ from tests.design.fleet.cases import KEY, cluster, colliding, sound
 HOSTILE = "<script>alert(1)</script>\u202e"
 TITLES = [
     "Fleet all",
-    "How bad it is",
-    "The same key in many clusters",
+    "Findings by severity",
+    "Keys shared in several clusters",
     "Worst clusters",
-    "What is open, and why",
-    "Several clusters of one name",
-    "What to repair",
+    "Open clusters",
+    "Duplicate cluster names",
+    "Repairs",
 ]
 
 

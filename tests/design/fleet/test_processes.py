@@ -48,7 +48,7 @@ def test_every_cluster_has_one_answer() -> None:
     holds = dict.fromkeys(("b0", "b1", "b2", "b3"), 0)
     assert {place: row.status for place, row in rows.items()} == {"deadly": 3, "a": 1, **holds}
     assert rows["deadly"].error == (
-        "deadly: the process that reviewed it ended with status 7; next: run the same command again"
+        "deadly: the worker process exited with status 7 (run the same command again)"
     )
     assert (rows["deadly"].fingerprint, rows["a"].fingerprint) == ("", "of a")
     assert max(ahead) <= 3
@@ -60,9 +60,7 @@ def test_no_cluster_takes_for_ever() -> None:
     endless = ClusterFiles("endless", (Hostile(time.sleep, 600),), fingerprint="of endless")
     (answer,) = review_in_processes(iter([endless]), Task(), jobs=2, timeout_s=0.1)
 
-    assert (
-        answer.cluster.error == "endless: its review took too long; next: allow more with --timeout"
-    )
+    assert answer.cluster.error == "endless: the review timed out (increase --timeout)"
     assert answer.cluster.fingerprint == ""
     assert not active_children()
 

@@ -18,7 +18,7 @@ from clusckpt.files.errors import UnusableInput
 from tests.design.fleet.cases import cluster, colliding, sound, written
 
 REFUSED = (
-    "allowed: a folder with the results of one fleet, or with none, that no other run uses; "
+    "allowed: a new folder or the results folder of one fleet, not in use by another run; "
     "next: wait for the other run, or choose another --output"
 )
 
@@ -77,7 +77,7 @@ def test_what_did_not_end_is_tried_again(tmp_path: Path) -> None:
         results.add(too_late(cluster("a", sound())))
 
         assert [row.error for row in results.clusters()] == [
-            "a: its review took too long; next: allow more with --timeout"
+            "a: the review timed out (increase --timeout)"
         ]
         assert run(folder, results) == ["a"]
         assert [row.error for row in results.clusters()] == [""]
@@ -111,7 +111,7 @@ def test_one_run_at_a_time(tmp_path: Path) -> None:
 
         assert len(results.fingerprints()) == 2
     assert str(refusal.value) == (
-        f"{tmp_path / FILE_NAME}: got results that cannot be written or continued "
+        f"{tmp_path / FILE_NAME}: got results that cannot be written or resumed "
         f"(database is locked); {REFUSED}"
     )
 
@@ -123,7 +123,7 @@ def test_another_file_is_no_result(tmp_path: Path) -> None:
         pass
 
     assert str(refusal.value) == (
-        f"{tmp_path / FILE_NAME}: got results that cannot be written or continued "
+        f"{tmp_path / FILE_NAME}: got results that cannot be written or resumed "
         f"(file is not a database); {REFUSED}"
     )
     assert (tmp_path / FILE_NAME).read_text().startswith("my letters")
@@ -136,7 +136,7 @@ def test_a_file_is_no_folder_for_results(tmp_path: Path) -> None:
         pass
 
     assert str(refusal.value) == (
-        f"{tmp_path / 'results'}: got results that cannot be written or continued "
+        f"{tmp_path / 'results'}: got results that cannot be written or resumed "
         f"(File exists); {REFUSED}"
     )
 

@@ -100,8 +100,8 @@ def test_one_bad_file_leaves_the_others() -> None:
 
     assert (row.status, row.one_failure, row.unreadable, row.error) == (1, 1, 2, "")
     assert [reason.partition(";")[0] for reason in row.reasons] == [
-        "a/0:1: got bytes that are not UTF-16",
-        "a/2: got text in none of the formats that can be read",
+        "a/0:1: bytes that are not UTF-16",
+        "a/2: text in none of the formats that can be read",
     ]
 
 
@@ -122,8 +122,8 @@ def test_a_folder_with_two_clusters_is_an_error() -> None:
     row = review_cluster(cluster("site", sound(), other), Task()).cluster
 
     assert row.error == (
-        'site/1: got another cluster, with the nodes "M1", "M2"; allowed: files about one cluster; '
-        '"site/0" has the nodes "N1", "N2"; next: name what is one cluster, as in --glob=*/*'
+        'site/1: got a different cluster, with the nodes "M1", "M2"; allowed: files that describe one cluster; '
+        '"site/0" has the nodes "N1", "N2"; next: select the entries that are single clusters, as in --glob=*/*'
     )
 
 
@@ -133,17 +133,25 @@ def test_an_empty_folder_is_an_error() -> None:
 
     assert row.status == 3
     assert row.error == (
-        "a: got an empty folder; allowed: a folder with the files of one cluster; "
-        "next: leave it out with --glob"
+        "a: an empty folder; expected a folder with the files of one cluster "
+        "(exclude it with --glob)"
     )
 
 
 @pytest.mark.parametrize(
     ("error", "told", "fingerprint"),
     [
-        (ValueError("odd\n"), "its review broke off (ValueError: odd\\u000a)", "of a.json"),
-        (RecursionError("deep"), "its review broke off (RecursionError: deep)", "of a.json"),
-        (MemoryError(), "its review needs more memory than a process has; next: review it", ""),
+        (
+            ValueError("odd\n"),
+            "internal error during the review (ValueError: odd\\u000a)",
+            "of a.json",
+        ),
+        (
+            RecursionError("deep"),
+            "internal error during the review (RecursionError: deep)",
+            "of a.json",
+        ),
+        (MemoryError(), "the review ran out of memory (use fewer --jobs", ""),
     ],
 )
 def test_a_review_that_breaks_is_an_answer(
@@ -167,5 +175,5 @@ def test_another_version_reviews_nothing() -> None:
     with pytest.raises(RuntimeError) as refusal:
         review_elsewhere(cluster("a.json", sound()), Task(version="0"), timeout_s=600)
 
-    assert str(refusal.value) == f"clusckpt {VERSION} was sent a cluster by clusckpt 0"
+    assert str(refusal.value) == f"the worker has clusckpt {VERSION}, but the client has clusckpt 0"
     assert review_elsewhere(cluster("a.json", sound()), Task(), timeout_s=600).cluster.status == 0

@@ -20,8 +20,8 @@ from clusckpt_spec.formats.fleet import FindingRow
 from tests.design.fleet.cases import cluster, colliding, sound
 
 ADVICE = (
-    "allowed: the address of one, such as tcp://127.0.0.1:8786; "
-    "next: see that it runs and has workers; with the same --output the fleet goes on"
+    "allowed: the address of a running scheduler, such as tcp://127.0.0.1:8786; "
+    "next: check that the scheduler is running and has workers, then rerun with the same --output to resume"
 )
 
 
@@ -91,7 +91,7 @@ def test_waiting_is_not_reviewing(monkeypatch: pytest.MonkeyPatch) -> None:
         answers = list(review_on_scheduler(iter(clusters), Task(), address, timeout_s=2))
 
     assert {one.cluster.cluster: one.cluster.error for one in answers} == {
-        "endless": "endless: its review took too long; next: allow more with --timeout",
+        "endless": "endless: the review timed out (increase --timeout)",
         "waits": "",
         "waits too": "",
     }
@@ -104,10 +104,10 @@ def test_workers_with_another_version(address: str) -> None:
         next(answers)
 
     assert str(refusal.value) == (
-        f"{address}: got a worker that cannot review "
-        f"(RuntimeError: clusckpt {VERSION} was sent a cluster by clusckpt 0); "
+        f"{address}: got a worker that cannot run the review "
+        f"(RuntimeError: the worker has clusckpt {VERSION}, but the client has clusckpt 0); "
         f"allowed: workers with clusckpt {VERSION}; "
-        "next: install there what is installed here"
+        "next: install the same packages on the workers as on this computer"
     )
 
 

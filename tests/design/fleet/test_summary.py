@@ -43,7 +43,7 @@ Worst clusters
 Open
   e: got an empty file; allowed: a cluster, a trace or the output of Get-ClusterCheckpoint; next:
   check that the export which wrote the file succeeded
-  d: the possible owners of "A" and of "B" are not known
+  d: the possible owners of "A", "B" are unknown
 
 Several clusters of one name, perhaps one at different days
   SQL: a, b

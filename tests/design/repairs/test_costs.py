@@ -28,13 +28,13 @@ def test_new_name() -> None:
     alone = replace(CLUSTER, resources=CLUSTER.resources[:2])
 
     assert list(costs(CLUSTER, repair)) == [
-        "Offline meanwhile: Service, and with that Web and Mail.",
+        "Offline during the repair: Service, and as a result Web and Mail.",
         (
-            "Somebody has to tell the application of Service to use the new names. Without a "
+            "You must configure the application of Service to use the new names. If there is no "
             "setting for that, this repair does not work: see --repair owners."
         ),
     ]
-    assert next(costs(alone, repair)) == "Offline meanwhile: Service."
+    assert next(costs(alone, repair)) == "Offline during the repair: Service."
 
 
 def test_new_container() -> None:
@@ -42,10 +42,10 @@ def test_new_container() -> None:
     renamed = RenamedRoot("Web", r"1\P\K", r"1\P\K (Web)", kind=CheckpointKind.CRYPTO)
 
     assert list(costs(CLUSTER, Repair((renamed,)))) == [
-        "Offline meanwhile: Web, and with that Mail.",
+        "Offline during the repair: Web, and as a result Mail.",
         (
-            "Somebody has to have the application of Web create new containers, with keys that can "
-            "be exported, and encrypt anew what was encrypted with the old ones."
+            "You must configure the application of Web to create new containers with exportable "
+            "keys, and re-encrypt the data that was encrypted with the old keys."
         ),
     ]
 
@@ -57,7 +57,7 @@ def test_fewer_owners() -> None:
 
     assert list(costs(CLUSTER, stays)) == ["G has fewer nodes to fail over to: N1 and N2."]
     assert list(costs(CLUSTER, moves)) == [
-        "G has to move first, and all of it is offline meanwhile.",
+        "G must move first, and is offline during the move.",
         "G has fewer nodes to fail over to: N2 and N3.",
     ]
 
@@ -68,5 +68,5 @@ def test_many_resources() -> None:
     many = replace(CLUSTER, resources=tuple(Resource(name, "G") for name in names))
     repair = Repair(tuple(RenamedRoot(name, "S\\X", f"S\\{name}") for name in names))
 
-    assert next(costs(many, repair)) == "Offline meanwhile: the 20 resources."
+    assert next(costs(many, repair)) == "Offline during the repair: the 20 resources."
     assert len(list(costs(many, repair))) == 2

@@ -47,7 +47,7 @@ def test_new_name():
     assert texts(design(*PAIR, WEB)) == [
         "Stop-ClusterResource -Name 'B'",
         r"reg.exe copy 'HKLM\Software\X' 'HKLM\Software\X (B)' /s /f /reg:64",
-        r"# Have the application of 'B' use 'HKLM\Software\X (B)'.",
+        r"# Configure the application of 'B' to use 'HKLM\Software\X (B)'.",
         r"Add-ClusterCheckpoint -ResourceName 'B' -RegistryCheckpoint 'Software\X (B)'",
         (
             r"Remove-ClusterCheckpoint -ResourceName 'B' -RegistryCheckpoint -CheckpointName "
@@ -64,8 +64,13 @@ def test_on_one_node(owners):
     found = texts(design(*PAIR, owners=owners))
 
     assert found[0].startswith("# Back up the cluster database")
-    assert found[4] == r"# Check that 'HKLM\Software\X (B)' holds the data of 'B', and correct it."
-    assert found[-1] == r"# Check that 'HKLM\Software\X' holds the data of 'A', and correct it."
+    assert (
+        found[4]
+        == r"# Check that 'HKLM\Software\X (B)' holds the data of 'B', and correct it if not."
+    )
+    assert (
+        found[-1] == r"# Check that 'HKLM\Software\X' holds the data of 'A', and correct it if not."
+    )
 
 
 def test_one_stop_for_all_names_of_a_resource():
@@ -98,7 +103,9 @@ def test_container():
     """A key container is named by type, provider and key; its keys an application has to make."""
     found = texts(design(resource("A", crypto=(BOX,)), resource("B", crypto=(BOX,))))
 
-    assert found[1].startswith("# Have the application of 'B' create the machine container 'K (B)'")
+    assert found[1].startswith(
+        "# Configure the application of 'B' to create and use the machine container 'K (B)'"
+    )
     assert found[2].endswith("-CryptoCheckpoint -CheckpointName 'P' -Force")
     assert found[3] == (
         "Add-ClusterCheckpoint -ResourceName 'B' -CryptoCheckpointName 'P' -CryptoCheckpointType 1 "
@@ -111,7 +118,7 @@ def test_container_on_one_node():
     found = texts(design(*(resource(name, crypto=(BOX,)) for name in "AB"), owners=TOGETHER))
 
     assert found[2] == r"# Check that '1\P\K' holds the keys of 'B'."
-    assert found[3].startswith("# Have the application of 'B' create")
+    assert found[3].startswith("# Configure the application of 'B' to create")
 
 
 def test_other_container_of_the_provider():

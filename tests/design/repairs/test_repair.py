@@ -200,22 +200,22 @@ def test_only_what_is_in_the_way() -> None:
 @pytest.mark.parametrize(
     ("key", "reason"),
     [
-        ("Software", "many programs look for their keys below it"),
-        (r"Software\Wow6432Node", "many programs look for their keys below it"),
+        ("Software", "many programs keep their keys under it"),
+        (r"Software\Wow6432Node", "many programs keep their keys under it"),
         (
             r"SYSTEM\ControlSet002\Services\Acme",
             (
-                "Windows or the service of that name looks for it under this name (KB290651; "
+                "Windows or the service itself expects this name (KB290651; "
                 "Microsoft directory services blog (AskDS), clustered certification authority)"
             ),
         ),
         (
             r"Software\Wow6432Node\Classes\CLSID",
-            "Windows looks for it under this name (win32 WinProg64/shared-registry-keys)",
+            "Windows expects this name (win32 WinProg64/shared-registry-keys)",
         ),
         (
             r"SOFTWARE\Microsoft\MSMQ",
-            "Message Queuing looks for it under this name (KB310327)",
+            "Message Queuing expects this name (KB310327)",
         ),
     ],
 )
@@ -223,11 +223,11 @@ def test_key_with_a_fixed_name(key: str, reason: str) -> None:
     """A key that is looked for under its name gets no other, and what else can be done is told."""
     (repair,) = repaired(resource("A", key), resource("B", key))
 
-    assert repair.refusal == f"{key} of B cannot have another name: {reason}; {NO_OWNERS}"
+    assert repair.refusal == f"{key} of B cannot be renamed: {reason}; {NO_OWNERS}"
     assert [one.partition(":")[0] for one in repair.choices] == [
         "Possible owners",
         "Anti-affinity",
-        "The same contents everywhere",
+        "Identical contents",
         "Acceptance",
     ]
 
@@ -239,7 +239,7 @@ def test_above_a_fixed_name() -> None:
     )
 
     assert repair.renamed == ()
-    assert repair.refusal.startswith(r"Software\Microsoft\X of B cannot have another name: ")
+    assert repair.refusal.startswith(r"Software\Microsoft\X of B cannot be renamed: ")
 
 
 def test_one_checkpoint_for_a_group() -> None:
@@ -253,7 +253,7 @@ def test_one_checkpoint_for_a_group() -> None:
 
     assert [one.partition(":")[0] for one in repair.choices] == [
         "One checkpoint",
-        "The same contents everywhere",
+        "Identical contents",
         "Acceptance",
     ]
 
@@ -263,7 +263,7 @@ def test_directly_below_the_machine() -> None:
     (repair,) = repaired(resource("A", "Acme"), resource("B", r"Acme\X"))
 
     assert repair.refusal == (
-        r"Acme\X of B would need another name directly below HKEY_LOCAL_MACHINE, where no key can "
+        r"Acme\X of B would need a new name directly under HKEY_LOCAL_MACHINE, where keys cannot "
         f"be created; {NO_OWNERS}"
     )
 
@@ -355,7 +355,9 @@ def test_witness_without_a_repair() -> None:
     with pytest.raises(ModelBug) as lost:
         replay_witness(cluster, cause.conflicts[0], cluster)
 
-    assert str(lost.value) == (r"A still loses what it left in Software\X to B on N1 once repaired")
+    assert str(lost.value) == (
+        r"B still overwrites the data of A in Software\X on N1 after the repair"
+    )
 
 
 def test_owners_where_the_name_is_fixed() -> None:
@@ -372,7 +374,7 @@ def test_owners_where_the_name_is_fixed() -> None:
     assert (repair.refusal, repair.renamed) == ("", ())
     assert [one.partition(":")[0] for one in repair.choices] == [
         "Anti-affinity",
-        "The same contents everywhere",
+        "Identical contents",
         "Acceptance",
     ]
 
@@ -406,7 +408,7 @@ def test_container_of_a_type_that_is_not_shown() -> None:
     (repair,) = repaired(*pair)
 
     assert repair.refusal.startswith(
-        r"0\Acme\K of B cannot have another name: no file shows the type of its provider, "
+        r"0\Acme\K of B cannot be renamed: the input does not show its provider type, "
     )
 
 

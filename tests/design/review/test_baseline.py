@@ -39,8 +39,8 @@ def test_notes() -> None:
     baseline = Baseline(BASELINE_FORMAT, (ENTRY, Accepted("0" * 12, "old", "2027-06-30")))
 
     assert list(notes_on(baseline, reviewed())) == [
-        "c2e76f07c10f was accepted until 2027-06-30 and counts again: the key is never written",
-        "000000000000 is accepted and not there any more: remove it",
+        "the acceptance of c2e76f07c10f expired after 2027-06-30: the key is never written",
+        "000000000000 is accepted but was not found: remove it from the baseline",
     ]
     accepted = Terms(accepted=accepted_on(baseline, LAST))
     assert len(list(notes_on(baseline, reviewed(accepted)))) == 1

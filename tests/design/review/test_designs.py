@@ -53,10 +53,10 @@ def test_key_management_of_two_instances() -> None:
     assert finding.resources == ("SQL Server (A)", "SQL Server (B)")
     assert finding.roots == (SHARED,)
     assert finding.repair.refusal == (
-        rf"{SHARED} of SQL Server (B) cannot have another name: every instance of SQL Server on a "
-        "node looks for it under this name (SQL Server documentation, set-up of extensible key "
-        "management with Azure Key Vault); no shorter lists of possible owners keep them apart and "
-        "leave each group 2 nodes"
+        rf"{SHARED} of SQL Server (B) cannot be renamed: every instance of SQL Server on a "
+        "node expects this name (SQL Server documentation, set-up of extensible key "
+        "management with Azure Key Vault); no restriction of possible owners separates the "
+        "resources and leaves each group 2 nodes"
     )
     assert (review.undecided, review.unreadable, review.status) == ((), (), 1)
     assert len(review.free) == 4

@@ -41,7 +41,7 @@ def test_hive_to_a_repaired_design(name: str) -> None:
 
     assert found.cause.resources == ("SQL Server (A)", "SQL Server (B)")
     assert document_of(reviewed(SQL / name)).findings[0].roots == (SHARED,)
-    assert found.repair.refusal.startswith(f"{SHARED} of SQL Server (B) cannot have another name: ")
+    assert found.repair.refusal.startswith(f"{SHARED} of SQL Server (B) cannot be renamed: ")
     assert {len(one.after) for one in finding.repair.narrowed} == {2}
     assert find_conflicts(repaired).conflicts == ()
     assert [one.severity for one in again.findings] == ["owner-change"]

@@ -174,9 +174,9 @@ def test_another_cluster(tmp_path: Path) -> None:
     other = write(tmp_path, "b.yaml", CLUSTER.replace("N1", "N3").replace("N2", "N4"))
 
     assert refused(one, other) == (
-        f'{other}: got another cluster, with the nodes "N3", "N4"; allowed: files about one '
-        f'cluster; "{one}" has the nodes "N1", "N2"; next: review each cluster by itself, or a '
-        "folder of them with --fleet"
+        f'{other}: got a different cluster, with the nodes "N3", "N4"; allowed: files that '
+        f'describe one cluster; "{one}" has the nodes "N1", "N2"; next: review each cluster '
+        "separately, or review a folder of clusters with --fleet"
     )
 
 
@@ -192,7 +192,7 @@ def test_two_files_of_one_cluster(tmp_path: Path) -> None:
             other,
             None,
             "",
-            'the owner of "G": "n2" here and "N1" in another file, which is taken',
+            'the owner of "G": "n2" here but "N1" in another file, which takes precedence',
         ),
     )
 
@@ -221,7 +221,7 @@ def test_missing_file() -> None:
 
 def test_no_file() -> None:
     """A review of nothing is refused."""
-    with pytest.raises(ValueError, match="no file to review"):
+    with pytest.raises(ValueError, match="no files to review"):
         read_design([])
 
 
@@ -241,9 +241,7 @@ def test_unknown_dependency(tmp_path: Path) -> None:
 
     assert [one.dependencies for one in given.cluster.resources] == [()]
     assert given.unreadable == (
-        Unreadable(
-            path, None, "Disk", '"SQL" depends on a resource of which no file says anything'
-        ),
+        Unreadable(path, None, "Disk", '"SQL" depends on a resource that appears in no file'),
     )
 
 
@@ -296,5 +294,5 @@ def test_lists_of_two_clusters(tmp_path: Path, other: str, what: str) -> None:
     resources = write(tmp_path, "a.csv", RESOURCES.format("PROD", "P"))
     path = write(tmp_path, "b.csv", other)
 
-    assert refused(resources, path).startswith(f"{path}: got another cluster, with {what}; ")
+    assert refused(resources, path).startswith(f"{path}: got a different cluster, with {what}; ")
     assert read_design([resources, write(tmp_path, "c.csv", CHECKPOINTS)]).unreadable == ()

@@ -121,8 +121,8 @@ def test_keys_of_unknown_view_in_conflict() -> None:
     assert review.assumptions == (
         ASSUMPTION,
         (
-            'No file says which node owns "GA", "GB": each may be anywhere that it can be, so that '
-            "its conflicts count as ones that can lose data now."
+            'The input does not show which node owns "GA", "GB". Each may be on any of its '
+            "possible owners, so its conflicts count as able to lose data now."
         ),
     )
 
@@ -142,7 +142,7 @@ def test_too_many_overlaps(monkeypatch: pytest.MonkeyPatch) -> None:
 
     assert str(refusal.value) == (
         "folder/a.yaml: got more than 2 pairs of overlapping roots; allowed: fewer; "
-        "next: review the resources that share a root in several parts"
+        "next: split the resources that share a root across several smaller reviews"
     )
 
 

@@ -33,7 +33,7 @@ TOLD = r"""Review of C: 2 findings, 2 resources without key collision
 New since old.json
   aca31c602e1f  E and F share Software\E: can lose data now
 
-Ended since old.json
+Resolved since old.json
   bb704429acd2  A and B share Software\Shared
 
 Still there since old.json
@@ -62,7 +62,7 @@ def told(new: Cluster, *options: str, since: str = "old.json") -> str:
 
 
 ENDED = r"""
-Ended since old.json
+Resolved since old.json
   364241408a40  C and D share Software\Other"""
 
 
@@ -79,7 +79,7 @@ def test_one_more_resource() -> None:
 
     assert ENDED in told(new)
     assert (
-        "\nStill there since old.json\n  bb704429acd2  A and B share Software\\Shared, now as "
+        "\nStill present since old.json\n  bb704429acd2  A and B share Software\\Shared, now as "
         "4bf43297b552: can lose data now"
     ) in told(new)
 
@@ -100,9 +100,9 @@ def without(what: str) -> Cluster:
 @pytest.mark.parametrize(
     ("what", "reason"),
     [
-        ("resource", "the new files do not say whether there still is A"),
-        ("checkpoints", "the new files do not say that they list every checkpoint of B"),
-        ("owners", 'it is undecided now, as the possible owners of "B" are not known'),
+        ("resource", "the new files do not show whether A"),
+        ("checkpoints", "the new files may not list every checkpoint of B"),
+        ("owners", 'it is now undecided, because the possible owners of "B" are unknown'),
     ],
 )
 def test_what_is_missing_has_not_ended(what: str, reason: str) -> None:
@@ -110,10 +110,10 @@ def test_what_is_missing_has_not_ended(what: str, reason: str) -> None:
     text = " ".join(told(without(what)).split())
 
     assert (
-        r"Not known whether ended since old.json bb704429acd2 A and B share Software\Shared: "
+        r"Unknown whether resolved since old.json bb704429acd2 A and B share Software\Shared: "
         f"{reason}"
     ) in text
-    assert r"Ended since old.json 364241408a40 C and D share Software\Other" in text
+    assert r"Resolved since old.json 364241408a40 C and D share Software\Other" in text
 
 
 def test_a_stored_review_is_as_good() -> None:
@@ -135,7 +135,7 @@ def test_json_and_markdown() -> None:
         ("364241408a40", "stayed"),
     ]
     assert (
-        "## `Ended since old.json`\n\n- `bb704429acd2  A and B share Software\\Shared`\n"
+        "## `Resolved since old.json`\n\n- `bb704429acd2  A and B share Software\\Shared`\n"
     ) in told(new, "--format", "markdown")
 
 
@@ -149,8 +149,8 @@ def test_another_cluster() -> None:
         invoke(BEFORE, since="other.json")
 
     assert str(refused.value) == (
-        'other.json: got a review of another cluster, with the nodes "M1", "M2"; allowed: one of '
-        'the cluster with the nodes "N1", "N2"; next: name an older review of this cluster'
+        'other.json: got a review of a different cluster, with the nodes "M1", "M2"; allowed: one of '
+        'the cluster with the nodes "N1", "N2"; next: pass an earlier review of this cluster'
     )
 
 
@@ -173,4 +173,4 @@ def test_older_folder() -> None:
     Path("may").mkdir()
     Path("old.json").rename("may/old.json")
 
-    assert "Still there since may" in invoke(BEFORE, since="may")
+    assert "Still present since may" in invoke(BEFORE, since="may")

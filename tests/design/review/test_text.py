@@ -23,30 +23,30 @@ WHOLE = r"""Review of Example: 1 finding, 1 resource without key collision
 
 1  eeb70a28f6aa  can lose data now
 Instances that share a key: A, B
-  key           checkpointed by       meet on
+  key           checkpointed by       common nodes
   Software\X\Y  A (as Software\X); B  N1, N2
-  Live
-    when A or B comes online on N1 or N2 while the other is online there, as after a
-    move or failover of the group GA or GB
-  Repair, analysed again (the fewest changes that end it):
-  resource  now           then
+  Data is lost
+    when A or B comes online on N1 or N2 while the other is online there, for example
+    after a move or failover of GA or GB
+  Repair (fewest changes, verified by a second analysis):
+  resource  before        after
   B         Software\X\Y  Software\X (B)\Y
-    What it costs
-      Offline meanwhile: B.
-      Somebody has to tell the application of B to use the new names. Without a setting
-      for that, this repair does not work: see --repair owners.
-  A run that shows it: clusckpt review --witness 'a b.yaml'
+    Impact
+      Offline during the repair: B.
+      You must configure the application of B to use the new names. If there is no
+      setting for that, this repair does not work: see --repair owners.
+  To see a run that loses data: clusckpt review --witness 'a b.yaml'
 
-Assumed
-  No file says which node owns "GA", "GB": each may be anywhere that it can be, so that
-  its conflicts count as ones that can lose data now.
+Assumptions
+  The input does not show which node owns "GA", "GB". Each may be on any of its possible
+  owners, so its conflicts count as able to lose data now.
 
 No key collision
   C
 
-Because"""
+Rules"""
 
-WITNESS = r"""  Witness: B and A over Software\X
+WITNESS = r"""  Witness: B overwrites the data of A in Software\X
   step  call                               status         what changed
   1     OnlineClusterResource(resource="A  ERROR_SUCCESS  A: Offline -> Online
         ")
@@ -61,20 +61,20 @@ WITNESS = r"""  Witness: B and A over Software\X
   5     MoveClusterGroup(group="GB",       ERROR_SUCCESS  owner of GB: N2 -> N1
         node="N1")                                        key on N1: A -> B
                                                           stored copy of A: A -> B
-  at step 5, restoring Software\X of B on N1 replaced what A had left there while it was
-  online; step 5 also stored it as the checkpoint of A."""
+  At step 5, restoring Software\X for B on N1 overwrote the data of A, which was online
+  there; step 5 also captured the wrong data into the stored copy of A."""
 
 OPEN = r"""Review of Example: 1 pair undecided, 1 part unreadable
 
 Undecided
-  A and B over Software\X: the possible owners of "B" are not known
+  A and B at Software\X: the possible owners of "B" are unknown
 
-  # On a node; review what it writes, or prints, copied together with the command:
+  # Run on a cluster node, then review the file it writes, or the command and its output:
   OWNERS
-  # Or all at once: this writes a script that collects everything and changes nothing:
+  # Or generate a read-only script that collects everything:
   clusckpt export --to script --output Export-ClusterDesign.ps1
 
-Unreadable
+Could not be read
   t.txt:7: the Name is cut off: A Cut...""".replace("OWNERS", LIST_OWNERS)
 
 
@@ -84,22 +84,22 @@ No key collision
   R0
   R1
   R2
-  and 18 more; --format json has them all
+  and 18 more; use --format json to list all
 
-Every list whole: clusckpt review --format json 'a b.yaml'"""
+For the complete lists, run: clusckpt review --format json 'a b.yaml'"""
 
 CROWD = r"""Review of Example: 1 finding
 
 1  15a287e517d4  can lose data now
 Instances that share a key: 25 resources
   Software\X
-  node  has now
+  node  current resources
   N1    I0, I4, I8, I12, I16, I20, I24
 """
 
 CROWD_FAILS = """If nodes fail
-  these fail  groups go                 then on one node
-  N1          7 groups to N2, N3 or N4  some of 25 resources on N2, N3 or N4
+  failed nodes  group moves               collisions
+  N1            7 groups to N2, N3 or N4  some of 25 resources on N2, N3 or N4
 """
 
 CHAIN = ((KEY,), (rf"{KEY}\B",), (rf"{KEY}\C",))
@@ -177,11 +177,11 @@ def test_many_findings() -> None:
     pairs = [resource(f"{name}{place}", rf"S\{place}") for place in range(30) for name in "AB"]
     few, many = (shown(reviewed(*some)) for some in (pairs[:20], pairs))
 
-    assert few.count("Repair, analysed again") == 10
+    assert few.count("Repair (fewest changes, ") == 10
     assert "More findings" not in few
-    assert many.count("Repair, analysed again") == 3
+    assert many.count("Repair (fewest changes, ") == 3
     assert "can lose data now: A3 and B3 share S\\3\n" in many
-    assert "and 7 more; --format json has them all" in many
+    assert "and 7 more; use --format json to list all" in many
 
 
 def test_one_key_on_many_instances() -> None:
@@ -239,8 +239,8 @@ def test_rename_that_is_refused() -> None:
     """Where nothing repairs a finding, the text says why, and what to do instead."""
     text = shown(reviewed(resource("A", "Software"), resource("B", KEY)), width=200)
 
-    assert "No repair: Software of B cannot have another name: many programs look for" in text
-    assert "    Instead\n      Possible owners: give GA and GB nodes of their own, so that" in text
+    assert "No repair: Software of B cannot be renamed: many programs keep their keys" in text
+    assert "    Alternatives\n      Possible owners: give GA and GB separate nodes, so that" in text
 
 
 def test_32bit_view_is_named() -> None:

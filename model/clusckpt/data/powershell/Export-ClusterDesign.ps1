@@ -1,37 +1,37 @@
 <#
 .SYNOPSIS
-Writes the design of a failover cluster to one file, for: clusckpt review FILE
+Exports the design of a failover cluster to one file, for use with: clusckpt review FILE
 
 .DESCRIPTION
-NOT RUN BY THE AUTHORS ON A CLUSTER: written from the documented cmdlets of the module
-FailoverClusters, for Windows PowerShell 5.1 and later. Read it before you run it: it is short.
+NOT RUN BY THE AUTHORS ON A CLUSTER: this script is based on the documentation of the
+FailoverClusters module, for Windows PowerShell 5.1 and later. Read it before you run it.
 
-It only reads. Of the cluster it asks the names of its nodes, groups and resources, who owns them
-and who may, on what they depend, and which registry keys and key containers are checkpointed. It
-reads no key container, and no registry key unless you pass -CompareRegistry. It writes one file,
-which must not be there yet.
+The script does not change the cluster. It collects the names of nodes, groups and resources, their
+current and possible owners, their dependencies, and the names of checkpointed registry keys and key
+containers. It never reads a key container, and reads registry keys only with -CompareRegistry. It
+writes one file, which must not already exist.
 
-Run it on a node, or on a computer with the failover cluster tools, as somebody who may read the
-cluster. Where scripts are not allowed, start it as in the first example.
+Run it on a node, or on a computer with the failover cluster tools, as a user with read access
+to the cluster. If the execution policy blocks scripts, use the powershell.exe example below.
 
 Get-ClusterCheckpoint does not show whether a key is in the 32-bit or in the 64-bit view of the
-registry. The review says where that matters.
+registry. The review reports where the view matters.
 
 .PARAMETER Path
 The file to write, in UTF-8.
 
 .PARAMETER Cluster
-The name of the cluster; by default the one that this computer is a node of.
+The name of the cluster; the default is the cluster that this computer belongs to.
 
 .PARAMETER CompareRegistry
 Also read the checkpointed keys and the keys of SQL Server on every node, so that the review can
 show what the next failover changes. This needs PowerShell remoting. The file gets the names of keys
 and values, and an HMAC-SHA256 of each value instead of its contents. The HMAC key is random and is
-never saved, so nobody can test a guess against a hash. A node that cannot be read is recorded as
+never saved, so a hash cannot be used to guess a value. A node that cannot be read is recorded as
 unknown.
 
 .PARAMETER RequiredKey
-More keys for -CompareRegistry to read, below HKEY_LOCAL_MACHINE: the required_keys of your design.
+Additional keys under HKEY_LOCAL_MACHINE for -CompareRegistry: the required_keys of your design.
 
 .EXAMPLE
 .\Export-ClusterDesign.ps1 -Path design.json -CompareRegistry -RequiredKey 'SOFTWARE\Acme'
@@ -55,7 +55,7 @@ param(
 Set-StrictMode -Version 3.0
 $ErrorActionPreference = 'Stop'
 
-# "$_" is what the tables of these cmdlets print: the name of a node, a group or a resource.
+# "$_" converts a node, group or resource object to its name.
 function Get-OwnerName($Owned) {
     $Owned | Get-ClusterOwnerNode | ForEach-Object { $_.OwnerNodes } | ForEach-Object { "$_" }
 }
@@ -124,9 +124,9 @@ function Get-RegistryHash([string] $Node, [string[]] $Roots, [string] $Secret) {
     }
 }
 
-if ($RequiredKey.Count -gt 0 -and -not $CompareRegistry) { throw '-RequiredKey needs -CompareRegistry' }
+if ($RequiredKey.Count -gt 0 -and -not $CompareRegistry) { throw '-RequiredKey requires -CompareRegistry' }
 $file = $PSCmdlet.GetUnresolvedProviderPathFromPSPath($Path)
-if (Test-Path -LiteralPath $file) { throw "$file is there already; name a new file" }
+if (Test-Path -LiteralPath $file) { throw "$file already exists; choose a new file name" }
 
 $nodes = @(Get-ClusterNode -Cluster $Cluster)
 $groups = @(Get-ClusterGroup -Cluster $Cluster)
@@ -192,4 +192,4 @@ if ($CompareRegistry) {
 
 $json = ConvertTo-Json -InputObject $design -Depth 8
 [IO.File]::WriteAllText($file, $json, [Text.UTF8Encoding]::new($false))
-"$file has $($nodes.Count) nodes, $($groups.Count) groups and $($resources.Count) resources"
+"Wrote ${file}: $($nodes.Count) nodes, $($groups.Count) groups and $($resources.Count) resources"

@@ -18,10 +18,10 @@ CLUSTER_DATABASE_KEY = Advice(
     id="cluster-database-key",
     title="The key is inside the cluster database",
     reason=(
-        "The cluster service keeps this key the same on every node by itself. A restore would "
-        "bypass that and write an old copy into the database of one node, which can corrupt it."
+        "The cluster service replicates this key to every node. A restore bypasses replication "
+        "and writes an old copy into one node's database, which can corrupt it."
     ),
-    advice="Remove the checkpoint: what is in this key reaches every node without one.",
+    advice="Remove the checkpoint. The key reaches every node without it.",
     source='MsCS "Cluster Database"; SQL FineBuild script (the line is disabled)',
     example=design(
         r"Cluster\Resources\{3D0208AE-E09D-56B8-83E6-E4FB7DC93CD0}\MSDTCPRIVATE\MSDTC",
@@ -41,9 +41,9 @@ EDITED_WHILE_OFFLINE = Advice(
     id="edited-while-offline",
     title="A tool for this application edits the key while the resource is offline",
     reason=(
-        "If a tool stops the service, edits the key and starts the service, the stored copy is "
-        "restored over its edits. Exchange's Performance Optimizer lost database paths in this "
-        "way, and Tivoli Storage Manager a password."
+        "If a tool stops the service, edits the key and starts the service, the restore "
+        "overwrites its edits. Exchange's Performance Optimizer lost database paths this way, and "
+        "Tivoli Storage Manager lost a password."
     ),
     advice=(
         "Take the resource offline on its node and remove the checkpoint, run the tool, add the "
@@ -65,14 +65,15 @@ EDITED_WHILE_OFFLINE = Advice(
 # A root holds which programs are installed, which is a matter of each node.
 INSTALLED_PROGRAMS = Advice(
     id="installed-programs",
-    title="The key says which programs are installed on a node",
+    title="The key lists the programs that are installed on a node",
     reason=(
-        "Programs are installed and removed on each node by itself. The next online puts the "
-        "stored state back: a node then lists a program that it does not have, or an old version."
+        "Programs are installed and removed separately on each node. When the resource comes "
+        "online, the restore brings back the stored list, so a node can list an old version or a "
+        "program that it does not have."
     ),
     advice=(
-        "Remove the checkpoint. Before you remove a program whose settings are checkpointed, take "
-        "its resource offline and remove those checkpoints, or its keys come back as well."
+        "Remove the checkpoint. Before you uninstall a program whose settings are checkpointed, "
+        "take its resource offline and remove those checkpoints too, or its keys will be restored."
     ),
     source=(
         "Azure Site Recovery, clean-up script on a VMM server; "
@@ -95,12 +96,12 @@ def _on_old_systems(cluster: Cluster, found: Sequence[Place]) -> Iterable[Place]
 
 LONG_PATH = Advice(
     id="long-path",
-    title="The path of the key is longer than 128 characters",
+    title="The key path is longer than 128 characters",
     reason=(
-        "If the nodes run Windows NT 4.0 without Service Pack 4, the cluster administration tool "
-        "fails with such a path."
+        "On Windows NT 4.0 before Service Pack 4, the cluster administration tool fails on a path "
+        "of this length."
     ),
-    advice="Install Service Pack 4 or later there, or checkpoint a key with a shorter path.",
+    advice="Install Service Pack 4 or later on the nodes, or checkpoint a key with a shorter path.",
     source="KB188652",
     example=design("SOFTWARE" + r"\A name that is long" * 7, platform="x86"),
     roots=r"[^\\].{128,}",
@@ -141,12 +142,12 @@ MACHINE_WIDE_KEY = Advice(
     title="An instance checkpoints a key that all instances on a node share",
     reason=(
         "An instance that comes online replaces this key for every other instance on the node, "
-        "whether or not that one checkpoints it. With a single instance that is harmless, and "
-        "Microsoft's guide to key management asks for this checkpoint."
+        "even those that do not checkpoint it. With a single instance this is harmless, and "
+        "Microsoft's key management guide requires this checkpoint."
     ),
     advice=(
-        "Keep the contents the same for all instances, or keep the instances on different nodes by "
-        "their possible owners."
+        "Keep the contents the same for all instances, or use possible owners to keep the "
+        "instances on different nodes."
     ),
     source=f'{KEY_PROVIDERS.source}; MsCS "Checkpointing"',
     example=design(
@@ -166,10 +167,11 @@ NODE_SPECIFIC_KEY = Advice(
     id="node-specific-key",
     title="The key holds performance counter numbers, which differ from node to node",
     reason=(
-        "Each node numbers its performance counters by itself when a program is installed. With "
-        "the numbers of another node, monitoring shows wrong counters or none."
+        "Each node assigns its own performance counter numbers when a program is installed. With "
+        "another node's numbers, monitoring shows the wrong counters or none."
     ),
-    advice="Leave this key out, and checkpoint the keys with the settings, such as Parameters.",
+    advice="Do not checkpoint this key. Checkpoint the keys that hold the settings, such as "
+    "Parameters.",
     source=(
         'KB290651; Performance Counters "Adding Counter Names and Descriptions to the Registry"'
     ),
@@ -184,15 +186,15 @@ NODE_SPECIFIC_KEY = Advice(
 # A key container is in a provider that may not export its keys.
 NON_EXPORTABLE_KEY = Advice(
     id="non-exportable-key",
-    title="The provider of the key container may not export its keys",
+    title="The key container's provider might not export its keys",
     reason=(
-        "If it does not, as with smart cards, the checkpoint is refused with NTE_BAD_KEY and the "
-        "key stays on one node. If it does, but the key lengths set for the cluster do not fit "
-        "the provider, the resource does not come online."
+        "If the provider cannot export keys, as with smart cards, adding the checkpoint fails "
+        "with NTE_BAD_KEY and the key stays on one node. If it can, but does not support the key "
+        "lengths configured for the cluster, the resource does not come online."
     ),
     advice=(
-        "Create the key as an exportable key of the machine, set the key lengths of the provider "
-        "for the cluster, and test a move to every node."
+        "Create the key as an exportable machine key, configure the provider's key lengths for "
+        "the cluster, and test a move to every node."
     ),
     source='MsCS "CLUSCTL_RESOURCE_ADD_CRYPTO_CHECKPOINT"; KB311799',
     example=design(crypto=(r"1\Acme Hardware Cryptographic Provider\Service",)),
@@ -206,8 +208,8 @@ READ_ON_OTHER_NODES = Advice(
     id="read-on-other-nodes",
     title="The key may be read on a node that never hosted the resource",
     reason=(
-        "A checkpointed key reaches a node only when the resource comes online there. If a script "
-        "or a set-up program reads it on another node, it finds old settings or none."
+        "A checkpointed key reaches a node only when the resource comes online there. A script or "
+        "setup program that reads the key on another node finds old settings or none."
     ),
     advice="Run such programs on the node that owns the resource.",
     source=(
@@ -225,12 +227,14 @@ SERVICE_ROOT_KEY = Advice(
     id="service-root-key",
     title="The root key of a service is checkpointed",
     reason=(
-        "The key also holds how the service starts and where its program is. If somebody disables "
-        "the service while the resource is online, every later online restores that and fails."
+        "The key also holds the service's start type and program path. If the service is disabled "
+        "while the resource is online, that setting is restored on every later start, and the "
+        "resource fails."
     ),
     advice=(
-        "Checkpoint the subkeys with the settings, such as Parameters, unless the vendor asks for "
-        "the whole key, as Microsoft does for a clustered certification authority (CertSvc)."
+        "Checkpoint the subkeys that hold the settings, such as Parameters, unless the vendor "
+        "requires the entire key, as Microsoft does for a clustered certification authority "
+        "(CertSvc)."
     ),
     source="KB290651; Microsoft directory services blog (AskDS), clustered certification authority",
     example=design(r"SYSTEM\CurrentControlSet\Services\MSExchangeSA"),
@@ -241,12 +245,13 @@ SERVICE_ROOT_KEY = Advice(
 # A root is a branch that all programs use, so that other processes have keys open below it.
 SHARED_BRANCH = Advice(
     id="shared-branch",
-    title="The root is a branch of the registry that all programs use",
+    title="The root is a registry branch that all programs use",
     reason=(
-        "A key cannot be restored while any process has a key below it open, and here some always "
-        "do: event 1024 is logged, and the resource runs with the settings that the node has."
+        "A key cannot be restored while any process has one of its subkeys open, which is always "
+        "the case here. The cluster logs event 1024, and the resource runs with the node's local "
+        "settings."
     ),
-    advice="Checkpoint only keys that belong to the application of the resource.",
+    advice="Checkpoint only keys that belong to the resource's application.",
     source="KB310327; KB316772; RegRestoreKey page (sdk-api, winreg)",
     example=design(r"SOFTWARE\Microsoft"),
     roots=(
@@ -268,9 +273,9 @@ TWO_NAMES = Advice(
     id="two-names",
     title="A resource checkpoints one key under two names",
     reason=(
-        r"A key of the 32-bit view is also below Software\Wow6432Node. Each checkpoint has a copy "
-        "of its own, and no document says which is restored last: if one copy is older, it can "
-        "replace the newer one."
+        "A key in the 32-bit view also appears under Software\\Wow6432Node. Each checkpoint has "
+        "its own stored copy, and the restore order is undocumented, so an older copy can replace "
+        "a newer one."
     ),
     advice="Remove one of the two checkpoints.",
     source=(
@@ -318,13 +323,14 @@ UNCOVERED_KEY = Advice(
     id="uncovered-key",
     title="The application needs this key, and no checkpoint covers it",
     reason=(
-        "What no checkpoint covers stays on the node that wrote it. So the login mode of SQL "
-        "Server changed with the node, and an incremental backup of Exchange did not find the "
-        "record of the full one."
+        "A key without a checkpoint stays on the node that wrote it. In published incidents, SQL "
+        "Server's login mode changed after a failover, and an incremental Exchange backup did not "
+        "find the record of the full backup."
     ),
     advice=(
-        "Add a checkpoint of the key while the resource is on the node with the right contents. "
-        "Perhaps there was one, which was removed to change settings and never added again."
+        "Add a checkpoint for the key while the resource is on the node with the correct "
+        "contents. An earlier checkpoint may have been removed to change settings and never added "
+        "again."
     ),
     source="KB245211; KB912397; field report, CSS SQL Server engineers",
     example=design(

@@ -76,8 +76,8 @@ MOST_NAMED = 4
 """The most resources that a reason names."""
 
 PROVIDER_LEFT_OUT = (
-    "one of them leaves out the name of the provider, and whether that stands for the provider of "
-    "the other is not known (A20)"
+    "one checkpoint omits the provider name, and it is unknown whether its default provider is "
+    "the provider of the other (A20)"
 )
 
 
@@ -162,14 +162,14 @@ class Judge:
         for group, name in groups.items():
             if self._groups[group].nowhere and group not in self._owned:
                 return (
-                    f"no node is a possible owner of every resource in the group "
-                    f"{quoted(name)}, and which node owns it is not known"
+                    f"no node is a possible owner of every resource in the group {quoted(name)}, "
+                    "and its current owner is unknown"
                 )
         pair = [one.resource for one in (first, second) if one.resource in self._unsaid]
         silent = [self._silent.get(group, []) for group in groups]
         others = (name for names in silent for name in names if name not in pair)
         named = [*pair, *islice(others, MOST_NAMED - len(pair))]
-        shown = " and of ".join(map(quoted, named))
+        shown = ", ".join(map(quoted, named))
         left_out = sum(map(len, silent)) - len(named)
         more = f" and {left_out} more" if left_out else ""
-        return f"the possible owners of {shown}{more} are not known"
+        return f"the possible owners of {shown}{more} are unknown"

@@ -114,7 +114,7 @@ def opening(cluster: Cluster, roles: Roles) -> Header:
     The keys of a container are what makes the first copies differ: on one node they are those of
     the replacing resource, across nodes each node has those of the resource that starts there.
     """
-    title = f"{roles.replacing.resource} replaces what {roles.replaced.resource} left"
+    title = f"{roles.replacing.resource} overwrites the data of {roles.replaced.resource}"
     start = _start(cluster, roles)
     header = Header("clusckpt-trace/1", start, title, "witness of a conflict (CKPT-INSTANCES)")
     needs = needs_of_resources(start)

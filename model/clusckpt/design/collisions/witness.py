@@ -158,17 +158,19 @@ def _check_loss(history: list[Seen], at: int, roles: Roles, *, recaptured: bool)
     own, foreign = left_by(roles.replaced), left_by(roles.replacing)
     before, end = history[at - 1], history[at]
     promised = {
-        "the resource is not online throughout": before[state] == end[state] == _ONLINE,
-        "the data were not its own before": before[place] == before[copy] == own,
-        "the data are not those of the other": end[place] == foreign,
-        "the stored copy is not as it must be": history[-1][copy]
+        "the resource does not stay online": before[state] == end[state] == _ONLINE,
+        "the key did not hold the resource's own data before the restore": before[place]
+        == before[copy]
+        == own,
+        "the key does not hold the other resource's data": end[place] == foreign,
+        "the stored copy has unexpected contents": history[-1][copy]
         == (foreign if recaptured else own),
     }
     for fault, holds in promised.items():
         if not holds:
             message = (
-                f"the witness of {roles.replaced.resource} and {roles.replacing.resource} over "
-                f"{roles.key.text} on {roles.node} does not end in the loss: {fault}"
+                f"the witness for {roles.replaced.resource} and {roles.replacing.resource} at "
+                f"{roles.key.text} on {roles.node} does not end in data loss: {fault}"
             )
             raise ModelBug(message)
 
@@ -176,10 +178,13 @@ def _check_loss(history: list[Seen], at: int, roles: Roles, *, recaptured: bool)
 def _story(roles: Roles, at: int, stored_at: int | None) -> str:
     replaced, replacing = roles.replaced.resource, roles.replacing.resource
     told = (
-        f"at step {at}, restoring {roles.replacing.text} of {replacing} on {roles.node} replaced "
-        f"what {replaced} had left there while it was online"
+        f"at step {at}, restoring {roles.replacing.text} for {replacing} on {roles.node} "
+        f"overwrote the data of {replaced}, which was online there"
     )
     if stored_at is not None:
-        return f"{told}; step {stored_at} also stored it as the checkpoint of {replaced}"
+        return (
+            f"{told}; step {stored_at} also captured the wrong data into the stored copy of "
+            f"{replaced}"
+        )
     own = "data" if roles.key.root.kind is CheckpointKind.REGISTRY else "keys"
     return f"{told}; the stored copy of {replaced} still holds its own {own}"

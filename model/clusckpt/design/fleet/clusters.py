@@ -55,7 +55,7 @@ def clusters_in(
         UnusableInput: there is no such folder, or nothing in it that the pattern names.
     """
     if not folder.is_dir():
-        advice = "check the name of the folder"
+        advice = "check the folder name"
         raise UnusableInput(str(folder), None, "no such folder", "a folder of clusters", advice)
     found: dict[Path, None] = {}
     for path in _matching(folder, pattern):
@@ -66,9 +66,9 @@ def clusters_in(
         place = results.resolve()
         found = {one: None for one in found if place not in (one.resolve(), *one.resolve().parents)}
     if not found:
-        came = f"a folder in which nothing matches {quoted(pattern)}"
-        allowed = "a pattern of files or folders below it, such as *.json or */*"
-        raise UnusableInput(str(folder), None, came, allowed, "choose another --glob, or none")
+        came = f"no entry that matches {quoted(pattern)}"
+        allowed = "a pattern that matches files or subfolders, such as *.json or */*"
+        raise UnusableInput(str(folder), None, came, allowed, "change or omit --glob")
     return tuple(found)
 
 
@@ -93,8 +93,8 @@ def read_cluster(folder: Path, path: Path, task: Task) -> ClusterFiles:
         else:
             room -= len(files[-1].raw)
     if len(paths) > MOST_FILES:
-        came, allowed = "more files than are read", f"at most {MOST_FILES} files of one cluster"
-        advice = "review this cluster by itself: clusckpt review FILE…"
+        came, allowed = "too many files", f"at most {MOST_FILES} files per cluster"
+        advice = "review this cluster separately: clusckpt review FILE…"
         refused.append(UnusableInput(place_of(folder, path), None, came, allowed, advice))
     read = [(one.path, sha256(one.raw).hexdigest()) for one in files]
     fingerprint = task.fingerprint(read, [str(one) for one in refused])
@@ -155,13 +155,16 @@ def _read(file: Path, room: int) -> bytes:
     except OSError as error:
         raise unreadable(file, error) from error
     if stat.S_ISLNK(found.st_mode):
-        came, advice = "a symbolic link, which is not followed", "put a copy of the file there"
+        came, advice = (
+            "a symbolic link, which is not followed",
+            "replace the link with a copy of the file",
+        )
     elif not stat.S_ISREG(found.st_mode):
-        came, advice = "neither a file nor a folder that can be listed", "leave it out with --glob"
+        came, advice = "neither a regular file nor a readable folder", "exclude it with --glob"
     elif found.st_size > room:
-        came = "a file too large to be reviewed in a fleet"
-        advice = "review this cluster by itself: clusckpt review FILE…"
+        came = "a file that is too large for a fleet review"
+        advice = "review this cluster separately: clusckpt review FILE…"
     else:
         return read_source(file)
-    allowed = f"files, of at most {FILE_LIMIT} bytes (256 MiB) for one cluster"
+    allowed = f"regular files, at most {FILE_LIMIT} bytes (256 MiB) per cluster"
     raise UnusableInput(str(file), None, came, allowed, advice)

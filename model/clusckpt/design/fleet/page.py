@@ -40,12 +40,12 @@ def _parts(summary: FleetSummary) -> Iterator[tuple[str, str, Sequence[object]]]
     """The parts of the page: what each is called there, its title, and what it tells."""
     worst = [one for one in summary.listed if one.worst]
     left_open = [one for one in summary.listed if one.error or one.reasons]
-    yield "severities", "How bad it is", summary.severities
-    yield "keys", "The same key in many clusters", summary.keys
+    yield "severities", "Findings by severity", summary.severities
+    yield "keys", "Keys shared in several clusters", summary.keys
     yield "worst", "Worst clusters", worst
-    yield "open", "What is open, and why", left_open
-    yield "names", "Several clusters of one name", summary.names
-    yield "repairs", "What to repair", worst
+    yield "open", "Open clusters", left_open
+    yield "names", "Duplicate cluster names", summary.names
+    yield "repairs", "Repairs", worst
 
 
 def _by_cluster(findings: Sequence[FindingRow]) -> dict[str, list[FindingRow]]:

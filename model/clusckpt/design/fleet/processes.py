@@ -119,7 +119,7 @@ class _Worker:
             if self.deadline == inf:
                 raise _not_begun(self.process) from None
             self.lost = True
-            why = f"the process that reviewed it ended with status {self.process.exitcode}"
+            why = f"the worker process exited with status {self.process.exitcode}"
             return unfinished(self.cluster, why, "run the same command again")
         self.lost = True
         return too_late(self.cluster)
@@ -132,8 +132,8 @@ class _Worker:
 
 
 def _not_begun(process: SpawnProcess) -> UnusableInput:
-    came = f"a process that ended with status {process.exitcode} before it began"
-    allowed, advice = "one that reviews clusters", "see what it said above, or try --jobs 1"
+    came = f"a worker process that exited with status {process.exitcode} during startup"
+    allowed, advice = "a running worker process", "see its output above, or try --jobs 1"
     return UnusableInput(sys.executable, None, came, allowed, advice)
 
 

@@ -121,8 +121,8 @@ def _refusal(path: Path, error: Exception) -> UnusableInput:
     return UnusableInput(
         str(path),
         None,
-        f"results that cannot be written or continued ({getattr(error, 'strerror', error)})",
-        "a folder with the results of one fleet, or with none, that no other run uses",
+        f"results that cannot be written or resumed ({getattr(error, 'strerror', error)})",
+        "a new folder or the results folder of one fleet, not in use by another run",
         "wait for the other run, or choose another --output",
     )
 

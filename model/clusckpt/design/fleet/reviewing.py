@@ -61,7 +61,7 @@ def review_elsewhere(cluster: ClusterFiles, task: Task, timeout_s: float) -> Rev
         RuntimeError: clusckpt has another version there, and might come to something else.
     """
     if task.version != VERSION:
-        message = f"clusckpt {VERSION} was sent a cluster by clusckpt {task.version}"
+        message = f"the worker has clusckpt {VERSION}, but the client has clusckpt {task.version}"
         raise RuntimeError(message)
     with _ONE_AT_A_TIME:
         try:
@@ -77,13 +77,15 @@ def _reviewed(cluster: ClusterFiles, task: Task) -> Reviewed:
         given = _given(cluster)
         document = document_of(review_design(given, task.terms()))
     except UnusableInput as error:
-        return unusable(cluster, str(error), perf_counter() - began)
+        return unusable(cluster, error.message, perf_counter() - began)
     except MemoryError:
-        advice = "review it with fewer --jobs, which then have more"
-        return unfinished(cluster, "its review needs more memory than a process has", advice)
+        advice = "use fewer --jobs, so that each process has more memory"
+        return unfinished(cluster, "the review ran out of memory", advice)
     except Exception as error:  # noqa: BLE001 - what breaks one review must not stop the others
-        what = f"its review broke off ({type(error).__name__}: {cut(str(error))})"
-        return unusable(cluster, f"{cluster.place}: {what}; next: report it, with the files")
+        what = f"internal error during the review ({type(error).__name__}: {cut(str(error))})"
+        return unusable(
+            cluster, f"{cluster.place}: {what}; please report this bug and include the files"
+        )
     return rows_of(cluster, given.cluster.name, document, perf_counter() - began)
 
 
@@ -101,12 +103,12 @@ def _given(cluster: ClusterFiles) -> ReviewInput:
         except UnusableInput as error:
             refused.append(error)
     if not facts and not refused:
-        raise empty_folder(cluster.place, "leave it out with --glob")
+        raise empty_folder(cluster.place, "exclude it with --glob")
     try:
         return design_of(facts, refused)
     except UnusableInput as error:
         if not facts:
             raise
-        advice = "name what is one cluster, as in --glob=*/*"
+        advice = "select the entries that are single clusters, as in --glob=*/*"
         told = error.path, error.line, error.came, error.allowed
         raise UnusableInput(*told, advice) from error

@@ -86,12 +86,12 @@ def unusable(cluster: ClusterFiles, error: str, seconds: float = 0.0) -> Reviewe
 
 def unfinished(cluster: ClusterFiles, why: str, advice: str) -> Reviewed:
     """The row of a cluster whose review did not end; the next run of the fleet tries it again."""
-    return unusable(replace(cluster, fingerprint=""), f"{cluster.place}: {why}; next: {advice}")
+    return unusable(replace(cluster, fingerprint=""), f"{cluster.place}: {why} ({advice})")
 
 
 def too_late(cluster: ClusterFiles) -> Reviewed:
     """The row of a cluster whose review took too long."""
-    return unfinished(cluster, "its review took too long", "allow more with --timeout")
+    return unfinished(cluster, "the review timed out", "increase --timeout")
 
 
 def _grade(found: Finding | Advice) -> Graded:

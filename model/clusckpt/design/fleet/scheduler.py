@@ -78,8 +78,11 @@ def _connected(address: str) -> Iterator[Client]:
             yield client
     except (OSError, ValueError, CancelledError) as error:
         came = f"no Dask scheduler with workers ({' '.join(str(error).split())})"
-        allowed = "the address of one, such as tcp://127.0.0.1:8786"
-        advice = "see that it runs and has workers; with the same --output the fleet goes on"
+        allowed = "the address of a running scheduler, such as tcp://127.0.0.1:8786"
+        advice = (
+            "check that the scheduler is running and has workers, then rerun with the same "
+            "--output to resume"
+        )
         raise UnusableInput(address, None, came, allowed, advice) from error
 
 
@@ -96,16 +99,18 @@ def _review(
     try:
         return _answer(client, sent)
     except KilledWorker:
-        return unfinished(cluster, "every worker that reviewed it died", "see what they logged")
+        return unfinished(
+            cluster, "every worker that tried to review it died", "see the worker logs"
+        )
     except (TimeoutError, CancelledError):
         raise
     except Exception as error:  # a review never raises: this is the installation there
         raise UnusableInput(
             address,
             None,
-            f"a worker that cannot review ({type(error).__name__}: {error})",
+            f"a worker that cannot run the review ({type(error).__name__}: {error})",
             f"workers with clusckpt {VERSION}",
-            "install there what is installed here",
+            "install the same packages on the workers as on this computer",
         ) from error
 
 

@@ -158,7 +158,7 @@ MOST_ROWS = 20
 SAYS: Final[dict[Graded, str]] = {
     **{severity: WHEN[severity] for severity in SEVERITIES},
     "advice": "has a warning",
-    "note": "has something to watch for",
+    "note": "has a note",
 }
 """What each severity says."""
 
@@ -178,11 +178,13 @@ def fleet_text(summary: FleetSummary) -> RenderableType:
     names = (f"{one.name}: {', '.join(one.clusters)}" for one in summary.names)
     return Group(
         plain(f"Fleet {summary.folder}: {standing(summary)}", "bold"),
-        *_rows("Findings", ("a design that", "clusters", "findings"), severities),
-        *_rows("Keys shared in several clusters", ("key", "clusters", "such as"), keys),
+        *_rows("Findings", ("result", "clusters", "findings"), severities),
+        *_rows("Keys shared in several clusters", ("key", "clusters", "examples"), keys),
         *_rows("Worst clusters", ("cluster", "name", "worst finding"), worst),
         *section("Open", left_open),
-        *section("Several clusters of one name, perhaps one at different days", names),
+        *section(
+            "Duplicate cluster names (possibly one cluster exported on different days)", names
+        ),
     )
 
 
@@ -222,4 +224,4 @@ def _rows(
         drawn.add_row(*map(plain, row))
     yield indented(drawn)
     if len(rows) > MOST_ROWS:
-        yield indented(plain(f"and {len(rows) - MOST_ROWS} more; --format json has them"))
+        yield indented(plain(f"and {len(rows) - MOST_ROWS} more; use --format json to list them"))

@@ -25,29 +25,28 @@ def choices(cause: Cause, *, parted: bool = False) -> Iterator[str]:
     apart = all(one.cross_node for one in cause.conflicts) and len(groups) <= len(nodes)
     if apart and not parted:
         yield (
-            f"Possible owners: give {who} nodes of their own, so that no node can have two of "
-            f"them. A group that is left with fewer than {NODES_LEFT} nodes does not survive the "
-            "failure of its node."
+            f"Possible owners: give {who} separate nodes, so that no node can host two of them. A "
+            f"group with fewer than {NODES_LEFT} possible owners cannot fail over."
         )
     if apart:
         yield (
-            f"Anti-affinity: give {who} a common name in AntiAffinityClassNames, and the cluster "
-            "puts them on different nodes as long as it can. It guarantees nothing: where no other "
-            "node is left, or somebody moves a group, two of them are on one node all the same."
+            f"Anti-affinity: give {who} a common name in AntiAffinityClassNames, so that the "
+            "cluster prefers different nodes for them. This is not a guarantee: two of them can "
+            "still share a node after a manual move, or when no other node is available."
         )
     if not any(one.cross_node for one in cause.conflicts):
         yield (
-            f"One checkpoint: what is in {who} is always on one node, so that one of the resources "
-            "can checkpoint the key for all: best the one that the others need."
+            f"One checkpoint: the resources in {who} always run on the same node, so one of them "
+            "can checkpoint the key for all. Choose the resource that the others depend on."
         )
     yield (
-        "The same contents everywhere: then it does not matter whose copy is restored. Make every "
-        "change for each of the resources, while it is online; one that was left out brings the "
-        "old contents back."
+        "Identical contents: if all copies are the same, it does not matter which is restored. "
+        "Apply every change to each resource while it is online; a resource that misses a change "
+        "restores the old contents."
     )
     yield (
-        "Acceptance: if nothing is lost with the data, say so in a baseline (--baseline), with the "
-        "reason and the day until which it holds."
+        "Acceptance: if losing this data is harmless, accept the finding in a baseline "
+        "(--baseline), with a reason and an expiry date."
     )
 
 

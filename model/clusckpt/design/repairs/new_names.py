@@ -82,13 +82,13 @@ FIXED_KEYS: Final = (
     ),
     FixedKey(
         r"SYSTEM\CurrentControlSet",
-        "Windows or the service of that name",
+        "Windows or the service itself",
         "KB290651; Microsoft directory services blog (AskDS), clustered certification authority",
     ),
     FixedKey("Cluster", "the cluster service", 'MsCS "Cluster Database"'),
     FixedKey(
         r"SOFTWARE\Microsoft",
-        "Windows or another product of Microsoft",
+        "Windows or another Microsoft product",
         "Azure Site Recovery, clean-up script on a VMM server; KB310327",
     ),
     *(
@@ -105,7 +105,7 @@ def why_fixed(root: FoldedPath) -> str:
     """Why a root cannot have another name; empty if nothing here says so.
 
     >>> why_fixed(("SOFTWARE", "MICROSOFT", "MSMQ", "PARAMETERS"))
-    'Message Queuing looks for it under this name (KB310327)'
+    'Message Queuing expects this name (KB310327)'
     >>> why_fixed(("SOFTWARE",)), why_fixed(("SOFTWARE", "ACME"))
     ('many programs look for their keys below it', '')
     """
@@ -113,8 +113,8 @@ def why_fixed(root: FoldedPath) -> str:
     overlapping = [(path, one) for path, one in _PATHS if all(map(str.__eq__, path, named))]
     for path, one in overlapping:
         if len(path) <= len(named):
-            return f"{one.reader} looks for it under this name ({one.source})"
-    return "many programs look for their keys below it" if overlapping else ""
+            return f"{one.reader} expects this name ({one.source})"
+    return "many programs keep their keys under it" if overlapping else ""
 
 
 def _under_one_name(key: FoldedPath) -> FoldedPath:
@@ -198,8 +198,8 @@ class NewNames:
         """The first container name that nobody has under any provider of the type (A20)."""
         if given.startswith(f"{TYPE_NOT_SHOWN}{SEPARATOR}"):
             message = (
-                f"{given} of {resource} cannot have another name: no file shows the type of its "
-                "provider, without which no checkpoint can be added"
+                f"{given} of {resource} cannot be renamed: the input does not show its provider "
+                "type, which is required to add a checkpoint"
             )
             raise FixedName(message)
         before, _, key = given.rpartition(SEPARATOR)
@@ -231,12 +231,12 @@ def _refuse_fixed_name(resource: str, root: Path, level: int) -> None:
     """Refuse a new name for a root that would change it at a level."""
     for place in (root, root[: level + 1]):
         if reason := why_fixed(fold_path(place)):
-            message = f"{join_path(place)} of {resource} cannot have another name: {reason}"
+            message = f"{join_path(place)} of {resource} cannot be renamed: {reason}"
             raise FixedName(message)
     if level == 0:
         message = (
-            f"{join_path(root)} of {resource} would need another name directly below "
-            "HKEY_LOCAL_MACHINE, where no key can be created"
+            f"{join_path(root)} of {resource} would need a new name directly under "
+            "HKEY_LOCAL_MACHINE, where keys cannot be created"
         )
         raise FixedName(message)
 

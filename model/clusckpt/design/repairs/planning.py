@@ -160,10 +160,14 @@ def _doubtful_data(layout: Layout, renames: Renames, conflicts: Iterable[Conflic
 def _backup(doubtful: Sequence[Data]) -> Iterator[ScopedStep]:
     if doubtful:
         reason = (
-            "Where two of the resources are on one node, the stored copy may be all that is left "
-            "of one's data. Taking it offline, or moving it, stores the other's data in its place."
+            "If two of the resources are on the same node, the stored copy may be the only copy "
+            "of one resource's data. Taking that resource offline or moving it overwrites the "
+            "stored copy with the other's data."
         )
-        manual = "Back up the cluster database with its checkpoints, as a system state backup does."
+        manual = (
+            "Back up the cluster database and its checkpoints, for example with a system state "
+            "backup."
+        )
         yield "all", Step(events.BackupClusterDatabase("backup"), reason, RuleID.IN_BACKUP, manual)
 
 
@@ -176,8 +180,8 @@ def _rename(
 ) -> Iterator[ScopedStep]:
     whole = "resource", resource
     reason = (
-        "Take it offline, and with it all that needs it: its last changes are stored, and nobody "
-        "writes to the key."
+        "Take the resource and its dependents offline, so that its last changes are captured and "
+        "it stops writing to the key."
     )
     yield whole, Step(events.OfflineClusterResource(resource), reason, RuleID.KB_SAVE_AT_OFFLINE)
     scoped = [(("root", resource, layout.root_of(change)), change) for change in changes]
@@ -191,17 +195,19 @@ def _rename(
     )
     for data in doubtful:
         if not data.is_container:
-            yield _scope_of(data), _check(data, "Correct it now, before its first copy is taken.")
+            yield _scope_of(data), _check(data, "Correct the data now, before the first capture.")
     yield from dict.fromkeys(
         (scope, step) for scope, change in scoped for step in _new_checkpoint(layout, change)
     )
     reason = (
-        "Bring it online, and then all that went offline with it: it finds the data under the new "
-        "name, on this node and on any other."
+        "Bring the resource online, then its dependents. It finds its data under the new name on "
+        "every node."
     )
     yield whole, Step(events.OnlineClusterResource(resource), reason, RuleID.RESTORE_BEFORE_ONLINE)
     for dependent in layout.dependents(resource):
-        reason = f"It went offline with {resource}. Skip this if it was offline before."
+        reason = (
+            f"This resource went offline with {resource}. Skip this step if it was already offline."
+        )
         start = events.OnlineClusterResource(dependent)
         yield whole, Step(start, reason, RuleID.RESTORE_BEFORE_ONLINE)
 
@@ -214,10 +220,10 @@ def _new_data(layout: Layout, change: RenamedRoot) -> Iterator[Step]:
         yield Step(
             # The application encrypts its data again, so the new keys are as good as the old.
             events.CryptGenKey(owner, change.after, f"keys of {change.resource}"),
-            "The container has to be there, with exportable keys, before it can be added.",
+            "The container must exist and have exportable keys before it can be checkpointed.",
             RuleID.ADD_CRYPTO,
-            f"Have the application of {resource} create the machine container {container}, with "
-            "keys that can be exported, and use it.",
+            f"Configure the application of {resource} to create and use the machine container "
+            f"{container}, with exportable keys.",
         )
         return
     before, after = (
@@ -226,22 +232,25 @@ def _new_data(layout: Layout, change: RenamedRoot) -> Iterator[Step]:
     )
     yield Step(
         plans.CopyKey(owner, before, after),
-        "On the node that owns the group, copy the data. The old key stays for whoever shares it.",
+        "Copy the data on the node that owns the group. The old key remains for the other "
+        "resources that share it.",
         RuleID.OFFLINE_OVERWRITTEN,
     )
     yield Step(
         None,
-        "Do so before it starts: from now on nobody restores or saves the old key for it.",
+        "Do this before the resource starts: the cluster will stop capturing and restoring the "
+        "old key for it.",
         RuleID.INSTANCES,
-        f"Have the application of {resource} use {_hklm(after)}.",
+        f"Configure the application of {resource} to use {_hklm(after)}.",
     )
 
 
 def _new_checkpoint(layout: Layout, change: RenamedRoot) -> Iterator[Step]:
     add = (
-        "Add the new checkpoint while the group is still on this node: its first copy is taken now."
+        "Add the new checkpoint while the group is still on this node, because adding it captures "
+        "the first stored copy."
     )
-    remove = "Remove the old checkpoint, or the next online writes to the shared key again."
+    remove = "Remove the old checkpoint, or the next restore overwrites the shared key again."
     name = change.resource
     if change.kind is CheckpointKind.REGISTRY:
         added = plans.add_checkpoint(name, change.after, change.view, layout.cluster.platform)
@@ -255,7 +264,7 @@ def _new_checkpoint(layout: Layout, change: RenamedRoot) -> Iterator[Step]:
     provider = fold(change.before.split(SEPARATOR, 2)[1])
     manual = (
         f"Remove the checkpoint {literal(change.before)} of {literal(name)} with the control code "
-        "CLUSCTL_RESOURCE_DELETE_CRYPTO_CHECKPOINT: no cmdlet selects this container alone."
+        "CLUSCTL_RESOURCE_DELETE_CRYPTO_CHECKPOINT: no cmdlet can select only this container."
     )
     removed = plans.remove_crypto_checkpoint(name, change.before)
     alone = provider and providers.count(provider) == 1
@@ -267,8 +276,8 @@ def _check(data: Data, when: str) -> Step:
     """The step in which a person puts the resource's own data in place."""
     resource, owner = data.entry.resource, OwnerOf(data.entry.resource)
     doubt = (
-        "Where two of the resources are on one node, it holds the data of only one. The other's "
-        "are at most in the backup, or on a node where it ran alone."
+        "If two of the resources are on the same node, that node holds the data of only one. The "
+        "other's data may survive only in the backup, or on a node where it ran alone."
     )
     if data.is_container:
         return Step(
@@ -281,12 +290,13 @@ def _check(data: Data, when: str) -> Step:
         events.RegSetValueEx(owner, data.after, VALUE, left_by(data.entry)),
         f"{doubt} {when}",
         RuleID.INSTANCES,
-        f"Check that {_hklm(data.after)} holds the data of {literal(resource)}, and correct it.",
+        f"Check that {_hklm(data.after)} holds the data of {literal(resource)}, and correct it if "
+        "not.",
     )
 
 
 def _online_checks(doubtful: Iterable[Data]) -> Iterator[ScopedStep]:
-    when = "Correct it while the resource is online, and before its group moves again."
+    when = "Correct the data while the resource is online, and before its group moves again."
     return ((_scope_of(data), _check(data, when)) for data in doubtful)
 
 
@@ -311,12 +321,15 @@ def narrowing_plan(
     yield from _backup(doubtful)
     keys = {data.key.root: data.key.text for data in doubtful if not data.is_container}
     for root, key in keys.items():
-        reason = "A move overwrites the key on its target, which may have the last good copy."
+        reason = "A move overwrites the key on the target node, which may have the last good copy."
         manual = f"On every node, export {_hklm(key)} to a file, with reg export /reg:64."
         yield ("key", root), Step(plans.ExportKey(key), reason, RuleID.INSTANCES, manual)
     yield from _moves(layout, narrowed, conflicts)
     for change in narrowed:
-        reason = "Shorten the list: the group never goes where the other resource can be."
+        reason = (
+            "Restrict the possible owners, so that the group never runs on a node that can host "
+            "the other resource."
+        )
         step = Step(plans.SetOwners(change.resource, change.after), reason, RuleID.FAILOVER)
         yield ("resource", change.resource), step
     yield from _online_checks(doubtful)
@@ -358,9 +371,13 @@ def _moves(
         manual = ""
         if not all(name in layout.owners for name in (fold(group), *rivals[fold(group)])):
             manual = (
-                f"Unless it is there already, move {literal(group)} to one of "
-                f"{', '.join(map(literal, kept[group]))} that has no other group of this finding."
+                f"Unless it is already there, move {literal(group)} to one of "
+                f"{', '.join(map(literal, kept[group]))} that hosts no other group in this "
+                "finding."
             )
         move = None if stays else events.MoveClusterGroup(group, target)
-        reason = "Move the group to a node that it keeps, and where the other resource is not."
+        reason = (
+            "Move the group to one of its remaining possible owners that does not host the other "
+            "resource."
+        )
         yield ("group", fold(group)), Step(move, reason, RuleID.MOVE_GROUP, manual)

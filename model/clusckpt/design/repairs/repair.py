@@ -27,9 +27,10 @@ from clusckpt.design.repairs.verification import violation
 from clusckpt_spec.formats.cluster import Cluster
 
 NO_OWNERS = (
-    f"no shorter lists of possible owners keep them apart and leave each group {NODES_LEFT} nodes"
+    "no restriction of possible owners separates the resources and leaves each group "
+    f"{NODES_LEFT} nodes"
 )
-OWNERS_NOT_KNOWN = "no shorter lists of possible owners can be told, because theirs are not known"
+OWNERS_NOT_KNOWN = "the possible owners cannot be restricted, because they are unknown"
 
 MOST_TRIED = 50
 """The most causes that are tried one by one, if no choice of owners ends all of them."""
@@ -111,7 +112,7 @@ def _with_plans(
         else:
             steps = list(narrowing_plan(layout, repair.narrowed, cause.conflicts))
         if violated := violation(layout, steps, cause.conflicts, repair.renamed):
-            what = "new names" if repair.renamed else "shorter lists of possible owners"
+            what = "new names" if repair.renamed else "restricted possible owners"
             return Repair(refusal=f"with {what}, replay on the model does not show that {violated}")
         return replace(repair, plan=tuple(step for _, step in steps))
 
@@ -182,18 +183,18 @@ def _check(cluster: Cluster, causes: Iterable[Cause], repairs: Iterable[Repair])
     ]
     for left in find_conflicts(repaired_cluster(cluster, repairs)).conflicts:
         if not any(names.issuperset(left.resources) for names in refused):
-            message = f"{left.resources} are still in conflict over {left.key.text} once repaired"
+            message = f"{left.resources} still conflict at {left.key.text} after the repair"
             raise ModelBug(message)
 
 
 _BY_HAND: Final = {
     CheckpointKind.REGISTRY: (
-        "Somebody has to tell {} to use the new names. Without a setting for that, this repair "
+        "You must configure {} to use the new names. If there is no setting for that, this repair "
         "does not work: see --repair owners."
     ),
     CheckpointKind.CRYPTO: (
-        "Somebody has to have {} create new containers, with keys that can be exported, and "
-        "encrypt anew what was encrypted with the old ones."
+        "You must configure {} to create new containers with exportable keys, and re-encrypt the "
+        "data that was encrypted with the old keys."
     ),
 }
 """What no script can do."""
@@ -212,7 +213,7 @@ def costs(cluster: Cluster, repair: Repair) -> Iterator[str]:
     owners = owners_of_groups(cluster)
     for group, left in {one.group: one.after for one in repair.narrowed}.items():
         if (owner := owners.get(fold(group))) and owner not in map(fold, left):
-            yield f"{group} has to move first, and all of it is offline meanwhile."
+            yield f"{group} must move first, and is offline during the move."
         yield f"{group} has fewer nodes to fail over to: {named(left, 'nodes')}."
 
 
@@ -224,5 +225,5 @@ def _offline(cluster: Cluster, down: dict[Folded, str]) -> str:
         for one in cluster.resources
         if fold(one.name) not in down and not needs[fold(one.name)].isdisjoint(down)
     ]
-    told = f", and with that {named(needing, 'resources that need it')}" if needing else ""
-    return f"Offline meanwhile: {named(down.values(), 'resources')}{told}."
+    told = f", and as a result {named(needing, 'dependent resources')}" if needing else ""
+    return f"Offline during the repair: {named(down.values(), 'resources')}{told}."

@@ -47,8 +47,8 @@ def replay_witness(
         states = set(_after(states, _at_own_key(event, roles), rules))
     if any(_is_lost(state, roles) for state in states):
         message = (
-            f"{roles.replaced.resource} still loses what it left in {roles.replaced.text} to "
-            f"{roles.replacing.resource} on {roles.node} once repaired"
+            f"{roles.replacing.resource} still overwrites the data of {roles.replaced.resource} "
+            f"in {roles.replaced.text} on {roles.node} after the repair"
         )
         raise ModelBug(message)
 

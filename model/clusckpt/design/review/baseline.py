@@ -28,9 +28,9 @@ def notes_on(baseline: Baseline, review: Review) -> Iterator[str]:
     found = {one.fingerprint: one.accepted for one in review.every_finding()}
     for one in baseline.accepted:
         if one.fingerprint not in found:
-            yield f"{one.fingerprint} is accepted and not there any more: remove it"
+            yield f"{one.fingerprint} is accepted but was not found: remove it from the baseline"
         elif found[one.fingerprint] is None:
-            yield f"{one.fingerprint} was accepted until {one.until} and counts again: {one.reason}"
+            yield f"the acceptance of {one.fingerprint} expired after {one.until}: {one.reason}"
 
 
 def baseline_of(review: Review, reason: str, until: date) -> Baseline:

@@ -23,15 +23,16 @@ FAILED_RESTORE = AdviceText(
 FAILED_SAVE = AdviceText(
     id="failed-save",
     title="A log shows that a checkpoint could not be saved",
-    reason="The stored copy may be out of date, and the next online restores it.",
+    reason="The stored copy may be out of date, and is restored when the resource comes online.",
     advice="Export the key on the owner before the resource goes offline or moves.",
     source="event 1080; KB897666; KB251284",
 )
 PENDING_OVERWRITE = AdviceText(
     id="pending-overwrite",
-    title="The next online will overwrite settings on a node",
-    reason="The exported key differs from the saved checkpoint, which replaces the whole key.",
-    advice="Keep the export, and decide which version is correct before the next online.",
+    title="Bringing the resource online will overwrite settings on a node",
+    reason="The exported key differs from the stored copy, and a restore replaces the entire key.",
+    advice="Keep the export, and decide which version is correct before the resource next comes "
+    "online.",
     source='MsCS "Checkpointing"; KB174070',
 )
 FAILOVER_CHANGE = AdviceText(

@@ -31,7 +31,7 @@ FINGERPRINT_DIGITS = 12
 MOST_REPAIRS = 1_000
 """The most findings of a design for which repairs are worked out."""
 
-TOO_MANY = f"repairs are worked out for a design with at most {MOST_REPAIRS} findings"
+TOO_MANY = f"repairs are computed only for designs with at most {MOST_REPAIRS} findings"
 
 
 @dataclass(frozen=True, slots=True)

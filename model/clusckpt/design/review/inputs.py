@@ -72,7 +72,7 @@ def read_design(paths: Iterable[str | Path]) -> ReviewInput:
             continue
         below = sorted(one for one in path.rglob("*") if one.is_file())
         if not below:
-            raise empty_folder(str(path), "check the name of the folder")
+            raise empty_folder(str(path), "check the folder name")
         for one in below:
             try:
                 files[str(one)] = read_facts(one)
@@ -101,7 +101,7 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
     if refused and not files:
         raise refused[0]
     if not files:
-        message = "no file to review; allowed: any number of files about one cluster"
+        message = "no files to review; expected one or more files that describe one cluster"
         raise ValueError(message)
     _refuse_another_cluster(files)
     merging = Merging(files)
@@ -151,8 +151,7 @@ def _unused(
 
 def _unread(refused: UnusableInput) -> Unreadable:
     """A file that cannot be used, as a part of the design that could not be read."""
-    told = f"got {refused.came}; allowed: {refused.allowed}; next: {refused.advice}"
-    return Unreadable(refused.path, refused.line, "", told)
+    return Unreadable(refused.path, refused.line, "", refused.description)
 
 
 def _refuse_another_cluster(files: Mapping[str, Facts]) -> None:
@@ -187,8 +186,8 @@ def _refuse_apart(
         raise UnusableInput(
             second[0],
             None,
-            f"another cluster, with the {what} {listed(dict.fromkeys(second[1]))}",
-            f"files about one cluster; {quoted(first[0])} has the {what} "
+            f"a different cluster, with the {what} {listed(dict.fromkeys(second[1]))}",
+            f"files that describe one cluster; {quoted(first[0])} has the {what} "
             f"{listed(dict.fromkeys(first[1]))}",
-            "review each cluster by itself, or a folder of them with --fleet",
+            "review each cluster separately, or review a folder of clusters with --fleet",
         )

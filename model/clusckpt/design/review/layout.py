@@ -70,7 +70,7 @@ def rest(every: Sequence[object], most: int = MOST_LINES) -> Iterator[Text]:
 def left_out(number: int) -> Iterator[Text]:
     """A line that counts what is not told, if there is any."""
     if number > 0:
-        yield plain(f"and {number} more; --format json has them all")
+        yield plain(f"and {number} more; use --format json to list all")
 
 
 def section(

@@ -35,8 +35,8 @@ from clusckpt_spec.formats.cluster import (
 )
 
 WHOSE = (
-    "nothing says whether it lists possible owners of resources or preferred owners of groups; "
-    f"copy the output together with its command: {LIST_OWNERS}"
+    "the output does not show whether it lists possible owners of resources or preferred owners "
+    f"of groups; copy it together with its command: {LIST_OWNERS}"
 )
 
 ListedKey = tuple[Folded, Folded]
@@ -258,7 +258,7 @@ class Merging:
             if group is not None and fold(group) == fold(self.group_of[fold(one.name)]):
                 yield name
                 continue
-            which = "of which no file says anything" if group is None else "in another group"
+            which = "that appears in no file" if group is None else "in another group"
             reason = f"{quoted(one.name)} depends on a resource {which}"
             path = self._first_said.get(fold(one.name), "")
             self.unreadable.append(Unreadable(path, None, name, reason))

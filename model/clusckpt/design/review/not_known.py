@@ -24,11 +24,11 @@ from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
 from clusckpt_spec.formats.review import NotKnown
 
 ASSUMPTION = (
-    "No file shows in which view of the registry some keys are (A12): they are taken in the native "
-    "view, which is where Add-ClusterCheckpoint adds them."
+    "The input does not show the registry view of some keys (A12). The review assumes the native "
+    "view, which Add-ClusterCheckpoint uses."
 )
 VIEW_NOT_KNOWN = (
-    "the roots overlap if a key is in the 32-bit view, and no file shows in which view it is (A12)"
+    "the roots overlap if a key is in the 32-bit view, and the input does not show its view (A12)"
 )
 
 
@@ -92,7 +92,7 @@ def find_missing(given: ReviewInput, analysis: Analysis) -> Iterator[NotKnown]:
         yield NotKnown((), "the resources of the cluster, with their checkpoints", command)
     whole = {one.name for one in cluster.resources if has_whole_lists(one)}
     if unlisted := tuple(name for name in analysis.not_known if name not in whole):
-        yield NotKnown(unlisted, "the whole list of their checkpoints", command)
+        yield NotKnown(unlisted, "the complete list of their checkpoints", command)
     if listed := tuple(name for name in analysis.not_known if name in whole):
         missing = "the checkpoints of all other resources that may run on the same node"
         yield NotKnown(listed, missing, command)

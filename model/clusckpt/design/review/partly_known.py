@@ -29,7 +29,7 @@ class Known:
         new = (said,) if isinstance(said, str) else tuple(said)
         known = self._said.setdefault(what, new)
         if known is not new and set(map(fold, known)) != set(map(fold, new)):
-            told = f"{listed(new)} here and {listed(known)} in another file, which is taken"
+            told = f"{listed(new)} here but {listed(known)} in another file, which takes precedence"
             self.disputed.add(what)
             self.disputes.append(f"the {what} of {quoted(self.name)}: {told}")
 

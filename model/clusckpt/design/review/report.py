@@ -144,8 +144,8 @@ def review_design(given: ReviewInput, terms: Terms | None = None) -> Review:
         analysis = find_conflicts(cluster)
         unclear = perhaps_in_32bit_view(given, analysis)
     except TooManyOverlaps as error:
-        advice = "review the resources that share a root in several parts"
-        raise UnusableInput(given.files[0], None, str(error), "fewer", advice) from error
+        advice = "split the resources that share a root across several smaller reviews"
+        raise UnusableInput(given.files[0], None, str(error), "fewer pairs", advice) from error
     undecided = (*analysis.undecided, *unclear)
     touched = dict.fromkeys(name for pair in undecided for name in pair.resources)
     failovers, assumed = simulate_failovers(given.exported(), given.registries, terms.rules)
@@ -191,9 +191,12 @@ def _assumptions(given: ReviewInput, analysis: Analysis) -> Iterator[str]:
         files = [
             f"{PurePath(path).name} is from {node}" for path, node in given.node_of_file.items()
         ]
-        yield f"By the names of the files and their folders, {some(files)}."
+        yield f"Based on the file and folder names, {some(files)}."
     if groups := unknown_ways(given.cluster, analysis):
-        yield f"No file says where {listed(groups)} can go: failures are not told."
+        yield (
+            f"The input does not show which nodes can host {listed(groups)}, so node failures are "
+            "not simulated."
+        )
     concerned = {
         fold(entry.group) for one in analysis.conflicts for entry in (one.first, one.second)
     }
@@ -204,6 +207,6 @@ def _assumptions(given: ReviewInput, analysis: Analysis) -> Iterator[str]:
     ]
     if silent:
         yield (
-            f"No file says which node owns {listed(silent)}: each may be anywhere that it can be, "
-            "so that its conflicts count as ones that can lose data now."
+            f"The input does not show which node owns {listed(silent)}. Each may be on any of its "
+            "possible owners, so its conflicts count as able to lose data now."
         )

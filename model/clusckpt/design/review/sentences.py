@@ -28,17 +28,17 @@ WHEN: Final[dict[Severity, str]] = {
 
 
 NOT_CAPTURED: Final = (
-    "A difference that was made while the resource was online should have been captured within "
-    f"seconds. If it was not, a script may have made the key anew, which Windows does not follow. "
-    f"{KEEP_THE_KEY}"
+    "A change made while the resource was online should have been captured within seconds. If it "
+    "was not, a script may have deleted and recreated the key, and Windows does not monitor the "
+    f"new key. {KEEP_THE_KEY}"
 )
 """Why a node may have what the saved checkpoint has not, and what to do (A45)."""
 
 
 NO_COLLISION: Final = "No key collision"
 NO_COLLISION_MEANS: Final = (
-    "No other resource checkpoints the same keys on a node that can host these. "
-    "A checkpoint can still be missing, and a restore can fail."
+    "No other resource checkpoints the same keys on a node that can host these resources. A "
+    "checkpoint can still be missing, and a restore can fail."
 )
 NEXT_FAILOVER: Final = "What the next failover changes"
 
@@ -101,9 +101,9 @@ def deciding_lines(review: ReviewDocument) -> tuple[str, ...]:
     if not commands:
         return ()
     return (
-        "# On a node; review what it writes, or prints, copied together with the command:",
+        "# Run on a cluster node, then review the file it writes, or the command and its output:",
         *commands,
-        "# Or all at once: this writes a script that collects everything and changes nothing:",
+        "# Or generate a read-only script that collects everything:",
         "clusckpt export --to script --output Export-ClusterDesign.ps1",
     )
 
@@ -159,8 +159,8 @@ def live_when(conflict: Conflict) -> str:
         return f"when {one} or {other} comes online on {where} while the other is online"
     groups = alternatives((conflict.first.group, conflict.second.group))
     return (
-        f"when {one} or {other} comes online on {where} while the other is online there, as after "
-        f"a move or failover of the group {groups}"
+        f"when {one} or {other} comes online on {where} while the other is online there, for "
+        f"example after a move or failover of {groups}"
     )
 
 

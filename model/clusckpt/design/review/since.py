@@ -34,9 +34,11 @@ def compared(path: Path, review: Review, document: ReviewDocument) -> Since:
     """
     before = _older(path, review)
     if before.nodes and document.nodes and not _folded(before.nodes) & _folded(document.nodes):
-        came = f"a review of another cluster, with the nodes {listed(before.nodes)}"
-        allowed = f"one of the cluster with the nodes {listed(document.nodes)}"
-        raise UnusableInput(str(path), None, came, allowed, "name an older review of this cluster")
+        came = f"a review of a different cluster, with the nodes {listed(before.nodes)}"
+        allowed = f"a review of the cluster with the nodes {listed(document.nodes)}"
+        raise UnusableInput(
+            str(path), None, came, allowed, "pass an earlier review of this cluster"
+        )
     known = {one.fingerprint for one in before.findings}
     return Since(
         str(path),
@@ -98,9 +100,9 @@ def _missing(finding: Finding, cluster: Cluster, resources: Mapping[Folded, Reso
     for name in finding.resources:
         there = resources.get(fold(name))
         if there is None and "resources" in cluster.not_known:
-            return f"the new files do not say whether there still is {name}"
+            return f"the new files do not show whether {name} still exists"
         if there is not None and lists & {*there.not_known}:
-            return f"the new files do not say that they list every checkpoint of {name}"
+            return f"the new files may not list every checkpoint of {name}"
     return ""
 
 
@@ -108,7 +110,7 @@ def _undecided(finding: Finding, document: ReviewDocument) -> str:
     """Why it cannot be told whether two of its resources still meet."""
     for one in document.undecided:
         if _folded(root.resource for root in one.roots) <= _folded(finding.resources):
-            return f"it is undecided now, as {one.reason}"
+            return f"it is now undecided, because {one.reason}"
     return ""
 
 

@@ -8,9 +8,9 @@ from clusckpt.design.review.sentences import WHEN
 from clusckpt_spec.formats.review import Earlier, Finding, ReviewDocument
 
 TITLES: Final = {
-    "ended": "Ended since {}",
-    "stayed": "Still there since {}",
-    "not-known": "Not known whether ended since {}",
+    "ended": "Resolved since {}",
+    "stayed": "Still present since {}",
+    "not-known": "Unknown whether resolved since {}",
 }
 
 
@@ -39,6 +39,6 @@ def _now(one: Earlier, review: ReviewDocument) -> str:
     now = next((new for new in review.findings if new.fingerprint == one.now), None)
     if now is None:
         return ""
-    called = "" if one.now == one.fingerprint else f", now as {one.now}"
-    changed = "" if now.severity == one.severity else f"; before: {WHEN[one.severity]}"
+    called = "" if one.now == one.fingerprint else f", new fingerprint {one.now}"
+    changed = "" if now.severity == one.severity else f"; previously: {WHEN[one.severity]}"
     return f"{called}: {WHEN[now.severity]}{changed}"

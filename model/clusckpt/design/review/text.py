@@ -65,7 +65,7 @@ _PARTS = {
     "registry": "key on {}",
     "container": "container on {}",
     "copy": "stored copy of {}",
-    "list": "list of {}",
+    "list": "checkpoint list of {}",
 }
 
 
@@ -76,8 +76,12 @@ def witness_text(witness: Witness) -> RenderableType:
         changed = plain("\n".join(map(change_text, one.changed)), lines=True)
         style = "bold red" if number == len(witness.steps) else ""
         drawn.add_row(*map(plain, (str(number), one.call, one.status)), changed, style=style)
-    title = f"Witness: {witness.replacing} and {witness.replaced} over {witness.key}"
-    return Group(plain(title, "bold"), drawn, plain(f"{witness.story}."))
+    title = (
+        f"Witness: {witness.replacing} overwrites the data of {witness.replaced} in {witness.key}"
+    )
+    return Group(
+        plain(title, "bold"), drawn, plain(f"{witness.story[:1].upper()}{witness.story[1:]}.")
+    )
 
 
 def change_text(change: Change) -> str:
@@ -126,19 +130,21 @@ def review_text(review: ReviewDocument) -> RenderableType:
     parts += _open(review)
     parts += section(NO_COLLISION, review.free)
     rules = {one.rule: f'{one.rule}: "{one.sentence}"' for one in new}
-    parts += section("Because", rules.values())
+    parts += section("Rules", rules.values())
     if is_long(review):
-        parts += ["", plain(f"Every list whole: {command(review, '--format json')}")]
+        parts += ["", plain(f"For the complete lists, run: {command(review, '--format json')}")]
     return Group(*parts)
 
 
 def _counted(review: ReviewDocument) -> str:
+    warnings = sum(advice.level == "warning" for advice in review.advice)
     counted = (
         (sum(one.accepted is None for one in review.findings), "finding", "findings"),
         (sum(one.accepted is not None for one in review.findings), "accepted", "accepted"),
-        (len(review.advice), "piece of advice", "pieces of advice"),
+        (warnings, "warning", "warnings"),
+        (len(review.advice) - warnings, "note", "notes"),
         (len(review.undecided), "pair undecided", "pairs undecided"),
-        (len(not_known_names(review)), "resource not known", "resources not known"),
+        (len(not_known_names(review)), "resource not proved", "resources not proved"),
         (sum(bool(move.unknown) for move in review.failovers), "move unknown", "moves unknown"),
         (len(review.unreadable), "part unreadable", "parts unreadable"),
         (len(review.free), "resource without key collision", "resources without key collision"),
@@ -172,26 +178,26 @@ def _finding(finding: Finding, number: int, review: ReviewDocument) -> Iterator[
     if finding.witness is not None:
         yield indented(witness_text(finding.witness))
     elif finding.conflicts:
-        yield indented(plain(f"A run that shows it: {command(review, '--witness')}"))
+        yield indented(plain(f"To see a run that loses data: {command(review, '--witness')}"))
 
 
 def _pairs(finding: Finding) -> Iterator[RenderableType]:
     """A few resources: at which key each meets others, and what makes it lose data."""
-    keys = table("key", "checkpointed by", "meet on")
+    keys = table("key", "checkpointed by", "common nodes")
     rows = tuple(_by_key(finding))
     for row in first(rows):
         keys.add_row(*map(plain, row))
     yield indented(keys)
     yield from map(indented, rest(rows))
-    yield from section("Live", _live(finding), indent=2)
+    yield from section("Data is lost", _live(finding), indent=2)
 
 
 def _crowd(finding: Finding) -> Iterator[RenderableType]:
     """Many resources: the keys, and where each resource is now."""
     yield from map(indented, (*map(plain, first(finding.roots)), *rest(finding.roots)))
-    nodes = table("node", "has now")
+    nodes = table("node", "current resources")
     for one in first(finding.hosted, MOST_NAMES):
-        nodes.add_row(plain(one.node or "not known"), plain(some(one.resources)))
+        nodes.add_row(plain(one.node or "unknown"), plain(some(one.resources)))
     yield indented(nodes)
     yield from map(indented, rest(finding.hosted, MOST_NAMES))
 
@@ -220,7 +226,7 @@ def _by_key(finding: Finding) -> Iterator[tuple[str, str, str]]:
         nodes |= dict.fromkeys(pair.nodes)
     for key, (holders, nodes) in keys.items():
         met = [node for node in finding.nodes if node in nodes]
-        yield key, "; ".join(sorted(holders, key=natural)), some(met) or "no node now"
+        yield key, "; ".join(sorted(holders, key=natural)), some(met) or "none"
 
 
 def _holder(root: Root, key: str) -> str:
@@ -237,11 +243,11 @@ def _in_view(view: str) -> str:
 def _repair(repair: Repair) -> Iterator[RenderableType]:
     if repair.refusal:
         yield plain(f"No repair: {repair.refusal}")
-        yield from section("Instead", repair.choices, indent=2)
+        yield from section("Alternatives", repair.choices, indent=2)
         return
-    fewest = "the fewest changes that end it" if repair.fewest else "changes that end it"
-    yield plain(f"Repair, analysed again ({fewest}):")
-    changes = table("resource", "now", "then")
+    fewest = "fewest changes" if repair.fewest else "not proved minimal"
+    yield plain(f"Repair ({fewest}, verified by a second analysis):")
+    changes = table("resource", "before", "after")
     for one in first(repair.names, MOST_NAMES):
         view = _in_view(one.view)
         changes.add_row(*map(plain, (one.resource, f"{one.before}{view}", f"{one.after}{view}")))
@@ -250,17 +256,17 @@ def _repair(repair: Repair) -> Iterator[RenderableType]:
         changes.add_row(*map(plain, (owners.resource, *lists)))
     yield changes
     yield from rest(repair.names or repair.owners, MOST_NAMES)
-    yield from section("What it costs", repair.costs, indent=2)
-    yield from section("Or instead", repair.choices, indent=2)
+    yield from section("Impact", repair.costs, indent=2)
+    yield from section("Alternatives", repair.choices, indent=2)
 
 
 def _advice(review: ReviewDocument) -> Iterator[RenderableType]:
     for one in review.advice:
         if one.accepted is None:
             yield ""
-            level = "ADVICE" if one.level == "warning" else "NOTE"
+            level = "WARNING" if one.level == "warning" else "NOTE"
             yield plain(f"{level}  {one.fingerprint}  {one.title}", "bold blue")
-            yield from section("At", one.places, indent=2)
+            yield from section("Applies to", one.places, indent=2)
             yield indented(plain(f"{one.reason} {one.advice} ({one.source})"))
 
 
@@ -282,11 +288,11 @@ def _failures(review: ReviewDocument) -> Iterator[RenderableType]:
         return
     yield ""
     yield plain("If nodes fail", "bold")
-    drawn = table("these fail", "groups go", "then on one node")
+    drawn = table("failed nodes", "group moves", "collisions")
     most = MOST_TOGETHER if is_small(review.findings) else MOST_TOLD
     for one in first(review.failures):
         moves, live = "; ".join(_moves(one, most)), "; ".join(_together(one, most))
-        drawn.add_row(*map(plain, (", ".join(one.failed), moves or "stay", live or "none")))
+        drawn.add_row(*map(plain, (", ".join(one.failed), moves or "none", live or "none")))
     yield indented(drawn)
     yield from map(indented, rest(review.failures))
 
@@ -314,7 +320,7 @@ def _together(failure: Failure, most: int) -> Iterator[str]:
         return
     for (_, met_on, certain), names in found.items():
         who = _few(sorted(names, key=natural), "resource", most=most)
-        yield f"{who} on {_few(met_on, 'node', 'or', most)}{'' if certain else ', perhaps'}"
+        yield f"{who} on {_few(met_on, 'node', 'or', most)}{'' if certain else ' (possible)'}"
 
 
 def _beside(review: ReviewDocument) -> Iterator[RenderableType]:
@@ -324,19 +330,23 @@ def _beside(review: ReviewDocument) -> Iterator[RenderableType]:
         f"{one.advice} ({one.source})"
         for one in review.seen
     )
-    yield from section("Seen in logs", seen)
+    yield from section("Problems in logs", seen)
     for restore in review.restores:
         yield ""
         of = f" of {restore.resource}" if restore.resource else ""
-        yield plain(f"The next online{of} would overwrite, by {restore.live}", "bold")
+        yield plain(f"What the next restore{of} would overwrite in {restore.live}", "bold")
         if restore.assumed:
-            yield indented(plain("Nothing says that both are of one key; there are no others."))
+            yield indented(
+                plain("The only export and the only stored copy are assumed to be the same key.")
+            )
         if not restore.whole:
-            yield indented(plain("Not all of the live file could be read."))
-        drawn = table("key", "value", "on the node now", "then")
+            yield indented(plain("Part of the registry export could not be read."))
+        drawn = table("key", "value", "current value", "after the restore")
         for one in first(restore.changes):
             drawn.add_row(*map(plain, (one.key, one.value, one.now, one.then)))
-        yield indented(drawn if restore.changes else plain("nothing: both are the same"))
+        yield indented(
+            drawn if restore.changes else plain("nothing: the export matches the stored copy")
+        )
         yield from map(indented, rest(restore.changes))
     if any(restore.changes for restore in review.restores):
         yield indented(plain(NOT_CAPTURED))
@@ -344,9 +354,9 @@ def _beside(review: ReviewDocument) -> Iterator[RenderableType]:
 
 def _not_known(review: ReviewDocument) -> Iterator[RenderableType]:
     """Of what nothing is proved, with the commands that get what is missing."""
-    yield from section("Not proved: missing", map(missing_text, review.not_known))
+    yield from section("Not proved: missing information", map(missing_text, review.not_known))
     undecided = (
-        f"{' and '.join(root.resource for root in one.roots)} over {one.key}: {one.reason}"
+        f"{' and '.join(root.resource for root in one.roots)} at {one.key}: {one.reason}"
         for one in review.undecided
     )
     yield from section("Undecided", undecided)
@@ -368,6 +378,6 @@ def _open(review: ReviewDocument) -> Iterator[RenderableType]:
         f"{one.text and ': '}{' '.join(one.text.split())}"
         for one in review.unreadable
     )
-    yield from section("Unreadable", unreadable)
-    yield from section("Assumed", review.assumptions)
+    yield from section("Could not be read", unreadable)
+    yield from section("Assumptions", review.assumptions)
     yield from section("Baseline", review.notes)

@@ -121,7 +121,7 @@ def test_a_click_on_a_conflict_tells_it(opened: Open) -> None:
     article = one(driver, "details:nth-of-type(2)")
     assert article.get_attribute("open") == "true"
     assert "✖ B lost" in article.text
-    assert "replaced what C had left there while it was online" in article.text
+    assert "overwrote the data of C, which was online there" in article.text
 
 
 def test_findings_are_chosen_with_the_keyboard(opened: Open) -> None:
@@ -166,7 +166,7 @@ def test_what_if_a_node_fails(opened: Open) -> None:
     one(driver, "[name=failure][value='1']").click()
 
     assert one(driver, ".outcome").text == (
-        "Groups go: N2/D to N1 or N3. Then data can be lost over 2 of 3 keys or containers."
+        "Group moves: N2/D to N1 or N3. Afterwards, data can be lost in 2 of 3 keys or containers."
     )
 
 

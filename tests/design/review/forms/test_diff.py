@@ -179,10 +179,11 @@ def test_a_design_that_is_no_file_of_ours(names: tuple[str, ...]) -> None:
     Path("export.json").write_text(EXPORT, encoding="utf-8")
 
     assert diff(*map(Path, names)) == (
-        "A diff changes one file in clusckpt-cluster/1 and UTF-8, and this design was not read "
-        f"from one. To have one:\n  clusckpt export {' '.join(names)} --to cluster --output "
+        "A diff needs a design that was read from a single UTF-8 file in the "
+        "clusckpt-cluster/1 format. To convert this design:"
+        f"\n  clusckpt export {' '.join(names)} --to cluster --output "
         "design.json\n  clusckpt review design.json --format diff\n"
-        "The cluster itself is repaired by the script that --format powershell writes.\n"
+        "To repair the cluster itself, generate a script with --format powershell.\n"
     )
 
 

@@ -15,15 +15,15 @@ WHOLE = r"""# Checkpoint review of `SQL Server with key management`
 
 - ▲ `SQL Server (A)`, `SQL Server (B)` share `SOFTWARE\Microsoft\SQL Server Cryptographic Provider`: can lose data after one node fails.
   Rule CKPT-INSTANCES, fingerprint `5decdab214d7`.
-  No repair: `SOFTWARE\Microsoft\SQL Server Cryptographic Provider of SQL Server (B) cannot have another name: every instance of SQL Server on a node looks for it under this name (SQL Server documentation, set-up of extensible key management with Azure Key Vault); no shorter lists of possible owners keep them apart and leave each group 2 nodes`
-  - `Possible owners: give SQL Server (A) and SQL Server (B) nodes of their own, so that no node can have two of them. A group that is left with fewer than 2 nodes does not survive the failure of its node.`
-  - `Anti-affinity: give SQL Server (A) and SQL Server (B) a common name in AntiAffinityClassNames, and the cluster puts them on different nodes as long as it can. It guarantees nothing: where no other node is left, or somebody moves a group, two of them are on one node all the same.`
-  - `The same contents everywhere: then it does not matter whose copy is restored. Make every change for each of the resources, while it is online; one that was left out brings the old contents back.`
-  - `Acceptance: if nothing is lost with the data, say so in a baseline (--baseline), with the reason and the day until which it holds.`
+  No repair: `SOFTWARE\Microsoft\SQL Server Cryptographic Provider of SQL Server (B) cannot be renamed: every instance of SQL Server on a node expects this name (SQL Server documentation, set-up of extensible key management with Azure Key Vault); no restriction of possible owners separates the resources and leaves each group 2 nodes`
+  - `Possible owners: give SQL Server (A) and SQL Server (B) separate nodes, so that no node can host two of them. A group with fewer than 2 possible owners cannot fail over.`
+  - `Anti-affinity: give SQL Server (A) and SQL Server (B) a common name in AntiAffinityClassNames, so that the cluster prefers different nodes for them. This is not a guarantee: two of them can still share a node after a manual move, or when no other node is available.`
+  - `Identical contents: if all copies are the same, it does not matter which is restored. Apply every change to each resource while it is online; a resource that misses a change restores the old contents.`
+  - `Acceptance: if losing this data is harmless, accept the finding in a baseline (--baseline), with a reason and an expiry date.`
 
-## Advice from the field
+## Warnings and notes
 
-- **An instance checkpoints a key that all instances on a node share**: `SQL Server (A): SOFTWARE\Microsoft\SQL Server Cryptographic Provider`, `SQL Server (B): SOFTWARE\Microsoft\SQL Server Cryptographic Provider`. An instance that comes online replaces this key for every other instance on the node, whether or not that one checkpoints it. With a single instance that is harmless, and Microsoft's guide to key management asks for this checkpoint. Keep the contents the same for all instances, or keep the instances on different nodes by their possible owners. (SQL Server documentation, set-up of extensible key management with Azure Key Vault; MsCS "Checkpointing")
+- **An instance checkpoints a key that all instances on a node share**: `SQL Server (A): SOFTWARE\Microsoft\SQL Server Cryptographic Provider`, `SQL Server (B): SOFTWARE\Microsoft\SQL Server Cryptographic Provider`. An instance that comes online replaces this key for every other instance on the node, even those that do not checkpoint it. With a single instance this is harmless, and Microsoft's key management guide requires this checkpoint. Keep the contents the same for all instances, or use possible owners to keep the instances on different nodes. (SQL Server documentation, set-up of extensible key management with Azure Key Vault; MsCS "Checkpointing")
 
 ## No key collision
 
@@ -54,7 +54,7 @@ CROWD = r"""# Checkpoint review of `Example`
   + Software\X (I3)
   ```
 
-  and 8 more; --format json has them all
+  and 8 more; use --format json to list all
 """
 
 
@@ -116,11 +116,11 @@ def test_long_lists_are_counted() -> None:
 
     told = markdown(document)
 
-    assert "- and 980 more; `--format json` has them all" in told
+    assert "- and 980 more; use `--format json` to list all" in told
     assert told.endswith(
-        f"Every list whole:\n\n  ```\n  clusckpt review --format json {document.files[0]}\n  ```\n"
+        f"For the complete lists, run:\n\n  ```\n  clusckpt review --format json {document.files[0]}\n  ```\n"
     )
-    assert "Every list whole" not in markdown(sql_server().document)
+    assert "For the complete lists" not in markdown(sql_server().document)
 
 
 def test_one_key_on_many_instances() -> None:
@@ -137,4 +137,4 @@ def test_many_findings() -> None:
 
     assert told.count("```diff") == 3
     assert told.count("fingerprint") == 25
-    assert "- and 5 more; `--format json` has them all" in told
+    assert "- and 5 more; use `--format json` to list all" in told

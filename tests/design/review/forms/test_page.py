@@ -50,10 +50,10 @@ def test_verdict_then_map_then_finding() -> None:
     text = read().text
     order = [
         "This design can lose data after one node fails",
-        "Where resources meet",
-        "The finding",
+        "Map of shared keys",
+        "Finding",
     ]
-    order += ["A run that loses data", "The rule"]
+    order += ["A run that loses data", "Rule"]
     places = [text.index(one) for one in order]
 
     assert places == sorted(places)
@@ -63,11 +63,11 @@ def test_a_finding_is_complete() -> None:
     """Whose data are lost, the run, why there is no repair, the rule and its source."""
     told = " ".join(read().text)
 
-    assert "loses data SQL Server (A) and SQL Server (B) : each loses what it left" in told
+    assert "loses data SQL Server (A) and SQL Server (B) : each one's data is overwritten" in told
     assert "At step 5, restoring SOFTWARE\\Microsoft\\SQL Server Cryptographic Provider" in told
     assert "✖ B lost" in told
-    assert "of SQL Server (B) cannot have another name: every instance of SQL Server" in told
-    assert "instead Possible owners: give SQL Server (A) and SQL Server (B) nodes of" in told
+    assert "of SQL Server (B) cannot be renamed: every instance of SQL Server" in told
+    assert "alternatives Possible owners: give SQL Server (A) and SQL Server (B) separate" in told
     assert "CKPT-INSTANCES" in told
     assert 'MsCS "Checkpointing"' in told
 
@@ -77,10 +77,10 @@ def test_a_repair_is_complete() -> None:
     of = reviewed(resource("A", "N1", r"Software\X"), resource("B", "N1", r"Software\X"))
     told = " ".join(Reader(html(of)).text)
 
-    assert "repair B gets a key of its own: Software\\X (B)" in told
-    assert "costs Offline meanwhile: B. Somebody has to tell the application of B to use" in told
+    assert "repair give B its own key: Software\\X (B)" in told
+    assert "impact Offline during the repair: B. You must configure the application of B" in told
     assert "Stop-ClusterResource -Name 'B'" in told
-    assert "Do not type this on a production cluster: the script that" in told
+    assert "Do not type these commands on a production cluster. Generate a script" in told
 
 
 def test_the_page_stands_alone() -> None:
@@ -160,7 +160,7 @@ def test_what_stands_beside_findings() -> None:
         assert one in " ".join(text)
     assert "Taken in the native view." in text
     assert NOT_CAPTURED in text
-    assert "Advice from the field" not in Reader(html(reviewed(resource("A", "N1")))).text
+    assert "Warnings and notes" not in Reader(html(reviewed(resource("A", "N1")))).text
 
 
 def test_accepted_findings_are_marked() -> None:
@@ -179,7 +179,7 @@ def test_a_design_without_findings_has_no_map() -> None:
     reader = Reader(html(reviewed(resource("A", "N1", r"Software\X"))))
 
     assert "No key collision" in reader.text
-    assert "Where resources meet" not in reader.text
+    assert "Map of shared keys" not in reader.text
     assert "No key collision" in reader.text
 
 
@@ -188,4 +188,4 @@ def test_what_is_not_on_the_page_is_counted(monkeypatch: pytest.MonkeyPatch) -> 
     monkeypatch.setattr("clusckpt.design.review.forms.page.MOST_FINDINGS", 1)
     text = " ".join(Reader(html(three_findings())).text)
 
-    assert "2 more findings are not on this page" in text
+    assert "2 more findings are not shown" in text

@@ -53,8 +53,8 @@ BILLING = r"""    @{
 """  # noqa: E501 - as it is written
 
 COSTS = r"""# 8501a22e91cb: Billing service [1], Billing service [2] share Software\Contoso\Bob's $Billing
-# - Offline meanwhile: Billing service [2], and with that Billing queue reader and Billing web.
-# - Somebody has to tell the application of Billing service [2] to use the new names. Without a
+# - Offline during the repair: Billing service [2], and as a result Billing queue reader and Billing web.
+# - You must configure the application of Billing service [2] to use the new names. If there is no
 #   setting for that, this repair does not work: see --repair owners.
 #
 """  # noqa: E501 - as it is written
@@ -116,7 +116,7 @@ def test_nothing_is_changed_unasked() -> None:
     assert commands(source) >= CHANGING
     assert unasked(source) & CHANGING == set()
     assert unasked(source) > {"Get-Difference", "Invoke-Repair", "Step", "Write-Host"}
-    assert unasked(source.replace("Step 'bring online all that was online'", "&")) >= {
+    assert unasked(source.replace("Step 'bring the resources back online'", "&")) >= {
         "Start-ClusterResource"
     }
 
@@ -180,7 +180,7 @@ def test_hostile_names_are_not_obeyed(name: str) -> None:
 
 def test_names_that_a_script_cannot_have() -> None:
     """What nobody could read, or reg.exe would lose, is left to a person."""
-    told = "# Repair N1/B by hand: a name in it does not print, or has double quotes."
+    told = "# Repair N1/B manually: a name contains an unprintable character or a double quote."
 
     for key, found in ((r'Software\"X"', True), (r"Software\“X”", False)):
         source = script(reviewed(resource("A", "N1", key), resource("B", "N1", key)))

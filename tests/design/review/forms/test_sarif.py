@@ -196,17 +196,17 @@ def test_what_is_not_known_is_a_note() -> None:
         (
             "not-known",
             "note",
-            f"Not decided for SQL Server (A) and SQL Server (B) over K: {reason}. See also [1](1).",
+            f"Undecided for SQL Server (A) and SQL Server (B) at K: {reason}. See also [1](1).",
         ),
         (
             "not-known",
             "note",
             (
-                "Not proved, because something is missing: A, B: their lists. "
-                "This gets it: Get-ClusterCheckpoint"
+                "Not proved, because information is missing: A, B: their lists. "
+                "To collect it, run: Get-ClusterCheckpoint"
             ),
         ),
-        ("not-known", "note", "Not read: cut off."),
+        ("not-known", "note", "Could not be read: cut off."),
     ]
     assert results[2]["locations"][0]["physicalLocation"]["region"] == {"startLine": 3}
 
@@ -226,7 +226,7 @@ def test_large_reviews_fit() -> None:
     assert len(gzip.compress(log.encode())) < 10_000_000
     assert len(shared["relatedLocations"]) == 19
     assert "R0, R1, R2, R3, R4, R5, R6, R7 and 42 more share" in shared["message"]["text"]
-    assert "46 more changes belong to it." in shared["message"]["text"]
+    assert "The repair has 46 more changes." in shared["message"]["text"]
 
 
 def test_hostile_names() -> None:

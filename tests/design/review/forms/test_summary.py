@@ -11,8 +11,8 @@ def test_one_finding() -> None:
     """One finding is told with its resources and its key, and with its repair if it has one."""
     shared = (
         "SQL Server (A) and SQL Server (B) checkpoint the same registry key, "
-        "SOFTWARE\\Microsoft\\SQL Server Cryptographic Provider. Where two of these are on one "
-        "node, the one that comes online last overwrites what the other left there."
+        "SOFTWARE\\Microsoft\\SQL Server Cryptographic Provider. When two of them run on the same "
+        "node, the one that comes online last overwrites the other's data."
     )
     free = "4 other resources are proved to have no key collision."
 
@@ -29,7 +29,7 @@ def test_one_repair() -> None:
         reviewed(resource("A", "N1", r"Software\X"), resource("B", "N1", r"Software\X")).document
     )
 
-    assert summary.sentences[1:] == ("The repair: B gets a registry key of its own.",)
+    assert summary.sentences[1:] == ("Repair: give B its own registry key.",)
 
 
 def test_several_findings() -> None:
@@ -37,11 +37,9 @@ def test_several_findings() -> None:
     summary = summary_of(three_findings().document)
 
     assert summary.verdict == "now"
-    assert summary.sentences[0].startswith(
-        "6 resources share 3 keys or containers with one another."
-    )
+    assert summary.sentences[0].startswith("6 resources share 3 keys or containers.")
     assert summary.sentences[1:] == (
-        "The repair: 2 checkpoints get new names.",
+        "Repair: rename 2 checkpoints.",
         "1 other resource is proved to have no key collision.",
     )
 
@@ -52,9 +50,7 @@ def test_nested_keys() -> None:
         reviewed(resource("A", "N1", r"Software\X"), resource("B", "N1", r"Software\X\Y")).document
     )
 
-    assert summary.sentences[0].startswith(
-        "A and B checkpoint registry keys of which one lies in the other."
-    )
+    assert summary.sentences[0].startswith("A and B checkpoint nested registry keys.")
 
 
 def test_nothing_found() -> None:
@@ -77,8 +73,8 @@ def test_what_exports_of_a_running_cluster_add() -> None:
     )
 
     assert summary_of(document).sentences[:2] == (
-        "The next online of A would change 2 keys and values that N1.reg shows.",
-        "The logs tell of 1 problem with checkpoints.",
+        "The next restore of A would change 2 keys and values in N1.reg.",
+        "The logs show 1 checkpoint problem.",
     )
 
 

@@ -67,11 +67,10 @@ def diff(review: ReviewDocument, files: Sequence[str]) -> str:
 def _no_file(files: Iterable[str]) -> str:
     told = " ".join(map(escaped, files))
     return (
-        f"A diff changes one file in {CLUSTER_FORMAT} and UTF-8, and this design was not read from "
-        "one. To have one:\n"
-        f"  clusckpt export {told} --to cluster --output design.json\n"
-        "  clusckpt review design.json --format diff\n"
-        "The cluster itself is repaired by the script that --format powershell writes.\n"
+        f"A diff needs a design that was read from a single UTF-8 file in the {CLUSTER_FORMAT} "
+        f"format. To convert this design:\n  clusckpt export {told} --to cluster --output "
+        "design.json\n  clusckpt review design.json --format diff\nTo repair the cluster itself, "
+        "generate a script with --format powershell.\n"
     )
 
 

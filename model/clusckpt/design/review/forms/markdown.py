@@ -81,21 +81,21 @@ def _lines(review: ReviewDocument) -> Iterator[str]:
     for title, told in since(review):
         yield from _section(code(title), map(code, told))
     advice = (one for one in review.advice if one.accepted is None)
-    yield from _section("Advice from the field", map(_advice, advice))
+    yield from _section("Warnings and notes", map(_advice, advice))
     yield from _section(NEXT_FAILOVER, map(_failover, failovers_by_urgency(review)))
-    yield from _section("Seen in logs", (code(seen.sentence) for seen in review.seen))
+    yield from _section("Problems in logs", (code(seen.sentence) for seen in review.seen))
     overwrites = (
         f"{code(change.key)} {code(change.value)}: {code(change.now)} becomes {code(change.then)}"
         for restore in review.restores
         for change in restore.changes
     )
-    yield from _section("What the next online overwrites", overwrites)
+    yield from _section("What the next restore overwrites", overwrites)
     missing = (code(missing_text(one)) for one in review.not_known)
-    yield from _section("Not proved: missing", missing)
+    yield from _section("Not proved: missing information", missing)
     yield from _section(
         "Undecided",
         (
-            f"{_names(r.resource for r in one.roots)} over {code(one.key)}: {code(one.reason)}"
+            f"{_names(r.resource for r in one.roots)} at {code(one.key)}: {code(one.reason)}"
             for one in review.undecided
         ),
     )
@@ -110,14 +110,18 @@ def _lines(review: ReviewDocument) -> Iterator[str]:
     )
     yield from _section(NO_COLLISION, map(code, review.free))
     if is_long(review):
-        yield from ("Every list whole:", "", *block("", [command(review, "--format json")]))
+        yield from (
+            "For the complete lists, run:",
+            "",
+            *block("", [command(review, "--format json")]),
+        )
 
 
 def _finding(finding: Finding) -> Iterator[str]:
     yield _in_a_line(finding)
     if len(finding.resources) > MOST_NAMES:
         yield from (
-            f"  - {code(one.node or 'not known')}: {_names(one.resources)}"
+            f"  - {code(one.node or 'unknown node')}: {_names(one.resources)}"
             for one in finding.hosted[:MOST_LISTED]
         )
     if finding.repair is not None:
@@ -188,4 +192,4 @@ def _section(title: str, entries: Iterable[str]) -> Iterator[str]:
 
 def _rest(number: int) -> Iterator[str]:
     if number > 0:
-        yield f"- and {number} more; `--format json` has them all"
+        yield f"- and {number} more; use `--format json` to list all"

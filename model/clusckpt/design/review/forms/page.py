@@ -138,12 +138,12 @@ def _contents(review: ReviewDocument) -> Iterator[tuple[str, str, int | None]]:
     left_open = sum(map(len, (not_known_names(review), review.undecided, review.unreadable)))
     sections = (
         ("findings", "Findings", len(review.findings)),
-        ("advice", "Advice", len(review.advice)),
+        ("advice", "Warnings and notes", len(review.advice)),
         ("failovers", "Next failover", len(review.failovers)),
-        ("failures", "If nodes fail", len(review.failures)),
+        ("failures", "Node failures", len(review.failures)),
         ("logs", "Logs", len(review.seen)),
-        ("restores", "Next online", len(review.restores)),
-        ("open", "Left open", left_open),
+        ("restores", "Next restore", len(review.restores)),
+        ("open", "Open questions", left_open),
         ("free", NO_COLLISION, len(review.free)),
     )
     yield from (section for section in sections if section[2])

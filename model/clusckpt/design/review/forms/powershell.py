@@ -137,7 +137,7 @@ def powershell(review: ReviewDocument, cluster: Cluster) -> str:
 
 
 def _lines(review: ReviewDocument, cluster: Cluster) -> Iterator[str]:
-    yield f"# The design: {escaped(review.cluster)}"
+    yield f"# Design: {escaped(review.cluster)}"
     findings = open_findings(review)
     for finding in findings:
         yield from _finding(finding)
@@ -157,7 +157,9 @@ def _finding(finding: Finding) -> Iterator[str]:
     yield from ("#", f"# {finding.fingerprint}: {who} share {escaped(finding.roots[0])}")
     repair = finding.repair
     if repair is None:
-        yield from _comment("There is nothing to do: possible owners keep them apart.")
+        yield from _comment(
+            "No repair is needed: their possible owners keep them on different nodes."
+        )
     elif repair.refusal:
         yield from _comment(f"This script does not repair it: {repair.refusal}.", *repair.choices)
     else:
@@ -170,7 +172,10 @@ def _plan(data: Mapping[str, Data]) -> Iterator[str]:
         yield from _written(data).split("\n")
     else:
         group = escaped(str(data["Group"]))
-        yield f"# Repair {group} by hand: a name in it does not print, or has double quotes."
+        yield (
+            f"# Repair {group} manually: a name contains an unprintable character or a double "
+            "quote."
+        )
 
 
 def _comment(*sentences: str) -> Iterator[str]:

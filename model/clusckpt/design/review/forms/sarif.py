@@ -24,6 +24,7 @@ from clusckpt.design.review.sentences import (
     MOST_NAMES,
     WHEN,
     change_sentence,
+    counted,
     failover_text,
     missing_text,
     some,
@@ -194,14 +195,14 @@ class _Log:
 
     def _undecided(self, one: UndecidedPair) -> Object:
         names = [root.resource for root in one.roots]
-        message = f"Not decided for {' and '.join(names)} over {one.key}: {one.reason}."
+        message = f"Undecided for {' and '.join(names)} at {one.key}: {one.reason}."
         known = fingerprint_of(NOT_KNOWN, sorted(map(fold, names)), fold(one.key))
         return self._result(NOT_KNOWN, "note", [message], [*map(self._place, one.roots)], known)
 
     def _missing(self, one: NotKnown) -> Object:
-        message = f"Not proved, because something is missing: {missing_text(one)}."
+        message = f"Not proved, because information is missing: {missing_text(one)}."
         known = fingerprint_of(NOT_KNOWN, one.missing)
-        command = f"This gets it: {one.command}"
+        command = f"To collect it, run: {one.command}"
         return self._result(
             NOT_KNOWN, "note", (message, command), [self._at(self._somewhere(), one.missing)], known
         )
@@ -209,7 +210,9 @@ class _Log:
     def _unreadable(self, one: Unread) -> Object:
         place = self._at(Origin(one.file or self.review.files[0], one.line), one.text)
         known = fingerprint_of(NOT_KNOWN, one.reason, one.text)
-        return self._result(NOT_KNOWN, "note", [f"Not read: {one.reason}."], [place], known)
+        return self._result(
+            NOT_KNOWN, "note", [f"Could not be read: {one.reason}."], [place], known
+        )
 
     def _place(self, root: Root) -> Object:
         origin = self.origins.get((fold(root.resource), fold(root.given)), self._somewhere())
@@ -257,10 +260,13 @@ def _rules(review: ReviewDocument) -> Iterator[Object]:
     record = rule(RuleID.INSTANCES)
     more = f"Source: {record.source}"
     yield _rule("error", record.id, record.title, record.sentence, more, "very-high")
-    title = "The files do not say enough to decide"
-    sentence = "Whether data can be lost here is not known. That is no finding, and no pass."
+    title = "The input has too little information to decide"
+    sentence = (
+        "It is unknown whether data can be lost here. This result is neither a finding nor a pass."
+    )
     more = (
-        "Export-ClusterDesign.ps1 collects all that a review asks for: clusckpt export --to script"
+        "Export-ClusterDesign.ps1 collects everything that a review needs. To generate it, run: "
+        "clusckpt export --to script"
     )
     yield _rule("note", NOT_KNOWN, title, sentence, more, "very-high")
     for one in review.advice:
@@ -299,14 +305,14 @@ def _repair(finding: Finding) -> Iterator[str]:
     """The changes that end a finding; of very many the first ones."""
     if finding.repair is not None:
         changes = [
-            f"Repair: {one.resource} gets {one.after} instead of {one.before}."
+            f"Repair: change the checkpoint of {one.resource} from {one.before} to {one.after}."
             for one in finding.repair.names
         ]
         changes += [
-            f"Repair: {one.resource} may run on {', '.join(one.after)} only."
+            f"Repair: restrict {one.resource} to {', '.join(one.after)}."
             for one in finding.repair.owners
         ]
         told = first(changes, MOST_NAMES)
         yield from told
         if len(told) < len(changes):
-            yield f"{len(changes) - len(told)} more changes belong to it."
+            yield f"The repair has {counted(len(changes) - len(told), 'more change')}."

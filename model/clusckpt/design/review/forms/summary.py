@@ -36,7 +36,7 @@ MOST_NAMES: Final = 4
 """No more resources are named in a sentence; of more, their number says enough."""
 
 _WITHOUT_FINDING: Final[dict[Verdict, str]] = {
-    "undecided": "Not proved: the files do not say enough",
+    "undecided": "Not proved: the input is incomplete",
     "accepted": "Every key collision is accepted",
     "holds": NO_COLLISION,
 }
@@ -91,8 +91,8 @@ def _sentences(review: ReviewDocument, new: tuple[Finding, ...]) -> Iterator[str
     if new:
         shared = _shared(new[0]) if len(new) == 1 else _several(new)
         yield (
-            f"{shared}. Where two of these are on one node, the one that comes online last "
-            "overwrites what the other left there."
+            f"{shared}. When two of them run on the same node, the one that comes online last "
+            "overwrites the other's data."
         )
     yield from _repairs(new)
     yield from _beside(review)
@@ -115,14 +115,17 @@ def _beside(review: ReviewDocument) -> Iterator[str]:
             of = f" of {shortened(restore.resource)}" if restore.resource else ""
             places = counted(len(restore.changes), "key or value", "keys and values")
             live = shortened(PurePath(restore.live).name)
-            yield f"The next online{of} would change {places} that {live} shows."
+            yield f"The next restore{of} would change {places} in {live}."
     if review.seen:
-        yield f"The logs tell of {counted(len(review.seen), 'problem')} with checkpoints."
+        yield f"The logs show {counted(len(review.seen), 'checkpoint problem')}."
     if unknown := len(not_known_names(review)):
-        yield f"Of {counted(unknown, 'resource')} nothing is proved: something is missing."
+        yield (
+            f"Nothing is proved about {counted(unknown, 'resource')}, because information is "
+            "missing."
+        )
     if review.undecided:
         pairs = counted(len(review.undecided), "pair of resources", "pairs of resources")
-        yield f"For {pairs} the design does not say enough to decide."
+        yield f"The design has too little information to decide {pairs}."
     if review.unreadable:
         yield f"{counted(len(review.unreadable), 'part')} of the files could not be read."
 
@@ -133,12 +136,12 @@ def _shared(finding: Finding) -> str:
     who = named if len(others) < MOST_NAMES else f"{len(finding.resources)} resources"
     if len(finding.roots) == 1:
         return f"{who} checkpoint the same {kind_of(finding)}, {shortened(finding.roots[0])}"
-    return f"{who} checkpoint {kind_of(finding)}s of which one lies in the other"
+    return f"{who} checkpoint nested {kind_of(finding)}s"
 
 
 def _several(new: tuple[Finding, ...]) -> str:
     resources = {name for one in new for name in one.resources}
-    return f"{len(resources)} resources share {len(new)} keys or containers with one another"
+    return f"{len(resources)} resources share {len(new)} keys or containers"
 
 
 def kind_of(finding: Finding) -> str:
@@ -153,12 +156,12 @@ def _repairs(new: tuple[Finding, ...]) -> Iterator[str]:
     owners = [name for one in repairs for name in one.owners]
     changes = []
     if len(names) == 1:
-        changes.append(f"{shortened(names[0].resource)} gets a {kind_of(new[0])} of its own")
+        changes.append(f"give {shortened(names[0].resource)} its own {kind_of(new[0])}")
     elif names:
-        changes.append(f"{len(names)} checkpoints get new names")
+        changes.append(f"rename {len(names)} checkpoints")
     if owners:
-        changes.append(f"possible owners of {counted(len(owners), 'resource')} become fewer")
+        changes.append(f"restrict the possible owners of {counted(len(owners), 'resource')}")
     if changes:
         needed = sum(one.repair is not None for one in new)
-        most = "" if len(repairs) == needed else f" of {len(repairs)} of {needed} findings"
-        yield f"The repair{most}: {' and '.join(changes)}."
+        most = "" if len(repairs) == needed else f" for {len(repairs)} of {needed} findings"
+        yield f"Repair{most}: {' and '.join(changes)}."

@@ -145,7 +145,7 @@ def _hosts(
     hosts: list[Box] = []
     resources: dict[int, Box] = {}
     for node in sorted(by_node, key=lambda one: (one is None, one)):
-        title = "owner not known" if node is None else map_.nodes[node]
+        title = "unknown owner" if node is None else map_.nodes[node]
         y = hosts[-1].end + 2 * MARGIN if hosts else top
         lines = _lines(title, 1, TEXT_SIZE * BOLD)
         hosts.append(Box(MARGIN, y, ROW * len(by_node[node]) + PAD, lines, "host"))

@@ -3,7 +3,7 @@
 const clusterMap = (place, map, choose) => {
   const MOST_RESOURCES = 14;
   const MOST_HOSTS = 6;
-  const UNKNOWN = "owner not known";
+  const UNKNOWN = "unknown owner";
   const NOWHERE = "no node left: offline";
   const MARGIN = 24;
   const LARGEST = 1.15;

@@ -28,7 +28,7 @@
   const link = (id) => {
     const one = document.createElement("a");
     one.href = `#finding-${id}`;
-    one.textContent = "Read all of it";
+    one.textContent = "Show details";
     return one;
   };
   const tell = () => {
@@ -40,7 +40,7 @@
     const drawn = drawing.show(shown, chosen, failure);
     const left = shown.length - drawn;
     section.querySelector(".drawn").textContent = left > 0
-      ? `Drawn is the chosen finding, one of ${shown.length}: all together could not be read.` : "";
+      ? `Showing the selected finding only: all ${shown.length} would not be legible.` : "";
   };
   const choose = (id) => {
     chosen = id;
@@ -56,9 +56,9 @@
     const groups = [...new Set(moved)];
     const more = groups.length > 3 ? ` and ${groups.length - 3} more` : "";
     const live = map.shared.filter((one) => one.id in failure.live && !one.accepted).length;
-    const moves = groups.length ? `Groups go: ${groups.slice(0, 3).join(", ")}${more}.` : "No group moves.";
-    const all = map.shared.length === 1 ? "" : ` over ${live} of ${map.shared.length} keys or containers`;
-    told.textContent = `${moves} Then ${live ? `data can be lost${all}` : "no resources with a shared key are on one node"}.`;
+    const moves = groups.length ? `Group moves: ${groups.slice(0, 3).join(", ")}${more}.` : "No group has to move.";
+    const all = map.shared.length === 1 ? "" : ` in ${live} of ${map.shared.length} keys or containers`;
+    told.textContent = `${moves} Afterwards, ${live ? `data can be lost${all}` : "no resources with a shared key are on the same node"}.`;
   };
   const drawing = clusterMap(section.querySelector(".drawing"), map, choose);
 
