@@ -24,8 +24,8 @@ def test_help_begins_with_an_example() -> None:
     text = " ".join(ran("--help").stdout.split())
 
     assert text.startswith(
-        "Usage: clusckpt explain [OPTIONS] [TEXT] Diagnose why a setting of a clustered service "
-        'reverted or disappeared. Example: clusckpt explain "'
+        "Usage: clusckpt explain [OPTIONS] [DESCRIPTION] Diagnose why a setting of a clustered "
+        'service reverted or disappeared. Example: clusckpt explain "'
     )
 
 

@@ -43,8 +43,8 @@ def _closed(field: str) -> Any:  # noqa: ANN401 - typer's own type
 Question = Annotated[
     str | None,
     typer.Argument(
-        metavar="TEXT",
-        help="A description of what happened, in English and in quotes.",
+        metavar="DESCRIPTION",
+        help="What happened, in English and in quotes.",
         show_default=False,
     ),
 ]

@@ -99,7 +99,7 @@ def test_names_are_refused_by_readers() -> None:
     fault = key_fault(rf"{DTC}\\"[:-1])
 
     assert fault is not None
-    assert fault.advice == "remove the trailing or the doubled backslash"
+    assert fault.advice == "remove the trailing or doubled backslash"
 
 
 @pytest.mark.parametrize(

@@ -13,7 +13,10 @@ from clusckpt.files.errors import UnusableInput
 
 ALLOWED = "allowed: regular files, at most 268435456 bytes (256 MiB) per cluster"
 LEAVE_OUT = "next: exclude it with --glob"
-LINK = f"got a symbolic link, which is not followed; {ALLOWED}; next: replace the link with a copy of the file"
+LINK = (
+    f"got a symbolic link, which is not followed; {ALLOWED}; "
+    "next: replace the link with a copy of the file"
+)
 
 
 @pytest.fixture

@@ -100,8 +100,8 @@ def test_one_bad_file_leaves_the_others() -> None:
 
     assert (row.status, row.one_failure, row.unreadable, row.error) == (1, 1, 2, "")
     assert [reason.partition(";")[0] for reason in row.reasons] == [
-        "a/0:1: bytes that are not UTF-16",
-        "a/2: text in none of the formats that can be read",
+        "a/0:1: invalid UTF-16 data",
+        "a/2: unrecognized file format",
     ]
 
 
@@ -111,8 +111,8 @@ def test_nothing_usable_is_an_error() -> None:
 
     assert (row.status, row.unreadable) == (3, 1)
     assert row.error == (
-        "a.json: got an empty file; allowed: a cluster, a trace or the output of "
-        "Get-ClusterCheckpoint; next: check that the export which wrote the file succeeded"
+        "a.json: empty file; expected a cluster, a trace or the output of "
+        "Get-ClusterCheckpoint (check that the command that wrote the file succeeded)"
     )
 
 
@@ -122,8 +122,9 @@ def test_a_folder_with_two_clusters_is_an_error() -> None:
     row = review_cluster(cluster("site", sound(), other), Task()).cluster
 
     assert row.error == (
-        'site/1: got a different cluster, with the nodes "M1", "M2"; allowed: files that describe one cluster; '
-        '"site/0" has the nodes "N1", "N2"; next: select the entries that are single clusters, as in --glob=*/*'
+        'site/1: a different cluster, with the nodes "M1", "M2"; expected files that describe one '
+        'cluster; "site/0" has the nodes "N1", "N2" (select the entries that are single clusters, '
+        "as in --glob=*/*)"
     )
 
 

@@ -21,7 +21,8 @@ from tests.design.fleet.cases import cluster, colliding, sound
 
 ADVICE = (
     "allowed: the address of a running scheduler, such as tcp://127.0.0.1:8786; "
-    "next: check that the scheduler is running and has workers, then rerun with the same --output to resume"
+    "next: check that the scheduler is running and has workers, "
+    "then rerun with the same --output to resume"
 )
 
 

@@ -27,11 +27,11 @@ TEXT = r"""
 Fleet all: 6 clusters: 3 fail, 2 are open (1 could not be read), 1 hold
 
 Findings
-  a design that                       clusters  findings
+  result                              clusters  findings
   can lose data after one node fails  3         3
 
 Keys shared in several clusters
-  key              clusters  such as
+  key              clusters  examples
   Software\Shared  2         a, b
 
 Worst clusters
@@ -41,11 +41,11 @@ Worst clusters
   c              can lose data after one node fails
 
 Open
-  e: got an empty file; allowed: a cluster, a trace or the output of Get-ClusterCheckpoint; next:
-  check that the export which wrote the file succeeded
+  e: empty file; expected a cluster, a trace or the output of Get-ClusterCheckpoint (check that the
+  command that wrote the file succeeded)
   d: the possible owners of "A", "B" are unknown
 
-Several clusters of one name, perhaps one at different days
+Duplicate cluster names (possibly one cluster exported on different days)
   SQL: a, b
 """
 

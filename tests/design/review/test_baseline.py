@@ -66,15 +66,15 @@ HEAD = "format: clusckpt-baseline/1\naccepted:\n"
         (
             'reason: " ", until: "2027-06-30"',
             (
-                ":3: got a blank reason at accepted[0].reason; allowed: why the finding is "
-                "accepted, in words; next: write the reason, or remove the entry"
+                ":3: got blank reason at accepted[0].reason; allowed: a reason why the finding is "
+                "accepted; next: add a reason, or remove the entry"
             ),
         ),
         (
             'reason: x, until: "2027-02-30"',
             (
-                ':3: got the date "2027-02-30", which no calendar has at accepted[0].until; '
-                "allowed: a day such as 2027-06-30; next: correct the date"
+                ':3: got invalid date "2027-02-30" at accepted[0].until; allowed: a calendar date '
+                "such as 2027-06-30; next: correct the date"
             ),
         ),
     ],
@@ -89,7 +89,7 @@ def test_twice(tmp_path: Path) -> None:
     entry = '- {fingerprint: c2e76f07c10f, reason: x, until: "2027-06-30"}\n'
 
     assert refusal(tmp_path, entry * 2).startswith(
-        ':4: got the fingerprint "c2e76f07c10f" a second time'
+        ':4: got duplicate fingerprint "c2e76f07c10f" (first defined as "c2e76f07c10f")'
     )
 
 

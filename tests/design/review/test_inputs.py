@@ -10,7 +10,7 @@ from clusckpt.files.cluster_checks import cluster_faults
 from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.formats.cluster import Group, RegistryCheckpoint, Resource
 
-WHOLE = "; next: print it with Format-Table -AutoSize | Out-String -Width 4096"
+WHOLE = "; print it with Format-Table -AutoSize | Out-String -Width 4096"
 
 PUBLISHED = Path(__file__).resolve().parents[2] / "data" / "powershell-outputs.txt"
 
@@ -95,9 +95,9 @@ def test_published_output() -> None:
     )
     assert given.cluster.resources[0].crypto_checkpoints == ()
     assert [(one.line, one.reason) for one in given.unreadable] == [
-        (5, 'the Name is cut off: "Microsoft Enhanced Cryptog..."' + WHOLE),
-        (11, 'the Name is cut off: "Microsoft Enhanced Cryptog..."' + WHOLE),
-        (21, 'the Name is cut off: "Microsoft Base Cryptograph..."' + WHOLE),
+        (5, 'the Name is truncated: "Microsoft Enhanced Cryptog..."' + WHOLE),
+        (11, 'the Name is truncated: "Microsoft Enhanced Cryptog..."' + WHOLE),
+        (21, 'the Name is truncated: "Microsoft Base Cryptograph..."' + WHOLE),
     ]
 
 
@@ -126,18 +126,18 @@ def test_rows_that_are_no_checkpoints(tmp_path: Path) -> None:
         (
             4,
             (
-                r'the key "\Software" with a leading backslash; allowed: a key below '
-                r"HKEY_LOCAL_MACHINE such as Software\Example (CKPT-ADD-REGISTRY: Do not use a "
-                'leading backslash); next: write "Software"'
+                r'leading backslash in key "\Software"; expected a key relative to '
+                r"HKEY_LOCAL_MACHINE, such as Software\Example (CKPT-ADD-REGISTRY: Do not use a "
+                'leading backslash) (use "Software")'
             ),
         ),
-        (5, 'the Name is cut off: "Cut..."' + WHOLE),
+        (5, 'the Name is truncated: "Cut..."' + WHOLE),
         (
             6,
             (
-                f"a key of {MOST_LEVELS + 1} levels; allowed: a key below HKEY_LOCAL_MACHINE such "
-                rf"as Software\Example, of at most {MOST_LEVELS} levels; next: leave it out: no "
-                "more levels are followed"
+                f"a key with {MOST_LEVELS + 1} levels; expected a key relative to "
+                rf"HKEY_LOCAL_MACHINE, such as Software\Example, with at most {MOST_LEVELS} "
+                "levels (remove the key; deeper keys are not supported)"
             ),
         ),
     ]
@@ -210,8 +210,8 @@ def test_too_deep(tmp_path: Path) -> None:
     deep = "\\".join(["x"] * (MOST_LEVELS + 1))
     path = write(tmp_path, "a.yaml", CLUSTER.replace(r"Software\X", deep))
 
-    assert f"{path}:9: got a key of {MOST_LEVELS + 1} levels at " in refused(path)
-    assert f"of at most {MOST_LEVELS} levels; next: leave it out" in refused(path)
+    assert f"{path}:9: got a key with {MOST_LEVELS + 1} levels at " in refused(path)
+    assert f"with at most {MOST_LEVELS} levels; next: remove the key" in refused(path)
 
 
 def test_missing_file() -> None:
@@ -274,7 +274,7 @@ def test_folder_without_any_use(tmp_path: Path) -> None:
     assert refused(str(tmp_path)).startswith(f"{tmp_path}: got an empty folder; ")
     note = write(tmp_path, "note.txt", "Exported on Monday")
 
-    assert refused(str(tmp_path)).startswith(f"{note}: got text in none of the formats")
+    assert refused(str(tmp_path)).startswith(f"{note}: got unrecognized file format")
 
 
 RESOURCES = "Cluster,Name,OwnerGroup,ResourceType,OwnerNode\n{0},A,G,MSMQ,{1}1\n{0},B,H,MSMQ,{1}2\n"

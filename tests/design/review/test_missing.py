@@ -51,7 +51,7 @@ def test_resources_alone() -> None:
 
     assert (review.free, review.status) == ((), 3)
     assert review.not_known == (
-        NotKnown(("A", "B"), "the complete list of their checkpoints", LIST_CHECKPOINTS),
+        NotKnown(("A", "B"), "the whole list of their checkpoints", LIST_CHECKPOINTS),
     )
 
 
@@ -132,7 +132,10 @@ def test_online_on_one_node() -> None:
     assert (finding.severity, finding.conflicts[0][1].nodes) == ("now", ("N1",))
     assert reviewed(a=facts).failures == ()
     assert reviewed(a=facts).assumptions == (
-        'The input does not show which nodes can host "group of A", "group of B", so node failures are not simulated.',
+        (
+            'The input does not show which nodes can host "group of A", "group of B", '
+            "so node failures are not simulated."
+        ),
     )
     assert reviewed(a=elsewhere).findings == ()
     assert len(reviewed(a=elsewhere).undecided) == 1

@@ -141,7 +141,7 @@ def test_too_many_overlaps(monkeypatch: pytest.MonkeyPatch) -> None:
         reviewed(*(resource(name, KEY) for name in "ABC"))
 
     assert str(refusal.value) == (
-        "folder/a.yaml: got more than 2 pairs of overlapping roots; allowed: fewer; "
+        "folder/a.yaml: got more than 2 pairs of overlapping roots; allowed: fewer pairs; "
         "next: split the resources that share a root across several smaller reviews"
     )
 
@@ -223,6 +223,6 @@ def test_unknown_node() -> None:
         review_design(given, Terms(failed=("n1", "N9")))
 
     assert str(refusal.value) == (
-        'a.yaml: got the unknown node "N9"; allowed: a node of the cluster: "N1", "N2"; next: '
-        "correct the name, or add the node to the cluster"
+        'a.yaml: got unknown node "N9"; allowed: a node of the cluster: "N1", "N2"; next: correct '
+        "the name, or add the node to the cluster"
     )

@@ -36,7 +36,7 @@ New since old.json
 Resolved since old.json
   bb704429acd2  A and B share Software\Shared
 
-Still there since old.json
+Still present since old.json
   364241408a40  C and D share Software\Other: can lose data now"""
 
 BEFORE = design(A=SHARED, B=SHARED, C=OTHER, D=OTHER)
@@ -79,8 +79,8 @@ def test_one_more_resource() -> None:
 
     assert ENDED in told(new)
     assert (
-        "\nStill present since old.json\n  bb704429acd2  A and B share Software\\Shared, now as "
-        "4bf43297b552: can lose data now"
+        "\nStill present since old.json\n  bb704429acd2  A and B share Software\\Shared, "
+        "new fingerprint 4bf43297b552: can lose data now"
     ) in told(new)
 
 
@@ -149,8 +149,9 @@ def test_another_cluster() -> None:
         invoke(BEFORE, since="other.json")
 
     assert str(refused.value) == (
-        'other.json: got a review of a different cluster, with the nodes "M1", "M2"; allowed: one of '
-        'the cluster with the nodes "N1", "N2"; next: pass an earlier review of this cluster'
+        'other.json: got a review of a different cluster, with the nodes "M1", "M2"; '
+        'allowed: a review of the cluster with the nodes "N1", "N2"; '
+        "next: pass an earlier review of this cluster"
     )
 
 

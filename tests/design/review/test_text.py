@@ -47,20 +47,18 @@ No key collision
 Rules"""
 
 WITNESS = r"""  Witness: B overwrites the data of A in Software\X
-  step  call                               status         what changed
-  1     OnlineClusterResource(resource="A  ERROR_SUCCESS  A: Offline -> Online
-        ")
-  2     OnlineClusterResource(resource="B  ERROR_SUCCESS  B: Offline -> Online
-        ")
-  3     RegSetValueEx(node="N1",           ERROR_SUCCESS  key on N1: nothing -> A
-        key="Software\X", name="LeftBy",                  stored copy of A: nothing -> A
-        value="A")
-  4     RegSetValueEx(node="N2",           ERROR_SUCCESS  key on N2: nothing -> B
-        key="Software\X", name="LeftBy",                  stored copy of B: nothing -> B
-        value="B")
-  5     MoveClusterGroup(group="GB",       ERROR_SUCCESS  owner of GB: N2 -> N1
-        node="N1")                                        key on N1: A -> B
-                                                          stored copy of A: A -> B
+  step  call                                 status         what changed
+  1     OnlineClusterResource(resource="A")  ERROR_SUCCESS  A: Offline -> Online
+  2     OnlineClusterResource(resource="B")  ERROR_SUCCESS  B: Offline -> Online
+  3     RegSetValueEx(node="N1",             ERROR_SUCCESS  key on N1: nothing -> A
+        key="Software\X", name="LeftBy",                    stored copy of A: nothing ->
+        value="A")                                          A
+  4     RegSetValueEx(node="N2",             ERROR_SUCCESS  key on N2: nothing -> B
+        key="Software\X", name="LeftBy",                    stored copy of B: nothing ->
+        value="B")                                          B
+  5     MoveClusterGroup(group="GB",         ERROR_SUCCESS  owner of GB: N2 -> N1
+        node="N1")                                          key on N1: A -> B
+                                                            stored copy of A: A -> B
   At step 5, restoring Software\X for B on N1 overwrote the data of A, which was online
   there; step 5 also captured the wrong data into the stored copy of A."""
 

@@ -107,7 +107,7 @@ def why_fixed(root: FoldedPath) -> str:
     >>> why_fixed(("SOFTWARE", "MICROSOFT", "MSMQ", "PARAMETERS"))
     'Message Queuing expects this name (KB310327)'
     >>> why_fixed(("SOFTWARE",)), why_fixed(("SOFTWARE", "ACME"))
-    ('many programs look for their keys below it', '')
+    ('many programs keep their keys under it', '')
     """
     named = _under_one_name(root)
     overlapping = [(path, one) for path, one in _PATHS if all(map(str.__eq__, path, named))]

@@ -92,7 +92,7 @@ def find_missing(given: ReviewInput, analysis: Analysis) -> Iterator[NotKnown]:
         yield NotKnown((), "the resources of the cluster, with their checkpoints", command)
     whole = {one.name for one in cluster.resources if has_whole_lists(one)}
     if unlisted := tuple(name for name in analysis.not_known if name not in whole):
-        yield NotKnown(unlisted, "the complete list of their checkpoints", command)
+        yield NotKnown(unlisted, "the whole list of their checkpoints", command)
     if listed := tuple(name for name in analysis.not_known if name in whole):
         missing = "the checkpoints of all other resources that may run on the same node"
         yield NotKnown(listed, missing, command)

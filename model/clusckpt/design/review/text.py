@@ -59,6 +59,8 @@ from clusckpt_spec.formats.review import (
     Witness,
 )
 
+MAX_CALL_WIDTH = 40
+
 _PARTS = {
     "state": "{}",
     "owner": "owner of {}",
@@ -72,6 +74,9 @@ _PARTS = {
 def witness_text(witness: Witness) -> RenderableType:
     """A witness, its last step marked as the one in which the data are lost."""
     drawn = table("step", "call", "status", "what changed")
+    # A fixed width keeps the table from breaking a call in the middle of a word.
+    words = (word for step in witness.steps for word in step.call.split())
+    drawn.columns[1].width = min(max(map(len, words), default=0), MAX_CALL_WIDTH) or None
     for number, one in enumerate(witness.steps, 1):
         changed = plain("\n".join(map(change_text, one.changed)), lines=True)
         style = "bold red" if number == len(witness.steps) else ""

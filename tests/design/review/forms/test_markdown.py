@@ -118,7 +118,8 @@ def test_long_lists_are_counted() -> None:
 
     assert "- and 980 more; use `--format json` to list all" in told
     assert told.endswith(
-        f"For the complete lists, run:\n\n  ```\n  clusckpt review --format json {document.files[0]}\n  ```\n"
+        "For the complete lists, run:\n\n"
+        f"  ```\n  clusckpt review --format json {document.files[0]}\n  ```\n"
     )
     assert "For the complete lists" not in markdown(sql_server().document)
 

@@ -53,7 +53,8 @@ BILLING = r"""    @{
 """  # noqa: E501 - as it is written
 
 COSTS = r"""# 8501a22e91cb: Billing service [1], Billing service [2] share Software\Contoso\Bob's $Billing
-# - Offline during the repair: Billing service [2], and as a result Billing queue reader and Billing web.
+# - Offline during the repair: Billing service [2], and as a result Billing queue reader and Billing
+#   web.
 # - You must configure the application of Billing service [2] to use the new names. If there is no
 #   setting for that, this repair does not work: see --repair owners.
 #
