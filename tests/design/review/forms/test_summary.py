@@ -11,7 +11,7 @@ def test_one_finding() -> None:
     """One finding is told with its resources and its key, and with its repair if it has one."""
     shared = (
         "SQL Server (A) and SQL Server (B) checkpoint the same registry key, "
-        "SOFTWARE\\Microsoft\\SQL Server Cryptographic Provider. When two of them run on the same "
+        "SOFTWARE\\Microsoft\\SQL Server Cryptographic Provider. When they run on the same "
         "node, the one that comes online last overwrites the other's data."
     )
     free = "4 other resources are proved to have no key collision."

@@ -90,8 +90,9 @@ def _verdict(review: ReviewDocument, new: tuple[Finding, ...]) -> Verdict:
 def _sentences(review: ReviewDocument, new: tuple[Finding, ...]) -> Iterator[str]:
     if new:
         shared = _shared(new[0]) if len(new) == 1 else _several(new)
+        who = "they" if len(new) == 1 and len(new[0].resources) == 2 else "two of them"  # noqa: PLR2004 - a pair
         yield (
-            f"{shared}. When two of them run on the same node, the one that comes online last "
+            f"{shared}. When {who} run on the same node, the one that comes online last "
             "overwrites the other's data."
         )
     yield from _repairs(new)
