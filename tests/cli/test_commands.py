@@ -132,7 +132,7 @@ def test_check_weighs_the_evidence() -> None:
     """With --evidence a trace says which choices it supports and refutes, with the question."""
     result = _run("check", DISPUTED, "--evidence")
 
-    assert "A25  Does a failed restore keep the resource from coming online?" in result.stdout
+    assert "A25  Does a failed restore prevent the resource from coming online?" in result.stdout
     assert "supported  logged-and-survived\n" in result.stdout
     assert "refuted    fatal\n" in result.stdout
 
@@ -190,7 +190,7 @@ def test_check_in_json_under_every_reading() -> None:
         "ambiguities": [
             {
                 "ambiguity": "A25",
-                "question": "Does a failed restore keep the resource from coming online?",
+                "question": "Does a failed restore prevent the resource from coming online?",
                 "supported": ["logged-and-survived"],
                 "refuted": ["fatal"],
             }
@@ -224,7 +224,7 @@ def test_check_can_be_unspecified(tmp_path: Path) -> None:
 
     assert result.exit_code == 3
     assert result.stdout.startswith("unspecified ")
-    assert "  A7  What becomes of a path with a leading backslash?" in result.stdout
+    assert "  A7  How is a path with a leading backslash handled?" in result.stdout
     assert _run("check", "--reading", "mscs-page", trace).exit_code == 1
 
 
@@ -370,7 +370,7 @@ def test_demo_shows_all_three() -> None:
         (("check", CONFORMING, "--reading", "nonsense"), "expected one of mscs-page"),
         (("prove", "--reading", "nonsense"), "expected one of mscs-page"),
         (("rules", "CKPT-CAPTURE-ONLIN"), "CKPT-CAPTURE-ONLINE"),
-        (("rules", "--advice", "nonsense"), '"nonsense" is no advice; allowed:'),
+        (("rules", "--advice", "nonsense"), 'unknown advice ID "nonsense"; expected one of:'),
         (("prove", "--only", "CKPT-NONE"), "CKPT-NONE"),
         (("review", CONFORMING), "clusckpt check"),
         (("check", CONFORMING, "--output", "/missing/out.txt"), "/missing/out.txt"),

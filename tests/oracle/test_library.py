@@ -188,7 +188,7 @@ def test_a_reading_is_shown_in_brief() -> None:
         "step: got invalid value Reading(name='kb174070', summary="
     )
     assert str(no_rules.value).endswith(f"…; allowed: {rules('kb174070')}")
-    assert str(no_name.value).startswith("no reading has the name 'Reading(name=")
+    assert str(no_name.value).startswith("unknown reading 'Reading(name=")
 
 
 def test_a_call_may_name_what_there_is_not() -> None:

@@ -85,7 +85,7 @@ def test_a_rule_that_was_to_be_broken_and_is_not(oracle: CheckpointOracle) -> No
         oracle.breaks("CKPT-CAPTURE-ONLINE"),
     ):
         oracle.saw(CHANGE, returned=0)
-    with pytest.raises(UnknownRule, match="no rule has the ID 'None'"), oracle.breaks(None):
+    with pytest.raises(UnknownRule, match="unknown rule ID 'None'"), oracle.breaks(None):
         pass
     with pytest.raises(RuleBroken), oracle.breaks("CKPT-IN-BACKUP"):
         oracle.saw(CHANGE, returned=0, stored=OLD)

@@ -56,7 +56,7 @@ def step(
     ['ERROR_IO_PENDING', 'ERROR_SUCCESS']
     >>> step(two_nodes(), NodeCrash("N3"))
     Traceback (most recent call last):
-    clusckpt.oracle.library.UnusableArgument: step: got the unknown node "N3" at node; allowed: ...
+    clusckpt.oracle.library.UnusableArgument: step: got unknown node "N3" at node; allowed: ...
     """
     with _as_released():
         _needs(

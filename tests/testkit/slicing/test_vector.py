@@ -60,5 +60,5 @@ def test_what_cannot_happen_makes_no_vector() -> None:
     """An event that cannot happen at all has no allowed results, and so no case."""
     found = _slice(trace(header(), (DllOnline("R0"), None)))
 
-    with pytest.raises(NoVector, match="in a case every event can happen"):
+    with pytest.raises(NoVector, match="a test vector needs possible events"):
         regression_vector(found, MSCS_PAGE_RULES, "none")
