@@ -321,12 +321,8 @@ def test_only_unreadable_traces(broken: tuple[Path, str, str]) -> None:
     assert len(json.loads(in_json.stdout)["unreadable"]) == 2
 
 
-REWORDED = {
-    "somebody deletes": "a process deletes",
-    "makes every copy of SQL anew": "recreates every stored copy of SQL",
-    "; seen: ": "; observed: ",
-}
-"""The only differences from the first release: wording in the sentences of a slice."""
+REWORDED = json.loads((RELEASED.parent / "check-reworded.json").read_text(encoding="utf-8"))
+"""The only differences from the first release: explanatory sentences, old and new."""
 
 
 @pytest.mark.parametrize(
