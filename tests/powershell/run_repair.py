@@ -30,7 +30,7 @@ REGISTRY: Registry = {
 }
 COPY = {OWN: {"Account": "two"}, rf"{OWN}\Rates": {"Tax": 19}}
 YES = ("yes", "yes")
-"""Now? Is this done?"""
+"""Take them offline now? Is this done?"""
 
 
 def cluster() -> Cluster:

@@ -166,7 +166,7 @@ def interrupted(question, action, *more, answers=("yes", "yes"), cluster=CLUSTER
 
 def test_the_other_resource_arrives():
     """A fails over to this node and restores its data: they are neither copied nor stored for B."""
-    left = interrupted("Now?", "Move-ClusterGroup -Name GA -Node N1")
+    left = interrupted("Take them offline now?", "Move-ClusterGroup -Name GA -Node N1")
 
     assert left.status == 1
     assert f"A has come online on this node and overwritten {SHARED}" in left.errors
@@ -191,7 +191,7 @@ def test_undo_brings_deleted_values_back():
     """The old key keeps a value that was deleted from the new one, and the script says so first."""
     undo = "& (Join-Path $PSScriptRoot 'way-back.ps1') -Apply"
     delete = f"reg.exe delete 'HKLM\\{OWN}' /v Account /f"
-    left = interrupted("Now?", "", delete, undo, answers=["yes"] * 4)
+    left = interrupted("Take them offline now?", "", delete, undo, answers=["yes"] * 4)
 
     assert (left.status, left.registry["N1"][OWN], left.registry["N1"][SHARED]) == (0, {}, GOOD)
     warning = left.output.index("values and subkeys deleted since the repair come back")
