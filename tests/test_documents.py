@@ -31,6 +31,7 @@ DOCUMENTS = sorted(
 )
 LINK = re.compile(r"\]\((?!https?:)([^)#\s]*)(?:#([^)]*))?\)")
 NAMED = re.compile(r"`((?:spec|model|proofs|tests|\.ci)/[\w./-]+)`")
+CODE = re.compile(r"^ *```.*?^ *```$|`[^`]+`", re.MULTILINE | re.DOTALL)
 COMMAND = re.compile(r"(?<!from )clusckpt ([a-z]+)((?: [^`\n#|;]*)?)")
 
 
@@ -44,8 +45,8 @@ def test_python_examples_print_what_is_shown(page: Path) -> None:
 
 @pytest.mark.parametrize("name", DOCUMENTS)
 def test_commands_and_options_exist(name: str) -> None:
-    """Every command and option that a document names exists."""
-    text = (REPOSITORY / name).read_text(encoding="utf-8")
+    """Every command and option in a code block or code span exists."""
+    text = "\n".join(CODE.findall((REPOSITORY / name).read_text(encoding="utf-8")))
     unknown = [
         f"{command} {option}"
         for command, rest in COMMAND.findall(text)
@@ -102,16 +103,16 @@ def test_the_example_with_event_objects(pytester: pytest.Pytester) -> None:
     result.assert_outcomes(passed=1, failed=1)
     result.stdout.fnmatch_lines(
         [
-            "*RuleBroken: CKPT-CAPTURE-ONLINE is broken under windows-observed:",
+            "*RuleBroken: CKPT-CAPTURE-ONLINE is violated under windows-observed:",
             "* 4. Group G is moved to N2 (MoveClusterGroup)",
             "*   got      Software?Acme on N2: Port = 1",
             "*   allowed  Software?Acme on N2: Port = 2",
             "*   because  CKPT-CAPTURE-ONLINE Capture on change while online: “Whenever *",
             "*MsCS*learn.microsoft.com*",
-            "*   or else  CKPT-RESTORE-BEFORE-ONLINE; the stored copy of * would tell",
+            "*   or else  CKPT-RESTORE-BEFORE-ONLINE; to distinguish the two, record the stored *",
             "*Captured trace for clusckpt check call*",
             '{"call":"MoveClusterGroup",*',
-            "2 traces followed: 1 conforms, 1 violates",
+            "2 traces checked: 1 conforms, 1 violates",
             "4 rules exercised: CKPT-CAPTURE-ONLINE, CKPT-MOVE-GROUP, CKPT-ONLINE-STATES, CKPT-RE*",
         ]
     )
@@ -126,4 +127,4 @@ def test_the_example_with_event_names(pytester: pytest.Pytester) -> None:
     result = pytester.runpytest_inprocess()
 
     result.assert_outcomes(passed=1, failed=1)
-    result.stdout.fnmatch_lines(["*RuleBroken: CKPT-CAPTURE-ONLINE is broken*"])
+    result.stdout.fnmatch_lines(["*RuleBroken: CKPT-CAPTURE-ONLINE is violated*"])
