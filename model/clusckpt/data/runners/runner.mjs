@@ -12,7 +12,7 @@ const file = JSON.parse(readFileSync(path, "utf8"));
 const readings = new Set(file.cases.flatMap((one) => one.readings));
 if (!readings.has(reading) || !command) {
   console.error("usage: node runner.mjs VECTORS.json READING COMMAND [ARGUMENT...]");
-  console.error(`READING is ${reading}; this file has cases for: ${[...readings].join(", ")}`);
+  console.error(`reading given: ${reading}; this file has cases for: ${[...readings].join(", ")}`);
   process.exit(2);
 }
 const adapter = spawn(command, args, { stdio: ["pipe", "pipe", "inherit"] });

@@ -34,8 +34,8 @@ def _verdict(document: ConformanceReport) -> Iterator[str]:
     if document.required_not_tested:
         yield f"  required, but not tested: {', '.join(document.required_not_tested)}"
     if document.consistent:
-        explains = "is consistent" if len(document.consistent) == 1 else "are each consistent"
-        yield f"  {' and '.join(document.consistent)} {explains} with all observations"
+        verb = "is" if len(document.consistent) == 1 else "are each"
+        yield f"  {', '.join(document.consistent)} {verb} consistent with all observations"
         for choice in document.own_choices:
             yield f"  implementation choice (left open by the documents): {choice}"
     elif document.findings:
