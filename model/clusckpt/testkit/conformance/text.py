@@ -53,7 +53,7 @@ def _verdict(document: ConformanceReport) -> Iterator[str]:
         f"{document.seed}"
     )
     if document.programs_not_run:
-        yield f"  {document.programs_not_run} more programs did not run: the adapter refused them"
+        yield f"  {document.programs_not_run} more programs were refused or interrupted"
     if document.kit:
         yield f"  tested by clusckpt {document.kit} on {document.date}"
 
