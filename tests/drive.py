@@ -3,10 +3,10 @@
 from collections.abc import Mapping
 from dataclasses import replace
 
+from clusckpt.core.initial import crypto_checkpoint, initial_state
 from clusckpt.core.names import fold, parse_path
 from clusckpt.core.registry import RegistryKey, find
 from clusckpt.core.rules import MSCS_PAGE_RULES, Rulebook, rulebook
-from clusckpt.core.start import crypto_checkpoint, initial_state
 from clusckpt.core.state import CheckpointKind, CheckpointName, ClusterState, Container, Copy
 from clusckpt.core.steps import Outcome, internal_events, step
 from clusckpt_spec.ambiguities import AmbiguityID

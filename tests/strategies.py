@@ -7,7 +7,7 @@ from collections.abc import Sequence
 
 from hypothesis import strategies as st
 
-from clusckpt.core.start import initial_state
+from clusckpt.core.initial import initial_state
 from clusckpt.core.state import ClusterState
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
 from clusckpt_spec.formats.events import (

@@ -352,7 +352,7 @@ def test_unknown_layer_is_flagged() -> None:
 @pytest.mark.parametrize(
     "module",
     [
-        Module("clusckpt_spec.prose.page", "from clusckpt_spec.prose.words import word"),
+        Module("clusckpt_spec.prose.page", "from clusckpt_spec.prose.predicates import word"),
         Module(
             "clusckpt_spec.prose",
             "from .page import Page\nfrom ..api import states",

@@ -6,15 +6,15 @@ from pathlib import Path
 from clusckpt.core import names
 from clusckpt.core.registry import tree
 from clusckpt.design.collisions import conflicts
-from clusckpt.design.fleet import clusters
+from clusckpt.design.fleet import discovery as clusters
 from clusckpt.design.plans import replay as plan_replay
 from clusckpt.design.repairs import verification
 from clusckpt.design.review import document, findings, report
-from clusckpt.design.review.forms import markdown, page, sarif
+from clusckpt.design.review.formats import markdown, page, sarif
 from clusckpt.explain import free_text, traces
 from clusckpt.files import json_text, source_text, syntax, toml_text, yaml_text
 from clusckpt.importers.hives import reg_text
-from clusckpt.importers.logs import seen
+from clusckpt.importers.logs import collector as seen
 from clusckpt.importers.powershell import clixml
 from clusckpt.oracle import candidates, clock_skew
 from clusckpt.oracle.replay import MOST_VIOLATIONS

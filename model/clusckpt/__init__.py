@@ -44,12 +44,12 @@ if TYPE_CHECKING:
     )
     from clusckpt.core.state import ClusterState
     from clusckpt.core.steps import Outcome
-    from clusckpt.design.library import collision_graph, review
+    from clusckpt.design.api import collision_graph, review
     from clusckpt.files.cluster_file import load_cluster
     from clusckpt.files.trace_file import load_trace
     from clusckpt.oracle import Report, VerdictKind
-    from clusckpt.oracle.library import initial_state, replay, rulebook, step
-    from clusckpt.testkit.library import conform
+    from clusckpt.oracle.api import initial_state, replay, rulebook, step
+    from clusckpt.testkit.api import conform
 
 __all__ = [
     "KB174070_RULES",

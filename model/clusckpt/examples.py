@@ -1,6 +1,6 @@
 """Small clusters for examples, documentation and tests."""
 
-from clusckpt.core.start import initial_state
+from clusckpt.core.initial import initial_state
 from clusckpt.core.state import ClusterState
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header

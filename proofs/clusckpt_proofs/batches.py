@@ -14,7 +14,7 @@ import z3
 
 from clusckpt_proofs import unbounded
 from clusckpt_proofs.obligation import Answer, Kind, Obligation, Result, Verdict
-from clusckpt_spec.system.solving import solved
+from clusckpt_spec.system.solver import solved
 from clusckpt_spec.system.terms import Term
 
 SHARED_MILLISECONDS = 500

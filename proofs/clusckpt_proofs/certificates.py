@@ -14,7 +14,7 @@ from pathlib import Path
 import msgspec
 import z3
 
-from clusckpt.files.writing import write_file
+from clusckpt.files.atomic_write import write_file
 from clusckpt_proofs import smtlib
 from clusckpt_proofs.batches import Batch
 from clusckpt_proofs.engine import PROVED_READINGS, Done, distributed

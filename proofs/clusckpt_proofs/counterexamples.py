@@ -20,8 +20,8 @@ from clusckpt_spec.readings import MSCS_PAGE, Reading
 from clusckpt_spec.system.actions.restore import restores
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Invariant
-from clusckpt_spec.system.invariants.page import PAGE
-from clusckpt_spec.system.program import Concrete, Program
+from clusckpt_spec.system.compiler import Concrete, Program
+from clusckpt_spec.system.invariants.published_rules import PAGE
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import declare
 from clusckpt_spec.system.system import Specification

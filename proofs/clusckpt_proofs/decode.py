@@ -14,7 +14,7 @@ import z3
 from clusckpt_proofs.recheck.records import Breaks, Run
 from clusckpt_proofs.runs import recorded
 from clusckpt_spec.system.clause import Action, Invariant
-from clusckpt_spec.system.program import Concrete, Instance, Program, Table, element_number
+from clusckpt_spec.system.compiler import Concrete, Instance, Program, Table, element_number
 from clusckpt_spec.system.symbols import STATUS, Declaration, Role, Symbols, declarations
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term, elements

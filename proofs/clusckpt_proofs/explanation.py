@@ -14,7 +14,7 @@ from clusckpt_proofs.recheck.execution import Executed, executed, named
 from clusckpt_proofs.recheck.records import Applies, Breaks, Happens, Met, Run, Stuck
 from clusckpt_spec.register import RULES
 from clusckpt_spec.system.clause import ActionTheorem, StepTheorem
-from clusckpt_spec.system.program import Concrete, Program, Table
+from clusckpt_spec.system.compiler import Concrete, Program, Table
 from clusckpt_spec.system.symbols import Declaration, declarations
 from clusckpt_spec.system.terms import mentioned
 

@@ -16,7 +16,7 @@ from clusckpt_proofs.obligation import Answer, Kind, Obligation, Result
 from clusckpt_proofs.unbounded import TIMEOUT_MILLISECONDS
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.clause import Action, Invariant
-from clusckpt_spec.system.solving import solved
+from clusckpt_spec.system.solver import solved
 from clusckpt_spec.system.symbols import Scope, enumerated
 from clusckpt_spec.system.system import Specification, TransitionSystem
 from clusckpt_spec.system.terms import Term, ground

@@ -5,7 +5,7 @@ from dataclasses import asdict
 from typing import Literal
 
 from clusckpt_proofs.recheck.records import Run, Shown, Sizes, Step
-from clusckpt_spec.system.program import Concrete, Instance, Program
+from clusckpt_spec.system.compiler import Concrete, Instance, Program
 
 
 def recorded(

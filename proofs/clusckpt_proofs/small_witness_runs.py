@@ -9,10 +9,10 @@ from clusckpt_proofs.witness_run import N1, N2, R1, R2, SCOPE, Schedule
 from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.actions.restore import restores
+from clusckpt_spec.system.compiler import Concrete, Program, Table
 from clusckpt_spec.system.containers import CONTAINERS
 from clusckpt_spec.system.lists import LISTS
 from clusckpt_spec.system.lists.codes import deletes_every_kind
-from clusckpt_spec.system.program import Concrete, Program, Table
 from clusckpt_spec.system.system import Specification
 
 PATH, OTHER_CASE, ALIAS = range(3)

@@ -19,7 +19,7 @@ from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action, ActionTheorem, Invariant, StepTheorem
 from clusckpt_spec.system.independence import INDEPENDENCE, RULES, independent, twin
-from clusckpt_spec.system.solving import solved
+from clusckpt_spec.system.solver import solved
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import Scope, Sorts, declare, enumerated, unbounded
 from clusckpt_spec.system.system import Specification, TransitionSystem

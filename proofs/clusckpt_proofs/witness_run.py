@@ -11,7 +11,7 @@ from clusckpt_spec.system.actions.restore import missing_is_fatal, restores
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.capture import either_way
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
-from clusckpt_spec.system.program import Concrete, Instance, Program
+from clusckpt_spec.system.compiler import Concrete, Instance, Program
 from clusckpt_spec.system.symbols import Scope
 
 SCOPE = Scope(node=2, resource=2, key=3, data=4)

@@ -31,9 +31,9 @@ from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action, ActionTheorem, Invariant, StepTheorem
+from clusckpt_spec.system.compiler import Concrete, Instance, Program
 from clusckpt_spec.system.containers import CONTAINERS
 from clusckpt_spec.system.lists import LISTS
-from clusckpt_spec.system.program import Concrete, Instance, Program
 from clusckpt_spec.system.system import Specification
 
 Maker = Callable[[Reading], tuple[Program, Concrete]]

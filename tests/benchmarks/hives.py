@@ -17,10 +17,10 @@ from rich.table import Table
 
 from clusckpt.core.names import fold
 from clusckpt.core.registry import RegistryKey, Value
-from clusckpt.importers.hives.contents import GrowingKey, grown
 from clusckpt.importers.hives.hive import read_hive
 from clusckpt.importers.hives.reg_text import read_reg
 from clusckpt.importers.hives.reg_writer import reg_file
+from clusckpt.importers.hives.tree_builder import GrowingKey, grown
 from tests.hives.hive_writer import hive_file
 from tests.programs import hivex_python
 

@@ -18,8 +18,8 @@ from rich.table import Table
 from clusckpt import WINDOWS_OBSERVED_RULES, load_trace
 from clusckpt.oracle import replay
 from clusckpt.oracle.factored.transitions import transitions_for
+from clusckpt.oracle.minimization import sliced
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken
-from clusckpt.testkit.slicing import sliced
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 
 SIZES = ((1, 1), (1, 8), (1, 64), (1, 640), (1, 7), (8, 7), (80, 7))

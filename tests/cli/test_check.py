@@ -12,7 +12,8 @@ from jsonschema import Draft202012Validator
 from typer.testing import CliRunner, Result
 
 from clusckpt.cli.app import app
-from clusckpt.oracle import tested, underspecified
+from clusckpt.oracle import rule_coverage as tested
+from clusckpt.oracle import underspecified
 from clusckpt_spec.formats.check import CheckReport
 from tests.commands import run
 from tests.test_released import RELEASED, has_all

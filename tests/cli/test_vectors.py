@@ -7,7 +7,7 @@ from typer.testing import CliRunner, Result
 
 from clusckpt.cli import vectors as command
 from clusckpt.cli.app import app
-from clusckpt.testkit.vectors.committed import MANIFEST_NAME, committed, folder, ledger, shipped
+from clusckpt.testkit.vectors.bundled import MANIFEST_NAME, committed, folder, ledger, shipped
 
 
 def run(*arguments: str) -> Result:

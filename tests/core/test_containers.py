@@ -11,8 +11,8 @@ from clusckpt.core.containers import (
     container_id,
     parse_container,
 )
+from clusckpt.core.initial import crypto_checkpoint, initial_state
 from clusckpt.core.names import fold
-from clusckpt.core.start import crypto_checkpoint, initial_state
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster
 from clusckpt_spec.formats.events import CryptGenKey
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header

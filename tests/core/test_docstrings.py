@@ -13,12 +13,12 @@ PACKAGES = [
     "clusckpt",
     "clusckpt.core.buffers",
     "clusckpt.oracle",
-    "clusckpt.core.products",
+    "clusckpt.core.key_filters",
     "clusckpt.core.registry",
     "clusckpt.core.rules",
     "clusckpt.core.steps",
     "clusckpt.core.steps.codes",
-    "clusckpt.core.waits",
+    "tests.core.waits.wait_graph",
 ]
 MODULES = [
     "clusckpt.core.backups",
@@ -28,7 +28,7 @@ MODULES = [
     "clusckpt.core.state",
     "clusckpt.core.names",
     "clusckpt.oracle.evidence",
-    "clusckpt.core.start",
+    "clusckpt.core.initial",
 ]
 
 

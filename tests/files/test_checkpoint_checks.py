@@ -3,7 +3,7 @@
 import pytest
 
 from clusckpt.files.cluster_checks import checkpoint_faults
-from clusckpt.files.sources import Fault
+from clusckpt.files.locations import Fault
 from clusckpt_spec.formats.cluster import RegistryCheckpoint, Resource, View
 from clusckpt_spec.register.record import RuleID
 

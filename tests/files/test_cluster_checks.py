@@ -1,7 +1,7 @@
 """Every name in a cluster is there once, and every name that is referred to exists."""
 
 from clusckpt.files.cluster_checks import cluster_faults
-from clusckpt.files.sources import Fault, Location
+from clusckpt.files.locations import Fault, Location
 from clusckpt_spec.formats.cluster import Cluster, Group, Resource
 
 

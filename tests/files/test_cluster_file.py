@@ -9,7 +9,7 @@ from hypothesis import strategies as st
 from clusckpt.files.cluster_file import dump_cluster, load_cluster, parse_cluster
 from clusckpt.files.documents import parse_document
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.sources import FileLine
+from clusckpt.files.locations import FileLine
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
 
 YAML = r"""format: clusckpt-cluster/1

@@ -4,7 +4,7 @@ import pytest
 
 from clusckpt.files.conversion import converted
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.sources import FileLine
+from clusckpt.files.locations import FileLine
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.trace import Header, Observation
 

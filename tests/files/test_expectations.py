@@ -3,7 +3,7 @@
 import pytest
 
 from clusckpt.files.conversion import expectation, fields_of, type_at
-from clusckpt.files.sources import Location
+from clusckpt.files.locations import Location
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.formats.trace import Observation

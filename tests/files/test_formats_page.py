@@ -4,7 +4,7 @@ import re
 import subprocess
 import sys
 
-from clusckpt.files.call_names import event_of_cmdlet
+from clusckpt.files.call_aliases import event_of_cmdlet
 from tests import documents
 
 PAGE = documents.page("reference/formats.md")

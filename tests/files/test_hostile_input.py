@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 from clusckpt.files.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_file import load_trace
-from clusckpt.importers.reading import read_facts
+from clusckpt.importers.detection import read_facts
 
 PUBLISHED = (Path(__file__).parents[1] / "data" / "powershell-outputs.txt").read_bytes()
 CLUSTER = {

@@ -3,7 +3,7 @@
 import pytest
 
 from clusckpt.files.key_checks import crypto_fault, key_fault
-from clusckpt.files.sources import Fault
+from clusckpt.files.locations import Fault
 from clusckpt_spec.register.record import RuleID
 
 KEY = r"a key relative to HKEY_LOCAL_MACHINE, such as Software\Example"

@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from clusckpt.files.json_text import json_steps
-from clusckpt.files.sources import Location, line_at
+from clusckpt.files.locations import Location, line_at
 from clusckpt.files.yaml_text import yaml_steps
 
 YAML = """# a comment

@@ -1,7 +1,7 @@
 """Names in files are there once, are well written, and belong to the cluster."""
 
 from clusckpt.files.key_checks import KnownNames, faulty, repeated
-from clusckpt.files.sources import Fault, Found
+from clusckpt.files.locations import Fault, Found
 
 
 def of_nodes(names: list[str]) -> list[tuple[tuple[str | int, ...], str]]:

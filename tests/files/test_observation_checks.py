@@ -1,6 +1,6 @@
 """What an observation names is in the cluster, and its states are those of the API."""
 
-from clusckpt.files.sources import Fault
+from clusckpt.files.locations import Fault
 from clusckpt.files.trace_checks import ClusterNames, observation_faults
 from clusckpt_spec.formats.cluster import Cluster, Group, Resource
 from clusckpt_spec.formats.trace import LoggedEvent, Observation

@@ -10,7 +10,7 @@ from clusckpt.files.key_checks import (
     tree_faults,
     value_fault,
 )
-from clusckpt.files.sources import Fault
+from clusckpt.files.locations import Fault
 from clusckpt_spec.formats.values import RawValue, RegistryType
 
 

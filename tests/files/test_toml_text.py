@@ -5,7 +5,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.sources import Location
+from clusckpt.files.locations import Location
 from clusckpt.files.toml_text import LINE_LIMIT, TEXT_LIMIT, parse_toml
 
 TEXT = """# first line

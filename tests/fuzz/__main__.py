@@ -10,8 +10,8 @@ from pathlib import Path
 import atheris
 
 with atheris.instrument_imports(include=["clusckpt"]):
+    from clusckpt.importers.detection import EVERY_READER
     from clusckpt.importers.reader import Contents
-    from clusckpt.importers.reading import EVERY_READER
     from tests.fuzz.outcome import survives
     from tests.hives.hive_writer import mended
 

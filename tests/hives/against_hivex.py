@@ -9,7 +9,7 @@ from pathlib import Path
 
 from clusckpt.core.registry import walk
 from clusckpt.importers.hives.hive import read_hive
-from clusckpt.importers.hives.restores import Differences, differences
+from clusckpt.importers.hives.pending_restores import Differences, differences
 from tests.hives.peer import read_by_hivex
 
 

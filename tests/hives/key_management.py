@@ -12,7 +12,7 @@ from pathlib import Path
 
 from clusckpt.core.names import join_path, parse_path
 from clusckpt.core.registry import RegistryKey, put_key
-from clusckpt.core.registry.written import key_from_written
+from clusckpt.core.registry.serialization import key_from_written
 from clusckpt.files.cluster_file import load_cluster
 from clusckpt.importers.hives.reg_writer import reg_file
 from clusckpt_spec.formats.cluster import Resource

@@ -12,9 +12,9 @@ import subprocess
 import pytest
 
 from clusckpt.design.review.merging import WHOSE
-from clusckpt.design.review.not_known import EXPORT_DATABASE
+from clusckpt.design.review.missing_input import EXPORT_DATABASE
+from clusckpt.importers.detection import read_facts
 from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS, LIST_OWNERS
-from clusckpt.importers.reading import read_facts
 from tests.commands import run
 from tests.importers.reviews import DESIGN, EVIDENCE, MESSAGE, review, saved
 

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from clusckpt.importers.backstop import MAX_REPORTED
-from clusckpt.importers.reading import read_facts
+from clusckpt.importers.detection import read_facts
 from tests.importers.reviews import DESIGN, EVIDENCE, HEALTHY, review, saved
 
 COLLECTED = Path(__file__).parents[1] / "data" / "exports" / "powershell" / "script" / "design.json"

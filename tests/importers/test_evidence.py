@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.importers.reading import read_facts
+from clusckpt.importers.detection import read_facts
 from tests.commands import run
 from tests.importers.reviews import DESIGN, EVIDENCE, FAILED_RESTORE, review
 

@@ -7,9 +7,9 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from clusckpt.core.initial import initial_state
 from clusckpt.core.names import fold
 from clusckpt.core.rules import MSCS_PAGE_RULES, rulebook
-from clusckpt.core.start import initial_state
 from clusckpt.core.state import ClusterState
 from clusckpt.oracle import Report, VerdictKind, replay
 from clusckpt.oracle.candidates import NO_PROVENANCE, Candidate, closed, identity, outcomes

@@ -2,8 +2,8 @@
 
 import pytest
 
+from clusckpt.core.initial import initial_state
 from clusckpt.core.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, Rulebook
-from clusckpt.core.start import initial_state
 from clusckpt.oracle import Report, VerdictKind, candidates, replay
 from clusckpt.oracle.candidates import NO_PROVENANCE, Candidate, closed
 from clusckpt.oracle.replay import Follower

@@ -8,7 +8,7 @@ from selenium import webdriver
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 
-from clusckpt.pages.page import page
+from clusckpt.pages.trace_page import page
 from tests.browsing import chromium, logged
 from tests.pages.traces import subject, unrestored
 

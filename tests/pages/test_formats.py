@@ -4,7 +4,7 @@ from pathlib import Path
 from xml.etree import ElementTree as ET
 
 from clusckpt.files.trace_file import dump_trace
-from clusckpt.pages.drawing import MOST_STEPS
+from clusckpt.pages.diagram_builder import MOST_STEPS
 from clusckpt_spec.formats.trace import Trace
 from tests.commands import run
 from tests.pages.traces import MOVE, ONLINE, holding, trace, unrestored, write

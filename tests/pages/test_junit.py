@@ -6,8 +6,8 @@ from xml.etree import ElementTree as ET
 import pytest
 
 from clusckpt.oracle import JudgementKind
-from clusckpt.pages.judged import Judged
 from clusckpt.pages.junit import junit
+from clusckpt.pages.results import Judged
 from tests.pages.traces import (
     HOSTILE,
     MOVE,

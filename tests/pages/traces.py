@@ -13,11 +13,11 @@ from clusckpt.oracle import (
     VerdictKind,
     judge,
 )
+from clusckpt.oracle.minimization import sliced
 from clusckpt.pages.diagram import Diagram, Step
-from clusckpt.pages.drawing import drawn
-from clusckpt.pages.judged import Judged
-from clusckpt.pages.page import Subject
-from clusckpt.testkit.slicing import sliced
+from clusckpt.pages.diagram_builder import drawn
+from clusckpt.pages.results import Judged
+from clusckpt.pages.trace_page import Subject
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,

@@ -14,7 +14,7 @@ from msgspec.structs import replace
 
 from clusckpt.design.repairs import Means
 from clusckpt.design.review import Terms, document_of, read_design, review_design
-from clusckpt.design.review.forms.powershell import powershell
+from clusckpt.design.review.formats.powershell import powershell
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint
 from clusckpt_spec.formats.review import ReviewDocument
 from tests.powershell.harness import Left, Registry, ResourceLeft, run

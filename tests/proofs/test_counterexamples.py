@@ -17,7 +17,7 @@ from clusckpt_spec.readings import KB174070, LIVE_PAIR, MSCS_PAGE, READINGS, Rea
 from clusckpt_spec.readings import WINDOWS_OBSERVED as OBSERVED
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
-from clusckpt_spec.system.invariants.page import PAGE
+from clusckpt_spec.system.invariants.published_rules import PAGE
 
 EVERY = READINGS.values()
 CLAIMS = {one.name: one for one in PAGE}

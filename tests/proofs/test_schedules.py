@@ -11,7 +11,7 @@ from clusckpt_spec.readings import LIVE_PAIR, MSCS_PAGE, READINGS, WINDOWS_OBSER
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS, conflict
 from clusckpt_spec.system.collision import MOVERS, Collision
-from clusckpt_spec.system.program import Program, Table
+from clusckpt_spec.system.compiler import Program, Table
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import Scope, declare, unbounded
 

@@ -14,10 +14,10 @@ from clusckpt_proofs.small_witness_runs import (
 )
 from clusckpt_proofs.witness_run import Schedule, run
 from clusckpt_spec.readings import READINGS, Reading
+from clusckpt_spec.system.compiler import Concrete, Program
 from clusckpt_spec.system.containers import CONTAINERS
 from clusckpt_spec.system.lists import LISTS
 from clusckpt_spec.system.lists.state import ListState
-from clusckpt_spec.system.program import Concrete, Program
 from clusckpt_spec.system.symbols import declare
 from clusckpt_spec.system.system import Specification
 from clusckpt_spec.system.terms import Term

@@ -8,7 +8,7 @@ from hypothesis import Phase, settings
 from clusckpt.testkit.monitors import shortened
 from clusckpt.testkit.planted import GALLERY, PlantedBug
 from clusckpt_proofs.agreement import Carrier, compare
-from clusckpt_proofs.agreement.carrier import COPIES, CREATION, DATABASE, ENDS, HANDLES, NODES
+from clusckpt_proofs.agreement.scope import COPIES, CREATION, DATABASE, ENDS, HANDLES, NODES
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID
 from tests.machines import RuleBroken, bounded, check_model

@@ -2,8 +2,8 @@
 
 import pytest
 
+from clusckpt.importers.detection import EVERY_READER
 from clusckpt.importers.reader import Contents
-from clusckpt.importers.reading import EVERY_READER
 from tests.fuzz.outcome import survives
 
 LOG = "a cluster log or event log entries as text"

@@ -21,7 +21,7 @@ from clusckpt_spec.readings import (
     departures,
     reading,
 )
-from clusckpt_spec.readings.coherence import contradictions
+from clusckpt_spec.readings.consistency import contradictions
 
 SHIPPED = list(READINGS.values())
 LONGEST_SUMMARY = 100

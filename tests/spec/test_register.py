@@ -9,10 +9,10 @@ import pytest
 
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.register import RULES, Grade, Origin, Rule, RuleID, UnknownRule, rule
+from clusckpt_spec.register.checkpointing_page import PAGE_RULES
 from clusckpt_spec.register.context import CONTEXT_RULES
 from clusckpt_spec.register.control_codes import CONTROL_CODE_RULES
 from clusckpt_spec.register.kb174070 import KB174070_RULES
-from clusckpt_spec.register.page import PAGE_RULES
 
 PAGE = Path(__file__).resolve().parent.parent / "data" / "checkpointing-page.txt"
 RECORDS = (*PAGE_RULES, *KB174070_RULES, *CONTROL_CODE_RULES, *CONTEXT_RULES)

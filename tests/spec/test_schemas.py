@@ -14,8 +14,8 @@ from jsonschema import Draft202012Validator
 from clusckpt.files.baseline_file import load_baseline
 from clusckpt.files.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.pseudonyms import load_stand_ins
 from clusckpt.files.reading_file import load_reading
-from clusckpt.files.stand_ins import load_stand_ins
 from clusckpt.files.trace_file import load_trace
 from clusckpt.files.yaml_text import parse_yaml
 from clusckpt_spec.api.states import ResourceState, state_label

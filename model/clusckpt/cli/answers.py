@@ -14,8 +14,8 @@ from rich.segment import Segment
 from rich.text import Text
 
 from clusckpt.cli.help import without_padding
-from clusckpt.files.wording import printable
-from clusckpt.files.writing import replaced
+from clusckpt.files.atomic_write import replaced
+from clusckpt.files.messages import printable
 
 PLAIN_WIDTH = 100
 """How wide tables are where there is no terminal to ask."""

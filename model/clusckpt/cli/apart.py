@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Final
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.wording import quoted
+from clusckpt.files.messages import quoted
 
 WRITTEN: Final = {
     "output": "--output",

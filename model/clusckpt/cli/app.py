@@ -17,7 +17,7 @@ from clusckpt.cli.interrupts import INTERRUPTED, interruptible
 from clusckpt.cli.streams import ReaderGone, standard_streams
 from clusckpt.cli.wildcards import expanded
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.wording import escaped, printable
+from clusckpt.files.messages import escaped, printable
 from clusckpt_spec.register import UnknownRule
 
 TASKS: Final = {

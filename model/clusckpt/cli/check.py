@@ -35,12 +35,12 @@ from clusckpt.oracle import (
     with_open_choices,
 )
 from clusckpt.oracle.evidence import with_choice
-from clusckpt.oracle.own_failures import WithOwnFailures
-from clusckpt.oracle.tested import Grounds, grounds
+from clusckpt.oracle.resource_failures import WithOwnFailures
+from clusckpt.oracle.rule_coverage import Grounds, grounds
 from clusckpt.oracle.underspecified import width
-from clusckpt.pages.judged import Judged, Weighed
+from clusckpt.pages.descriptions import MADE_ANEW
 from clusckpt.pages.junit import junit
-from clusckpt.pages.sentences import MADE_ANEW
+from clusckpt.pages.results import Judged, Weighed
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.events import RegDeleteTree
 from clusckpt_spec.formats.trace import Trace

@@ -19,6 +19,7 @@ from clusckpt.cli.progress import progress
 from clusckpt.core.rules import rulebook
 from clusckpt.files.errors import UnusableInput
 from clusckpt.oracle import PRODUCT_READINGS, VerdictKind, replay
+from clusckpt.oracle.minimization import sliced
 from clusckpt.testkit.conformance.artifacts import named, write_artifacts
 from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
 from clusckpt.testkit.conformance.quick_cases import CASES, SUITE
@@ -28,12 +29,11 @@ from clusckpt.testkit.conformance.run import run
 from clusckpt.testkit.conformance.sandbox import BACKUP, TEST_CONTAINERS, Sandbox
 from clusckpt.testkit.conformance.search import BadBudget, Budget, budget
 from clusckpt.testkit.conformance.text import junit, text
-from clusckpt.testkit.slicing import sliced
-from clusckpt.testkit.slicing.writing import write_slice
+from clusckpt.testkit.regression_files import write_slice
 from clusckpt.testkit.systems.console import ConsoleSystem
-from clusckpt.testkit.systems.dialogue import Dialogue
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.process import ProcessSystem
+from clusckpt.testkit.systems.prompts import Dialogue
 from clusckpt.testkit.systems.system import SystemFault, SystemUnderTest
 from clusckpt_spec.formats.adapter import Capabilities
 from clusckpt_spec.readings import Reading

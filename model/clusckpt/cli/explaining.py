@@ -19,15 +19,15 @@ from clusckpt.explain.facts import Facts, Names, Question, Then, from_nodes
 from clusckpt.explain.output import format_answer
 from clusckpt.explain.topology import locate
 from clusckpt.explain.traces import incident_in_trace
-from clusckpt.files.hive_names import without_hive
+from clusckpt.files.atomic_write import write_file
+from clusckpt.files.hive_prefixes import without_hive
 from clusckpt.files.key_checks import key_fault
+from clusckpt.files.messages import quoted
 from clusckpt.files.source_text import encoding_of
 from clusckpt.files.source_text import opened as opened_source
 from clusckpt.files.trace_file import trace_file
-from clusckpt.files.wording import quoted
-from clusckpt.files.writing import write_file
 from clusckpt.importers.reader import told as describe_fault
-from clusckpt.oracle.own_failures import WithOwnFailures
+from clusckpt.oracle.resource_failures import WithOwnFailures
 from clusckpt_spec.formats.trace import TRACE_FORMAT
 
 _HEAD_BYTES: Final = 65_536

@@ -16,11 +16,11 @@ from clusckpt.cli.stand_ins import StandInsOption, chosen_stand_ins, keep
 from clusckpt.design.review import ReviewInput, read_design
 from clusckpt.files.cluster_file import dump_cluster
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.sources import FileLine
-from clusckpt.files.stand_ins import StandIns
+from clusckpt.files.locations import FileLine
+from clusckpt.files.messages import escaped
+from clusckpt.files.pseudonyms import StandIns
 from clusckpt.files.trace_checks import header_faults
 from clusckpt.files.trace_file import dump_trace
-from clusckpt.files.wording import escaped
 from clusckpt.importers.logs.trace import SKEW, trace_of
 from clusckpt_spec.formats.trace import Trace
 

@@ -17,15 +17,15 @@ from rich.progress import Progress
 
 from clusckpt.cli.answers import notes, opened, write_exactly, write_json
 from clusckpt.cli.review_options import ReviewFormat
-from clusckpt.design.fleet.clusters import clusters_in
+from clusckpt.design.fleet.discovery import clusters_in
 from clusckpt.design.fleet.page import fleet_page
 from clusckpt.design.fleet.processes import review_in_processes
 from clusckpt.design.fleet.results import Results, open_results, write_json_lines
 from clusckpt.design.fleet.run import Reviewers, review_fleet
 from clusckpt.design.fleet.summary import fleet_text, summarised
 from clusckpt.design.fleet.task import Task
+from clusckpt.files.atomic_write import write_file
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.writing import write_file
 from clusckpt_spec.formats.fleet import FleetSummary
 
 INTERRUPTED = 130

@@ -9,11 +9,11 @@ import typer
 from clusckpt.cli.answers import opened, write_json_text
 from clusckpt.cli.options import Format, FormatOption, OutputOption
 from clusckpt.cli.progress import progress
-from clusckpt.files.wording import did_you_mean, quoted
+from clusckpt.files.messages import did_you_mean, quoted
 from clusckpt.testkit.conformance.search import BadBudget, Budget, budget
 from clusckpt.testkit.gallery import EXHIBITS, UNSEEN, GalleryReport, Showing, gallery_report
 from clusckpt.testkit.gallery.result import dump_gallery, text
-from clusckpt.testkit.gallery.showing import showings
+from clusckpt.testkit.gallery.runner import showings
 
 PROGRAMS = 200
 """As many programs as `clusckpt conform` tries by default."""

@@ -8,7 +8,7 @@ import msgspec
 from rich.console import Console
 from rich.markup import escape
 
-from clusckpt.files.wording import typed
+from clusckpt.files.messages import typed
 from clusckpt.oracle import (
     Assumption,
     Evidence,
@@ -18,14 +18,14 @@ from clusckpt.oracle import (
     Report,
     Violation,
 )
-from clusckpt.pages.judged import Judged, Weighed, together
-from clusckpt.pages.sentences import (
+from clusckpt.pages.descriptions import (
     allowing,
     also_allowing,
     assumptions,
     explaining,
     resting_on,
 )
+from clusckpt.pages.results import Judged, Weighed, together
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.formats.check import CHECK_FORMAT
 from clusckpt_spec.register import rule

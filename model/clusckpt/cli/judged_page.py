@@ -8,10 +8,10 @@ import msgspec
 
 from clusckpt.core.rules import rulebook
 from clusckpt.oracle.underspecified import width
-from clusckpt.pages.drawing import MOST_ROOTS, MOST_STEPS, drawn
-from clusckpt.pages.judged import Judged
-from clusckpt.pages.page import Subject, page
-from clusckpt.pages.sentences import Slice
+from clusckpt.pages.descriptions import Slice
+from clusckpt.pages.diagram_builder import MOST_ROOTS, MOST_STEPS, drawn
+from clusckpt.pages.results import Judged
+from clusckpt.pages.trace_page import Subject, page
 from clusckpt_spec.readings import READINGS, Reading
 
 

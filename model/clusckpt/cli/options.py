@@ -6,8 +6,8 @@ from typing import Annotated
 
 import typer
 
+from clusckpt.files.messages import quoted
 from clusckpt.files.reading_file import load_reading
-from clusckpt.files.wording import quoted
 from clusckpt_spec.formats.reading import READING_FORMAT
 from clusckpt_spec.readings import READINGS, Reading
 

@@ -9,8 +9,8 @@ from rich.console import Console
 from rich.markup import escape
 from rich.table import Table
 
+from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.trace_file import dump_trace
-from clusckpt.files.writing import make_folder, write_file
 from clusckpt_spec.readings import Reading
 
 

@@ -18,7 +18,7 @@ from clusckpt.cli.answers import notes, opened, write_json
 from clusckpt.cli.options import Format, FormatOption, OutputOption, chosen_reading
 from clusckpt.cli.proof_output import show_explanation, write_counterexamples
 from clusckpt.cli.queries import check_file
-from clusckpt.files.wording import quoted
+from clusckpt.files.messages import quoted
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID, rule
 

@@ -10,9 +10,9 @@ from rich.console import Console
 
 from clusckpt.cli.answers import write_json
 from clusckpt.cli.options import Format
+from clusckpt.files.atomic_write import make_folder, write_file
+from clusckpt.files.messages import escaped, typed
 from clusckpt.files.trace_file import dump_trace
-from clusckpt.files.wording import escaped, typed
-from clusckpt.files.writing import make_folder, write_file
 from clusckpt_spec.readings import Reading
 
 

@@ -28,13 +28,13 @@ from clusckpt.cli.review_options import (
 )
 from clusckpt.cli.stand_ins import StandInsOption, chosen_stand_ins, keep
 from clusckpt.core.rules import rulebook
-from clusckpt.design.fleet.clusters import EVERY_ENTRY
+from clusckpt.design.fleet.discovery import EVERY_ENTRY
 from clusckpt.design.repairs import Means
 from clusckpt.design.review import Terms, document_of, read_design, review_design, show_review
 from clusckpt.design.review.baseline import accepted_on, notes_on
+from clusckpt.design.review.comparison import compared
+from clusckpt.design.review.options import FailOn
 from clusckpt.design.review.pseudonyms import with_stand_ins
-from clusckpt.design.review.since import compared
-from clusckpt.design.review.terms import FailOn
 from clusckpt.files.baseline_file import load_baseline
 from clusckpt_spec.readings import MSCS_PAGE
 

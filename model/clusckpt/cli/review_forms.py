@@ -5,13 +5,13 @@ from typing import Final
 
 from clusckpt.cli.review_options import ReviewFormat
 from clusckpt.design.review import Review
-from clusckpt.design.review.forms.diff import diff
-from clusckpt.design.review.forms.graphs import dot, graphml
-from clusckpt.design.review.forms.markdown import markdown
-from clusckpt.design.review.forms.page import page
-from clusckpt.design.review.forms.powershell import powershell
-from clusckpt.design.review.forms.sarif import sarif
-from clusckpt.design.review.forms.svg import svg
+from clusckpt.design.review.formats.diff import diff
+from clusckpt.design.review.formats.graphs import dot, graphml
+from clusckpt.design.review.formats.markdown import markdown
+from clusckpt.design.review.formats.page import page
+from clusckpt.design.review.formats.powershell import powershell
+from clusckpt.design.review.formats.sarif import sarif
+from clusckpt.design.review.formats.svg import svg
 from clusckpt.design.review.origins import find_origins
 from clusckpt_spec.formats.review import ReviewDocument
 

@@ -7,7 +7,7 @@ from typing import Annotated
 import typer
 
 from clusckpt.design.repairs import Means
-from clusckpt.design.review.terms import FailOn
+from clusckpt.design.review.options import FailOn
 
 
 class ReviewFormat(StrEnum):

@@ -12,8 +12,8 @@ from rich.markup import escape
 from clusckpt.cli.answers import opened, write_json
 from clusckpt.cli.options import Format, FormatOption, OutputOption
 from clusckpt.design.advice import EVERY_ADVICE, Advice, places_of_advice
-from clusckpt.design.review.layout import indented, plain
-from clusckpt.files.wording import quoted
+from clusckpt.design.review.text_layout import indented, plain
+from clusckpt.files.messages import quoted
 from clusckpt.testkit.rule_table import Cell, Column, faults, links, table
 from clusckpt_spec.incidents import INCIDENTS
 from clusckpt_spec.prose import clauses_text

@@ -12,7 +12,7 @@ from clusckpt.cli.answers import notes
 from clusckpt.core.rules import rulebook
 from clusckpt.files.errors import UnusableInput
 from clusckpt.oracle import JudgementKind
-from clusckpt.pages.judged import Judged
+from clusckpt.pages.results import Judged
 from clusckpt_spec.readings import READINGS, Reading
 
 BROKEN: Final = (JudgementKind.VIOLATES, JudgementKind.UNSPECIFIED)
@@ -45,8 +45,8 @@ def with_slice(judged: Judged, chosen: Reading | None, *, is_written: bool) -> J
     violation = judged.judgement.deciding_report.violation
     if judged.judgement.kind not in BROKEN or violation is None:
         return judged
-    from clusckpt.testkit.slicing import NotViolated, sliced  # noqa: PLC0415 - only where a rule is broken
-    from clusckpt.testkit.slicing.trials import MOST_WORK  # noqa: PLC0415 - as above
+    from clusckpt.oracle.minimization import NotViolated, sliced  # noqa: PLC0415 - only where a rule is broken
+    from clusckpt.oracle.minimization.trials import MOST_WORK  # noqa: PLC0415 - as above
 
     rules = rulebook(chosen or READINGS[judged.judgement.deciding_report.reading])
     with notes().status("minimizing") as status:
@@ -78,7 +78,7 @@ def write_slices(judged: Sequence[Judged], folder: Path, chosen: Reading | None)
     Raises:
         UnusableInput: if the folder cannot be written to.
     """
-    from clusckpt.testkit.slicing.writing import write_slice  # noqa: PLC0415 - slow to import
+    from clusckpt.testkit.regression_files import write_slice  # noqa: PLC0415 - slow to import
 
     console = notes()
     for one, name in zip(judged, _names([one.path for one in judged]), strict=True):
@@ -105,7 +105,7 @@ def require_no_trace(traces: Sequence[Path], folder: Path) -> None:
     Raises:
         UnusableInput: one would.
     """
-    from clusckpt.testkit.slicing.writing import names_of_files  # noqa: PLC0415 - slow to import
+    from clusckpt.testkit.regression_files import names_of_files  # noqa: PLC0415 - slow to import
 
     written = [folder / file for name in _names(traces) for file in names_of_files(name)]
     for path in (one for one in written if one.exists()):

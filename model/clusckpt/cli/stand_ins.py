@@ -5,8 +5,8 @@ from typing import Annotated
 
 import typer
 
-from clusckpt.files.stand_ins import StandIns, dump_stand_ins, load_stand_ins
-from clusckpt.files.writing import write_file
+from clusckpt.files.atomic_write import write_file
+from clusckpt.files.pseudonyms import StandIns, dump_stand_ins, load_stand_ins
 
 StandInsOption = Annotated[
     Path | None,

@@ -6,7 +6,7 @@ from importlib import metadata
 from types import TracebackType
 from typing import Final
 
-from clusckpt.files.wording import cut
+from clusckpt.files.messages import cut
 
 TRACEBACK: Final = "CLUSCKPT_TRACEBACK"
 """The environment variable that asks for the traceback as well."""

@@ -10,8 +10,8 @@ from rich.markup import escape
 
 from clusckpt.cli.app import tell
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.messages import typed
 from clusckpt.files.trace_file import TraceFile, trace_file
-from clusckpt.files.wording import typed
 from clusckpt.pages.junit import DECLARATION, clean
 from clusckpt_spec.formats.trace import TRACE_FORMAT
 
@@ -39,8 +39,8 @@ def read_trace(path: Path) -> TraceFile:
 
 
 def _is_review_input(path: Path) -> bool:
+    from clusckpt.importers.detection import EVERY_READER  # noqa: PLC0415 - as above
     from clusckpt.importers.reader import Contents  # noqa: PLC0415 - slow, and for errors only
-    from clusckpt.importers.reading import EVERY_READER  # noqa: PLC0415 - as above
 
     try:
         if not path.is_file():  # A pipe cannot be read twice.

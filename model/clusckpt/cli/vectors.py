@@ -9,8 +9,8 @@ from rich.console import Console
 from rich.markup import escape
 
 from clusckpt.cli.answers import opened
-from clusckpt.files.writing import make_folder, write_file
-from clusckpt.testkit.vectors.committed import (
+from clusckpt.files.atomic_write import make_folder, write_file
+from clusckpt.testkit.vectors.bundled import (
     LEDGER_NAME,
     UnknownCase,
     committed,

@@ -14,10 +14,10 @@ from typing import TypeAlias
 from msgspec import Struct
 from rpds import HashTrieMap
 
-from clusckpt.core.hashed import Hashed
+from clusckpt.core.cached_hash import Hashed
 from clusckpt.core.names import Folded, FoldedPath, Path, fold, fold_path
 from clusckpt.core.registry import RegistryKey
-from clusckpt.core.registry.written import written_tree
+from clusckpt.core.registry.serialization import written_tree
 from clusckpt_spec.api.states import GroupState, ResourceState, state_label
 from clusckpt_spec.formats.cluster import Platform, View
 from clusckpt_spec.formats.values import WrittenTree

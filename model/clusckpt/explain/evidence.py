@@ -13,8 +13,8 @@ from clusckpt.explain.topology import Topology, locate
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.facts import ExportedKey, Sighting, SightingKind
 from clusckpt.importers.facts import Facts as FileFacts
+from clusckpt.importers.hives.pending_restores import Restore, differences, restores, rows
 from clusckpt.importers.hives.reg_writer import reg_file
-from clusckpt.importers.hives.restores import Restore, differences, restores, rows
 from clusckpt.importers.logs.events import ROOT_DELETED
 from clusckpt.importers.logs.findings import log_findings
 

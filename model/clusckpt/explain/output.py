@@ -6,7 +6,7 @@ from typing import Final
 
 from clusckpt.explain.answer import Answer
 from clusckpt.explain.evidence import Comparison
-from clusckpt.files.wording import escaped
+from clusckpt.files.messages import escaped
 from clusckpt_spec.register import Grade, rule
 
 WIDTH: Final = 88

@@ -7,9 +7,9 @@ from typing import Final
 
 from msgspec import structs
 
+from clusckpt.core.initial import initial_state
 from clusckpt.core.names import fold
 from clusckpt.core.registry import key_from_written
-from clusckpt.core.start import initial_state
 from clusckpt.core.state import ClusterState
 from clusckpt.design.plans import Goal, Placeholder, after_captures, successors
 from clusckpt.explain.causes import HYPOTHESES, Cause

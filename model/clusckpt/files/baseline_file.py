@@ -8,8 +8,8 @@ from clusckpt.files.cluster_file import check_format
 from clusckpt.files.conversion import converted
 from clusckpt.files.documents import load_document
 from clusckpt.files.key_checks import repeated
-from clusckpt.files.sources import Fault, Found, Location
-from clusckpt.files.wording import quoted
+from clusckpt.files.locations import Fault, Found, Location
+from clusckpt.files.messages import quoted
 from clusckpt_spec.formats.baseline import BASELINE_FORMAT, Baseline
 
 

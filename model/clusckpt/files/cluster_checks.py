@@ -16,8 +16,8 @@ from clusckpt.files.key_checks import (
     key_fault,
     repeated,
 )
-from clusckpt.files.sources import Fault, Found, Location
-from clusckpt.files.wording import listed, quoted
+from clusckpt.files.locations import Fault, Found, Location
+from clusckpt.files.messages import listed, quoted
 from clusckpt_spec.formats.cluster import Cluster, Resource
 
 

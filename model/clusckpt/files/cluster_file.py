@@ -7,9 +7,9 @@ import msgspec
 from clusckpt.files.cluster_checks import cluster_faults
 from clusckpt.files.conversion import converted
 from clusckpt.files.documents import load_document
-from clusckpt.files.hive_names import cluster_without_hives
-from clusckpt.files.sources import Fault, Source
-from clusckpt.files.wording import quoted, shown
+from clusckpt.files.hive_prefixes import cluster_without_hives
+from clusckpt.files.locations import Fault, Source
+from clusckpt.files.messages import quoted, shown
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster
 
 
@@ -38,7 +38,7 @@ def parse_cluster(content: object, source: Source) -> Cluster:
     Raises:
         UnusableInput: It is not a cluster, or something in it is not allowed.
 
-    >>> from clusckpt.files.sources import FileLine
+    >>> from clusckpt.files.locations import FileLine
     >>> plain = {"format": "clusckpt-cluster/1", "nodes": ["N1"], "groups": [], "resources": []}
     >>> parse_cluster(plain, FileLine("a.json")).nodes
     ('N1',)

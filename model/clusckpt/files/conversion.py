@@ -11,8 +11,8 @@ from typing import TypeVar, cast
 
 import msgspec
 
-from clusckpt.files.sources import Fault, Found, Location, Source, value_at
-from clusckpt.files.wording import did_you_mean, invalid, listed, quoted
+from clusckpt.files.locations import Fault, Found, Location, Source, value_at
+from clusckpt.files.messages import did_you_mean, invalid, listed, quoted
 
 
 @cache
@@ -117,7 +117,7 @@ def converted(content: object, kind: type[Structure], source: Source) -> Structu
         UnusableInput: The document does not fit the structure.
 
     >>> from clusckpt_spec.formats.cluster import Group
-    >>> from clusckpt.files.sources import FileLine
+    >>> from clusckpt.files.locations import FileLine
     >>> converted({"name": "G"}, Group, FileLine("a.json"))
     Group(name='G', owner=None, preferred_owners=())
     """
@@ -134,7 +134,7 @@ def plain(value: object, source: Source) -> object:
     Raises:
         UnusableInput: There is something in it that no document can hold.
 
-    >>> from clusckpt.files.sources import FileLine
+    >>> from clusckpt.files.locations import FileLine
     >>> from clusckpt_spec.formats.cluster import Group
     >>> plain([Group("G", owner="N1")], FileLine("a"))
     [{'name': 'G', 'owner': 'N1'}]

@@ -9,8 +9,8 @@ from pathlib import Path
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.json_text import json_steps, parse_json
+from clusckpt.files.locations import Fault, Location, line_at, refusal_at
 from clusckpt.files.source_text import read_source_text
-from clusckpt.files.sources import Fault, Location, line_at, refusal_at
 from clusckpt.files.yaml_text import parse_yaml, yaml_steps
 
 

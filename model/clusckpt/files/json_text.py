@@ -10,6 +10,7 @@ import re
 from collections.abc import Iterator
 
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.messages import quoted
 from clusckpt.files.syntax import (
     DEPTH_LIMIT,
     LONGEST_NUMBER,
@@ -23,7 +24,6 @@ from clusckpt.files.syntax import (
     refused_number,
     too_deep,
 )
-from clusckpt.files.wording import quoted
 
 COMMA_LIMIT = 5_000_000
 """The most commas in one JSON document: with the depth, they bound the number of its values."""

@@ -22,9 +22,9 @@ from clusckpt.core.registry import (
     key_fits,
     value_name_fits,
 )
-from clusckpt.files.hive_names import HIVE, without_hive
-from clusckpt.files.sources import Fault, Found, Location
-from clusckpt.files.wording import did_you_mean, listed, quoted
+from clusckpt.files.hive_prefixes import HIVE, without_hive
+from clusckpt.files.locations import Fault, Found, Location
+from clusckpt.files.messages import did_you_mean, listed, quoted
 from clusckpt_spec.formats.values import RawValue, RegistryType, WrittenValue
 
 CONTROL_CHARACTER = re.compile("[\x00-\x1f\x7f]")

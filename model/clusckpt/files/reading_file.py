@@ -16,16 +16,16 @@ import msgspec
 from clusckpt.files.cluster_file import check_format
 from clusckpt.files.conversion import DESCRIPTION, converted, expectation, type_at
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.hive_names import without_hive
+from clusckpt.files.hive_prefixes import without_hive
 from clusckpt.files.key_checks import key_fault
+from clusckpt.files.locations import Fault, Found, Location, Source, value_at
+from clusckpt.files.messages import did_you_mean, invalid, listed, quoted
 from clusckpt.files.source_text import empty
-from clusckpt.files.sources import Fault, Found, Location, Source, value_at
 from clusckpt.files.toml_text import load_toml
-from clusckpt.files.wording import did_you_mean, invalid, listed, quoted
 from clusckpt_spec.ambiguities import AMBIGUITIES, LATER_QUESTIONS, AmbiguityID
 from clusckpt_spec.formats.reading import LONGEST_SUMMARY, READING_FORMAT, ProductTable, ReadingFile
 from clusckpt_spec.readings import READINGS, Product, Reading, dimension
-from clusckpt_spec.readings.coherence import contradictions
+from clusckpt_spec.readings.consistency import contradictions
 
 _AMBIGUITIES = f"{AmbiguityID.A1} to {list(AmbiguityID)[-1]}"
 
@@ -171,7 +171,7 @@ def parse_reading(content: object, source: Source) -> Reading:
     Raises:
         UnusableInput: It is not a reading, or something in it is not allowed.
 
-    >>> from clusckpt.files.sources import FileLine
+    >>> from clusckpt.files.locations import FileLine
     >>> plain = {"format": "clusckpt-reading/1", "name": "late", "summary": "The page, late."}
     >>> decided = {"choices": {"A1": "eventual"}, "reasons": {"A1": "Seen in our log."}}
     >>> parse_reading(plain | {"base": "mscs-page"} | decided, FileLine("a.toml"))[AmbiguityID.A1]

@@ -10,10 +10,10 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.locations import Fault, Location, refusal_at
+from clusckpt.files.messages import cut
 from clusckpt.files.source_text import read_source_text
-from clusckpt.files.sources import Fault, Location, refusal_at
 from clusckpt.files.syntax import DEPTH_LIMIT
-from clusckpt.files.wording import cut
 
 TEXT_LIMIT = 64 * 1024
 """The most characters of one TOML document."""

@@ -24,8 +24,8 @@ from clusckpt.files.key_checks import (
     value_fault,
     value_name_fault,
 )
-from clusckpt.files.sources import Fault, Found
-from clusckpt.files.wording import did_you_mean, listed, quoted
+from clusckpt.files.locations import Fault, Found
+from clusckpt.files.messages import did_you_mean, listed, quoted
 from clusckpt_spec.api.control_codes import UnknownControlCode, control_code
 from clusckpt_spec.api.states import GroupState, ResourceState, group_label, state_label
 from clusckpt_spec.formats.cluster import Cluster

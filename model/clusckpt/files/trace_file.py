@@ -15,11 +15,11 @@ import msgspec
 from clusckpt.files.cluster_file import check_format
 from clusckpt.files.conversion import converted
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.hive_names import (
+from clusckpt.files.hive_prefixes import (
     header_without_hives,
 )
+from clusckpt.files.locations import Fault, FileLine
 from clusckpt.files.source_text import empty, text_lines
-from clusckpt.files.sources import Fault, FileLine
 from clusckpt.files.trace_checks import (
     ClusterNames,
     header_faults,

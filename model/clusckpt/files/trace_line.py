@@ -10,22 +10,22 @@ from typing import Final, get_args
 
 import msgspec
 
-from clusckpt.files.call_names import event_of_cmdlet, written_instead
+from clusckpt.files.call_aliases import event_of_cmdlet, written_instead
 from clusckpt.files.conversion import DESCRIPTION, converted
-from clusckpt.files.hive_names import (
+from clusckpt.files.hive_prefixes import (
     event_without_hive,
     observation_without_hives,
 )
 from clusckpt.files.json_text import parse_json
-from clusckpt.files.line_contents import NumberedLine, numbered_line, repeated_line
-from clusckpt.files.sources import Fault, FileLine
+from clusckpt.files.locations import Fault, FileLine
+from clusckpt.files.messages import did_you_mean, invalid, shown
 from clusckpt.files.trace_checks import (
     ClusterNames,
     event_faults,
     length_faults,
     observation_faults,
 )
-from clusckpt.files.wording import did_you_mean, invalid, shown
+from clusckpt.files.trace_values import NumberedLine, numbered_line, repeated_line
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import (

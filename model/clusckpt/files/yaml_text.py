@@ -10,6 +10,7 @@ from collections.abc import Iterator
 import yaml
 
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.messages import cut, quoted
 from clusckpt.files.syntax import (
     LONGEST_NUMBER,
     Scalar,
@@ -20,7 +21,6 @@ from clusckpt.files.syntax import (
     refused_number,
     too_deep,
 )
-from clusckpt.files.wording import cut, quoted
 
 VALUE_LIMIT = 1_000_000
 """The most values in one YAML document; YAML is too slow to read for more."""

@@ -19,11 +19,11 @@ from typing import NamedTuple
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import CheckpointKind
 from clusckpt.files.key_checks import CONTROL_CHARACTER
-from clusckpt.files.wording import quoted
+from clusckpt.files.messages import quoted
+from clusckpt.importers.checkpoint_list import Listed, checkpoint
 from clusckpt.importers.facts import Facts, Unread
-from clusckpt.importers.listed import Listed, checkpoint
-from clusckpt.importers.pasted import typed
-from clusckpt.importers.powershell.printed import PRINTED
+from clusckpt.importers.pasted_text import typed
+from clusckpt.importers.powershell.console_text import PRINTED
 from clusckpt.importers.reader import Contents, NothingUsable, Reader, Unclear, refuse_if
 
 _PROMPT = re.compile(r"\s*+(?:PS\b[^>]*+>|[A-Za-z]:\\[^>]*+>|@)?+\s*+")

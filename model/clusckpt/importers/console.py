@@ -11,7 +11,7 @@ from clusckpt.importers.facts import Facts
 from clusckpt.importers.hives import registry_facts
 from clusckpt.importers.hives.reg_query import has_reg_query, read_reg_query
 from clusckpt.importers.logs.cluster_log import has_log_lines, read_log_lines
-from clusckpt.importers.pasted import uncoloured
+from clusckpt.importers.pasted_text import uncoloured
 from clusckpt.importers.powershell import CSV, PRINTED
 from clusckpt.importers.reader import Contents, NothingUsable, Reader
 

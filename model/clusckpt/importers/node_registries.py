@@ -10,7 +10,7 @@ from clusckpt.core.names import InvalidPath, Path, fold, parse_path
 from clusckpt.core.registry import Value, find
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.facts import ExportedKey, NodeRegistry
-from clusckpt.importers.hives.contents import GrowingKey, grown
+from clusckpt.importers.hives.tree_builder import GrowingKey, grown
 from clusckpt_spec.formats.values import RegistryType
 
 HASHES: Final = "RegistryHashes"

@@ -6,11 +6,11 @@ from functools import cached_property
 from typing import BinaryIO
 
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.locations import Fault
+from clusckpt.files.messages import describe
 from clusckpt.files.source_text import decoded_text
-from clusckpt.files.sources import Fault
-from clusckpt.files.wording import describe
 from clusckpt.importers.facts import Facts, Unread
-from clusckpt.importers.pasted import plain, unwrapped
+from clusckpt.importers.pasted_text import plain, unwrapped
 
 
 @dataclass(frozen=True)

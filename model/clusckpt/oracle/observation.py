@@ -28,9 +28,9 @@ from clusckpt.core.state import (
     group_state,
 )
 from clusckpt.oracle.blame import NO_COPY, Mismatch
-from clusckpt.oracle.buffers_seen import buffer_mismatches
+from clusckpt.oracle.buffer_observations import buffer_mismatches
 from clusckpt.oracle.candidates import Candidate
-from clusckpt.oracle.logs_seen import log_mismatches
+from clusckpt.oracle.log_observations import log_mismatches
 from clusckpt_spec.api.states import group_label, state_label
 from clusckpt_spec.formats.events import ClusterResourceControl
 from clusckpt_spec.formats.trace import Observation, ObservedKey, ObservedTree, TraceLine

@@ -12,9 +12,9 @@ from typing import Final, Generic, TypeVar
 
 from msgspec.structs import replace
 
+from clusckpt.core.initial import initial_state
 from clusckpt.core.rules import Rulebook
-from clusckpt.core.start import initial_state
-from clusckpt.core.steps.restoring import TooManyOrders
+from clusckpt.core.steps.restore import TooManyOrders
 from clusckpt.oracle.candidates import LARGEST_SET, NO_PROVENANCE, Candidate, TooManyCandidates
 from clusckpt.oracle.clock_skew import (
     LONGEST_WINDOW,

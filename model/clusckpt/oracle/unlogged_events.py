@@ -20,7 +20,7 @@ from clusckpt.core.names import Folded, fold, parse_path
 from clusckpt.core.registry import RegistryKey, canonical, find, observed_matches
 from clusckpt.core.rules.capture import SAVE_FAILED
 from clusckpt.core.state import Checkpoint, ClusterState
-from clusckpt.core.steps.restoring import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
+from clusckpt.core.steps.restore import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
 from clusckpt.oracle.candidates import Candidate
 from clusckpt.oracle.state_set import States
 from clusckpt.oracle.verdict import Assumption

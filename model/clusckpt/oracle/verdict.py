@@ -9,6 +9,7 @@ from typing import Final
 from clusckpt.core.names import fold
 from clusckpt.core.rules import Part
 from clusckpt.files.trace_line import status_number
+from clusckpt.oracle.alternative_blame import OtherRule, capture_or_restore
 from clusckpt.oracle.blame import (
     NO_COPY,
     Mismatch,
@@ -18,7 +19,6 @@ from clusckpt.oracle.blame import (
     was_looked_at,
 )
 from clusckpt.oracle.candidates import Candidate
-from clusckpt.oracle.unseen_copy import OtherRule, capture_or_restore
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent, MoveClusterGroup
 from clusckpt_spec.formats.trace import Observation, TraceLine

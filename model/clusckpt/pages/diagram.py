@@ -12,7 +12,7 @@ from clusckpt.core.names import Folded
 from clusckpt.core.state import Copy
 from clusckpt.oracle import Violation
 from clusckpt.oracle.candidates import Candidate
-from clusckpt.pages.pictures import (
+from clusckpt.pages.snapshots import (
     NOTHING,
     NOWHERE,
     Blank,
@@ -80,7 +80,7 @@ def standing(before: Picture, after: Picture, event: AnyEvent) -> Picture:
     So a move is told at the step at which it becomes certain. A tree that somebody may have
     written himself stays open.
 
-    >>> from clusckpt.pages.pictures import NOTHING, OPEN
+    >>> from clusckpt.pages.snapshots import NOTHING, OPEN
     >>> from clusckpt.core.state import CheckpointKind, CheckpointName
     >>> root = Root(Folded("A"), CheckpointName(CheckpointKind.CRYPTO, Folded("1")))
     >>> copy = Place("copy", root=root)

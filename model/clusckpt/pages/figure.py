@@ -6,7 +6,7 @@ from typing import Final
 
 from clusckpt.pages.diagram import Diagram
 from clusckpt.pages.layout import root_numbers
-from clusckpt.pages.pictures import Root
+from clusckpt.pages.snapshots import Root
 from clusckpt.pages.svg import COLOURS, PATTERNS, Chart, chart
 
 STYLE: Final = "diagram.css"
@@ -42,7 +42,7 @@ def figure(name: str, diagram: Diagram, marked: int = 0) -> Figure:
     """A diagram made ready for the template `diagram.html.j2`; for the arguments see `Figure`.
 
     >>> from clusckpt.testkit.predictions.bundled import bundled_trace
-    >>> from clusckpt.pages.drawing import drawn
+    >>> from clusckpt.pages.diagram_builder import drawn
     >>> from clusckpt.core.rules import MSCS_PAGE_RULES
     >>> trace = bundled_trace("rc11-login-mode-flips")
     >>> figure("t1", drawn(trace.header, trace.lines, MSCS_PAGE_RULES)).left_out

@@ -6,8 +6,8 @@ from typing import Final
 from xml.etree import ElementTree as ET
 
 from clusckpt.oracle import Judgement, JudgementKind, Report
-from clusckpt.pages.judged import Judged, together
-from clusckpt.pages.sentences import assumptions, explaining, reasons, resting_on
+from clusckpt.pages.descriptions import assumptions, explaining, reasons, resting_on
+from clusckpt.pages.results import Judged, together
 
 _NOT_IN_XML: Final = re.compile("[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
 

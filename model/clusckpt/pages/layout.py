@@ -5,10 +5,10 @@ from dataclasses import dataclass
 from typing import Final
 
 from clusckpt.core.names import Folded
-from clusckpt.files.wording import escaped
+from clusckpt.files.messages import escaped
 from clusckpt.pages.diagram import Diagram
-from clusckpt.pages.fitting import BOLD, fitted
-from clusckpt.pages.pictures import NOWHERE, Place, Root, first_of_name
+from clusckpt.pages.snapshots import NOWHERE, Place, Root, first_of_name
+from clusckpt.pages.text_wrap import BOLD, fitted
 
 TEXT_WIDTH: Final = 352
 """The width of the column in which the steps are told."""
@@ -60,7 +60,7 @@ def lanes(diagram: Diagram) -> tuple[Lane, ...]:
     """The lanes of a diagram: its nodes in order, then the quorum.
 
     >>> from clusckpt.testkit.predictions.bundled import bundled_trace
-    >>> from clusckpt.pages.drawing import drawn
+    >>> from clusckpt.pages.diagram_builder import drawn
     >>> from clusckpt.core.rules import MSCS_PAGE_RULES
     >>> trace = bundled_trace("rc11-login-mode-flips")
     >>> diagram = drawn(trace.header, trace.lines, MSCS_PAGE_RULES)
@@ -97,7 +97,7 @@ def root_numbers(diagram: Diagram) -> dict[Root, int]:
     """The number under which each root stands in headings and in the legend, from 1.
 
     >>> from clusckpt.testkit.predictions.bundled import bundled_trace
-    >>> from clusckpt.pages.drawing import drawn
+    >>> from clusckpt.pages.diagram_builder import drawn
     >>> from clusckpt.core.rules import MSCS_PAGE_RULES
     >>> trace = bundled_trace("rc11-login-mode-flips")
     >>> diagram = drawn(trace.header, trace.lines, MSCS_PAGE_RULES)

@@ -8,9 +8,9 @@ from dataclasses import dataclass
 from typing import Final
 
 from clusckpt.pages.diagram import Cells, Diagram, DrawnMove, MoveKind, Step
-from clusckpt.pages.fitting import fitted
 from clusckpt.pages.layout import HEADING, TEXT_WIDTH, Column, Lane, lanes, width
-from clusckpt.pages.pictures import ABSENT, NOWHERE, UNCERTAIN, Place
+from clusckpt.pages.snapshots import ABSENT, NOWHERE, UNCERTAIN, Place
+from clusckpt.pages.text_wrap import fitted
 
 LINE: Final = 16
 """The height of a line of text."""
@@ -119,7 +119,7 @@ def chart(diagram: Diagram) -> Chart:
     """The picture of a diagram, row by row.
 
     >>> from clusckpt.testkit.predictions.bundled import bundled_trace
-    >>> from clusckpt.pages.drawing import drawn
+    >>> from clusckpt.pages.diagram_builder import drawn
     >>> from clusckpt.core.rules import MSCS_PAGE_RULES
     >>> trace = bundled_trace("rc11-login-mode-flips")
     >>> diagram = drawn(trace.header, trace.lines, MSCS_PAGE_RULES)

@@ -7,9 +7,9 @@ from typing import Any, get_type_hints
 
 from clusckpt.files.conversion import converted, plain
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.sources import FileLine
-from clusckpt.files.wording import did_you_mean, quoted
-from clusckpt.oracle.library import checked_header
+from clusckpt.files.locations import FileLine
+from clusckpt.files.messages import did_you_mean, quoted
+from clusckpt.oracle.api import checked_header
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,

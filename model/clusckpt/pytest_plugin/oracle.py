@@ -5,19 +5,19 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.sources import FileLine
+from clusckpt.files.locations import FileLine
 from clusckpt.files.trace_checks import ClusterNames
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.files.trace_line import line_of
 from clusckpt.oracle import Judgement, JudgementKind, Report
+from clusckpt.oracle.api import checked_header, needs_list, rulebook
 from clusckpt.oracle.evidence import consistent_readings
 from clusckpt.oracle.factored import FactoredFollower
-from clusckpt.oracle.library import checked_header, needs_list, rulebook
-from clusckpt.oracle.tested import rules_of_line
+from clusckpt.oracle.rule_coverage import rules_of_line
 from clusckpt.oracle.verdict import RuleBroken
+from clusckpt.pages.counterexample import story
+from clusckpt.pytest_plugin.arguments import fields_told
 from clusckpt.pytest_plugin.clusters import SmallCluster
-from clusckpt.pytest_plugin.words import fields_told
-from clusckpt.testkit.conformance.story import story
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Header, Observation, Trace, TraceLine
 from clusckpt_spec.readings import Reading

@@ -9,16 +9,16 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, precondition, rule
 
 from clusckpt.files.trace_checks import ClusterNames, event_faults
-from clusckpt.oracle.library import checked_header, named_reading, needs_list
+from clusckpt.oracle.api import checked_header, named_reading, needs_list
 from clusckpt.oracle.verdict import RuleBroken
+from clusckpt.pages.counterexample import story
 from clusckpt.stateful.strategies import roots_of
+from clusckpt.testkit.conformance.checked_run import JudgedRun
 from clusckpt.testkit.conformance.execution import is_black_box, make_calls
-from clusckpt.testkit.conformance.fairness import of_products
-from clusckpt.testkit.conformance.judged_run import JudgedRun
+from clusckpt.testkit.conformance.observations import wanted
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.sandbox import Sandbox
-from clusckpt.testkit.conformance.story import story
-from clusckpt.testkit.conformance.watching import wanted
+from clusckpt.testkit.conformance.tolerances import of_products
 from clusckpt.testkit.systems.objects import OPERATIONS, CheckpointSystem, ObjectSystem
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt_spec.formats import events

@@ -18,7 +18,7 @@ from clusckpt.oracle import VerdictKind
 from clusckpt.testkit.monitors import monitors
 from clusckpt.testkit.planted import GALLERY
 from clusckpt.testkit.predictions import Prediction, predictions
-from clusckpt.testkit.vectors.committed import committed_manifest
+from clusckpt.testkit.vectors.bundled import committed_manifest
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.incidents import INCIDENTS
 from clusckpt_spec.readings import READINGS, Reading

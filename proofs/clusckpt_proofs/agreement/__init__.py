@@ -5,7 +5,6 @@ system; every step of the model must be a run of the system under the labels tha
 its elementary steps, and every step of the system must be one of the model.
 """
 
-from clusckpt_proofs.agreement.carrier import CARRIERS, Carrier
 from clusckpt_proofs.agreement.comparison import (
     Comparison,
     Disagreement,
@@ -14,7 +13,8 @@ from clusckpt_proofs.agreement.comparison import (
     explained,
     reached,
 )
-from clusckpt_proofs.agreement.retold import retold
+from clusckpt_proofs.agreement.scope import CARRIERS, Carrier
+from clusckpt_proofs.agreement.traces import retold
 
 __all__ = [
     "CARRIERS",

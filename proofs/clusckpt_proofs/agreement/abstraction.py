@@ -22,9 +22,9 @@ from clusckpt.core.state import (
     Copies,
     Resource,
 )
-from clusckpt_proofs.agreement.carrier import BACKUP_PATH, Carrier
+from clusckpt_proofs.agreement.scope import BACKUP_PATH, Carrier
 from clusckpt_spec.api.states import ResourceState
-from clusckpt_spec.system.program import Concrete, Instance, Table
+from clusckpt_spec.system.compiler import Concrete, Instance, Table
 
 _STATUS = {
     ResourceState.OFFLINE: 0,

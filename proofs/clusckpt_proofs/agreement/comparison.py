@@ -9,9 +9,9 @@ from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import Outcome, step
 from clusckpt.testkit.systems.model import Behaviour
 from clusckpt_proofs.agreement.abstraction import Abstraction
-from clusckpt_proofs.agreement.carrier import Carrier
+from clusckpt_proofs.agreement.scope import Carrier
 from clusckpt_spec.formats.events import AnyEvent
-from clusckpt_spec.system.program import Concrete, Instance
+from clusckpt_spec.system.compiler import Concrete, Instance
 
 
 @dataclass(frozen=True)

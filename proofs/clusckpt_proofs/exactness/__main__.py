@@ -10,7 +10,7 @@ from rich.progress import Progress
 from rich.table import Table
 
 from clusckpt_proofs.exactness import EXACT_READINGS, Compared
-from clusckpt_proofs.exactness.portions import all_portions, portion
+from clusckpt_proofs.exactness.batches import all_portions, portion
 from clusckpt_spec.system.workers import in_parallel
 
 DESCRIPTION = """Check that the collision analysis is exact on small designs. For every design with

@@ -3,13 +3,13 @@
 from dataclasses import dataclass
 from functools import cached_property
 
+from clusckpt.core.initial import initial_state
 from clusckpt.core.rules import Part, Rulebook, rulebook
-from clusckpt.core.start import initial_state
 from clusckpt.core.state import CheckpointKind, ClusterState
 from clusckpt.core.steps import step
 from clusckpt.design.collisions import find_conflicts
-from clusckpt.design.collisions.opening import Roles, cast, left_by, opening
-from clusckpt.design.collisions.schedule import schedule, seen
+from clusckpt.design.collisions.witness_schedule import schedule, seen
+from clusckpt.design.collisions.witness_setup import Roles, cast, left_by, opening
 from clusckpt_proofs.exactness.designs import NODES, RESOURCES, Design
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
@@ -17,7 +17,7 @@ from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import CaptureDelayPasses
 from clusckpt_spec.readings import KB174070, MS_CMRP, MSCS_PAGE, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
-from clusckpt_spec.system.program import Concrete, Instance, Program, Table, element_number
+from clusckpt_spec.system.compiler import Concrete, Instance, Program, Table, element_number
 from clusckpt_spec.system.symbols import ONLINE, Scope
 
 EXACT_READINGS: tuple[Reading, ...] = (MSCS_PAGE, KB174070, MS_CMRP, WINDOWS_OBSERVED)

@@ -4,7 +4,7 @@ Start by reading `clause`, then `operators`, then `judge`. `python -m clusckpt_p
 prints the score.
 """
 
-from clusckpt_proofs.mutation.judge import Fate
+from clusckpt_proofs.mutation.classification import Fate
 from clusckpt_proofs.mutation.score import Score, scored
 from clusckpt_proofs.mutation.tasks import Task, planned
 

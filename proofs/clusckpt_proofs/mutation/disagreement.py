@@ -10,14 +10,14 @@ from dataclasses import dataclass
 from functools import cached_property, lru_cache
 
 from clusckpt_proofs.agreement import CARRIERS, Carrier, Reached, reached
-from clusckpt_proofs.mutation.bench import same
 from clusckpt_proofs.mutation.clause import FREE, Clause, straight
 from clusckpt_proofs.mutation.conditions import Condition
 from clusckpt_proofs.mutation.evaluation import Reader, Value
 from clusckpt_proofs.mutation.finite import Case, places, rows, sizes
+from clusckpt_proofs.mutation.harness import same
 from clusckpt_proofs.mutation.interpretation import Interpretation
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
-from clusckpt_spec.system.program import Concrete, Instance, Table
+from clusckpt_spec.system.compiler import Concrete, Instance, Table
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import Declaration, Role, declarations, unbounded
 from clusckpt_spec.system.system import TransitionSystem

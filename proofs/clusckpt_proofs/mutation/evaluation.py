@@ -12,7 +12,7 @@ from typing import NamedTuple, Protocol
 import z3
 
 from clusckpt_proofs.mutation.conditions import Choice, Condition, Logic, spread
-from clusckpt_spec.system.program import element_number
+from clusckpt_spec.system.compiler import element_number
 from clusckpt_spec.system.terms import Term
 
 _KINDS = {

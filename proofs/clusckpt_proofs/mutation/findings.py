@@ -4,13 +4,13 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from clusckpt_proofs.decode import element_name
-from clusckpt_proofs.mutation.bench import Bench
+from clusckpt_proofs.mutation.classification import Fate, Judgement
 from clusckpt_proofs.mutation.clause import Clause, function_names
 from clusckpt_proofs.mutation.finite import Case, places, rows, sizes
+from clusckpt_proofs.mutation.harness import Bench
 from clusckpt_proofs.mutation.interpretation import Interpretation
-from clusckpt_proofs.mutation.judge import Fate, Judgement
 from clusckpt_proofs.mutation.tasks import Task, drawn, judge_of
-from clusckpt_spec.system.program import Table
+from clusckpt_spec.system.compiler import Table
 from clusckpt_spec.system.symbols import Declaration, Role, changing, declarations
 from clusckpt_spec.system.terms import Term
 

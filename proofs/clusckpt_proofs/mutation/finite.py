@@ -20,7 +20,7 @@ from clusckpt_proofs.mutation.conditions import Condition, Logic, Rows, Terms
 from clusckpt_proofs.mutation.evaluation import Reader, Value
 from clusckpt_proofs.mutation.interpretation import Interpretation
 from clusckpt_spec.system.clause import Action
-from clusckpt_spec.system.program import Table
+from clusckpt_spec.system.compiler import Table
 from clusckpt_spec.system.symbols import STATUS, Scope, declarations
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term

@@ -7,8 +7,8 @@ from typing import Any
 from rich.console import Console
 from rich.table import Table
 
+from clusckpt_proofs.mutation.classification import Fate
 from clusckpt_proofs.mutation.findings import Finding
-from clusckpt_proofs.mutation.judge import Fate
 from clusckpt_proofs.mutation.score import Score
 
 _LISTED = (Fate.EQUIVALENT, Fate.SURVIVED, Fate.UNKNOWN)

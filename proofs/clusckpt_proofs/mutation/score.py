@@ -6,8 +6,8 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import TypeVar
 
+from clusckpt_proofs.mutation.classification import Fate
 from clusckpt_proofs.mutation.findings import Finding, judged
-from clusckpt_proofs.mutation.judge import Fate
 from clusckpt_proofs.mutation.tasks import Task, fingerprint
 from clusckpt_spec.system.workers import in_parallel
 

@@ -9,9 +9,9 @@ from dataclasses import dataclass, replace
 from functools import lru_cache
 from hashlib import sha256
 
-from clusckpt_proofs.mutation.bench import Bench
+from clusckpt_proofs.mutation.classification import Judge
 from clusckpt_proofs.mutation.finite import Case, Instance
-from clusckpt_proofs.mutation.judge import Judge
+from clusckpt_proofs.mutation.harness import Bench
 from clusckpt_proofs.mutation.mutants import Mutant, mutants
 from clusckpt_proofs.recheck.expectation import SPECIFICATIONS
 from clusckpt_proofs.witnesses import WitnessRun

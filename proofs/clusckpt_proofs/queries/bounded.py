@@ -15,8 +15,8 @@ from clusckpt_proofs.mutation.finite import sizes
 from clusckpt_proofs.mutation.interpretation import Interpretation
 from clusckpt_proofs.queries.query import SYMBOLS
 from clusckpt_spec.system.clause import Action, equalities
-from clusckpt_spec.system.program import Concrete, Instance, Program, Table
-from clusckpt_spec.system.solving import solved
+from clusckpt_spec.system.compiler import Concrete, Instance, Program, Table
+from clusckpt_spec.system.solver import solved
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import Role, Scope, bound, changing
 from clusckpt_spec.system.system import TransitionSystem

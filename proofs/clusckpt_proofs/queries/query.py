@@ -15,8 +15,8 @@ from typing import Any, Final, NoReturn
 import z3
 
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.messages import did_you_mean, escaped
 from clusckpt.files.source_text import read_source
-from clusckpt.files.wording import did_you_mean, escaped
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import Declaration, Symbols, declarations
 from clusckpt_spec.system.terms import Term, memoized

@@ -8,9 +8,9 @@ from itertools import product
 import msgspec
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.oracle.library import checked_header
-from clusckpt_proofs.agreement.carrier import VALUE_NAME, Carrier
-from clusckpt_proofs.agreement.retold import replayed
+from clusckpt.oracle.api import checked_header
+from clusckpt_proofs.agreement.scope import VALUE_NAME, Carrier
+from clusckpt_proofs.agreement.traces import replayed
 from clusckpt_proofs.decode import differences, instance_name
 from clusckpt_proofs.explanation import facts
 from clusckpt_proofs.mutation.evaluation import Reader
@@ -21,7 +21,7 @@ from clusckpt_spec.formats.cluster import Group
 from clusckpt_spec.formats.events import AnyEvent, RegSetKeySecurity
 from clusckpt_spec.formats.trace import Header, Trace
 from clusckpt_spec.formats.values import WrittenTree
-from clusckpt_spec.system.program import Table
+from clusckpt_spec.system.compiler import Table
 from clusckpt_spec.system.terms import Term
 
 

@@ -10,8 +10,8 @@ from pathlib import Path
 from rich.console import Console
 from rich.progress import Progress
 
-from clusckpt_proofs.recheck.earlier import own_faults, settled, told
 from clusckpt_proofs.recheck.findings import Finding, Status, Unusable, overall
+from clusckpt_proofs.recheck.older_versions import own_faults, settled, told
 from clusckpt_spec.system.workers import WorkerCrashed, in_parallel
 
 DESCRIPTION = """Verify the certificates written by `clusckpt prove --certificates`, independently

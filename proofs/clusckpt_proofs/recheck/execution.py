@@ -11,7 +11,7 @@ from clusckpt_proofs.recheck.expectation import SPECIFICATIONS
 from clusckpt_proofs.recheck.records import Applies, Breaks, Happens, Met, Run, Shown, Step, Stuck
 from clusckpt_spec.readings import MSCS_PAGE, READINGS
 from clusckpt_spec.system.clause import Action, ActionTheorem, Invariant, StepTheorem
-from clusckpt_spec.system.program import Concrete, Instance, Program, Table
+from clusckpt_spec.system.compiler import Concrete, Instance, Program, Table
 from clusckpt_spec.system.symbols import Declaration, Role, Scope, declarations, declare, enumerated
 from clusckpt_spec.system.system import Specification
 from clusckpt_spec.system.terms import Term

@@ -11,9 +11,9 @@ from itertools import product
 
 import z3
 
-from clusckpt_proofs.recheck.beyond import beyond_claims
-from clusckpt_proofs.recheck.called import CalledFor
+from clusckpt_proofs.recheck.extra_obligations import beyond_claims
 from clusckpt_proofs.recheck.records import Applies, Breaks, Happens, Met, Run
+from clusckpt_proofs.recheck.required import CalledFor
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.register.record import PENDING, LinkKind, RuleID
 from clusckpt_spec.system.calls import CALLS

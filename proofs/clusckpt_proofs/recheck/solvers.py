@@ -10,7 +10,7 @@ from functools import lru_cache
 import cvc5
 import z3
 
-from clusckpt_spec.system.solving import solved
+from clusckpt_spec.system.solver import solved
 
 Answered = str
 """`sat`, `unsat`, or why there is no answer."""

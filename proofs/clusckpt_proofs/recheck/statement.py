@@ -14,7 +14,7 @@ import z3
 from clusckpt_proofs.recheck.execution import executed
 from clusckpt_proofs.recheck.records import Run
 from clusckpt_proofs.recheck.solvers import declares
-from clusckpt_spec.system.program import Table
+from clusckpt_spec.system.compiler import Table
 from clusckpt_spec.system.symbols import Declaration, Sorts, declarations
 from clusckpt_spec.system.terms import Sort, Term, elements
 

@@ -16,7 +16,7 @@ import z3
 from clusckpt_spec.prose.folding import Definition
 from clusckpt_spec.prose.formula import EQUAL, IFF, Formula, declared, formula
 from clusckpt_spec.prose.layout import WIDTH, equation, flat, indented, lines
-from clusckpt_spec.prose.words import PRIME, changes, changes_in_words, in_words, words
+from clusckpt_spec.prose.predicates import PRIME, changes, changes_in_words, in_words, words
 from clusckpt_spec.readings import MSCS_PAGE, Reading
 from clusckpt_spec.system.clause import Action, ActionTheorem, Claim, Invariant, StepTheorem
 from clusckpt_spec.system.history import recorded

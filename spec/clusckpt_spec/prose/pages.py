@@ -25,10 +25,10 @@ from clusckpt_spec.prose.clauses import (
 from clusckpt_spec.prose.lifecycle import picture
 from clusckpt_spec.prose.markdown import anchor, filled
 from clusckpt_spec.prose.notation import clause_of_terms, clause_of_usual_history, words_of
-from clusckpt_spec.prose.words import PRIME
+from clusckpt_spec.prose.predicates import PRIME
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED
 from clusckpt_spec.register import RULES, Grade, Origin, Rule, RuleID
-from clusckpt_spec.register.page import PAGE_SOURCE
+from clusckpt_spec.register.checkpointing_page import PAGE_SOURCE
 from clusckpt_spec.system.clause import Action
 from clusckpt_spec.system.symbols import (
     Declaration,

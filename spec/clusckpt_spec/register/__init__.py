@@ -9,10 +9,10 @@ from collections.abc import Mapping
 from types import MappingProxyType
 from typing import Final
 
+from clusckpt_spec.register.checkpointing_page import PAGE_RULES
 from clusckpt_spec.register.context import CONTEXT_RULES
 from clusckpt_spec.register.control_codes import CONTROL_CODE_RULES
 from clusckpt_spec.register.kb174070 import KB174070_RULES
-from clusckpt_spec.register.page import PAGE_RULES
 from clusckpt_spec.register.record import Grade, Origin, Rule, RuleID, WorkedExample
 
 __all__ = [

@@ -6,7 +6,7 @@ joint is ours: the sentence says what the document says and, apart from it, what
 """
 
 from clusckpt_spec.ambiguities.record import AmbiguityID
-from clusckpt_spec.register.page import PAGE_SOURCE
+from clusckpt_spec.register.checkpointing_page import PAGE_SOURCE
 from clusckpt_spec.register.record import Grade, Origin, Rule, RuleID, WorkedExample
 
 __all__ = ["CONTEXT_RULES"]

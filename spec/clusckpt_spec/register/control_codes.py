@@ -8,7 +8,7 @@ contract is graded better than `documented`.
 """
 
 from clusckpt_spec.ambiguities.record import AmbiguityID
-from clusckpt_spec.register.page import PAGE_SOURCE
+from clusckpt_spec.register.checkpointing_page import PAGE_SOURCE
 from clusckpt_spec.register.record import Grade, Origin, Rule, RuleID, WorkedExample
 
 __all__ = ["CONTROL_CODE_RULES"]

@@ -6,7 +6,7 @@ not a second witness: it never lifts a grade.
 """
 
 from clusckpt_spec.ambiguities.record import AmbiguityID
-from clusckpt_spec.register.page import PAGE_SOURCE
+from clusckpt_spec.register.checkpointing_page import PAGE_SOURCE
 from clusckpt_spec.register.record import Grade, Origin, Rule, RuleID, WorkedExample
 
 __all__ = ["KB174070_RULES", "KB174070_SOURCE"]

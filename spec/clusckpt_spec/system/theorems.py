@@ -28,7 +28,12 @@ from clusckpt_spec.system.actions.restore import (
 from clusckpt_spec.system.capture import exact, severs
 from clusckpt_spec.system.clause import Claim, theorem
 from clusckpt_spec.system.invariants.auxiliary import not_replicated_over
-from clusckpt_spec.system.invariants.page import at_once, consistent, not_diverged, nothing_waits
+from clusckpt_spec.system.invariants.published_rules import (
+    at_once,
+    consistent,
+    not_diverged,
+    nothing_waits,
+)
 from clusckpt_spec.system.state import State, exists, online, running
 from clusckpt_spec.system.symbols import DELETED
 from clusckpt_spec.system.terms import Term

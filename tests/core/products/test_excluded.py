@@ -4,8 +4,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
+from clusckpt.core.key_filters import effective_excludes, excluded, ignored_excludes
 from clusckpt.core.names import FoldedPath, fold_path, lies_under, parse_path
-from clusckpt.core.products import effective_excludes, excluded, ignored_excludes
 
 
 def at(path: str) -> FoldedPath:

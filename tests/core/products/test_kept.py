@@ -3,8 +3,8 @@
 from hypothesis import given
 from hypothesis import strategies as st
 
+from clusckpt.core.key_filters import replicated, with_kept
 from clusckpt.core.names import FoldedPath, fold_path, parse_path
-from clusckpt.core.products import replicated, with_kept
 from clusckpt.core.registry import EMPTY_KEY, RegistryKey, find, put_key, value_of
 from clusckpt_spec.readings import MSCS, Product
 

@@ -2,8 +2,8 @@
 
 import pytest
 
+from clusckpt.core.key_filters import replicated
 from clusckpt.core.names import InvalidPath, fold_path, parse_path
-from clusckpt.core.products import replicated
 from clusckpt.core.registry import EMPTY_KEY, RegistryKey, put_key, value_of, walk
 from clusckpt_spec.readings import MSCS, VCS_REGREP, Product
 

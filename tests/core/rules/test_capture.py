@@ -2,11 +2,11 @@
 
 import pytest
 
+from clusckpt.core.initial import crypto_checkpoint, registry_checkpoint
 from clusckpt.core.names import fold
 from clusckpt.core.registry import EMPTY_KEY
 from clusckpt.core.rules import MSCS_PAGE_RULES, LogEntry, Transition
 from clusckpt.core.rules.capture import SAVE_FAILED, local_copy
-from clusckpt.core.start import crypto_checkpoint, registry_checkpoint
 from clusckpt.core.state import Container
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState

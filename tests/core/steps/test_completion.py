@@ -4,10 +4,10 @@ import pytest
 
 from clusckpt.core.names import fold
 from clusckpt.core.rules import Transition, rulebook
-from clusckpt.core.steps import restoring as completion
+from clusckpt.core.steps import restore as completion
 from clusckpt.core.steps import step
 from clusckpt.core.steps.elementary import begin_online
-from clusckpt.core.steps.restoring import TooManyOrders, completed
+from clusckpt.core.steps.restore import TooManyOrders, completed
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.events import OfflineClusterResource, OnlineClusterResource

@@ -20,7 +20,7 @@ from clusckpt.core.steps.elementary import (
     rested,
     terminate,
 )
-from clusckpt.core.steps.restoring import attempted
+from clusckpt.core.steps.restore import attempted
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.cluster import Resource

@@ -4,7 +4,7 @@ import pytest
 
 from clusckpt.core.names import fold
 from clusckpt.core.rules import LogEntry
-from clusckpt.core.steps.restoring import REGISTRY_RESTORE_FAILED
+from clusckpt.core.steps.restore import REGISTRY_RESTORE_FAILED
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status

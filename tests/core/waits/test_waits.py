@@ -5,7 +5,8 @@ from itertools import product
 import networkx as nx
 import pytest
 
-from clusckpt.core.waits import (
+from clusckpt_spec.api.control_codes import ControlCode
+from tests.core.waits.wait_graph import (
     Caller,
     ClusterService,
     Code,
@@ -19,7 +20,6 @@ from clusckpt.core.waits import (
     explain_cycle,
     wait_for_graph,
 )
-from clusckpt_spec.api.control_codes import ControlCode
 
 ASK = OrdinaryCode.GET_PRIVATE_PROPERTIES
 ADD = ControlCode.ADD_REGISTRY_CHECKPOINT

@@ -7,7 +7,7 @@ import pytest
 from msgspec import structs
 
 from clusckpt.design.advice import EVERY_ADVICE, Advice, places_of_advice
-from clusckpt.design.advice.kind import design
+from clusckpt.design.advice.definitions import design
 from clusckpt.files.cluster_file import load_cluster
 from clusckpt.files.key_checks import key_fault
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint

@@ -4,7 +4,7 @@ import pytest
 from hypothesis import example, given
 
 from clusckpt.design.collisions import Analysis, find_conflicts
-from clusckpt.design.collisions import meetings as crowds
+from clusckpt.design.collisions import overlaps as crowds
 from clusckpt.design.collisions.failures import failures_until_live
 from clusckpt.design.collisions.hosts import owners_of_groups
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource

@@ -11,10 +11,10 @@ from itertools import product
 import msgspec
 import pytest
 
+from clusckpt.core.initial import initial_state
 from clusckpt.core.names import Folded, fold, lies_under
 from clusckpt.core.registry import RegistryKey, walk
 from clusckpt.core.rules import MSCS_PAGE_RULES
-from clusckpt.core.start import initial_state
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import internal_events, step
 from clusckpt.design.collisions import Root, find_conflicts, roots_of

@@ -9,7 +9,7 @@ from hypothesis import given, settings
 
 from clusckpt.core.rules import rulebook
 from clusckpt.design.collisions import Root, conflict, find_conflicts, find_witness, roots_of
-from clusckpt.design.collisions.schedule import MOST_EVENTS
+from clusckpt.design.collisions.witness_schedule import MOST_EVENTS
 from clusckpt.files.trace_checks import header_faults
 from clusckpt.oracle import VerdictKind, replay
 from clusckpt_spec.formats.cluster import Cluster, Group

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import msgspec
 
-from clusckpt.design.fleet.clusters import ClusterFiles
+from clusckpt.design.fleet.discovery import ClusterFiles
 from clusckpt.importers.reader import Contents
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,

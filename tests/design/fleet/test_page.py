@@ -9,9 +9,9 @@ from selenium.webdriver.common.by import By
 
 from clusckpt.design.fleet.page import fleet_page
 from clusckpt.design.fleet.results import open_results
-from clusckpt.design.fleet.reviewing import review_cluster
 from clusckpt.design.fleet.summary import summarised
 from clusckpt.design.fleet.task import Task
+from clusckpt.design.fleet.worker import review_cluster
 from clusckpt_spec.formats.fleet import FLEET_FORMAT, FleetSummary
 from tests.browsing import Reader, chromium, logged
 from tests.design.fleet.cases import KEY, cluster, colliding, sound

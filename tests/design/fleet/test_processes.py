@@ -5,7 +5,7 @@ import time
 from collections.abc import Callable, Iterator
 from multiprocessing import active_children
 
-from clusckpt.design.fleet.clusters import ClusterFiles
+from clusckpt.design.fleet.discovery import ClusterFiles
 from clusckpt.design.fleet.processes import review_in_processes
 from clusckpt.design.fleet.task import Task
 from clusckpt.importers.reader import Contents

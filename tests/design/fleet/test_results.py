@@ -7,13 +7,13 @@ import msgspec
 import pytest
 
 from clusckpt.design.fleet import results as module
-from clusckpt.design.fleet.clusters import ClusterFiles, clusters_in
+from clusckpt.design.fleet.discovery import ClusterFiles, clusters_in
 from clusckpt.design.fleet.results import FILE_NAME, Results, open_results
-from clusckpt.design.fleet.reviewing import review_cluster
 from clusckpt.design.fleet.rows import Reviewed, too_late
 from clusckpt.design.fleet.run import Answers, review_fleet
 from clusckpt.design.fleet.task import Task
-from clusckpt.design.review.terms import FailOn
+from clusckpt.design.fleet.worker import review_cluster
+from clusckpt.design.review.options import FailOn
 from clusckpt.files.errors import UnusableInput
 from tests.design.fleet.cases import cluster, colliding, sound, written
 

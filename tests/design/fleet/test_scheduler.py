@@ -9,12 +9,13 @@ import dask
 import pytest
 from distributed import Client, LocalCluster
 
-from clusckpt.design.fleet import reviewing, scheduler
-from clusckpt.design.fleet.clusters import ClusterFiles
-from clusckpt.design.fleet.reviewing import review_cluster
+from clusckpt.design.fleet import scheduler
+from clusckpt.design.fleet import worker as reviewing
+from clusckpt.design.fleet.discovery import ClusterFiles
 from clusckpt.design.fleet.rows import Reviewed
 from clusckpt.design.fleet.scheduler import review_on_scheduler
 from clusckpt.design.fleet.task import VERSION, Task
+from clusckpt.design.fleet.worker import review_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.formats.fleet import FindingRow
 from tests.design.fleet.cases import cluster, colliding, sound

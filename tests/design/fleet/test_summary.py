@@ -9,9 +9,9 @@ from rich.console import Console
 
 from clusckpt.design.fleet import summary as module
 from clusckpt.design.fleet.results import open_results
-from clusckpt.design.fleet.reviewing import review_cluster
 from clusckpt.design.fleet.summary import fleet_text, shared_keys, summarised, worst_first
 from clusckpt.design.fleet.task import Task
+from clusckpt.design.fleet.worker import review_cluster
 from clusckpt_spec.formats.fleet import (
     FLEET_FORMAT,
     ClusterRow,

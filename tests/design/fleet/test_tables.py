@@ -8,8 +8,8 @@ from pyarrow import parquet
 
 from clusckpt.design.fleet.parquet import write_parquet
 from clusckpt.design.fleet.results import open_results, write_json_lines
-from clusckpt.design.fleet.reviewing import review_cluster
 from clusckpt.design.fleet.task import Task
+from clusckpt.design.fleet.worker import review_cluster
 from clusckpt_spec.formats.fleet import ClusterRow, FindingRow
 from tests.design.fleet.cases import cluster, colliding
 

@@ -2,8 +2,8 @@
 
 import pytest
 
+from clusckpt.core.initial import initial_state
 from clusckpt.core.registry import key_from_written
-from clusckpt.core.start import initial_state
 from clusckpt.core.state import Container
 from clusckpt.design.plans import (
     CopyKey,

@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from clusckpt.design.advice import EVERY_ADVICE, Advice
-from clusckpt.design.advice.kind import design
+from clusckpt.design.advice.definitions import design
 from clusckpt.design.collisions import find_conflicts
 from clusckpt.design.repairs import RenamedRoot, repair_design
 from clusckpt.design.repairs.new_names import FIXED_KEYS, FixedKey

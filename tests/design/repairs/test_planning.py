@@ -10,7 +10,7 @@ from clusckpt.design.repairs import repair as repair_module
 from clusckpt.design.repairs.planning import Layout, narrowing_plan, renaming_plan
 from clusckpt.design.repairs.verification import violation
 from clusckpt.design.review import ReviewInput, document_of, review_design
-from clusckpt.design.review.forms.powershell import powershell
+from clusckpt.design.review.formats.powershell import powershell
 from clusckpt.pages.powershell import quoted_for_powershell
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
 from clusckpt_spec.formats.events import BackupClusterDatabase, MoveClusterGroup

@@ -9,11 +9,11 @@ from msgspec.structs import replace
 from clusckpt.design.collisions import find_conflicts
 from clusckpt.design.repairs import repaired_cluster, replay_witness
 from clusckpt.design.review import Review, ReviewInput, document_of, read_design, review_design
-from clusckpt.design.review.forms.page import page
-from clusckpt.design.review.forms.powershell import powershell
+from clusckpt.design.review.formats.page import page
+from clusckpt.design.review.formats.powershell import powershell
 from clusckpt.design.review.inputs import design_of
+from clusckpt.importers.detection import facts_of
 from clusckpt.importers.reader import Contents
-from clusckpt.importers.reading import facts_of
 from clusckpt_spec.formats.cluster import Cluster
 
 EXPORTS = Path(__file__).resolve().parents[2] / "data" / "exports"

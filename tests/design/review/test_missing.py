@@ -9,7 +9,7 @@ from clusckpt.core.names import fold
 from clusckpt.design.review import Review, read_design, review_design
 from clusckpt.design.review.inputs import design_of
 from clusckpt.design.review.merging import WHOSE
-from clusckpt.design.review.not_known import EXPORT_DATABASE, LIST_CHECKPOINTS
+from clusckpt.design.review.missing_input import EXPORT_DATABASE, LIST_CHECKPOINTS
 from clusckpt.files.cluster_file import dump_cluster
 from clusckpt.importers.facts import (
     EVERY_KIND,

@@ -15,8 +15,8 @@ from clusckpt.design.review import (
     read_design,
     review_design,
 )
-from clusckpt.design.review.not_known import ASSUMPTION, VIEW_NOT_KNOWN
-from clusckpt.design.review.terms import FailOn
+from clusckpt.design.review.missing_input import ASSUMPTION, VIEW_NOT_KNOWN
+from clusckpt.design.review.options import FailOn
 from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
 from clusckpt_spec.formats.review import Acceptance

@@ -13,7 +13,7 @@ from clusckpt.design.review import (
     review_design,
     show_review,
 )
-from clusckpt.design.review.not_known import LIST_OWNERS
+from clusckpt.design.review.missing_input import LIST_OWNERS
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource, View
 
 BOTH = ("N1", "N2")

@@ -11,7 +11,7 @@ from clusckpt.core.registry import EMPTY_KEY, RegistryKey, Value, put_key
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.hives import HIVE_READER
 from clusckpt.importers.hives.hive import read_hive
-from clusckpt.importers.hives.restores import Differences, differences
+from clusckpt.importers.hives.pending_restores import Differences, differences
 from clusckpt.importers.reader import Contents
 from tests.fuzz.outcome import survives
 from tests.hives.hive_writer import hive_file, mended

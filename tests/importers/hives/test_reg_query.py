@@ -6,10 +6,10 @@ import pytest
 
 from clusckpt.core.names import fold
 from clusckpt.core.registry import Value
-from clusckpt.importers.hives.contents import GrowingKey, grown
+from clusckpt.importers.detection import read_facts
 from clusckpt.importers.hives.reg_text import read_reg
 from clusckpt.importers.hives.reg_writer import reg_file
-from clusckpt.importers.reading import read_facts
+from clusckpt.importers.hives.tree_builder import GrowingKey, grown
 from clusckpt.testkit.systems.reg_query import printed_keys
 from clusckpt_spec.formats.values import RawValue
 from tests.importers.reviews import HEALTHY, review, saved

@@ -5,8 +5,8 @@ import textwrap
 
 import pytest
 
+from clusckpt.importers.detection import read_facts
 from clusckpt.importers.facts import SightingKind
-from clusckpt.importers.reading import read_facts
 from tests.importers.reviews import DESIGN, FAILED_RESTORE, HEALTHY, MESSAGE, review, saved
 
 STAMP = "00000844.00001278::2017/10/23-21:01:11.623"

@@ -84,7 +84,7 @@ def test_text_made_to_be_slow_is_read_like_any_other(name: str) -> None:
 
 def test_what_is_kept_is_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
     """A log with ever new names fills no memory, and what is not kept is told."""
-    monkeypatch.setattr("clusckpt.importers.logs.seen.MOST_KEPT", 2)
+    monkeypatch.setattr("clusckpt.importers.logs.collector.MOST_KEPT", 2)
     failed = STAMP + b"[CP] CppCheckpoint failed to get registry\n"
     names = [b"A", b"B", b"C", b"D", b"E" * 1000]
     saves = b"".join(BEGUN + b" %s to id 1\n" % name + failed for name in names)

@@ -4,7 +4,7 @@ import pytest
 
 from clusckpt.core.state import CheckpointKind
 from clusckpt.importers.powershell.checkpoints import checkpoint_of, checkpoints_in
-from clusckpt.importers.powershell.given import Given
+from clusckpt.importers.powershell.objects import Given
 from clusckpt.importers.reader import Unclear
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 

@@ -3,7 +3,7 @@
 import pytest
 
 from clusckpt.importers.powershell.columns import COLUMN_LIMIT, Columns, is_dashed, lacking, shown
-from clusckpt.importers.powershell.given import Lost
+from clusckpt.importers.powershell.objects import Lost
 from clusckpt.importers.reader import Unclear
 
 PRINT_WHOLE = "Format-Table -AutoSize | Out-String -Width 4096"

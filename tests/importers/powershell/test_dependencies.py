@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.importers.powershell.given import named_in
+from clusckpt.importers.powershell.objects import named_in
 from clusckpt.importers.reader import Unclear
 
 

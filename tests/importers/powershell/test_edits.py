@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.importers.reading import read_facts
+from clusckpt.importers.detection import read_facts
 from tests.importers.reviews import HEALTHY, review, saved
 
 KEY = "Software\\Acme\\App"

@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.importers.powershell.given import kind_of
+from clusckpt.importers.powershell.objects import kind_of
 
 
 @pytest.mark.parametrize(

@@ -5,9 +5,9 @@ import json
 import pytest
 
 from clusckpt.core.state import CheckpointKind
+from clusckpt.importers.detection import facts_of
 from clusckpt.importers.facts import EVERY_KIND, NO_KIND, Facts, Kinds
 from clusckpt.importers.reader import Contents
-from clusckpt.importers.reading import facts_of
 
 CRYPTO = frozenset({CheckpointKind.CRYPTO})
 TABLE = """

@@ -3,7 +3,7 @@
 import pytest
 
 from clusckpt.importers.powershell.commands import asked_by
-from clusckpt.importers.powershell.given import Given
+from clusckpt.importers.powershell.objects import Given
 from clusckpt.importers.powershell.outputs import owned_kind
 
 

@@ -2,9 +2,9 @@
 
 import pytest
 
+from clusckpt.importers.detection import facts_of
 from clusckpt.importers.facts import Facts, GroupFacts, ResourceFacts
 from clusckpt.importers.reader import Contents
-from clusckpt.importers.reading import facts_of
 
 TABLE = """Resource             Group                Node            Status
 -------------------- -------------------- --------------- ------

@@ -18,7 +18,7 @@ from clusckpt.oracle.evidence import with_choice
 from clusckpt.oracle.factored import FactoredFollower, cell
 from clusckpt.oracle.factored.regrouping import merged, with_data
 from clusckpt.oracle.replay import Follower
-from clusckpt.testkit.conformance.fairness import of_products
+from clusckpt.testkit.conformance.tolerances import of_products
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.formats.events import CaptureDelayPasses
 from clusckpt_spec.formats.trace import TraceLine

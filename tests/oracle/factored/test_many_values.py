@@ -5,10 +5,10 @@ from random import Random
 
 import pytest
 
+from clusckpt.core.initial import initial_state
 from clusckpt.core.names import fold, parse_path
 from clusckpt.core.registry import RegistryKey, find
 from clusckpt.core.rules import WINDOWS_OBSERVED_RULES, Rulebook, rulebook
-from clusckpt.core.start import initial_state
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import internal_events, step
 from clusckpt.files.trace_file import load_trace

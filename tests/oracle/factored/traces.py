@@ -4,7 +4,7 @@ from itertools import count
 
 from msgspec.structs import replace
 
-from clusckpt.core.start import initial_state
+from clusckpt.core.initial import initial_state
 from clusckpt.core.steps import internal_events, step
 from clusckpt.testkit.systems.model import canonical_text
 from clusckpt.testkit.systems.model_view import StateView, observation_of

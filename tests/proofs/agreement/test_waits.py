@@ -5,8 +5,12 @@ from itertools import product
 
 import pytest
 
-from clusckpt.core.waits import EntryPoint, OrdinaryCode, closed_cycle, wait_for_graph
-from clusckpt_proofs.agreement.waits import (
+from clusckpt_proofs.witness_run import DEADLOCK, call_program, run
+from clusckpt_spec.api.control_codes import ControlCode
+from clusckpt_spec.readings import MSCS_PAGE
+from clusckpt_spec.system.compiler import Concrete, Program
+from tests.core.waits.wait_graph import EntryPoint, OrdinaryCode, closed_cycle, wait_for_graph
+from tests.proofs.agreement.wait_comparison import (
     USUAL,
     Cast,
     WaitComparison,
@@ -15,10 +19,6 @@ from clusckpt_proofs.agreement.waits import (
     reachable,
     stuck_states,
 )
-from clusckpt_proofs.witness_run import DEADLOCK, call_program, run
-from clusckpt_spec.api.control_codes import ControlCode
-from clusckpt_spec.readings import MSCS_PAGE
-from clusckpt_spec.system.program import Concrete, Program
 
 
 @cache

@@ -6,9 +6,9 @@ import pytest
 
 from clusckpt_proofs.exactness import EXACT_READINGS, Design, Naming, compared, designs
 from clusckpt_proofs.exactness.__main__ import main
+from clusckpt_proofs.exactness.batches import all_portions, portion
 from clusckpt_proofs.exactness.comparison import executed
 from clusckpt_proofs.exactness.designs import Forest
-from clusckpt_proofs.exactness.portions import all_portions, portion
 from clusckpt_spec.readings import KB174070, MSCS_PAGE, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.system.workers import in_parallel
 

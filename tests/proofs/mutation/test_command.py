@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
+from clusckpt_proofs.mutation.classification import Fate
 from clusckpt_proofs.mutation.command import main
-from clusckpt_proofs.mutation.judge import Fate
 
 CHOSEN = ["--reading", "mscs-page", "--action", "return_from_entry_point", "--jobs", "1"]
 

@@ -4,8 +4,8 @@ from io import StringIO
 
 from rich.console import Console
 
+from clusckpt_proofs.mutation.classification import Fate
 from clusckpt_proofs.mutation.findings import Finding
-from clusckpt_proofs.mutation.judge import Fate
 from clusckpt_proofs.mutation.report import document, show
 from clusckpt_proofs.mutation.score import Score
 

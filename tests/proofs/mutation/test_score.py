@@ -5,9 +5,9 @@ from dataclasses import replace
 import pytest
 import z3
 
+from clusckpt_proofs.mutation.classification import Fate, Judge
 from clusckpt_proofs.mutation.equivalence import relation
 from clusckpt_proofs.mutation.findings import Finding, judged
-from clusckpt_proofs.mutation.judge import Fate, Judge
 from clusckpt_proofs.mutation.mutants import mutants
 from clusckpt_proofs.mutation.score import Score, scored
 from clusckpt_proofs.mutation.tasks import Task, drawn, fingerprint, judge_of, planned

@@ -5,9 +5,9 @@ from dataclasses import dataclass
 
 from z3 import And, ForAll, Not, Or
 
-from clusckpt_proofs.mutation.bench import Bench
+from clusckpt_proofs.mutation.classification import Judge, Judgement
 from clusckpt_proofs.mutation.finite import Case, Instance
-from clusckpt_proofs.mutation.judge import Judge, Judgement
+from clusckpt_proofs.mutation.harness import Bench
 from clusckpt_proofs.mutation.mutants import mutants
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system.clause import Claim, Step, action, invariant

@@ -27,7 +27,7 @@ from clusckpt_spec.prose.lifecycle import (
 )
 from clusckpt_spec.readings import MSCS_READINGS, Reading
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
-from clusckpt_spec.system.program import Concrete, Program
+from clusckpt_spec.system.compiler import Concrete, Program
 from clusckpt_spec.system.symbols import STATUS, Scope
 
 STATUSES: tuple[str, ...] = tuple(

@@ -47,7 +47,14 @@ from clusckpt_spec.prose.notation import (
     entries_of,
     unusual,
 )
-from clusckpt_spec.prose.words import PRIME, changes, changes_in_words, in_words, words, words_after
+from clusckpt_spec.prose.predicates import (
+    PRIME,
+    changes,
+    changes_in_words,
+    in_words,
+    words,
+    words_after,
+)
 from clusckpt_spec.readings import (
     KB174070,
     LIVE_PAIR,

@@ -10,9 +10,9 @@ from clusckpt_spec.prose.formula import formula
 from clusckpt_spec.prose.layout import flat
 from clusckpt_spec.readings import KB174070, LIVE_PAIR, MSCS_PAGE, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.system.clause import Step
+from clusckpt_spec.system.compiler import Concrete, Program, Table
 from clusckpt_spec.system.containers import CONTAINERS
 from clusckpt_spec.system.containers.state import ContainerState
-from clusckpt_spec.system.program import Concrete, Program, Table
 from clusckpt_spec.system.symbols import DELETED, ONLINE, declare, unbounded
 from clusckpt_spec.system.terms import Term
 from tests.spec.system.small_variants import choosing, refuted

@@ -8,9 +8,9 @@ from clusckpt_spec.prose.formula import formula
 from clusckpt_spec.prose.layout import flat
 from clusckpt_spec.readings import MS_CMRP, MSCS_PAGE, Reading
 from clusckpt_spec.system.clause import Step
+from clusckpt_spec.system.compiler import Concrete, Program, Table
 from clusckpt_spec.system.lists import LISTS
 from clusckpt_spec.system.lists.state import ListState
-from clusckpt_spec.system.program import Concrete, Program, Table
 from clusckpt_spec.system.symbols import declare, unbounded
 from clusckpt_spec.system.terms import Term
 from tests.spec.system.small_variants import choosing, refuted

@@ -11,10 +11,10 @@ from pathlib import Path
 import pytest
 
 from clusckpt.testkit.gallery import EXHIBITS, Exhibit, Kind
-from clusckpt.testkit.gallery.exhibit import UNSEEN_BUGS, UNSEEN_CHOICES
+from clusckpt.testkit.gallery.case import UNSEEN_BUGS, UNSEEN_CHOICES
+from clusckpt.testkit.gallery.cluster_cases import OVER_CLUSTER
 from clusckpt.testkit.gallery.generated import GENERATED_BUGS
-from clusckpt.testkit.gallery.over_cluster import OVER_CLUSTER
-from clusckpt.testkit.gallery.over_model import ALSO_BROKEN, MODEL_BUGS, OVER_MODEL
+from clusckpt.testkit.gallery.model_cases import ALSO_BROKEN, MODEL_BUGS, OVER_MODEL
 from clusckpt.testkit.planted import GALLERY, LEGAL_BUT_ODD
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.register import RuleID

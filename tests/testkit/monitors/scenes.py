@@ -3,10 +3,10 @@
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 
+from clusckpt.core.initial import initial_state
 from clusckpt.core.names import fold, parse_path
 from clusckpt.core.registry import EMPTY_KEY, RegistryKey, delete_key, put_key, value_of
 from clusckpt.core.rules import MSCS_PAGE_RULES, Rulebook
-from clusckpt.core.start import initial_state
 from clusckpt.core.state import Checkpoint, ClusterState, Container, Copy
 from clusckpt.core.steps import Outcome
 from clusckpt.testkit.monitors import Run, started

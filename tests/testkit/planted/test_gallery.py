@@ -10,7 +10,7 @@ from clusckpt.core.rules import rulebook
 from clusckpt.core.steps import step
 from clusckpt.testkit.planted import GALLERY, LEGAL_BUT_ODD, LegalButOdd, PlantedBug
 from clusckpt.testkit.planted.clauses import merged
-from clusckpt.testkit.planted.odd import written_into
+from clusckpt.testkit.planted.valid_variants import written_into
 from clusckpt_spec.register import RuleID
 
 

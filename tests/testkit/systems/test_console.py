@@ -11,7 +11,7 @@ import pytest
 from clusckpt.files.errors import UnusableInput
 from clusckpt.testkit.systems.command_lines import DOABLE, command_line
 from clusckpt.testkit.systems.console import ConsoleSystem
-from clusckpt.testkit.systems.dialogue import MOST_TRIES, Dialogue
+from clusckpt.testkit.systems.prompts import MOST_TRIES, Dialogue
 from clusckpt.testkit.systems.system import FaultKind, SystemFault
 from clusckpt_spec.formats.adapter import Answer, ObserveParams, ResetParams
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource

@@ -11,7 +11,7 @@ import pytest
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.testkit.systems.console import ConsoleSystem
-from clusckpt.testkit.systems.dialogue import Dialogue
+from clusckpt.testkit.systems.prompts import Dialogue
 from clusckpt_spec.formats import events as e
 from clusckpt_spec.formats.adapter import ObserveParams
 

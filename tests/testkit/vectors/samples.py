@@ -2,7 +2,7 @@
 
 from itertools import chain
 
-from clusckpt.testkit.vectors.committed import committed
+from clusckpt.testkit.vectors.bundled import committed
 from clusckpt_spec.formats.events import ClusterResourceControl
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Observation, TraceLine
 from clusckpt_spec.formats.vectors import Case, NearMiss, Result, Step, VectorFile

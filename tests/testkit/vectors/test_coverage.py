@@ -3,7 +3,7 @@
 from typing import get_args
 
 from clusckpt.testkit.planted import GALLERY
-from clusckpt.testkit.vectors.committed import committed, committed_manifest
+from clusckpt.testkit.vectors.bundled import committed, committed_manifest
 from clusckpt_spec.ambiguities import AMBIGUITIES, OUT_OF_ALPHABET
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent

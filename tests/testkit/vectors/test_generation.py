@@ -6,11 +6,11 @@ from dataclasses import replace
 
 import pytest
 
+from clusckpt.testkit.vectors.bundled import committed, folder
 from clusckpt.testkit.vectors.cases import Teller, Told
-from clusckpt.testkit.vectors.committed import committed, folder
 from clusckpt.testkit.vectors.files import file_of, rendered
 from clusckpt.testkit.vectors.script import Subject
-from clusckpt.testkit.vectors.subjects import SUBJECTS
+from clusckpt.testkit.vectors.topics import SUBJECTS
 from clusckpt_spec.formats.vectors import Case
 
 WHOLE = "deletion"
@@ -20,7 +20,7 @@ SMALL_SCRIPT = (
     "from dataclasses import replace;"
     "from clusckpt.testkit.vectors.cases import Teller;"
     "from clusckpt.testkit.vectors.files import rendered;"
-    "from clusckpt.testkit.vectors.subjects.failures import FAILURES as F;"
+    "from clusckpt.testkit.vectors.topics.failures import FAILURES as F;"
     "small = replace(F, scripts=F.scripts[::40]);"
     "print(rendered(small, list(Teller(small).cases())).listed.sha256)"
 )

@@ -4,8 +4,7 @@ from hashlib import sha256
 
 import msgspec
 
-from clusckpt.testkit.vectors.cases import ID_DIGITS
-from clusckpt.testkit.vectors.committed import (
+from clusckpt.testkit.vectors.bundled import (
     Ledger,
     committed,
     extended,
@@ -13,6 +12,7 @@ from clusckpt.testkit.vectors.committed import (
     ledger,
     unaccounted,
 )
+from clusckpt.testkit.vectors.cases import ID_DIGITS
 from clusckpt_spec.formats.vectors import Case, VectorFile
 
 

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt.testkit.vectors.committed import committed, folder
+from clusckpt.testkit.vectors.bundled import committed, folder
 from tests import programs
 
 RUNNERS = Path(str(folder())).parent / "runners"

@@ -1,5 +1,15 @@
 """The registry of a node: an immutable tree of keys with typed values."""
 
+from clusckpt.core.registry.serialization import (
+    described_key,
+    described_seen,
+    described_value,
+    key_from_written,
+    observed_matches,
+    tree_from_written,
+    unlike,
+    value_of,
+)
 from clusckpt.core.registry.tree import (
     EMPTY_KEY,
     LONGEST_KEY_NAME,
@@ -24,16 +34,6 @@ from clusckpt.core.registry.views import (
     canonical,
     in_32bit_view,
     is_shared,
-)
-from clusckpt.core.registry.written import (
-    described_key,
-    described_seen,
-    described_value,
-    key_from_written,
-    observed_matches,
-    tree_from_written,
-    unlike,
-    value_of,
 )
 
 __all__ = [

@@ -7,8 +7,8 @@ exactly one bug, which is how the gallery plants them.
 from dataclasses import dataclass, replace
 from functools import cache, cached_property
 
+from clusckpt.core.key_filters import replicated, with_kept
 from clusckpt.core.names import Folded, FoldedPath
-from clusckpt.core.products import replicated, with_kept
 from clusckpt.core.registry import EMPTY_KEY, RegistryKey
 from clusckpt.core.rules.capture import Consequence
 from clusckpt.core.rules.choices import (

@@ -17,7 +17,7 @@ from clusckpt.core.steps.elementary import (
     save,
     unsaved,
 )
-from clusckpt.core.steps.restoring import completed
+from clusckpt.core.steps.restore import completed
 from clusckpt_spec.api.states import ResourceState
 
 

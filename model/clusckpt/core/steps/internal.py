@@ -33,7 +33,7 @@ from clusckpt.core.steps.elementary import (
 )
 from clusckpt.core.steps.outcome import Outcome, outcome
 from clusckpt.core.steps.ownership import failback_target, failover_targets
-from clusckpt.core.steps.restoring import attempted, restorable
+from clusckpt.core.steps.restore import attempted, restorable
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status

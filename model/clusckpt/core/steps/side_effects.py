@@ -14,7 +14,7 @@ from clusckpt.core.rules.restore import put_back
 from clusckpt.core.state import RESTING, CheckpointName, ClusterState
 from clusckpt.core.steps.elementary import RUNNING, in_order
 from clusckpt.core.steps.outcome import Outcome
-from clusckpt.core.steps.restoring import failure_logged, obstacle
+from clusckpt.core.steps.restore import failure_logged, obstacle
 from clusckpt_spec.register.record import RuleID
 
 

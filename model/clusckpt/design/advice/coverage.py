@@ -4,7 +4,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from clusckpt.design.advice.kind import Advice, design
+from clusckpt.design.advice.definitions import Advice, design
 from clusckpt.design.coverage.gaps import Gap
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint
 

@@ -14,7 +14,8 @@ from operator import attrgetter
 from clusckpt.core.names import Folded, fold
 from clusckpt.design.collisions.containers import perhaps_one_container
 from clusckpt.design.collisions.hosts import NO_NODES, Hosts, both, hosts_of_resources
-from clusckpt.design.collisions.judge import (
+from clusckpt.design.collisions.overlaps import Overlap, meetings, pairs_to_judge
+from clusckpt.design.collisions.pairs import (
     PROVIDER_LEFT_OUT,
     Apart,
     Conflict,
@@ -22,7 +23,6 @@ from clusckpt.design.collisions.judge import (
     Pair,
     Undecided,
 )
-from clusckpt.design.collisions.meetings import Overlap, meetings, pairs_to_judge
 from clusckpt.design.collisions.roots import entries_of
 from clusckpt_spec.formats.cluster import Cluster, Resource
 

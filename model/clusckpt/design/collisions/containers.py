@@ -8,7 +8,7 @@ be given another default, so it may or may not be the one in `1\Some Provider\My
 from collections.abc import Iterator
 
 from clusckpt.core.names import SEPARATOR
-from clusckpt.design.collisions.meetings import Overlap
+from clusckpt.design.collisions.overlaps import Overlap
 from clusckpt.design.collisions.roots import CheckpointedRoot, Root, checkpointed_root
 from clusckpt_spec.formats.cluster import Cluster, Resource
 

@@ -10,7 +10,7 @@ from dataclasses import dataclass
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.design.collisions.hosts import hosts_of_groups
-from clusckpt.design.collisions.judge import Conflict
+from clusckpt.design.collisions.pairs import Conflict
 from clusckpt_spec.formats.cluster import Cluster, Group
 
 

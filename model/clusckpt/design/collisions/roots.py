@@ -8,8 +8,8 @@ is one flat name, the folded `Type\Name\Key`, without the name of a default prov
 from dataclasses import dataclass
 
 from clusckpt.core.containers import container_id
+from clusckpt.core.initial import crypto_checkpoint, registry_checkpoint
 from clusckpt.core.names import FoldedPath, Path, join_path, lies_under
-from clusckpt.core.start import crypto_checkpoint, registry_checkpoint
 from clusckpt.core.state import Checkpoint, CheckpointKind, CheckpointName
 from clusckpt_spec.formats import cluster as written
 

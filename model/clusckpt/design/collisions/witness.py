@@ -9,14 +9,21 @@ from dataclasses import dataclass
 
 import msgspec
 
+from clusckpt.core.initial import initial_state
 from clusckpt.core.names import fold
 from clusckpt.core.rules import MSCS_PAGE_RULES, Part, Rulebook
-from clusckpt.core.start import initial_state
 from clusckpt.core.state import CheckpointKind, ClusterState
 from clusckpt.core.steps import step
-from clusckpt.design.collisions.judge import Conflict
-from clusckpt.design.collisions.opening import Roles, cast, left_by, opening
-from clusckpt.design.collisions.schedule import Effect, Seen, effects, observation, schedule, seen
+from clusckpt.design.collisions.pairs import Conflict
+from clusckpt.design.collisions.witness_schedule import (
+    Effect,
+    Seen,
+    effects,
+    observation,
+    schedule,
+    seen,
+)
+from clusckpt.design.collisions.witness_setup import Roles, cast, left_by, opening
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status

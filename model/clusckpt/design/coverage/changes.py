@@ -4,8 +4,8 @@ from collections.abc import Iterator
 
 from clusckpt.core.names import Path, join_path
 from clusckpt.core.registry import EMPTY_KEY, RegistryKey, Value
-from clusckpt.importers.hives.contents import described, described_apart
-from clusckpt.importers.hives.restores import differences
+from clusckpt.importers.hives.pending_restores import differences
+from clusckpt.importers.hives.tree_builder import described, described_apart
 
 Row = tuple[str, str, str, str]
 """A key, the name of a value (empty for the key itself), and what is there before and after."""

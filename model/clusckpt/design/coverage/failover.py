@@ -14,10 +14,10 @@ from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import replace
 from typing import Final
 
+from clusckpt.core.initial import initial_state
 from clusckpt.core.names import Folded, FoldedPath, Path, fold, fold_path, join_path
 from clusckpt.core.registry import EMPTY_KEY, RegistryKey, canonical, delete_key, find, put_key
 from clusckpt.core.rules import Rulebook
-from clusckpt.core.start import initial_state
 from clusckpt.core.steps import step
 from clusckpt.design.collisions.hosts import hosts_of_groups, owners_of_groups
 from clusckpt.design.coverage.changes import Row, changed_rows

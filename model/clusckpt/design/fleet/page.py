@@ -7,7 +7,7 @@ from typing import Final
 from clusckpt.design.fleet.rows import GRADES
 from clusckpt.design.fleet.summary import SAYS, standing
 from clusckpt.design.review.report import FOUND, HOLDS, NOT_DECIDED
-from clusckpt.pages.frame import PAGE_STYLES, rendered
+from clusckpt.pages.html_frame import PAGE_STYLES, rendered
 from clusckpt_spec.formats.fleet import FindingRow, FleetSummary
 
 VERDICTS: Final = {FOUND: "violates", NOT_DECIDED: "undecided", HOLDS: "conforms"}

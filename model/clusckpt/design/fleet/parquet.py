@@ -10,7 +10,7 @@ import pyarrow as pa
 from pyarrow.parquet import ParquetWriter
 
 from clusckpt.design.fleet.results import Results
-from clusckpt.files.writing import replaced
+from clusckpt.files.atomic_write import replaced
 from clusckpt_spec.formats.fleet import ClusterRow, FindingRow
 
 ROWS_AT_ONCE: Final = 10_000

@@ -15,10 +15,10 @@ from multiprocessing.connection import Connection, wait
 from multiprocessing.context import SpawnProcess
 from time import monotonic
 
-from clusckpt.design.fleet.clusters import ClusterFiles
-from clusckpt.design.fleet.reviewing import review_cluster
+from clusckpt.design.fleet.discovery import ClusterFiles
 from clusckpt.design.fleet.rows import Reviewed, too_late, unfinished
 from clusckpt.design.fleet.task import Task
+from clusckpt.design.fleet.worker import review_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.system.workers import ignore_interrupts, side_by_side, uninterrupted
 

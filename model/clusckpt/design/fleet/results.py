@@ -14,9 +14,9 @@ from time import monotonic
 import msgspec
 
 from clusckpt.design.fleet.rows import Reviewed
+from clusckpt.files.atomic_write import replaced
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.syntax import SURROGATE
-from clusckpt.files.writing import replaced
 from clusckpt_spec.formats.fleet import ClusterRow, FindingRow
 
 FILE_NAME = "fleet.sqlite"

@@ -5,9 +5,9 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from typing import Final
 
-from clusckpt.design.fleet.clusters import ClusterFiles
+from clusckpt.design.fleet.discovery import ClusterFiles
+from clusckpt.design.review.descriptions import not_known_names
 from clusckpt.design.review.evidence import alerts
-from clusckpt.design.review.sentences import not_known_names
 from clusckpt_spec.formats.fleet import FLEET_FORMAT, ClusterRow, FindingRow, Graded
 from clusckpt_spec.formats.review import SEVERITIES, Advice, Finding, ReviewDocument
 

@@ -4,7 +4,7 @@ from collections.abc import Callable, Generator, Iterable, Iterator
 from contextlib import closing
 from pathlib import Path
 
-from clusckpt.design.fleet.clusters import ClusterFiles, place_of, read_cluster
+from clusckpt.design.fleet.discovery import ClusterFiles, place_of, read_cluster
 from clusckpt.design.fleet.results import Results
 from clusckpt.design.fleet.rows import Reviewed
 from clusckpt.design.fleet.task import Task

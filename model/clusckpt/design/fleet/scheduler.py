@@ -16,10 +16,10 @@ from itertools import islice
 import dask
 from distributed import Client, Future, KilledWorker
 
-from clusckpt.design.fleet.clusters import ClusterFiles
-from clusckpt.design.fleet.reviewing import review_elsewhere
+from clusckpt.design.fleet.discovery import ClusterFiles
 from clusckpt.design.fleet.rows import Reviewed, unfinished
 from clusckpt.design.fleet.task import VERSION, Task
+from clusckpt.design.fleet.worker import review_elsewhere
 from clusckpt.files.errors import UnusableInput
 
 MOST_SENT = 1_000

@@ -8,7 +8,7 @@ from importlib import metadata
 
 from clusckpt.design.repairs import Means
 from clusckpt.design.review import Terms
-from clusckpt.design.review.terms import FailOn
+from clusckpt.design.review.options import FailOn
 from clusckpt_spec.formats.review import Acceptance
 
 VERSION = metadata.version("clusckpt")

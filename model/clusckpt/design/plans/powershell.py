@@ -19,7 +19,7 @@ from clusckpt.design.plans.plan import (
     Step,
     physical_key,
 )
-from clusckpt.files.wording import escaped
+from clusckpt.files.messages import escaped
 from clusckpt.pages.powershell import quoted_for_powershell
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import View

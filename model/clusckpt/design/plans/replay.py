@@ -8,7 +8,7 @@ from msgspec import structs
 
 from clusckpt.core.names import Folded, FoldedPath, fold, fold_path, overlap, parse_path
 from clusckpt.core.registry import RegistryKey, canonical, find
-from clusckpt.core.registry.written import written_tree
+from clusckpt.core.registry.serialization import written_tree
 from clusckpt.core.rules import WINDOWS_OBSERVED_RULES, Rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import step

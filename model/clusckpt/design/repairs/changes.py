@@ -115,7 +115,7 @@ def fewest(
 
     import z3
 
-    from clusckpt_spec.system.solving import solved
+    from clusckpt_spec.system.solver import solved
 
     # What was solved before leaves traces in a context, and other choices among the cheapest.
     context = z3.Context()

@@ -39,7 +39,7 @@ from clusckpt.core.registry import ALTERNATE, CURRENT_CONTROL_SET, LONGEST_KEY_N
 from clusckpt.core.state import Checkpoint, CheckpointKind
 from clusckpt.design.collisions import Cause, CheckpointedRoot
 from clusckpt.design.collisions.containers import container_parts
-from clusckpt.design.collisions.meetings import MOST_PAIRS, compared_root
+from clusckpt.design.collisions.overlaps import MOST_PAIRS, compared_root
 from clusckpt.design.collisions.roots import Entry, Root, canonical_root, checkpoint_of, entries_of
 from clusckpt.design.repairs.changes import RenamedRoot, fewest
 from clusckpt_spec.formats.cluster import Cluster, Platform, Resource, View

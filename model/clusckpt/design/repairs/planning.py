@@ -18,8 +18,8 @@ from clusckpt.core.state import CheckpointKind
 from clusckpt.design import plans
 from clusckpt.design.collisions import CheckpointedRoot, Conflict
 from clusckpt.design.collisions.hosts import Hosts, hosts_of_groups, owners_of_groups
-from clusckpt.design.collisions.opening import VALUE, left_by
 from clusckpt.design.collisions.roots import Root, canonical_root, checkpoint_of
+from clusckpt.design.collisions.witness_setup import VALUE, left_by
 from clusckpt.design.plans import OwnerOf, Step, literal, physical_key
 from clusckpt.design.repairs.changes import NarrowedOwners, RenamedRoot
 from clusckpt_spec.formats import events

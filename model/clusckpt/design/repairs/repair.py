@@ -7,12 +7,13 @@ from typing import Final
 
 import msgspec
 
-from clusckpt.core.connected import connected
+from clusckpt.core.components import connected
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import CheckpointKind
 from clusckpt.design.collisions import Analysis, Cause, ModelBug, find_conflicts
 from clusckpt.design.collisions.hosts import hosts_of_groups, needs_of_resources, owners_of_groups
 from clusckpt.design.plans import Plan
+from clusckpt.design.repairs.alternatives import choices, named
 from clusckpt.design.repairs.changes import (
     NODES_LEFT,
     NarrowedOwners,
@@ -20,7 +21,6 @@ from clusckpt.design.repairs.changes import (
     changed_cluster,
     narrower_owners,
 )
-from clusckpt.design.repairs.choices import choices, named
 from clusckpt.design.repairs.new_names import FixedName, NewNames, renames
 from clusckpt.design.repairs.planning import Layout, narrowing_plan, renaming_plan
 from clusckpt.design.repairs.verification import violation

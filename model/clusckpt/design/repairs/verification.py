@@ -15,12 +15,12 @@ from typing import Final
 
 from msgspec import Struct, structs
 
+from clusckpt.core.initial import initial_state
 from clusckpt.core.names import SEPARATOR, Folded, fold
 from clusckpt.core.registry import key_from_written
-from clusckpt.core.start import initial_state
 from clusckpt.core.state import ClusterState, Container
 from clusckpt.design.collisions import Conflict
-from clusckpt.design.collisions.opening import VALUE, left_by
+from clusckpt.design.collisions.witness_setup import VALUE, left_by
 from clusckpt.design.plans import Goal, OwnerOf, Plan, Property, Step, successors, verify
 from clusckpt.design.repairs.changes import RenamedRoot
 from clusckpt.design.repairs.planning import Data, Layout, Renames, ScopedStep, placement, scopes

@@ -9,8 +9,8 @@ from clusckpt.design.review.document import document_of
 from clusckpt.design.review.findings import Finding
 from clusckpt.design.review.inputs import ReviewInput, read_design
 from clusckpt.design.review.merging import Unreadable
+from clusckpt.design.review.options import Terms
 from clusckpt.design.review.report import Review, review_design
-from clusckpt.design.review.terms import Terms
 from clusckpt.design.review.text import review_text, show_review
 
 __all__ = [

@@ -5,16 +5,16 @@ from collections.abc import Iterable, Iterator
 from clusckpt.core.names import fold
 from clusckpt.design.collisions import CheckpointedRoot, Conflict, Effect, Undecided, find_witness
 from clusckpt.design.collisions.failures import Failure
-from clusckpt.design.collisions.judge import Pair
+from clusckpt.design.collisions.pairs import Pair
 from clusckpt.design.plans import render
 from clusckpt.design.repairs import RenamedRoot, Repair
 from clusckpt.design.repairs.repair import costs
+from clusckpt.design.review.descriptions import event_text, live_when, natural
 from clusckpt.design.review.findings import Finding, FoundAdvice
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.design.review.merging import Unreadable
-from clusckpt.design.review.not_known import deciding_command
+from clusckpt.design.review.missing_input import deciding_command
 from clusckpt.design.review.report import Review
-from clusckpt.design.review.sentences import event_text, live_when, natural
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.importers.logs.findings import log_findings
 from clusckpt_spec.formats import review as written

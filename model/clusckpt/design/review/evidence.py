@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 from typing import Final
 
 from clusckpt.core.names import fold
-from clusckpt.design.advice.kind import AdviceText
+from clusckpt.design.advice.definitions import AdviceText
 from clusckpt.design.coverage.gaps import Gap
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.importers.facts import Sighting, SightingKind

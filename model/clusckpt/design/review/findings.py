@@ -11,17 +11,17 @@ from typing import Literal
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.design.advice import EVERY_ADVICE, places_of_advice
-from clusckpt.design.advice.kind import AdviceText
+from clusckpt.design.advice.definitions import AdviceText
 from clusckpt.design.collisions import Analysis, Cause, Conflict
 from clusckpt.design.collisions.conflicts import not_known
 from clusckpt.design.collisions.failures import failures_until_live
 from clusckpt.design.collisions.hosts import owners_of_groups
-from clusckpt.design.collisions.judge import Pair
+from clusckpt.design.collisions.pairs import Pair
 from clusckpt.design.repairs import Repair, repair_design
+from clusckpt.design.review.descriptions import natural
 from clusckpt.design.review.evidence import evidence_warnings
 from clusckpt.design.review.inputs import ReviewInput
-from clusckpt.design.review.sentences import natural
-from clusckpt.design.review.terms import Terms
+from clusckpt.design.review.options import Terms
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import SEVERITIES, Acceptance, Failover, Severity
 from clusckpt_spec.register import RuleID

@@ -12,11 +12,11 @@ from msgspec.structs import replace
 from clusckpt.core.names import Folded, fold
 from clusckpt.design.review.merging import ListedKey, Merging, Unreadable
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.wording import listed, quoted
+from clusckpt.files.messages import listed, quoted
+from clusckpt.importers.detection import read_facts
 from clusckpt.importers.facts import EVERY_KIND, ExportedKey, Facts, NodeRegistry, Unread
-from clusckpt.importers.hives.restores import restores, rows
+from clusckpt.importers.hives.pending_restores import restores, rows
 from clusckpt.importers.node_registries import exported_registries
-from clusckpt.importers.reading import read_facts
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Overwritten, Restore
 

@@ -9,11 +9,11 @@ from collections.abc import Set as AbstractSet
 from dataclasses import dataclass, field
 from itertools import groupby
 
-from clusckpt.core.connected import connected
+from clusckpt.core.components import connected
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import CheckpointKind
-from clusckpt.design.review.partly_known import GrowingGroup, GrowingResource, Known
-from clusckpt.files.wording import quoted
+from clusckpt.design.review.partial_objects import GrowingGroup, GrowingResource, Known
+from clusckpt.files.messages import quoted
 from clusckpt.importers.facts import (
     EVERY_KIND,
     NO_KIND,

@@ -15,8 +15,8 @@ from clusckpt.design.review.inputs import WITHOUT_FILE, ReviewInput
 from clusckpt.files.documents import is_json
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.json_text import json_steps
+from clusckpt.files.locations import scalars
 from clusckpt.files.source_text import contains_text, decoded_text, read_source
-from clusckpt.files.sources import scalars
 from clusckpt.files.yaml_text import yaml_steps
 from clusckpt.importers.facts import Facts
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT

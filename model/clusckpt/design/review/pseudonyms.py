@@ -10,10 +10,10 @@ from clusckpt.core.registry import ALTERNATE, RegistryKey, Value, canonical
 from clusckpt.core.registry.views import CURRENT_CONTROL_SET
 from clusckpt.design.coverage.sql_server import PRODUCT_KEY, SETTINGS, instance_key
 from clusckpt.design.review.inputs import WITHOUT_FILE, ReviewInput, design_of
-from clusckpt.files.stand_ins import StandIns
+from clusckpt.files.pseudonyms import StandIns
 from clusckpt.importers.facts import NodeRegistry, Sighting
-from clusckpt.importers.hives.contents import GrowingKey, grown
-from clusckpt.importers.product import facts_of_cluster
+from clusckpt.importers.hives.tree_builder import GrowingKey, grown
+from clusckpt.importers.native_formats import facts_of_cluster
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Overwritten, Restore
 

@@ -20,16 +20,16 @@ from clusckpt.design.collisions import (
 from clusckpt.design.collisions.failures import Failure, Failures
 from clusckpt.design.collisions.hosts import hosts_of_groups
 from clusckpt.design.coverage.failover import simulate_failovers
+from clusckpt.design.review.descriptions import some
 from clusckpt.design.review.findings import Finding, FoundAdvice, find_advice, find_findings
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.design.review.merging import Unreadable
-from clusckpt.design.review.not_known import ASSUMPTION, find_missing, perhaps_in_32bit_view
-from clusckpt.design.review.sentences import some
-from clusckpt.design.review.terms import Terms
+from clusckpt.design.review.missing_input import ASSUMPTION, find_missing, perhaps_in_32bit_view
+from clusckpt.design.review.options import Terms
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.key_checks import KnownNames
-from clusckpt.files.sources import FileLine
-from clusckpt.files.wording import listed
+from clusckpt.files.locations import FileLine
+from clusckpt.files.messages import listed
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Failover, NotKnown
 

@@ -10,24 +10,8 @@ from math import comb
 
 from rich.console import Console, Group, RenderableType
 
-from clusckpt.design.review.evidence import alerts
-from clusckpt.design.review.layout import (
-    MOST_LINES,
-    MOST_TOGETHER,
-    command,
-    command_line,
-    first,
-    indented,
-    is_long,
-    is_small,
-    left_out,
-    plain,
-    rest,
-    section,
-    table,
-    told_whole,
-)
-from clusckpt.design.review.sentences import (
+from clusckpt.design.review.comparison_text import since
+from clusckpt.design.review.descriptions import (
     MOST_NAMES,
     NEXT_FAILOVER,
     NO_COLLISION,
@@ -45,7 +29,23 @@ from clusckpt.design.review.sentences import (
     one_of,
     some,
 )
-from clusckpt.design.review.since_sentences import since
+from clusckpt.design.review.evidence import alerts
+from clusckpt.design.review.text_layout import (
+    MOST_LINES,
+    MOST_TOGETHER,
+    command,
+    command_line,
+    first,
+    indented,
+    is_long,
+    is_small,
+    left_out,
+    plain,
+    rest,
+    section,
+    table,
+    told_whole,
+)
 from clusckpt_spec.formats.review import (
     Advice,
     Change,

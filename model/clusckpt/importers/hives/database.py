@@ -16,15 +16,15 @@ from clusckpt.core.names import Folded, Path, fold, join_path
 from clusckpt.core.registry import EMPTY_KEY, RegistryKey, Value, find
 from clusckpt.core.state import CheckpointKind
 from clusckpt.files.key_checks import crypto_fault, key_fault
-from clusckpt.files.sources import Fault
-from clusckpt.files.wording import cut, quoted
+from clusckpt.files.locations import Fault
+from clusckpt.files.messages import cut, quoted
 from clusckpt.importers.backstop import (
     mentions_checkpoint,
     names_checkpoint_subject,
     without_complete_lists,
 )
 from clusckpt.importers.facts import EVERY_KIND, NO_KIND, Facts, GroupFacts, ResourceFacts, Unread
-from clusckpt.importers.hives.contents import list_of, text_of
+from clusckpt.importers.hives.tree_builder import list_of, text_of
 from clusckpt.importers.reader import told
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 from clusckpt_spec.formats.values import RegistryType

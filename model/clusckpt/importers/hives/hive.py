@@ -7,9 +7,9 @@ import struct
 
 from clusckpt.core.names import MOST_LEVELS, Folded, fold
 from clusckpt.core.registry import RegistryKey, Value
-from clusckpt.files.wording import quoted
-from clusckpt.importers.hives.contents import GrowingKey, grown
+from clusckpt.files.messages import quoted
 from clusckpt.importers.hives.hive_file import Cells, DamagedHive
+from clusckpt.importers.hives.tree_builder import GrowingKey, grown
 
 _VALUE = struct.Struct("<2sHI4sIHxx")
 _PIECES = struct.Struct("<2sHI")

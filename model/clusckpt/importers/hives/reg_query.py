@@ -13,12 +13,12 @@ from typing import Final
 from clusckpt.core.buffers import written_string
 from clusckpt.core.names import MOST_LEVELS, SEPARATOR, Path, fold
 from clusckpt.core.registry import Value
-from clusckpt.files.wording import cut
+from clusckpt.files.messages import cut
 from clusckpt.importers.backstop import mentions_checkpoint
 from clusckpt.importers.facts import Unread
-from clusckpt.importers.hives.contents import GrowingKey, grown
 from clusckpt.importers.hives.reg_text import RegText
-from clusckpt.importers.pasted import PROMPT
+from clusckpt.importers.hives.tree_builder import GrowingKey, grown
+from clusckpt.importers.pasted_text import PROMPT
 from clusckpt_spec.formats.values import RegistryType
 
 VALUE_LINE: Final = re.compile(

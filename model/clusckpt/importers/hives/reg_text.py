@@ -16,9 +16,9 @@ from clusckpt.core.buffers import written_string
 from clusckpt.core.names import MOST_LEVELS, SEPARATOR, Path, fold
 from clusckpt.core.registry import RegistryKey, Value
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.wording import cut
+from clusckpt.files.messages import cut
 from clusckpt.importers.facts import Unread
-from clusckpt.importers.hives.contents import GrowingKey, grown
+from clusckpt.importers.hives.tree_builder import GrowingKey, grown
 from clusckpt_spec.formats.values import RegistryType
 
 _TEXTS = frozenset({RegistryType.REG_SZ, RegistryType.REG_EXPAND_SZ, RegistryType.REG_MULTI_SZ})

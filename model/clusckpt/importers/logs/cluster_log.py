@@ -31,7 +31,8 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.key_checks import spelling_fault
 from clusckpt.importers.backstop import is_title, mentions_checkpoint, names_checkpoint_subject
 from clusckpt.importers.facts import Facts, GroupFacts, ResourceFacts, Sighting, SightingKind
-from clusckpt.importers.logs.damaged_text import LINE_LIMIT, NO_LETTER, as_text, lines_of
+from clusckpt.importers.logs.collector import Seen, utc
+from clusckpt.importers.logs.decoding import LINE_LIMIT, NO_LETTER, as_text, lines_of
 from clusckpt.importers.logs.event_text import (
     EventFields,
     begins_entry,
@@ -40,8 +41,7 @@ from clusckpt.importers.logs.event_text import (
     take_text,
 )
 from clusckpt.importers.logs.messages import is_cut, messages_in
-from clusckpt.importers.logs.seen import Seen, utc
-from clusckpt.importers.pasted import PROMPT, plain, uncoloured
+from clusckpt.importers.pasted_text import PROMPT, plain, uncoloured
 from clusckpt.importers.reader import Contents, Reader
 
 _LINE = re.compile(

@@ -14,9 +14,9 @@ from typing import BinaryIO, Final, TextIO
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.facts import Facts
-from clusckpt.importers.logs.damaged_text import NO_LETTER, as_text, lines_of
+from clusckpt.importers.logs.collector import Seen, exported
+from clusckpt.importers.logs.decoding import NO_LETTER, as_text, lines_of
 from clusckpt.importers.logs.events import LoggedEntry, take_entry
-from clusckpt.importers.logs.seen import Seen, exported
 from clusckpt.importers.reader import Contents, Reader
 
 _HEAD: Final = 64 * 1024

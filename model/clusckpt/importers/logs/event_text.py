@@ -10,6 +10,7 @@ import re
 from dataclasses import dataclass, field, replace
 from typing import Final
 
+from clusckpt.importers.logs.collector import Seen, exported, first_time_in
 from clusckpt.importers.logs.events import (
     ABOUT_CHECKPOINTS,
     SOURCES,
@@ -18,7 +19,6 @@ from clusckpt.importers.logs.events import (
     take_message,
 )
 from clusckpt.importers.logs.messages import messages_in, opens_message
-from clusckpt.importers.logs.seen import Seen, exported, first_time_in
 
 MOST_LINES: Final = 200
 """An entry has at most so many lines; what stands behind them does not belong to it."""

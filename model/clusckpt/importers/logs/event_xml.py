@@ -15,9 +15,9 @@ from xml.parsers import expat
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.backstop import mentions_checkpoint
 from clusckpt.importers.facts import Facts
-from clusckpt.importers.logs.damaged_text import as_text
+from clusckpt.importers.logs.collector import Seen, exported
+from clusckpt.importers.logs.decoding import as_text
 from clusckpt.importers.logs.events import ABOUT_CHECKPOINTS, LoggedEntry, take_entry
-from clusckpt.importers.logs.seen import Seen, exported
 from clusckpt.importers.reader import Contents, Reader
 
 LONGEST_EVENT: Final = 1024 * 1024

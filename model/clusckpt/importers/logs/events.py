@@ -12,13 +12,13 @@ from datetime import datetime
 from typing import Final
 
 from clusckpt.core.rules.capture import SAVE_FAILED
-from clusckpt.core.steps.restoring import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
+from clusckpt.core.steps.restore import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
 from clusckpt.files.key_checks import spelling_fault
 from clusckpt.importers.facts import Sighting, SightingKind
-from clusckpt.importers.logs.damaged_text import NO_LETTER
+from clusckpt.importers.logs.collector import Seen
+from clusckpt.importers.logs.decoding import NO_LETTER
 from clusckpt.importers.logs.messages import Message, bare, is_cut, messages_in, opens_message
-from clusckpt.importers.logs.seen import Seen
-from clusckpt.importers.pasted import plain
+from clusckpt.importers.pasted_text import plain
 
 ABOUT_CHECKPOINTS: Final = {REGISTRY_RESTORE_FAILED, CRYPTO_RESTORE_FAILED, SAVE_FAILED}
 """The numbers of the events that are read; others are not about checkpoints."""

@@ -12,7 +12,7 @@ from itertools import pairwise, zip_longest
 from typing import Final
 
 from clusckpt.core.rules.capture import SAVE_FAILED
-from clusckpt.core.steps.restoring import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
+from clusckpt.core.steps.restore import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
 
 _MAX_MESSAGE: Final = 4096
 """The most characters of a message that are read; the published ones have a few hundred."""

@@ -13,12 +13,12 @@ from dataclasses import dataclass
 from datetime import datetime
 from typing import Final
 
+from clusckpt.core.initial import crypto_checkpoint, registry_checkpoint
 from clusckpt.core.names import Folded, fold, join_path
 from clusckpt.core.rules.capture import SAVE_FAILED
-from clusckpt.core.start import crypto_checkpoint, registry_checkpoint
 from clusckpt.core.state import Checkpoint, CheckpointKind
-from clusckpt.core.steps.restoring import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
-from clusckpt.files.wording import escaped, listed, quoted
+from clusckpt.core.steps.restore import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
+from clusckpt.files.messages import escaped, listed, quoted
 from clusckpt.importers.facts import Sighting, SightingKind
 from clusckpt.importers.logs.events import ROOT_DELETED
 from clusckpt_spec.formats.cluster import Cluster, Resource

@@ -6,9 +6,9 @@ only the forms know how they cut, escape or drop things. `Export-ClusterDesign.p
 """
 
 from clusckpt.importers.powershell.clixml import CLIXML
+from clusckpt.importers.powershell.console_text import PRINTED
 from clusckpt.importers.powershell.csv_objects import CSV
 from clusckpt.importers.powershell.json_objects import JSON
-from clusckpt.importers.powershell.printed import PRINTED
 from clusckpt.importers.reader import Reader
 
 __all__ = ["CLIXML", "CSV", "JSON", "PRINTED", "READERS"]

@@ -16,11 +16,11 @@ from typing import Final
 from clusckpt.core.containers import DEFAULT_PROVIDERS, TYPE_NOT_SHOWN
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import CheckpointKind
-from clusckpt.files.wording import quoted
+from clusckpt.files.messages import quoted
+from clusckpt.importers.checkpoint_list import Checkpoint, Listed, checkpoint
 from clusckpt.importers.facts import NO_KIND, Kinds, ResourceFacts
-from clusckpt.importers.listed import Checkpoint, Listed, checkpoint
 from clusckpt.importers.powershell.commands import Asked
-from clusckpt.importers.powershell.given import Given, text_of, texts_of
+from clusckpt.importers.powershell.objects import Given, text_of, texts_of
 from clusckpt.importers.powershell.outputs import Shown
 from clusckpt.importers.reader import Unclear, refuse_if
 

@@ -17,9 +17,9 @@ from xml.parsers import expat
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.syntax import SURROGATE
 from clusckpt.importers.facts import Facts
-from clusckpt.importers.powershell.gathering import gathered
-from clusckpt.importers.powershell.given import Lost
-from clusckpt.importers.powershell.nested import objects_in
+from clusckpt.importers.powershell.facts_builder import gathered
+from clusckpt.importers.powershell.nested_objects import objects_in
+from clusckpt.importers.powershell.objects import Lost
 from clusckpt.importers.powershell.outputs import Output
 from clusckpt.importers.reader import Contents, Reader
 

@@ -15,8 +15,8 @@ from dataclasses import dataclass
 from itertools import islice, pairwise, repeat, zip_longest
 from typing import Final, Self
 
-from clusckpt.files.wording import quoted
-from clusckpt.importers.powershell.given import Given, Lost
+from clusckpt.files.messages import quoted
+from clusckpt.importers.powershell.objects import Given, Lost
 from clusckpt.importers.reader import refuse_if
 
 _PROPERTIES: Final = {

@@ -13,9 +13,9 @@ from functools import lru_cache
 from clusckpt.core.state import CheckpointKind
 from clusckpt.importers.backstop import mentions_checkpoint
 from clusckpt.importers.facts import EVERY_KIND, NO_KIND, Kinds
-from clusckpt.importers.pasted import typed
+from clusckpt.importers.pasted_text import typed
 from clusckpt.importers.powershell.edits import ADD, REMOVE, Edit, edit_of
-from clusckpt.importers.powershell.given import Kind
+from clusckpt.importers.powershell.objects import Kind
 
 _PART = re.compile(
     r"""(?P<quoted>"[^"]*+"|'[^']*+')|(?P<mark>[|;,(){}"'])|(?P<bare>[^\s"'|;,(){}]++)"""

@@ -12,13 +12,13 @@ from io import StringIO
 from typing import NamedTuple
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.wording import escaped, quoted
+from clusckpt.files.messages import escaped, quoted
 from clusckpt.importers.backstop import is_title
 from clusckpt.importers.facts import Facts, Unread
-from clusckpt.importers.pasted import PROMPT
+from clusckpt.importers.pasted_text import PROMPT
 from clusckpt.importers.powershell.commands import asked_by, is_understood, only_lists
-from clusckpt.importers.powershell.gathering import gathered
-from clusckpt.importers.powershell.given import Given, Lost, kind_of, missing_column
+from clusckpt.importers.powershell.facts_builder import gathered
+from clusckpt.importers.powershell.objects import Given, Lost, kind_of, missing_column
 from clusckpt.importers.powershell.outputs import Output
 from clusckpt.importers.reader import Contents, Reader
 

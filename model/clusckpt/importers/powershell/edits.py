@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from clusckpt.core.state import CheckpointKind
-from clusckpt.importers.listed import Checkpoint, checkpoint
+from clusckpt.importers.checkpoint_list import Checkpoint, checkpoint
 from clusckpt.importers.reader import Unclear, refuse_if
 
 ADD, REMOVE = "add-clustercheckpoint", "remove-clustercheckpoint"

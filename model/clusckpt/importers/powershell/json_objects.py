@@ -16,10 +16,10 @@ from clusckpt.files.json_text import json_steps, parse_documents
 from clusckpt.importers.backstop import Backstop
 from clusckpt.importers.facts import Facts
 from clusckpt.importers.node_registries import HASHES, hashed_registries
-from clusckpt.importers.pasted import PROMPT
+from clusckpt.importers.pasted_text import PROMPT
 from clusckpt.importers.powershell.commands import Asked, asked_by, only_lists
-from clusckpt.importers.powershell.gathering import gathered
-from clusckpt.importers.powershell.nested import objects_in
+from clusckpt.importers.powershell.facts_builder import gathered
+from clusckpt.importers.powershell.nested_objects import objects_in
 from clusckpt.importers.powershell.outputs import Output
 from clusckpt.importers.reader import Contents, Reader
 

@@ -16,10 +16,10 @@ from typing import Final
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import CheckpointKind
-from clusckpt.files.wording import escaped, listed
+from clusckpt.files.messages import escaped, listed
 from clusckpt.importers.facts import EVERY_KIND, Kinds
 from clusckpt.importers.powershell.commands import Asked
-from clusckpt.importers.powershell.given import Given, Kind, given_of, kind_of
+from clusckpt.importers.powershell.objects import Given, Kind, given_of, kind_of
 
 _KEY = re.compile(r"\b(?:SOFTWARE|SYSTEM)\\", re.IGNORECASE)
 _CALLED: Final[dict[Kind | None, str]] = {

@@ -23,8 +23,8 @@ from clusckpt.core.registry import (
 )
 from clusckpt.core.state import ClusterState
 from clusckpt.oracle.candidates import TooManyCandidates
-from clusckpt.oracle.factored.history import History
 from clusckpt.oracle.factored.projection import cell_data, join
+from clusckpt.oracle.factored.provenance import History
 from clusckpt.oracle.factored.shapes import Place, Shape, parents
 from clusckpt.oracle.factored.transitions import Context, Label, Precision, Row, Transitions
 from clusckpt.oracle.factored.versions import Tree, Version

@@ -14,9 +14,9 @@ from clusckpt.oracle.blame import Mismatch
 from clusckpt.oracle.candidates import Candidate
 from clusckpt.oracle.factored.cell import CellStates, Rows, observed_keys, opaque_state
 from clusckpt.oracle.factored.component import Component, Product
-from clusckpt.oracle.factored.history import NO_HISTORY, with_history
 from clusckpt.oracle.factored.layout import Cell
 from clusckpt.oracle.factored.projection import join
+from clusckpt.oracle.factored.provenance import NO_HISTORY, with_history
 from clusckpt.oracle.line import adopted
 from clusckpt.oracle.observation import mismatches
 from clusckpt.oracle.verdict import MOST_ALLOWED, Violation, distance, wrong_observation

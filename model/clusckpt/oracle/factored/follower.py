@@ -5,15 +5,15 @@ from collections import defaultdict
 from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 from typing import TypeVar
 
+from clusckpt.core.initial import initial_state
 from clusckpt.core.rules import Rulebook, rulebook
-from clusckpt.core.start import initial_state
 from clusckpt.core.state import ClusterState
 from clusckpt.oracle.candidates import LARGEST_SET, Candidate, TooManyCandidates
 from clusckpt.oracle.clock_skew import Window
 from clusckpt.oracle.factored.bursts import Bursts
 from clusckpt.oracle.factored.component import Component
-from clusckpt.oracle.factored.history import with_history
 from clusckpt.oracle.factored.layout import Cell, LayoutTooFine, checkpoint_id, initial_layout
+from clusckpt.oracle.factored.provenance import with_history
 from clusckpt.oracle.factored.regrouping import Regrouping, initial_components, multiplied_out
 from clusckpt.oracle.factored.routing import Router
 from clusckpt.oracle.factored.states import FactoredStates, Inexact, Overflow

@@ -7,7 +7,7 @@ from typing import Any, Final
 
 from msgspec import Struct
 
-from clusckpt.core.connected import connected
+from clusckpt.core.components import connected
 from clusckpt.core.containers import container_id
 from clusckpt.core.names import Folded, FoldedPath, fold
 from clusckpt.core.rules import Rulebook

@@ -15,7 +15,6 @@ from clusckpt.core.state import CheckpointName, ClusterState
 from clusckpt.oracle.candidates import NO_PROVENANCE, Candidate, Provenance, TooManyCandidates
 from clusckpt.oracle.factored.cell import CellStates, Rows
 from clusckpt.oracle.factored.component import MAX_PRODUCTS, Component, Product
-from clusckpt.oracle.factored.history import NO_HISTORY, History
 from clusckpt.oracle.factored.layout import (
     UNCOVERED,
     Cell,
@@ -32,6 +31,7 @@ from clusckpt.oracle.factored.projection import (
     resource_data,
     without_cell,
 )
+from clusckpt.oracle.factored.provenance import NO_HISTORY, History
 from clusckpt.oracle.factored.transitions import Precision, Transitions
 
 _T = TypeVar("_T")

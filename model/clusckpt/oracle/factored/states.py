@@ -18,9 +18,9 @@ from clusckpt.oracle.candidates import Candidate, TooManyCandidates
 from clusckpt.oracle.factored.cell import CellStates, observed_keys, place_of
 from clusckpt.oracle.factored.component import Component, Product
 from clusckpt.oracle.factored.diagnosis import Diagnosis, with_control
-from clusckpt.oracle.factored.history import LINE_START, NO_HISTORY
 from clusckpt.oracle.factored.layout import UNCOVERED, Cell, Layout, LayoutTooFine
 from clusckpt.oracle.factored.projection import backup_contents, checkpoint_lists, join
+from clusckpt.oracle.factored.provenance import LINE_START, NO_HISTORY
 from clusckpt.oracle.factored.regrouping import merged, with_data
 from clusckpt.oracle.factored.routing import Checks, Route, Router
 from clusckpt.oracle.factored.shapes import Place

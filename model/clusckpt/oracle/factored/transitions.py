@@ -11,7 +11,7 @@ from weakref import WeakValueDictionary
 
 from msgspec import Struct, structs
 
-from clusckpt.core.connected import connected
+from clusckpt.core.components import connected
 from clusckpt.core.names import Folded, FoldedPath, join_path
 from clusckpt.core.registry import RegistryKey
 from clusckpt.core.rules import Change, Move, Part, Rulebook
@@ -19,9 +19,9 @@ from clusckpt.core.state import CheckpointName, ClusterState
 from clusckpt.core.steps import Outcome, internal_events
 from clusckpt.core.steps.internal import CaptureStep
 from clusckpt.oracle.candidates import LARGEST_SET, sorted_outcomes
-from clusckpt.oracle.factored.history import DATA, History, extended
 from clusckpt.oracle.factored.layout import Cell, LayoutTooFine, checkpoint_id
 from clusckpt.oracle.factored.projection import cell_data, control_state, join
+from clusckpt.oracle.factored.provenance import DATA, History, extended
 from clusckpt.oracle.factored.shapes import Place, Shape, as_tree, number_in, numbered
 from clusckpt.oracle.factored.versions import Tree
 from clusckpt_spec.api.status import Status

@@ -10,8 +10,8 @@ Start by reading `run`; `execution` makes and judges the calls of one program.
 ('conforms', ('mscs-page',))
 """
 
+from clusckpt.testkit.conformance.checked_run import Execution
 from clusckpt.testkit.conformance.execution import execute
-from clusckpt.testkit.conformance.judged_run import Execution
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.report import Difference, difference, load_report, report
 from clusckpt.testkit.conformance.result import Finding, Plan, Result

@@ -6,11 +6,11 @@ from typing import Final
 
 import msgspec
 
+from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.trace_file import dump_trace
-from clusckpt.files.writing import make_folder, write_file
+from clusckpt.testkit.conformance.observations import wanted
 from clusckpt.testkit.conformance.program import Program, continues_burst
 from clusckpt.testkit.conformance.result import Finding, Result
-from clusckpt.testkit.conformance.watching import wanted
 from clusckpt_spec.formats.adapter import ADAPTER_PROTOCOL, Capabilities
 
 _SCRIPT: Final = '''\

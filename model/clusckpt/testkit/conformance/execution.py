@@ -12,10 +12,10 @@ from clusckpt.core.rules import Rulebook
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_checks import ClusterNames, event_faults
 from clusckpt.files.trace_line import parse_line
-from clusckpt.testkit.conformance.judged_run import Execution, JudgedRun, Reconsider
+from clusckpt.testkit.conformance.checked_run import Execution, JudgedRun, Reconsider
+from clusckpt.testkit.conformance.observations import decisive_parts, wanted
 from clusckpt.testkit.conformance.program import Program, continues_burst
 from clusckpt.testkit.conformance.sandbox import DEFAULT_SANDBOX, Sandbox
-from clusckpt.testkit.conformance.watching import decisive_parts, wanted
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault, SystemUnderTest
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats import events

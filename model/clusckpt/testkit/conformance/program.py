@@ -6,7 +6,7 @@ from itertools import chain
 
 import msgspec
 
-from clusckpt.testkit.shrinking import minimal, simpler_starts
+from clusckpt.oracle.minimization.shrinking import minimal, simpler_starts
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint
 from clusckpt_spec.formats.events import AnyEvent, RegCreateKeyEx, RegSetValueEx

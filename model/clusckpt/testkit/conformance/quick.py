@@ -14,17 +14,17 @@ import msgspec
 from msgspec.structs import replace
 
 from clusckpt.core.rules import rulebook
+from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_file import dump_trace, parse_trace
-from clusckpt.files.writing import make_folder, write_file
 from clusckpt.oracle.evidence import with_choice
+from clusckpt.pages.counterexample import story
+from clusckpt.testkit.conformance.checked_run import Execution
 from clusckpt.testkit.conformance.clusters import node_names
-from clusckpt.testkit.conformance.judged_run import Execution
 from clusckpt.testkit.conformance.program import Program, shortened
 from clusckpt.testkit.conformance.quick_cases import CASES, SUITE, Case
 from clusckpt.testkit.conformance.result import Finding, Plan, Result, result_of, session_for
 from clusckpt.testkit.conformance.session import Session, SystemLost, broken_rule
-from clusckpt.testkit.conformance.story import story
 from clusckpt.testkit.systems.system import SystemUnderTest
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.adapter import Capabilities, ResetParams

@@ -13,12 +13,12 @@ from clusckpt.files.source_text import encoding_of, read_source
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.oracle import VerdictKind
 from clusckpt.oracle.blame import blamed_instead
+from clusckpt.pages.counterexample import story
 from clusckpt.testkit.conformance.catalogue import CATALOGUE
+from clusckpt.testkit.conformance.feature_coverage import KINDS, Kind
 from clusckpt.testkit.conformance.programs import callable_events
 from clusckpt.testkit.conformance.result import Finding, Result
-from clusckpt.testkit.conformance.story import story
 from clusckpt.testkit.conformance.swarm import Feature, pairs_of, supported
-from clusckpt.testkit.conformance.tried import KINDS, Kind
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.conformance import (
     CONFORMANCE_FORMAT,

@@ -8,7 +8,8 @@ from pathlib import Path
 from typing import Final
 
 from clusckpt.oracle import PRODUCT_READINGS, VerdictKind, Violation
-from clusckpt.testkit.conformance.judged_run import Execution
+from clusckpt.testkit.conformance.checked_run import Execution
+from clusckpt.testkit.conformance.feature_coverage import Kind
 from clusckpt.testkit.conformance.sandbox import DEFAULT_SANDBOX, Sandbox
 from clusckpt.testkit.conformance.search import DEFAULT_BUDGET, Budget
 from clusckpt.testkit.conformance.session import (
@@ -16,7 +17,6 @@ from clusckpt.testkit.conformance.session import (
     Session,
 )
 from clusckpt.testkit.conformance.swarm import Pair
-from clusckpt.testkit.conformance.tried import Kind
 from clusckpt.testkit.systems.system import SystemUnderTest
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.adapter import Capabilities

@@ -10,8 +10,8 @@ from typing import Final
 import msgspec
 
 from clusckpt.oracle.blame import blamed_instead, may_be_blamed
-from clusckpt.testkit.conformance.by_hand import programs_by_hand
-from clusckpt.testkit.conformance.judged_run import Execution
+from clusckpt.testkit.conformance.checked_run import Execution
+from clusckpt.testkit.conformance.manual_programs import programs_by_hand
 from clusckpt.testkit.conformance.program import Program, shortened
 from clusckpt.testkit.conformance.programs import callable_events, scenarios_for
 from clusckpt.testkit.conformance.result import Finding, Plan, Result, result_of, session_for

@@ -17,8 +17,8 @@ from clusckpt.core.containers import container_id
 from clusckpt.core.names import SEPARATOR, fold, fold_path
 from clusckpt.core.registry import is_shared
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.hive_names import without_hive
-from clusckpt.files.wording import quoted
+from clusckpt.files.hive_prefixes import without_hive
+from clusckpt.files.messages import quoted
 from clusckpt.testkit.conformance.program import Program
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats.adapter import ResetParams

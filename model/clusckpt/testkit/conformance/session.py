@@ -9,20 +9,20 @@ from typing import Final, Protocol, runtime_checkable
 import msgspec
 
 from clusckpt.core.rules import Rulebook
+from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.messages import closest, quoted
 from clusckpt.files.trace_checks import ClusterNames, event_faults, header_faults
 from clusckpt.files.trace_line import CALLS
-from clusckpt.files.wording import closest, quoted
-from clusckpt.files.writing import make_folder, write_file
 from clusckpt.oracle import Judgement, Report, VerdictKind, for_products
 from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.testkit.conformance.checked_run import Execution, JudgedRun, is_undecided
 from clusckpt.testkit.conformance.execution import call_name, execute, is_black_box, set_up
-from clusckpt.testkit.conformance.fairness import alternatives, of_products
-from clusckpt.testkit.conformance.judged_run import Execution, JudgedRun, is_undecided
+from clusckpt.testkit.conformance.feature_coverage import Kind, kinds_tried
+from clusckpt.testkit.conformance.observations import wanted
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.sandbox import DEFAULT_SANDBOX, Sandbox
-from clusckpt.testkit.conformance.tried import Kind, kinds_tried
-from clusckpt.testkit.conformance.watching import wanted
+from clusckpt.testkit.conformance.tolerances import alternatives, of_products
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault, SystemUnderTest
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.adapter import Capabilities, Observable, ResetParams

@@ -12,8 +12,8 @@ from typing import Final
 
 from clusckpt.core.names import join_path, parse_path
 from clusckpt.core.registry import canonical
+from clusckpt.testkit.conformance.checked_run import Execution
 from clusckpt.testkit.conformance.clusters import node_names
-from clusckpt.testkit.conformance.judged_run import Execution
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.sandbox import BACKUP
 from clusckpt_spec.formats import events

@@ -3,9 +3,9 @@
 Start by reading `exhibit`; `showing` runs the kit on them.
 """
 
-from clusckpt.testkit.gallery.exhibit import UNSEEN, Exhibit
+from clusckpt.testkit.gallery.case import UNSEEN, Exhibit
 from clusckpt.testkit.gallery.result import gallery_report
-from clusckpt.testkit.gallery.showing import EXHIBITS, shown
+from clusckpt.testkit.gallery.runner import EXHIBITS, shown
 from clusckpt_spec.formats.gallery import GalleryReport, Kind, Showing
 
 __all__ = [

@@ -17,7 +17,7 @@ from clusckpt.core.rules import WINDOWS_OBSERVED_RULES, Rulebook
 from clusckpt.core.rules.capture import ignored
 from clusckpt.core.state import Checkpoint, ClusterState
 from clusckpt.core.steps import Outcome, step
-from clusckpt.testkit.gallery.exhibit import Exhibit
+from clusckpt.testkit.gallery.case import Exhibit
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.system import SystemUnderTest
 from clusckpt_spec.formats import events

@@ -8,8 +8,8 @@ from dataclasses import dataclass, replace
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import Outcome, step
+from clusckpt.oracle.minimization.shrinking import minimal
 from clusckpt.testkit.monitors.monitor import Violation, violations
-from clusckpt.testkit.shrinking import minimal
 from clusckpt.testkit.systems.model import Behaviour, canonical_text
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent

@@ -4,7 +4,7 @@ Start by reading `bugs`.
 """
 
 from clusckpt.testkit.planted.bugs import GALLERY
-from clusckpt.testkit.planted.odd import LEGAL_BUT_ODD
-from clusckpt.testkit.planted.planted import LegalButOdd, PlantedBug
+from clusckpt.testkit.planted.definitions import LegalButOdd, PlantedBug
+from clusckpt.testkit.planted.valid_variants import LEGAL_BUT_ODD
 
 __all__ = ["GALLERY", "LEGAL_BUT_ODD", "LegalButOdd", "PlantedBug"]

@@ -6,9 +6,9 @@ from clusckpt.core.rules import KB174070_RULES, MSCS_PAGE_RULES
 from clusckpt.core.rules.removal import compared_with_case
 from clusckpt.core.state import CheckpointKind
 from clusckpt.testkit.planted import clauses, codes
-from clusckpt.testkit.planted import conduct as life
-from clusckpt.testkit.planted.later_bugs import DELAY_BUGS, FAILURE_BUGS
-from clusckpt.testkit.planted.planted import PlantedBug
+from clusckpt.testkit.planted import service_faults as life
+from clusckpt.testkit.planted.definitions import PlantedBug
+from clusckpt.testkit.planted.failure_bugs import DELAY_BUGS, FAILURE_BUGS
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.readings import KB174070
 from clusckpt_spec.register.record import RuleID

@@ -4,7 +4,7 @@ import json
 from pathlib import Path
 from typing import Any
 
-from clusckpt.files.writing import write_file
+from clusckpt.files.atomic_write import write_file
 from clusckpt.testkit.predictions.bundled import data_file
 from clusckpt.testkit.predictions.verdicts import (
     EVIDENCE_FILE,

@@ -14,7 +14,7 @@ from typing import Any, Final
 from clusckpt.core.rules import rulebook
 from clusckpt.oracle.evidence import evidence
 from clusckpt.oracle.judgement import judge
-from clusckpt.oracle.tested import rules_tested
+from clusckpt.oracle.rule_coverage import rules_tested
 from clusckpt.oracle.verdict import Report, VerdictKind
 from clusckpt.testkit.predictions.bundled import bundled_names, bundled_trace, data_file
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID

@@ -16,7 +16,7 @@ from queue import SimpleQueue
 from typing import IO, Any
 from uuid import uuid4
 
-from clusckpt.files.wording import cut
+from clusckpt.files.messages import cut
 from clusckpt.testkit.systems.process_group import MARK, ProcessGroup, Survivor, own_group
 from clusckpt.testkit.systems.rpc import LONGEST_LINE
 

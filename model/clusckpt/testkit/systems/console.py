@@ -9,7 +9,7 @@ from msgspec.structs import replace
 from clusckpt.core.names import fold
 from clusckpt.testkit.systems.command_lines import DOABLE, command_line
 from clusckpt.testkit.systems.console_view import seen_by, status_fault
-from clusckpt.testkit.systems.dialogue import BACK, Check, Dialogue, SessionEnded, TakenBack
+from clusckpt.testkit.systems.prompts import BACK, Check, Dialogue, SessionEnded, TakenBack
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import (

@@ -8,10 +8,10 @@ import msgspec
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.files.key_checks import key_fault, value_fault
-from clusckpt.files.wording import listed
+from clusckpt.files.messages import listed
 from clusckpt.pages.powershell import quoted_for_powershell
 from clusckpt.testkit.systems.command_lines import literally
-from clusckpt.testkit.systems.dialogue import Check
+from clusckpt.testkit.systems.prompts import Check
 from clusckpt.testkit.systems.reg_query import (
     NotPrinted,
     PrintedKey,

@@ -15,15 +15,15 @@ from random import Random
 from typing import Any, get_args
 
 from clusckpt.core.buffers import Listing
+from clusckpt.core.initial import initial_state
 from clusckpt.core.names import fold
 from clusckpt.core.registry import Value
 from clusckpt.core.rules import LogEntry, Rulebook, rulebook
-from clusckpt.core.start import initial_state
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import Outcome, internal_events, step
 from clusckpt.core.steps.internal import CaptureStep
-from clusckpt.core.steps.restoring import TooManyOrders
-from clusckpt.files.sources import Found, spelled
+from clusckpt.core.steps.restore import TooManyOrders
+from clusckpt.files.locations import Found, spelled
 from clusckpt.files.trace_checks import ClusterNames, event_faults, header_faults
 from clusckpt.files.trace_line import CALLS
 from clusckpt.testkit.systems.model_view import StateView, observation_of

@@ -9,7 +9,7 @@ from clusckpt.core.buffers import Listing
 from clusckpt.core.containers import container_id
 from clusckpt.core.names import Folded, fold, parse_path
 from clusckpt.core.registry import RegistryKey, canonical, find
-from clusckpt.core.registry.written import written_value
+from clusckpt.core.registry.serialization import written_value
 from clusckpt.core.rules import LogEntry
 from clusckpt.core.state import ClusterState, group_state
 from clusckpt.oracle.observation import copy_of
@@ -23,7 +23,7 @@ from clusckpt_spec.readings import Reading
 def written_key(key: RegistryKey | None, names: Iterable[str]) -> ObservedKey:
     """Write the named values of a key; null for one that is not there, or for a missing key.
 
-    >>> from clusckpt.core.registry.written import key_from_written
+    >>> from clusckpt.core.registry.serialization import key_from_written
     >>> written_key(key_from_written({"Port": 80}), ("port", "Name"))
     {'port': 80, 'Name': None}
     """

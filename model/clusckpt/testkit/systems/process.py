@@ -9,11 +9,11 @@ from typing import Any, TypeVar
 import msgspec
 
 from clusckpt.files.key_checks import bytes_fault
-from clusckpt.files.sources import Found, spelled
+from clusckpt.files.locations import Found, spelled
+from clusckpt.files.messages import closest, cut, did_you_mean, quoted, shown
 from clusckpt.files.trace_checks import ClusterNames, observation_faults
-from clusckpt.files.wording import closest, cut, did_you_mean, quoted, shown
 from clusckpt.testkit.systems.adapter_process import AdapterProcess, End
-from clusckpt.testkit.systems.not_started import not_started
+from clusckpt.testkit.systems.launch_errors import not_started
 from clusckpt.testkit.systems.rpc import (
     LONGEST_LINE,
     ErrorCode,

@@ -9,7 +9,7 @@ from typing import Final
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.files.key_checks import value_fault
-from clusckpt.files.wording import quoted
+from clusckpt.files.messages import quoted
 from clusckpt.importers.hives.reg_query import (
     DEFAULT_NAMES,
     NOT_FOUND,

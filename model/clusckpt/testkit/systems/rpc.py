@@ -9,8 +9,8 @@ from typing import IO, Any, Final, Literal, TypeVar
 
 import msgspec
 
+from clusckpt.files.messages import cut
 from clusckpt.files.trace_line import CALLS
-from clusckpt.files.wording import cut
 from clusckpt.testkit.systems.system import FaultKind, SystemFault, SystemUnderTest
 from clusckpt_spec.formats.adapter import InitializeParams, ObserveParams, ResetParams
 

@@ -8,7 +8,7 @@ from dataclasses import dataclass
 from enum import StrEnum
 from typing import Protocol, runtime_checkable
 
-from clusckpt.files.wording import escaped
+from clusckpt.files.messages import escaped
 from clusckpt_spec.formats.adapter import Answer, Capabilities, ObserveParams, ResetParams
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Observation

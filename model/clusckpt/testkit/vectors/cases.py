@@ -9,9 +9,8 @@ import msgspec
 
 from clusckpt.core.rules import rulebook
 from clusckpt.testkit.planted import GALLERY, PlantedBug
-from clusckpt.testkit.vectors.following import Model, Note, Seen
-from clusckpt.testkit.vectors.paths import Leg, Paths
-from clusckpt.testkit.vectors.rivals import (
+from clusckpt.testkit.vectors.exploration import Model, Note, Seen
+from clusckpt.testkit.vectors.mutants import (
     Held,
     Miss,
     Rival,
@@ -20,6 +19,7 @@ from clusckpt.testkit.vectors.rivals import (
     held,
     other_choices,
 )
+from clusckpt.testkit.vectors.paths import Leg, Paths
 from clusckpt.testkit.vectors.script import Script, Subject
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.vectors import Start

@@ -8,12 +8,12 @@ from hashlib import sha256
 
 import msgspec
 
+from clusckpt.testkit.vectors.bundled import MANIFEST_NAME
 from clusckpt.testkit.vectors.cases import Teller, Told, in_order, statuses
-from clusckpt.testkit.vectors.committed import MANIFEST_NAME
-from clusckpt.testkit.vectors.following import Seen
+from clusckpt.testkit.vectors.exploration import Seen
 from clusckpt.testkit.vectors.paths import Leg
 from clusckpt.testkit.vectors.script import Subject
-from clusckpt.testkit.vectors.subjects import SUBJECTS
+from clusckpt.testkit.vectors.topics import SUBJECTS
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.vectors import (

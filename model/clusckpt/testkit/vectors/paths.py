@@ -9,7 +9,7 @@ from hashlib import sha256
 
 import msgspec
 
-from clusckpt.testkit.vectors.following import (
+from clusckpt.testkit.vectors.exploration import (
     Follower,
     Model,
     Reached,

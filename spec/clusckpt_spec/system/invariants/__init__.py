@@ -3,8 +3,8 @@
 from clusckpt_spec.system.clause import Invariant
 from clusckpt_spec.system.invariants.auxiliary import AUXILIARY
 from clusckpt_spec.system.invariants.instances import INSTANCES
-from clusckpt_spec.system.invariants.page import PAGE
-from clusckpt_spec.system.invariants.shape import SHAPE
+from clusckpt_spec.system.invariants.published_rules import PAGE
+from clusckpt_spec.system.invariants.well_formedness import SHAPE
 
 INVARIANTS: tuple[Invariant, ...] = (*PAGE, *INSTANCES, *AUXILIARY, *SHAPE)
 """All invariants of the `checkpoints` system. Their conjunction is inductive."""

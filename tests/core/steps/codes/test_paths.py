@@ -3,10 +3,10 @@
 import pytest
 
 from clusckpt.core.buffers import written_string
+from clusckpt.core.initial import initial_state
 from clusckpt.core.names import fold
 from clusckpt.core.registry import RegistryKey
 from clusckpt.core.rules import MSCS_PAGE_RULES
-from clusckpt.core.start import initial_state
 from clusckpt.core.state import CheckpointKind, CheckpointName, NoTree
 from clusckpt.core.steps.codes.call import RegistryPath, registry_path
 from clusckpt_spec.ambiguities import AmbiguityID

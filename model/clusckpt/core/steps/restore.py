@@ -1,0 +1,241 @@
+"""From accepted to online: which checkpoints are restored next, how, and when all of them are.
+
+A restore succeeds, or fails because something keeps the tree or the container from being replaced;
+then the online fails or goes on (A25). Without a stored copy there is nothing to restore (A27).
+
+Checkpoints whose roots do not overlap can be restored in any order with the same end, and so can
+those whose copies agree where they overlap, so one order stands for all. Where copies of one
+resource disagree, every order is followed, because the documents do not say which it is (A22).
+"""
+
+from collections.abc import Iterable
+from dataclasses import replace
+
+from clusckpt.core.blocking import blocked_keys
+from clusckpt.core.components import connected
+from clusckpt.core.names import Folded, lies_under
+from clusckpt.core.registry import RegistryKey, find
+from clusckpt.core.rules import Change, LogEntry, Move, Part, Rulebook, Transition
+from clusckpt.core.rules.clause import MoveArgument, clause
+from clusckpt.core.rules.restore import hindrance, marked
+from clusckpt.core.state import Checkpoint, CheckpointKind, ClusterState
+from clusckpt.core.steps.elementary import at_rest, complete_online, in_order, may_complete_online
+from clusckpt_spec.ambiguities import AmbiguityID
+from clusckpt_spec.api.states import ResourceState
+from clusckpt_spec.register.record import RuleID
+
+REGISTRY_RESTORE_FAILED = 1024
+CRYPTO_RESTORE_FAILED = 1121
+"""Events CP_REG_CKPT_RESTORE_FAILED and CP_CRYPTO_CKPT_RESTORE_FAILED."""
+
+
+def unrestored(rules: Rulebook, state: ClusterState, name: Folded) -> list[Checkpoint]:
+    """The checkpoints that a resource has to see restored and has not, in order of name."""
+    resource = state.resources[name]
+    if resource.state not in (ResourceState.ONLINE_PENDING, ResourceState.ONLINE):
+        return []
+    called_for = rules.restores(state, name)
+    if resource.state is ResourceState.ONLINE:
+        called_for = frozenset(entry for entry in called_for if (name, entry) in state.copies)
+    return [
+        entry
+        for entry in in_order(resource)
+        if entry.name in called_for and entry.name not in resource.restored
+    ]
+
+
+def restorable(rules: Rulebook, state: ClusterState, name: Folded) -> list[Checkpoint]:
+    """Those, and the ones that may be restored again because they changed since (A3)."""
+    resource = state.resources[name]
+    again = []
+    if resource.state is ResourceState.ONLINE_PENDING and rules.chooses(AmbiguityID.A3, "either"):
+        again = [
+            entry
+            for entry in in_order(resource)
+            if entry.name in resource.doubtful & resource.restored
+            if (name, entry.name) in state.copies
+        ]
+    return unrestored(rules, state, name) + again
+
+
+def attempted(
+    rules: Rulebook, transition: Transition, name: Folded, checkpoint: Checkpoint
+) -> Transition:
+    """The cluster service restores a checkpoint, or fails to."""
+    group = [checkpoint]
+    if rules.chooses(AmbiguityID.A26, "all-or-nothing"):
+        others = unrestored(rules, transition.state, name)
+        group += [other for other in others if other.name != checkpoint.name]
+    missing = [entry.name for entry in group if (name, entry.name) not in transition.state.copies]
+    if missing:
+        return _failed(transition, name, Move("miss_copy", (name, missing[0])))
+    node = rules.target(transition.state, name)
+    causes = [(entry, obstacle(rules, transition.state, name, node, entry)) for entry in group]
+    blocked = [(entry, cause) for entry, cause in causes if cause is not None]
+    if not blocked:
+        for entry in group:
+            transition = rules.restore(transition, name, entry)
+        return _without_failure(transition, name, group)
+    for entry, cause in blocked:
+        move = Move("fail_restore", (name, entry.name, *(cause or ())))
+        transition = _failure(rules, transition, name, entry, move)
+    return _given_up(rules, transition, name, group)
+
+
+@clause(RuleID.RESTORE_BEFORE_ONLINE)
+def _failure(
+    rules: Rulebook, transition: Transition, name: Folded, checkpoint: Checkpoint, move: Move
+) -> Transition:
+    """A restore failed: event 1024 or 1121 is logged, and the online fails or goes on (A25).
+
+    Event 1024: "The resource may not function correctly."
+    """
+    transition = transition.log(failure_logged(name, checkpoint))
+    if not rules.survives_failures:
+        return _failed(transition, name, move)
+    resource = transition.state.resources[name]
+    restored = resource.restored | {checkpoint.name}
+    if rules.chooses(AmbiguityID.A28, "good-copy-kept"):
+        resource = replace(resource, failed=resource.failed | {checkpoint.name})
+    changed = transition.state.with_resource(name, resource)
+    return transition.to(marked(changed, name, restored), move=move)
+
+
+def _failed(transition: Transition, name: Folded, move: Move) -> Transition:
+    """The online has failed, unless an earlier failure has ended it already."""
+    resource = transition.state.resources[name]
+    if resource.state is ResourceState.FAILED:
+        return transition
+    change = Change(Part.STATE, name, RuleID.RESTORE_BEFORE_ONLINE)
+    failed = at_rest(transition.state, name, ResourceState.FAILED)
+    return transition.to(failed, change, move=move)
+
+
+def _given_up(
+    rules: Rulebook, transition: Transition, name: Folded, group: list[Checkpoint]
+) -> Transition:
+    """Where one failure stops all restores (A26), the others are not tried again."""
+    resource = transition.state.resources[name]
+    if not rules.survives_failures or resource.state is ResourceState.FAILED:
+        return transition
+    restored = resource.restored | {entry.name for entry in group}
+    return transition.to(marked(transition.state, name, restored))
+
+
+def _without_failure(transition: Transition, name: Folded, group: list[Checkpoint]) -> Transition:
+    resource = transition.state.resources[name]
+    if not resource.failed:
+        return transition
+    failed = resource.failed - {entry.name for entry in group}
+    return transition.to(transition.state.with_resource(name, replace(resource, failed=failed)))
+
+
+def obstacle(
+    rules: Rulebook, state: ClusterState, name: Folded, node: Folded, checkpoint: Checkpoint
+) -> tuple[MoveArgument, ...] | None:
+    """What makes the restore of a checkpoint to a node fail, as `hindrance` says it, or None.
+
+    A forced restore deletes keys that are open; what it may not write it cannot delete.
+    """
+    cause = hindrance(state, name, node, checkpoint)
+    if not cause or not rules.reading.product.restore_force:
+        return cause
+    there = state.nodes[node]
+    denied = [key for key in blocked_keys(there, checkpoint.folded_root) if key in there.denied]
+    return (denied[0],) if denied else None
+
+
+def failure_logged(name: Folded, checkpoint: Checkpoint) -> LogEntry:
+    """The event that the cluster service logs when a restore has failed."""
+    registry = checkpoint.name.kind is CheckpointKind.REGISTRY
+    number = REGISTRY_RESTORE_FAILED if registry else CRYPTO_RESTORE_FAILED
+    return LogEntry(number, name, checkpoint.given)
+
+
+MOST_ORDERS = 4096
+"""More ends than this are not told apart."""
+
+
+class TooManyOrders(Exception):
+    """More ways to restore disagreeing copies lead to different ends than are followed."""
+
+
+def completed(rules: Rulebook, transition: Transition, name: Folded) -> frozenset[Transition]:
+    """Every transition in which nothing is left to do for a resource that comes online.
+
+    At its end the resource is online, or has failed, or waits for what it depends on.
+    """
+    waited = rules.waits(transition.state, name)
+    before = [one for one in unrestored(rules, transition.state, name) if one.name in waited]
+    ends: frozenset[Transition] = frozenset()
+    for end in _restored_in_any_order(rules, frozenset({transition}), name, before):
+        online = end
+        if may_complete_online(rules, end.state, name):
+            online = complete_online(rules, end, name)
+        late = unrestored(rules, online.state, name)
+        ends |= _restored_in_any_order(rules, frozenset({online}), name, late)
+    return ends
+
+
+def _restored_in_any_order(
+    rules: Rulebook, transitions: frozenset[Transition], name: Folded, missing: Iterable[Checkpoint]
+) -> frozenset[Transition]:
+    ends: set[Transition] = set()
+    for transition in transitions:
+        reached = frozenset({transition})
+        for overlapping in _overlapping(transition.state, name, missing):
+            for _ in overlapping:
+                reached = _one_more(rules, reached, name, overlapping)
+        ends |= reached
+    return frozenset(ends)
+
+
+def _one_more(
+    rules: Rulebook, transitions: frozenset[Transition], name: Folded, overlapping: list[Checkpoint]
+) -> frozenset[Transition]:
+    """Every transition with one more of the checkpoints restored, one for each resulting state.
+
+    Where a restore was fatal, or was done together with another, nothing more is done.
+    """
+    reached: dict[ClusterState, Transition] = {}
+    for transition in transitions:
+        waiting = {entry.name for entry in unrestored(rules, transition.state, name)}
+        left = [entry for entry in overlapping if entry.name in waiting]
+        if not left:
+            reached.setdefault(transition.state, transition)
+        for checkpoint in left:
+            further = attempted(rules, transition, name, checkpoint)
+            reached.setdefault(further.state, further)
+        if len(reached) > MOST_ORDERS:
+            message = f"more than {MOST_ORDERS} outcomes are possible when {name} comes online"
+            raise TooManyOrders(message)
+    return frozenset(reached.values())
+
+
+def _overlapping(
+    state: ClusterState, name: Folded, checkpoints: Iterable[Checkpoint]
+) -> list[list[Checkpoint]]:
+    """The checkpoints in sets within which copies disagree about a key, in order of name."""
+    ordered = sorted(checkpoints, key=lambda entry: entry.name)
+    ties = [
+        (one, other)
+        for at, one in enumerate(ordered)
+        for other in ordered[at:]
+        if one is other or _disagree(state, name, one, other)
+    ]
+    return sorted(
+        (sorted(part, key=lambda entry: entry.name) for part in connected(ties)),
+        key=lambda part: part[0].name,
+    )
+
+
+def _disagree(state: ClusterState, name: Folded, one: Checkpoint, other: Checkpoint) -> bool:
+    """Whether the stored copies of two checkpoints differ where both cover the registry."""
+    outer, inner = sorted((one, other), key=lambda entry: len(entry.root))
+    if not outer.root or not lies_under(outer.folded_root, inner.folded_root):
+        return False
+    outer_copy = state.copies.get((name, outer.name))
+    inner_copy = state.copies.get((name, inner.name))
+    if not isinstance(outer_copy, RegistryKey) or inner_copy is None:
+        return outer_copy is not None and inner_copy is not None
+    return find(outer_copy, inner.root[len(outer.root) :]) != inner_copy

@@ -1,0 +1,54 @@
+"""Where a design has what is advised against, found in one pass over its checkpoints."""
+
+import re
+from collections.abc import Iterable, Mapping
+
+from clusckpt.core.names import fold, join_path
+from clusckpt.design.advice.catalog import EVERY_ADVICE, UNCOVERED_KEY
+from clusckpt.design.advice.definitions import Advice, Place
+from clusckpt.design.collisions.overlaps import compared_root
+from clusckpt.design.collisions.roots import entries_of
+from clusckpt.design.coverage.gaps import coverage_gaps
+from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint
+
+
+def places_of_advice(
+    cluster: Cluster, every: Iterable[Advice] = EVERY_ADVICE, *, whole: bool = True
+) -> Mapping[str, tuple[Place, ...]]:
+    r"""The places of each piece of advice that a design has any of, by its ID.
+
+    Args:
+        cluster: the design.
+        every: the advice to look for.
+        whole: whether the design has every checkpoint that the cluster has. The coverage
+            check ignores it and reads `not_known`, which says this for each group.
+
+    >>> from clusckpt.design.advice.definitions import design
+    >>> service = r"System\CurrentControlSet\Services\Acme"
+    >>> [str(place) for place in places_of_advice(design(service))["service-root-key"]]
+    ['Service: System\\CurrentControlSet\\Services\\Acme']
+    """
+    sought = [one for one in every if whole or not one.on_absence]
+    any_of_them = re.compile("|".join(f"(?:{one.roots})" for one in sought) or "(?!)")
+    concerned = [
+        Place(resource, entry, root)
+        for resource in cluster.resources
+        for entry in entries_of(resource)
+        if any_of_them.fullmatch(root := compared_root(entry, cluster.platform))
+    ]
+    places = {one.id: tuple(_places(one, cluster, concerned)) for one in sought}
+    reported = {place.root for place in places.get(UNCOVERED_KEY.id, ())}
+    gaps: dict[str, dict[tuple[str, str], Place]] = {}
+    for gap, key in coverage_gaps(cluster):
+        path = join_path(key.path)
+        if gap in places and fold(path) not in reported:
+            place = Place(key.resource, RegistryCheckpoint(path), fold(path))
+            gaps.setdefault(gap, {}).setdefault((key.resource.name, place.root), place)
+    places |= {name: tuple(found.values()) for name, found in gaps.items()}
+    return {name: found for name, found in places.items() if found}
+
+
+def _places(advice: Advice, cluster: Cluster, concerned: Iterable[Place]) -> Iterable[Place]:
+    roots = re.compile(advice.roots)
+    found = [place for place in concerned if roots.fullmatch(place.root)]
+    return advice.among(cluster, found) if found else ()

@@ -1,0 +1,175 @@
+"""The judgement on two resources with overlapping roots, by the nodes that can host both.
+
+It is a conflict if some nodes are known to host both, nothing to fear as long as no node can, and
+undecided if that hangs on possible owners that are not known.
+"""
+
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+from itertools import islice
+
+from clusckpt.core.names import Folded, fold
+from clusckpt.design.collisions.hosts import (
+    Hosts,
+    both,
+    hosts_of_groups,
+    hosts_of_resources,
+    owners_of_groups,
+    possible_owners,
+)
+from clusckpt.design.collisions.overlaps import Overlap
+from clusckpt.design.collisions.roots import CheckpointedRoot, Root
+from clusckpt.files.messages import quoted
+from clusckpt_spec.formats.cluster import Cluster
+
+
+@dataclass(frozen=True, slots=True)
+class Pair:
+    """Two resources with overlapping roots, in order of name."""
+
+    first: CheckpointedRoot
+    second: CheckpointedRoot
+
+    @property
+    def key(self) -> CheckpointedRoot:
+        """The root whose every key both cover: the deeper of the two."""
+        deeper = len(self.second.root.folded) > len(self.first.root.folded)
+        return self.second if deeper else self.first
+
+    @property
+    def resources(self) -> tuple[str, str]:
+        """The two resources, in order of name."""
+        return self.first.resource, self.second.resource
+
+    @property
+    def place(self) -> tuple[Folded, Folded, Root, Root]:
+        """Where the pair stands among others: by its resources, then by its roots."""
+        first, second = self.first, self.second
+        return fold(first.resource), fold(second.resource), first.root, second.root
+
+
+@dataclass(frozen=True, slots=True)
+class Conflict(Pair):
+    """Two resources that cover one key and can both be hosted by each of `nodes`.
+
+    `cross_node` tells whether they are in different groups, so that one may come to the other
+    from another node; otherwise they always share a node.
+    """
+
+    nodes: tuple[str, ...]
+    cross_node: bool
+
+
+@dataclass(frozen=True, slots=True)
+class Undecided(Pair):
+    """Two resources of which the design does not say enough, and what it does not say."""
+
+    reason: str
+
+
+@dataclass(frozen=True, slots=True)
+class Apart(Pair):
+    """Two resources that cover one key, but that no node can both host as long as owners stay."""
+
+
+MOST_NAMED = 4
+"""The most resources that a reason names."""
+
+PROVIDER_LEFT_OUT = (
+    "one checkpoint omits the provider name, and it is unknown whether its default provider is "
+    "the provider of the other (A20)"
+)
+
+
+class Judge:
+    """Judges pairs of one design, and remembers which nodes two resources share."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        """Find the hosts of each resource, and the resources whose possible owners are missing.
+
+        Everything is looked up by the name as the design spells it, which is there once.
+        """
+        self._nodes = cluster.nodes
+        hosts = hosts_of_resources(cluster)
+        self._hosts = {one.name: hosts[fold(one.name)] for one in cluster.resources}
+        self._place = {name: place for place, name in enumerate(sorted(self._hosts, key=fold))}
+        self._group = {one.name: fold(one.group) for one in cluster.resources}
+        self._groups = hosts_of_groups(cluster)
+        self._owned = owners_of_groups(cluster)
+        self._silent: dict[Folded, list[str]] = {}
+        self._unsaid = frozenset(
+            one.name for one in cluster.resources if possible_owners(one).at_most is None
+        )
+        for name in sorted(self._unsaid, key=fold):
+            self._silent.setdefault(self._group[name], []).append(name)
+        self._shared: dict[tuple[Hosts, Hosts], Hosts] = {}
+        self._spelled: dict[frozenset[Folded], tuple[str, ...]] = {}
+
+    def rank(self, entry: CheckpointedRoot, node: Folded) -> int | None:
+        """How far a resource is from being online on a node; None if it never can be.
+
+        0: its group is there; 1: it may be, since the design does not say where it is; 2: it can
+        come there; 3: perhaps, if its possible owners allow it.
+        """
+        hosts = self._hosts[entry.resource]
+        if not hosts.may_include(node):
+            return None
+        if node not in hosts.at_least:
+            return 3
+        return {node: 0, None: 1}.get(self.owner(entry), 2)
+
+    def owner(self, entry: CheckpointedRoot) -> Folded | None:
+        """The node that owns the group of a resource now, if the design says so."""
+        return self._owned.get(self._group[entry.resource])
+
+    def overlapping(self, overlap: Overlap) -> Pair:
+        """Judge two roots of which one lies under the other."""
+        first, second = self._by_name(overlap)
+        hosts = self._hosts_of_both(first, second)
+        if hosts.at_least:
+            different = self._group[first.resource] != self._group[second.resource]
+            return Conflict(first, second, self._spelled_nodes(hosts.at_least), different)
+        if hosts.nowhere:
+            return Apart(first, second)
+        return Undecided(first, second, self._not_known(first, second))
+
+    def perhaps_one(self, pairs: Iterable[Overlap], reason: str) -> Iterator[Undecided]:
+        """Judge roots of which nobody knows whether they overlap; the reason says why."""
+        for pair in pairs:
+            first, second = self._by_name(pair)
+            if not self._hosts_of_both(first, second).nowhere:
+                yield Undecided(first, second, reason)
+
+    def _by_name(self, pair: Overlap) -> Overlap:
+        one, other = pair
+        first = self._place[one.resource] < self._place[other.resource]
+        return (one, other) if first else (other, one)
+
+    def _hosts_of_both(self, first: CheckpointedRoot, second: CheckpointedRoot) -> Hosts:
+        pair = self._hosts[first.resource], self._hosts[second.resource]
+        if pair not in self._shared:
+            self._shared[pair] = both(*pair)
+        return self._shared[pair]
+
+    def _spelled_nodes(self, known: frozenset[Folded]) -> tuple[str, ...]:
+        if known not in self._spelled:
+            self._spelled[known] = tuple(node for node in self._nodes if fold(node) in known)
+        return self._spelled[known]
+
+    def _not_known(self, first: CheckpointedRoot, second: CheckpointedRoot) -> str:
+        """Name the resources whose possible owners are missing, wherever in the two groups."""
+        groups = {self._group[entry.resource]: entry.group for entry in (first, second)}
+        for group, name in groups.items():
+            if self._groups[group].nowhere and group not in self._owned:
+                return (
+                    f"no node is a possible owner of every resource in the group {quoted(name)}, "
+                    "and its current owner is unknown"
+                )
+        pair = [one.resource for one in (first, second) if one.resource in self._unsaid]
+        silent = [self._silent.get(group, []) for group in groups]
+        others = (name for names in silent for name in names if name not in pair)
+        named = [*pair, *islice(others, MOST_NAMED - len(pair))]
+        shown = ", ".join(map(quoted, named))
+        left_out = sum(map(len, silent)) - len(named)
+        more = f" and {left_out} more" if left_out else ""
+        return f"the possible owners of {shown}{more} are unknown"

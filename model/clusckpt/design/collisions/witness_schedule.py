@@ -1,0 +1,177 @@
+"""The events of a witness, at most eight, and what it watches.
+
+Across nodes it is the story of the page: both instances are online and store their data, then
+the group of one moves to the node of the other. On one node they take turns. Nobody watches a key
+container (A39), so the different keys of the two must be there when their copies are taken.
+"""
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from clusckpt.core.containers import container_id
+from clusckpt.core.names import fold, join_path
+from clusckpt.core.registry import EMPTY_KEY, RegistryKey, find
+from clusckpt.core.rules import Part
+from clusckpt.core.state import CheckpointKind, ClusterState, Container, Copy
+from clusckpt.design.collisions.roots import CheckpointedRoot
+from clusckpt.design.collisions.witness_setup import VALUE, Roles, keys_of, left_by
+from clusckpt_spec.api.control_codes import ControlCode
+from clusckpt_spec.api.states import state_label
+from clusckpt_spec.formats.events import (
+    AnyEvent,
+    ClusterResourceControl,
+    CryptGenKey,
+    MoveClusterGroup,
+    OfflineClusterResource,
+    OnlineClusterResource,
+    RegSetValueEx,
+)
+from clusckpt_spec.formats.trace import Observation, ObservedKey, ObservedTree
+
+MOST_EVENTS = 8
+"""The most events that the collision theorem lets a witness have."""
+
+
+def schedule(roles: Roles) -> tuple[AnyEvent, ...]:
+    """The events with which these roles end in the loss, from the start that `opening` gives."""
+    crypto = roles.key.root.kind is CheckpointKind.CRYPTO
+    if roles.elsewhere is not None:
+        return tuple(_across_nodes(roles, roles.elsewhere, with_writes=not crypto))
+    return tuple(_keys_in_turn(roles) if crypto else _writes_in_turn(roles))
+
+
+def _across_nodes(roles: Roles, elsewhere: str, *, with_writes: bool) -> Iterator[AnyEvent]:
+    yield OnlineClusterResource(roles.replaced.resource)
+    yield OnlineClusterResource(roles.replacing.resource)
+    if with_writes:
+        yield _write(roles, roles.replaced, roles.node)
+        yield _write(roles, roles.replacing, elsewhere)
+    yield MoveClusterGroup(roles.replacing.group, roles.node)
+
+
+def _writes_in_turn(roles: Roles) -> Iterator[AnyEvent]:
+    start = OnlineClusterResource(roles.replaced.resource)
+    if roles.replaced_first:
+        yield start
+    yield OnlineClusterResource(roles.replacing.resource)
+    yield _write(roles, roles.replacing, roles.node)
+    yield OfflineClusterResource(roles.replacing.resource)
+    if not roles.replaced_first:
+        yield start
+    yield _write(roles, roles.replaced, roles.node)
+    yield OnlineClusterResource(roles.replacing.resource)
+
+
+def _keys_in_turn(roles: Roles) -> Iterator[AnyEvent]:
+    """The replaced resource gets keys of its own, and a copy of them, before it is online."""
+    name, given = roles.replaced.resource, roles.replaced.given
+    yield CryptGenKey(roles.node, given, keys_of(roles.replaced))
+    for code in (ControlCode.DELETE_CRYPTO_CHECKPOINT, ControlCode.ADD_CRYPTO_CHECKPOINT):
+        yield ClusterResourceControl(name, code.published_name, given)
+    yield OnlineClusterResource(name)
+    yield OnlineClusterResource(roles.replacing.resource)
+
+
+def _write(roles: Roles, by: CheckpointedRoot, node: str) -> AnyEvent:
+    return RegSetValueEx(node, roles.key.text, VALUE, left_by(by))
+
+
+Seen = dict[tuple[Part, str], str | None]
+"""What is there, by the part of the state and whose it is; None if nothing is there."""
+
+
+@dataclass(frozen=True, slots=True)
+class Effect:
+    """Something watched that an event changed: of a node, a resource or a group."""
+
+    part: Part
+    subject: str
+    before: str | None
+    after: str | None
+
+
+def seen(state: ClusterState, roles: Roles) -> Seen:
+    """What the witness watches, in one state."""
+    entries = roles.replaced, roles.replacing
+    found: Seen = {}
+    for entry in entries:
+        found[Part.OWNER, entry.group] = state.nodes[state.groups[fold(entry.group)].owner].name
+    for entry in entries:
+        found[Part.STATE, entry.resource] = state_label(state.resources[fold(entry.resource)].state)
+    for node in roles.nodes:
+        if roles.key.root.kind is CheckpointKind.REGISTRY:
+            found[Part.REGISTRY, node] = _value_of(_key(state, roles, node))
+        else:
+            container = state.nodes[fold(node)].containers.get(container_id(roles.key.given))
+            found[Part.CONTAINER, node] = None if container is None else container.keys
+    for entry in entries:
+        copy = state.copies.get((fold(entry.resource), entry.checkpoint))
+        found[Part.COPY, entry.resource] = _in_copy(copy, entry, roles.key)
+    return found
+
+
+def effects(before: Seen, after: Seen) -> tuple[Effect, ...]:
+    """What changed from one state to the next."""
+    return tuple(
+        Effect(part, subject, before[part, subject], now)
+        for (part, subject), now in after.items()
+        if before[part, subject] != now
+    )
+
+
+def observation(state: ClusterState, roles: Roles) -> Observation:
+    """What is watched, as a trace writes it."""
+    found = seen(state, roles)
+    registry: dict[str, ObservedTree] = {
+        node: {roles.key.text: _observed(_key(state, roles, node), there)}
+        for (part, node), there in found.items()
+        if part is Part.REGISTRY
+    }
+    return Observation(
+        states={name: text for (part, name), text in found.items() if part is Part.STATE and text},
+        owners={name: text for (part, name), text in found.items() if part is Part.OWNER and text},
+        registry=registry,
+        containers={
+            node: {roles.key.given: there}
+            for (part, node), there in found.items()
+            if part is Part.CONTAINER
+        },
+        stored={
+            entry.resource: {entry.given: _stored(state, roles, entry)}
+            for entry in (roles.replaced, roles.replacing)
+            if entry.root.kind is CheckpointKind.REGISTRY
+        },
+    )
+
+
+def _stored(state: ClusterState, roles: Roles, entry: CheckpointedRoot) -> ObservedTree | None:
+    """A stored copy at the key, which the trace names in the view of the checkpoint."""
+    copy = state.copies.get((fold(entry.resource), entry.checkpoint))
+    if not isinstance(copy, RegistryKey):
+        return None
+    below = roles.key.path[len(entry.path) :]
+    key = find(copy, below)
+    return {join_path((entry.given, *below)): _observed(key, _value_of(key))}
+
+
+def _observed(key: RegistryKey | None, there: str | None) -> ObservedKey:
+    return None if key is None else {VALUE: there}
+
+
+def _key(state: ClusterState, roles: Roles, node: str) -> RegistryKey | None:
+    return find(state.nodes[fold(node)].registry, roles.key.path)
+
+
+def _in_copy(copy: Copy | None, entry: CheckpointedRoot, key: CheckpointedRoot) -> str | None:
+    """What a stored copy holds at the key."""
+    if copy is None or isinstance(copy, Container):
+        return None if copy is None else copy.keys
+    tree = copy if isinstance(copy, RegistryKey) else EMPTY_KEY
+    return _value_of(find(tree, key.path[len(entry.path) :]))
+
+
+def _value_of(key: RegistryKey | None) -> str | None:
+    value = None if key is None else key.values.get(fold(VALUE))
+    if value is None:
+        return None
+    return value.content.decode("utf-16-le", "surrogatepass").removesuffix("\0")

@@ -1,0 +1,114 @@
+"""The review of one cluster of a fleet, in whatever process it is carried out.
+
+Whatever comes of a cluster is an answer, and so is an input that breaks the review itself: the
+other clusters do not depend on it.
+"""
+
+import ctypes
+from collections.abc import Iterator
+from contextlib import contextmanager
+from threading import Lock, Timer, get_ident
+from time import perf_counter
+
+from clusckpt.design.fleet.discovery import ClusterFiles
+from clusckpt.design.fleet.rows import Reviewed, rows_of, too_late, unfinished, unusable
+from clusckpt.design.fleet.task import VERSION, Task
+from clusckpt.design.review import ReviewInput, document_of, review_design
+from clusckpt.design.review.inputs import design_of, empty_folder
+from clusckpt.files.errors import UnusableInput
+from clusckpt.files.messages import cut
+from clusckpt.importers.detection import facts_of
+from clusckpt.importers.facts import Facts
+
+_ONE_AT_A_TIME = Lock()
+"""A worker of Dask has several threads, and z3, which finds repairs, can be used by one only."""
+
+
+def review_cluster(cluster: ClusterFiles, task: Task) -> Reviewed:
+    """Review one cluster of a fleet; whatever goes wrong is in the answer."""
+    with _ONE_AT_A_TIME:
+        return _reviewed(cluster, task)
+
+
+class TooLate(BaseException):
+    """The time of a review is over; no `except Exception` on its way may keep it."""
+
+
+@contextmanager
+def at_most(seconds: float) -> Iterator[None]:
+    """End what this thread does after so many seconds, by an exception wherever it is then.
+
+    Raises:
+        TooLate: it took longer.
+    """
+    thread, late = ctypes.c_ulong(get_ident()), ctypes.py_object(TooLate)
+    timer = Timer(seconds, ctypes.pythonapi.PyThreadState_SetAsyncExc, (thread, late))
+    timer.start()
+    try:
+        yield
+    finally:
+        # Once the timer has ended, the exception has come or never will.
+        timer.cancel()
+        timer.join()
+
+
+def review_elsewhere(cluster: ClusterFiles, task: Task, timeout_s: float) -> Reviewed:
+    """Review a cluster that another machine has sent, within a time that begins now.
+
+    A thread of a Dask worker cannot be ended from outside, and would hold up all that wait for it.
+
+    Raises:
+        RuntimeError: clusckpt has another version there, and might come to something else.
+    """
+    if task.version != VERSION:
+        message = f"the worker has clusckpt {VERSION}, but the client has clusckpt {task.version}"
+        raise RuntimeError(message)
+    with _ONE_AT_A_TIME:
+        try:
+            with at_most(timeout_s):
+                return _reviewed(cluster, task)
+        except TooLate:
+            return too_late(cluster)
+
+
+def _reviewed(cluster: ClusterFiles, task: Task) -> Reviewed:
+    began = perf_counter()
+    try:
+        given = _given(cluster)
+        document = document_of(review_design(given, task.terms()))
+    except UnusableInput as error:
+        return unusable(cluster, error.message, perf_counter() - began)
+    except MemoryError:
+        advice = "use fewer --jobs, so that each process has more memory"
+        return unfinished(cluster, "the review ran out of memory", advice)
+    except Exception as error:  # noqa: BLE001 - what breaks one review must not stop the others
+        what = f"internal error during the review ({type(error).__name__}: {cut(str(error))})"
+        return unusable(
+            cluster, f"{cluster.place}: {what}; please report this bug and include the files"
+        )
+    return rows_of(cluster, given.cluster.name, document, perf_counter() - began)
+
+
+def _given(cluster: ClusterFiles) -> ReviewInput:
+    """The design that the files of a cluster describe, with those that say nothing of it.
+
+    Raises:
+        UnusableInput: none of them says anything, or they are about different clusters.
+    """
+    facts: dict[str, Facts] = {}
+    refused = [*cluster.refused]
+    for one in cluster.files:
+        try:
+            facts[one.path] = facts_of(one)
+        except UnusableInput as error:
+            refused.append(error)
+    if not facts and not refused:
+        raise empty_folder(cluster.place, "exclude it with --glob")
+    try:
+        return design_of(facts, refused)
+    except UnusableInput as error:
+        if not facts:
+            raise
+        advice = "select the entries that are single clusters, as in --glob=*/*"
+        told = error.path, error.line, error.came, error.allowed
+        raise UnusableInput(*told, advice) from error

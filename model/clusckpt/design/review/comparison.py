@@ -1,0 +1,118 @@
+"""A review beside an older one: what ended, what is new, what stayed.
+
+Findings are compared by their fingerprints. One that is gone has ended only if the new files say
+enough to tell: a resource or a list of checkpoints that is not in them proves nothing. In the same
+way one is new only if the older review could have told it.
+"""
+
+from collections.abc import Iterable, Iterator, Mapping
+from pathlib import Path
+
+from clusckpt.core.names import Folded, fold
+from clusckpt.design.review.document import document_of
+from clusckpt.design.review.inputs import read_design
+from clusckpt.design.review.report import Review, review_design
+from clusckpt.files.conversion import converted
+from clusckpt.files.documents import parse_document
+from clusckpt.files.errors import UnusableInput
+from clusckpt.files.messages import listed
+from clusckpt.files.source_text import contains_text, decoded_text, read_source
+from clusckpt_spec.formats.cluster import Cluster, Resource
+from clusckpt_spec.formats.review import REVIEW_FORMAT, Earlier, Finding, ReviewDocument, Since
+
+
+def compared(path: Path, review: Review, document: ReviewDocument) -> Since:
+    """What became of the findings of an older review.
+
+    Args:
+        path: the older review as JSON, or a file that it can be made from.
+        review: the new review.
+        document: the same as a document.
+
+    Raises:
+        UnusableInput: the file cannot be used, or is about another cluster.
+    """
+    before = _older(path, review)
+    if before.nodes and document.nodes and not _folded(before.nodes) & _folded(document.nodes):
+        came = f"a review of a different cluster, with the nodes {listed(before.nodes)}"
+        allowed = f"a review of the cluster with the nodes {listed(document.nodes)}"
+        raise UnusableInput(
+            str(path), None, came, allowed, "pass an earlier review of this cluster"
+        )
+    known = {one.fingerprint for one in before.findings}
+    return Since(
+        str(path),
+        tuple(
+            one.fingerprint
+            for one in document.findings
+            if one.fingerprint not in known and not _left_open(one, before)
+        ),
+        tuple(_earlier(before.findings, review.given.cluster, document)),
+    )
+
+
+def _older(path: Path, review: Review) -> ReviewDocument:
+    raw = b"" if path.is_dir() else read_source(path)
+    if not contains_text(raw, REVIEW_FORMAT):
+        return document_of(review_design(read_design([path]), review.terms))
+    document = parse_document(decoded_text(raw, path), str(path))
+    return converted(document.content, ReviewDocument, document)
+
+
+def _left_open(finding: Finding, before: ReviewDocument) -> bool:
+    """Whether the older review did not decide if its resources share a key."""
+    resources = _folded(finding.resources)
+    return any(
+        not one.resources or resources & _folded(one.resources) for one in before.not_known
+    ) or any(_folded(root.resource for root in one.roots) <= resources for one in before.undecided)
+
+
+def _earlier(
+    before: Iterable[Finding], cluster: Cluster, document: ReviewDocument
+) -> Iterator[Earlier]:
+    present = {one.fingerprint for one in document.findings}
+    resources = {fold(one.name): one for one in cluster.resources}
+    for one in before:
+        told = one.fingerprint, one.resources, one.roots, one.severity
+        if one.fingerprint in present:
+            yield Earlier(*told, "stayed", one.fingerprint)
+        elif now := _goes_on(one, document.findings):
+            yield Earlier(*told, "stayed", now)
+        elif reason := _missing(one, cluster, resources) or _undecided(one, document):
+            yield Earlier(*told, "not-known", reason=reason)
+        else:
+            yield Earlier(*told, "ended")
+
+
+def _goes_on(finding: Finding, findings: Iterable[Finding]) -> str:
+    """The new finding in which two of its resources still share one of its roots."""
+    resources, roots = _folded(finding.resources), _folded(finding.roots)
+    for one in findings:
+        if len(resources & _folded(one.resources)) > 1 and roots & _folded(one.roots):
+            return one.fingerprint
+    return ""
+
+
+def _missing(finding: Finding, cluster: Cluster, resources: Mapping[Folded, Resource]) -> str:
+    """What the new files do not say, though it takes that to call a finding ended."""
+    pairs = (*finding.conflicts, *finding.apart)
+    lists = {f"{root.kind}_checkpoints" for pair in pairs for root in pair.roots}
+    for name in finding.resources:
+        there = resources.get(fold(name))
+        if there is None and "resources" in cluster.not_known:
+            return f"the new files do not show whether {name} still exists"
+        if there is not None and lists & {*there.not_known}:
+            return f"the new files may not list every checkpoint of {name}"
+    return ""
+
+
+def _undecided(finding: Finding, document: ReviewDocument) -> str:
+    """Why it cannot be told whether two of its resources still meet."""
+    for one in document.undecided:
+        if _folded(root.resource for root in one.roots) <= _folded(finding.resources):
+            return f"it is now undecided, because {one.reason}"
+    return ""
+
+
+def _folded(names: Iterable[str]) -> set[Folded]:
+    return set(map(fold, names))

@@ -1,0 +1,152 @@
+"""The repairs of a review as a diff of the file that its design was read from, for `patch`.
+
+Only what the repairs change is written anew, each value in the way in which it was written; all
+else stays as it is, with comments, order, indentation and line ends.
+"""
+
+import json
+import re
+from collections.abc import Container, Iterable, Iterator, Sequence
+from difflib import unified_diff
+from pathlib import Path
+from typing import Final, NamedTuple
+
+from clusckpt.core.names import fold
+from clusckpt.design.review.formats.summary import open_findings
+from clusckpt.files.documents import is_json
+from clusckpt.files.hive_prefixes import without_hive
+from clusckpt.files.json_text import json_steps
+from clusckpt.files.locations import scalars
+from clusckpt.files.messages import escaped
+from clusckpt.files.source_text import encoding_of, read_source
+from clusckpt.files.syntax import Step
+from clusckpt.files.yaml_text import yaml_steps
+from clusckpt_spec.formats.cluster import CLUSTER_FORMAT
+from clusckpt_spec.formats.review import Repair, ReviewDocument
+
+BYTE_ORDER_MARK: Final = "\ufeff"
+
+NOT_PLAIN: Final = re.compile(r"[\[\]{},#:'\"]|^[\s&*!|>%@`?-]|\s$")
+"""What YAML may not take for plain text where it stands without quotes."""
+
+NO_END_OF_LINE: Final = "\n\\ No newline at end of file\n"
+
+
+class Edit(NamedTuple):
+    """What stands between two places of a text from now on."""
+
+    start: int
+    end: int
+    text: str
+
+
+def diff(review: ReviewDocument, files: Sequence[str]) -> str:
+    """What the repairs of all findings that nobody accepted change; empty if they change nothing.
+
+    A design that was not read from one file of our own has no text that could be changed: then it
+    is said how to make one.
+
+    Args:
+        review: the review.
+        files: the files that its design was read from.
+    """
+    repairs = [one.repair for one in open_findings(review) if one.repair is not None]
+    if not any(one.names or one.owners for one in repairs):
+        return ""
+    raw = read_source(files[0])
+    if len(files) > 1 or CLUSTER_FORMAT.encode() not in raw or encoding_of(raw) != "utf-8-sig":
+        return _no_file(files)
+    before = raw.decode()
+    mark = BYTE_ORDER_MARK if before.startswith(BYTE_ORDER_MARK) else ""
+    after = before.removeprefix(mark)
+    for edit in sorted(_edits(after, files[0], repairs), reverse=True):
+        after = after[: edit.start] + edit.text + after[edit.end :]
+    return _unified(before, mark + after, files[0]) or _no_file(files)
+
+
+def _no_file(files: Iterable[str]) -> str:
+    told = " ".join(map(escaped, files))
+    return (
+        f"A diff needs a design that was read from a single UTF-8 file in the {CLUSTER_FORMAT} "
+        f"format. To convert this design:\n  clusckpt export {told} --to cluster --output "
+        "design.json\n  clusckpt review design.json --format diff\nTo repair the cluster itself, "
+        "generate a script with --format powershell.\n"
+    )
+
+
+def _unified(before: str, after: str, path: str) -> str:
+    """A diff as `patch` reads it: a line ends with a line feed, and with nothing else."""
+    # A name with spaces in it ends with a tab.
+    name = f"{_named(path)}\t"
+    lines = unified_diff(_lines(before), _lines(after), name, name)
+    return "".join(line if line.endswith("\n") else line + NO_END_OF_LINE for line in lines)
+
+
+def _named(path: str) -> str:
+    """A path as `patch` finds it from here: one that leads upward or from the root it refuses."""
+    here = Path.cwd()
+    full = Path(path).absolute()
+    name = full.relative_to(here).as_posix() if full.is_relative_to(here) else path
+    return name if name.isprintable() and not name.startswith('"') else json.dumps(name)
+
+
+def _lines(text: str) -> list[str]:
+    return re.findall(r"[^\n]*\n|[^\n]+", text)
+
+
+def _edits(text: str, path: str, repairs: Iterable[Repair]) -> Iterator[Edit]:
+    """The changes of some repairs in the text of a design."""
+    values = dict(scalars((json_steps if is_json(text) else yaml_steps)(text, path)))
+    names = {
+        location[1]: fold(str(step.value))
+        for location, step in values.items()
+        if location[:1] + location[2:] == ("resources", "name")
+    }
+    renamed: dict[tuple[str, str], str] = {}
+    kept: dict[str, set[str]] = {}
+    for repair in repairs:
+        renamed |= {(fold(one.resource), one.before): one.after for one in repair.names}
+        kept |= {fold(one.resource): set(map(fold, one.after)) for one in repair.owners}
+    owners: dict[str, list[Step]] = {}
+    for location, step in values.items():
+        match location:
+            case ("resources", place, "registry_checkpoints", _, "key") | (
+                "resources",
+                place,
+                "crypto_checkpoints",
+                _,
+            ) if new := renamed.get((names[place], without_hive(str(step.value)))):
+                yield _rewritten(text, step, new)
+            case "resources", place, "possible_owners", _ if names[place] in kept:
+                owners.setdefault(names[place], []).append(step)
+    for name, listed in owners.items():
+        yield from _shortened(text, listed, kept[name])
+
+
+def _rewritten(text: str, step: Step, new: str) -> Edit:
+    """Another value, in the quotes that the old one has, or without any if it needs none."""
+    old = text[step.start : step.end].rstrip()
+    if not new.isprintable():
+        written = json.dumps(new)
+    elif old.startswith('"'):
+        written = json.dumps(new, ensure_ascii=False)
+    elif old.startswith("'") or NOT_PLAIN.search(new):
+        written = "'{}'".format(new.replace("'", "''"))
+    else:
+        written = new
+    return Edit(step.start, step.start + len(old), written)
+
+
+def _shortened(text: str, listed: Sequence[Step], kept: Container[str]) -> Iterator[Edit]:
+    """A list of which some values are left; one at least is."""
+    stays = [fold(str(one.value)) in kept for one in listed]
+    for place, one in enumerate(listed):
+        if stays[place]:
+            continue
+        if text[: one.start].rstrip().endswith("-"):  # each has a line of its own
+            line = text.rfind("\n", 0, one.start) + 1
+            yield Edit(line, text.find("\n", one.end) + 1 or len(text), "")
+        elif any(stays[place:]):
+            yield Edit(one.start, listed[place + 1].start, "")
+        else:
+            yield Edit(listed[place - 1].end, one.end, "")

@@ -1,0 +1,195 @@
+r"""A review as Markdown, for a pull request or a ticket.
+
+The one subtle fact: whatever came from a file stands in a code span or a code block, in which
+nothing is markup but the backticks that end it.
+"""
+
+import re
+from collections.abc import Iterable, Iterator
+from typing import Final
+
+from clusckpt.design.review.comparison_text import since
+from clusckpt.design.review.descriptions import (
+    MOST_NAMES,
+    NEXT_FAILOVER,
+    NO_COLLISION,
+    WHEN,
+    change_sentence,
+    deciding_lines,
+    failover_text,
+    failovers_by_urgency,
+    missing_text,
+)
+from clusckpt.design.review.formats.summary import SYMBOLS, open_findings, summary_of
+from clusckpt.design.review.text_layout import command, first, is_long, rest, told_whole
+from clusckpt.files.messages import escaped
+from clusckpt.pages.descriptions import shortened
+from clusckpt_spec.formats.review import Advice, Failover, Finding, Repair, ReviewDocument
+
+MAX_CHANGES: Final = 5
+MOST_FINDINGS: Final = 25
+MOST_LISTED: Final = 20
+"""So much is told and the rest counted: GitHub takes at most 65,536 characters in one comment."""
+
+
+def markdown(review: ReviewDocument) -> str:
+    """A review as Markdown.
+
+    >>> print(markdown(ReviewDocument("clusckpt-review/1", "C", ("c.yaml",), "mscs-page", 0)))
+    # Checkpoint review of `C`
+    <BLANKLINE>
+    **✔ No key collision**
+    <BLANKLINE>
+    """
+    return "\n".join(_lines(review)).rstrip("\n") + "\n"
+
+
+def code(text: str) -> str:
+    """Text in a code span, which ends nowhere but at its end.
+
+    >>> print(code("a`b"))
+    ``a`b``
+    """
+    shown = shortened(text) or " "
+    fence = "`" * (_longest_run(shown) + 1)
+    # A reader takes one space away at each end, unless there is nothing but spaces.
+    space = " " if shown.strip() and {shown[0], shown[-1]} & {"`", " "} else ""
+    return f"{fence}{space}{shown}{space}{fence}"
+
+
+def block(language: str, lines: Iterable[str]) -> Iterator[str]:
+    """A code block, indented by two so that it belongs to the list entry above it."""
+    told = list(map(escaped, lines))
+    fence = "`" * max(3, _longest_run("\n".join(told)) + 1)
+    yield from (f"  {line}" for line in (f"{fence}{language}", *told, fence))
+
+
+def _longest_run(text: str) -> int:
+    return max(map(len, re.findall("`+", text)), default=0)
+
+
+def _lines(review: ReviewDocument) -> Iterator[str]:
+    summary = summary_of(review)
+    yield from (f"# Checkpoint review of {code(review.cluster)}", "")
+    yield from (f"**{summary.symbol} {summary.headline}**", "")
+    findings = open_findings(review)
+    whole = told_whole(findings)
+    for finding in whole:
+        yield from _finding(finding)
+    yield from map(_in_a_line, findings[len(whole) : MOST_FINDINGS])
+    yield from _rest(len(findings) - MOST_FINDINGS)
+    for title, told in since(review):
+        yield from _section(code(title), map(code, told))
+    advice = (one for one in review.advice if one.accepted is None)
+    yield from _section("Warnings and notes", map(_advice, advice))
+    yield from _section(NEXT_FAILOVER, map(_failover, failovers_by_urgency(review)))
+    yield from _section("Problems in logs", (code(seen.sentence) for seen in review.seen))
+    overwrites = (
+        f"{code(change.key)} {code(change.value)}: {code(change.now)} becomes {code(change.then)}"
+        for restore in review.restores
+        for change in restore.changes
+    )
+    yield from _section("What the next restore overwrites", overwrites)
+    missing = (code(missing_text(one)) for one in review.not_known)
+    yield from _section("Not proved: missing information", missing)
+    yield from _section(
+        "Undecided",
+        (
+            f"{_names(r.resource for r in one.roots)} at {code(one.key)}: {code(one.reason)}"
+            for one in review.undecided
+        ),
+    )
+    if lines := deciding_lines(review):
+        yield from (*block("powershell", lines), "")
+    yield from _section(
+        "Could not be read",
+        (
+            f"{code(one.file)}{'' if one.line is None else f' line {one.line}'}: {code(one.reason)}"
+            for one in review.unreadable
+        ),
+    )
+    yield from _section(NO_COLLISION, map(code, review.free))
+    if is_long(review):
+        yield from (
+            "For the complete lists, run:",
+            "",
+            *block("", [command(review, "--format json")]),
+        )
+
+
+def _finding(finding: Finding) -> Iterator[str]:
+    yield _in_a_line(finding)
+    if len(finding.resources) > MOST_NAMES:
+        yield from (
+            f"  - {code(one.node or 'unknown node')}: {_names(one.resources)}"
+            for one in finding.hosted[:MOST_LISTED]
+        )
+    if finding.repair is not None:
+        yield from _repair(finding.repair)
+    yield ""
+
+
+def _in_a_line(finding: Finding) -> str:
+    """A list entry."""
+    number = len(finding.resources)
+    who = f"{number} resources" if number > MOST_NAMES else _names(finding.resources)
+    return (
+        f"- {SYMBOLS[finding.severity]} {who} share {_names(finding.roots)}: "
+        f"{WHEN[finding.severity]}.\n  Rule {finding.rule}, fingerprint `{finding.fingerprint}`."
+    )
+
+
+def _repair(repair: Repair) -> Iterator[str]:
+    if repair.refusal:
+        yield f"  No repair: {code(repair.refusal)}"
+        yield from (f"  - {code(one)}" for one in repair.choices)
+        return
+    changed = [
+        line
+        for one in first(repair.names, MOST_NAMES)
+        for line in (f"  {one.resource}", f"- {one.before}", f"+ {one.after}")
+    ]
+    changed += [
+        line
+        for one in first(repair.owners, MOST_NAMES)
+        for line in (
+            f"  possible owners of {one.resource}",
+            f"- {', '.join(one.before)}",
+            f"+ {', '.join(one.after)}",
+        )
+    ]
+    yield from ("", *block("diff", changed))
+    yield from (f"\n  {line}" for line in rest(repair.names or repair.owners, MOST_NAMES))
+    yield from (f"  - {code(one)}" for one in repair.costs)
+
+
+def _advice(one: Advice) -> str:
+    places = _names(one.places)
+    return f"**{one.title}**: {places}. {one.reason} {one.advice} ({one.source})"
+
+
+def _failover(move: Failover) -> str:
+    """Return a list entry with a few nested entries, so that many moves fit in one comment."""
+    lines = [*map(change_sentence, move.changes), *move.unknown]
+    nested = [f"- {code(line)}" for line in lines[:MAX_CHANGES]]
+    return "\n  ".join((code(failover_text(move)), *nested, *_rest(len(lines) - MAX_CHANGES)))
+
+
+def _names(names: Iterable[str]) -> str:
+    every = list(names)
+    rest = f" and {len(every) - MOST_LISTED} more" if len(every) > MOST_LISTED else ""
+    return ", ".join(map(code, every[:MOST_LISTED])) + rest
+
+
+def _section(title: str, entries: Iterable[str]) -> Iterator[str]:
+    told = list(entries)
+    if told:
+        yield from (f"## {title}", "")
+        yield from (f"- {one}" for one in told[:MOST_LISTED])
+        yield from _rest(len(told) - MOST_LISTED)
+        yield ""
+
+
+def _rest(number: int) -> Iterator[str]:
+    if number > 0:
+        yield f"- and {number} more; use `--format json` to list all"

@@ -1,0 +1,149 @@
+"""The page of a review, to be shown in the meeting: one HTML file, with the run of each finding.
+
+Everything on it can be read without its scripts. These draw the map, filter, and show what happens
+when nodes fail. Cytoscape.js, which draws, comes with the page, with its licence at its top.
+
+A witness follows all that the groups of both hold. What is drawn has to be seen at a glance.
+"""
+
+from collections import Counter
+from collections.abc import Iterator
+from typing import Final
+
+import msgspec
+
+from clusckpt.core.names import Folded, fold
+from clusckpt.core.rules import Rulebook
+from clusckpt.design.review.descriptions import (
+    NO_COLLISION,
+    NO_COLLISION_MEANS,
+    NOT_CAPTURED,
+    WHEN,
+    deciding_lines,
+    failover_text,
+    failovers_by_urgency,
+    not_known_names,
+)
+from clusckpt.design.review.evidence import ALERTS
+from clusckpt.design.review.formats.design_map import design_map
+from clusckpt.design.review.formats.summary import SYMBOLS, summary_of
+from clusckpt.design.review.formats.svg import STYLE as MAP_STYLE
+from clusckpt.design.review.formats.svg import picture_of
+from clusckpt.files.trace_file import parse_trace
+from clusckpt.pages.diagram_builder import drawn
+from clusckpt.pages.figure import SCRIPT, STYLE, Figure, figure
+from clusckpt.pages.html_frame import PAGE_STYLES, rendered
+from clusckpt_spec.formats.cluster import Cluster, Group, Resource
+from clusckpt_spec.formats.review import SEVERITIES, Finding, ReviewDocument, Root
+from clusckpt_spec.formats.trace import Header
+from clusckpt_spec.register import rule
+
+
+def run_of(finding: Finding, rules: Rulebook) -> Figure | None:
+    """The diagram of a finding's witness, with the loss marked; None if it has none.
+
+    Args:
+        finding: the finding; its witness is of its first conflict.
+        rules: the rulebook under which the witness was executed.
+    """
+    if finding.witness is None:
+        return None
+    trace = parse_trace(finding.witness.trace, "witness")
+    header = _concerned(trace.header, finding.conflicts[0].roots)
+    name, end = f"run-{finding.fingerprint}", len(trace.lines)
+    return figure(name, drawn(header, trace.lines, rules), marked=end)
+
+
+def _concerned(header: Header, roots: tuple[Root, Root]) -> Header:
+    """The start of a run with two checkpoints only, and what they are of."""
+    kept = {fold(text) for root in roots for text in (root.root, root.given)}
+    registry = {
+        node: {key: tree for key, tree in held.items() if fold(key) in kept}
+        for node, held in header.registry.items()
+    }
+    return msgspec.structs.replace(
+        header, cluster=_concerned_cluster(header.cluster, roots), registry=registry
+    )
+
+
+def _concerned_cluster(cluster: Cluster, roots: tuple[Root, Root]) -> Cluster:
+    owners = {fold(group.owner or "") for group in cluster.groups}
+    given = {fold(root.resource): fold(root.given) for root in roots}
+    return msgspec.structs.replace(
+        cluster,
+        nodes=tuple(node for node in cluster.nodes if fold(node) in owners),
+        groups=tuple(Group(one.name, one.owner) for one in cluster.groups),
+        resources=tuple(
+            _with_one_root(one, given[fold(one.name)])
+            for one in cluster.resources
+            if fold(one.name) in given
+        ),
+    )
+
+
+def _with_one_root(resource: Resource, given: Folded) -> Resource:
+    return msgspec.structs.replace(
+        resource,
+        possible_owners=None,
+        dependencies=(),
+        registry_checkpoints=tuple(
+            one for one in resource.registry_checkpoints if fold(one.key) == given
+        ),
+        crypto_checkpoints=tuple(one for one in resource.crypto_checkpoints if fold(one) == given),
+    )
+
+
+MOST_FINDINGS: Final = 500
+"""No more findings are on a page; it counts the others, and says which form has them."""
+
+LIBRARY: Final = "cytoscape-3.35.1.min.js"
+
+
+def page(review: ReviewDocument, cluster: Cluster, rules: Rulebook) -> str:
+    """The page of a review.
+
+    Args:
+        review: the review.
+        cluster: its design.
+        rules: the rulebook under which its witnesses were executed.
+    """
+    shown = review.findings[:MOST_FINDINGS]
+    return rendered(
+        "review.html.j2",
+        folder="design/review/formats",
+        styles=[*PAGE_STYLES, STYLE, MAP_STYLE, "review.css"],
+        scripts=[SCRIPT, LIBRARY, "map.js", "review.js"],
+        review=review,
+        summary=summary_of(review),
+        findings=[(one, run_of(one, rules)) for one in shown],
+        picture=picture_of(review, cluster),
+        map=msgspec.to_builtins(design_map(review, cluster, shown), str_keys=True)
+        | {"symbols": SYMBOLS},
+        counts=Counter(one.severity for one in shown),
+        contents=tuple(_contents(review)),
+        severities=SEVERITIES,
+        symbols=SYMBOLS,
+        when=WHEN,
+        deciding=deciding_lines(review),
+        not_captured=NOT_CAPTURED,
+        rule=rule,
+        alerts=ALERTS,
+        failovers=[(move, failover_text(move)) for move in failovers_by_urgency(review)],
+        no_collision_means=NO_COLLISION_MEANS,
+    )
+
+
+def _contents(review: ReviewDocument) -> Iterator[tuple[str, str, int | None]]:
+    """The sections that the page has: their identifiers and names, and what they count."""
+    left_open = sum(map(len, (not_known_names(review), review.undecided, review.unreadable)))
+    sections = (
+        ("findings", "Findings", len(review.findings)),
+        ("advice", "Warnings and notes", len(review.advice)),
+        ("failovers", "Next failover", len(review.failovers)),
+        ("failures", "Node failures", len(review.failures)),
+        ("logs", "Logs", len(review.seen)),
+        ("restores", "Next restore", len(review.restores)),
+        ("open", "Open questions", left_open),
+        ("free", NO_COLLISION, len(review.free)),
+    )
+    yield from (section for section in sections if section[2])

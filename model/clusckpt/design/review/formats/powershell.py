@@ -1,0 +1,213 @@
+"""The repairs of a review as a script for PowerShell, to be read before it is run.
+
+As it is, the script changes nothing. How it repairs stands in `templates/repair.ps1`; what is added
+here is data. Whatever comes from a file stands in single quotes or, with all written out that does
+not print, in a comment.
+
+A group is on one node, and goes offline once for all of its repairs.
+"""
+
+import hashlib
+import json
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from importlib import resources
+from textwrap import wrap
+from typing import Final
+
+from clusckpt.core.names import fold, join_path, parse_path
+from clusckpt.core.registry import in_32bit_view
+from clusckpt.design.collisions.hosts import hosts_of_groups
+from clusckpt.design.plans import physical_key
+from clusckpt.design.repairs import NarrowedOwners
+from clusckpt.design.repairs.changes import changed_cluster
+from clusckpt.design.review.formats.summary import open_findings
+from clusckpt.files.messages import escaped
+from clusckpt.pages.powershell import quoted_for_powershell
+from clusckpt_spec.formats.cluster import Cluster, Group, Platform
+from clusckpt_spec.formats.review import Finding, NewName, Repair, ReviewDocument
+
+Data = str | Sequence["Data"] | Mapping[str, "Data"]
+"""A text, a list or a hashtable of PowerShell."""
+
+
+def plans(findings: Iterable[Finding], cluster: Cluster) -> Iterator[Mapping[str, Data]]:
+    """What the script is told of each group that a repair changes, in the order of the design."""
+    repairs = {one.fingerprint: one.repair for one in findings if one.repair is not None}
+    members = {fold(one.name): fold(one.group) for one in cluster.resources}
+    concerned: dict[str, dict[str, Repair]] = {}
+    for fingerprint, repair in repairs.items():
+        changed = {one.resource for one in repair.names} | {one.resource for one in repair.owners}
+        for name in changed:
+            concerned.setdefault(members[fold(name)], {})[fingerprint] = repair
+    owners = (
+        NarrowedOwners(one.resource, one.group, one.before, one.after)
+        for repair in repairs.values()
+        for one in repair.owners
+    )
+    repaired = changed_cluster(cluster, narrowed=owners)
+    for group in cluster.groups:
+        if own := concerned.get(fold(group.name)):
+            yield _plan_of_group(group, own, cluster, repaired)
+
+
+def _plan_of_group(
+    group: Group, repairs: Mapping[str, Repair], before: Cluster, after: Cluster
+) -> Mapping[str, Data]:
+    members = [one for one in before.resources if fold(one.group) == fold(group.name)]
+    names = {fold(one.name) for one in members}
+    changes = [
+        one for repair in repairs.values() for one in repair.names if fold(one.resource) in names
+    ]
+    owners = [one for repair in repairs.values() for one in repair.owners]
+    keep = {fold(one.resource): one.after for one in owners}
+    concerned = {fold(one.resource) for one in changes} | keep.keys()
+    nodes = hosts_of_groups(after)[fold(group.name)].at_least
+    moves = names & keep.keys() and fold(group.owner or "") not in nodes
+    unseen = {fold(one.name) for one in members if "view" in one.not_known}
+    data: dict[str, Data] = {
+        "Group": group.name,
+        "Node": group.owner or "",
+        "Findings": ", ".join(repairs),
+        "Resources": [
+            {
+                "Name": one.name,
+                "Owners": () if "possible_owners" in one.not_known else one.possible_owners or (),
+                "Keep": keep.get(fold(one.name), ()),
+                "Checkpoints": [
+                    *(entry.key for entry in one.registry_checkpoints),
+                    *one.crypto_checkpoints,
+                ],
+            }
+            for one in members
+            if fold(one.name) in concerned
+        ],
+        "Changes": [
+            _change(one, before.platform, unseen=fold(one.resource) in unseen) for one in changes
+        ],
+        "Nodes": [node for node in before.nodes if moves and fold(node) in nodes],
+        "Apart": sorted({one.group for one in owners if moves} - {group.name}),
+    }
+    return data | {"Id": hashlib.sha256(json.dumps(data).encode()).hexdigest()[:12]}
+
+
+def _change(one: NewName, platform: Platform, *, unseen: bool) -> Data:
+    """Another name for a checkpoint.
+
+    `Listed` is how the cluster lists it, `From` and `To` where the data are now and then. Where no
+    file says the view, `Twin` is where they are if it is the 32-bit one (A12).
+    """
+    registry = one.kind == "registry"
+    now, then = (
+        physical_key(given, one.view, platform) if registry else given
+        for given in (one.before, one.after)
+    )
+    twin = ""
+    if registry and unseen and one.view == "native":
+        twin = join_path(in_32bit_view(parse_path(one.before)))
+    return {
+        "Resource": one.resource,
+        "Kind": one.kind,
+        "Listed": one.before,
+        "From": now,
+        "To": then,
+        "Twin": "" if twin == one.before else twin,
+    }
+
+
+BYTE_ORDER_MARK: Final = "\ufeff"
+"""Windows PowerShell reads a script without it in the code page of the system, in which a letter of
+a name can turn into a quote."""
+
+WIDTH: Final = 100
+INDENT: Final = " " * 4
+
+_HEAD: Final = "repair.ps1"
+
+
+def powershell(review: ReviewDocument, cluster: Cluster) -> str:
+    """A script that carries out the repairs of all findings that nobody accepted.
+
+    Args:
+        review: the review.
+        cluster: its design.
+    """
+    head = resources.files("clusckpt.design.review.formats").joinpath("templates", _HEAD)
+    lines = "\n".join(_lines(review, cluster))
+    return f"{BYTE_ORDER_MARK}{head.read_text(encoding='utf-8')}\n{lines}\n"
+
+
+def _lines(review: ReviewDocument, cluster: Cluster) -> Iterator[str]:
+    yield f"# Design: {escaped(review.cluster)}"
+    findings = open_findings(review)
+    for finding in findings:
+        yield from _finding(finding)
+    planned = list(plans(findings, cluster))
+    if not findings:
+        yield "# There is nothing to repair."
+    if planned:
+        yield from ("", "$Plans = @(")
+        for plan in planned:
+            yield from (f"{INDENT}{line}" for line in _plan(plan))
+        yield from (")", "", "Invoke-Repair $Plans")
+
+
+def _finding(finding: Finding) -> Iterator[str]:
+    """What a finding is about and, where the script does not repair it, what to do instead."""
+    who = ", ".join(map(escaped, finding.resources))
+    yield from ("#", f"# {finding.fingerprint}: {who} share {escaped(finding.roots[0])}")
+    repair = finding.repair
+    if repair is None:
+        yield from _comment(
+            "No repair is needed: their possible owners keep them on different nodes."
+        )
+    elif repair.refusal:
+        yield from _comment(f"This script does not repair it: {repair.refusal}.", *repair.choices)
+    else:
+        yield from _comment(*repair.costs)
+
+
+def _plan(data: Mapping[str, Data]) -> Iterator[str]:
+    """The data of a group; those that nobody could read here are left to a person."""
+    if all(map(_is_plain, _texts(data))):
+        yield from _written(data).split("\n")
+    else:
+        group = escaped(str(data["Group"]))
+        yield (
+            f"# Repair {group} manually: a name contains an unprintable character or a double "
+            "quote."
+        )
+
+
+def _comment(*sentences: str) -> Iterator[str]:
+    for sentence in sentences:
+        told = wrap(escaped(sentence), WIDTH - 4, break_long_words=False, break_on_hyphens=False)
+        yield from (f"{'#   ' if place else '# - '}{line}" for place, line in enumerate(told))
+
+
+def _texts(data: Data) -> Iterator[str]:
+    if isinstance(data, str):
+        yield data
+    else:
+        for one in data.values() if isinstance(data, Mapping) else data:
+            yield from _texts(one)
+
+
+def _is_plain(text: str) -> bool:
+    """Whether a text can be read, and be given to reg.exe, which loses double quotes."""
+    return text.isprintable() and '"' not in text
+
+
+def _written(data: Data) -> str:
+    """Data as PowerShell reads them: on one line, or each part on one of its own."""
+    if isinstance(data, str):
+        return quoted_for_powershell(data)
+    if isinstance(data, Mapping):
+        opening, separator, parts = "@{", "; ", [f"{k} = {_written(v)}" for k, v in data.items()]
+    else:
+        opening, separator, parts = "@(", ", ", [_written(one) for one in data]
+    closing = "}" if isinstance(data, Mapping) else ")"
+    line = separator.join(parts)
+    if len(line) <= WIDTH and "\n" not in line:
+        return f"{opening}{line}{closing}"
+    inner = "\n".join(parts).replace("\n", f"\n{INDENT}")
+    return f"{opening}\n{INDENT}{inner}\n{closing}"

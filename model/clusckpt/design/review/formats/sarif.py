@@ -1,0 +1,318 @@
+"""A review as SARIF 2.1.0, the format in which code hosts and editors take findings.
+
+GitHub takes a part of it ("SARIF support for code scanning"), and everything here is in that part:
+each result has a line and a hash by which it is known again. The kind of a result is not, so that
+what is not known is a note of a rule of its own.
+"""
+
+import json
+from collections import Counter
+from collections.abc import Iterator, Mapping, Sequence
+from functools import lru_cache
+from importlib.metadata import version
+from itertools import islice
+from pathlib import Path
+from typing import Any, Final
+from urllib.parse import quote
+
+from clusckpt.core.names import fold
+from clusckpt.design.review.descriptions import (
+    MOST_NAMES,
+    WHEN,
+    change_sentence,
+    counted,
+    failover_text,
+    missing_text,
+    some,
+)
+from clusckpt.design.review.evidence import FAILED_RESTORE, FAILOVER_CHANGE, PENDING_OVERWRITE
+from clusckpt.design.review.findings import fingerprint_of
+from clusckpt.design.review.origins import Name, Origin
+from clusckpt.design.review.text_layout import first
+from clusckpt.pages.descriptions import shortened
+from clusckpt_spec.formats.review import (
+    Advice,
+    Failover,
+    Finding,
+    NotKnown,
+    ReviewDocument,
+    Root,
+    Severity,
+    UndecidedPair,
+    Unread,
+)
+from clusckpt_spec.register import RuleID, rule
+
+SCHEMA: Final = (
+    "https://docs.oasis-open.org/sarif/sarif/v2.1.0/errata01/os/schemas/sarif-schema-2.1.0.json"
+)
+LEVELS: Final[dict[Severity, str]] = {
+    "now": "error",
+    "one-failure": "error",
+    "two-failures": "warning",
+    "owner-change": "note",
+}
+FINGERPRINT: Final = "clusckpt/v1"
+LINE_HASH: Final = "primaryLocationLineHash"
+"""The only fingerprint that GitHub compares."""
+
+NOT_KNOWN: Final = "not-known"
+"""The rule of what the files of a design leave open."""
+
+MOST_RESULTS: Final = 5_000
+"""GitHub shows no more results of a run."""
+
+MOST_RELATED: Final = 20
+"""No more places of one finding are named."""
+
+PROBLEMS: Final = {"error": "error", "warning": "warning", "note": "recommendation"}
+"""What GitHub calls each level."""
+
+Object = dict[str, Any]
+
+
+def sarif(review: ReviewDocument, origins: Mapping[Name, Origin]) -> str:
+    """A review as SARIF.
+
+    Args:
+        review: the review.
+        origins: where its checkpoints stand; what is not there is placed in the first file.
+    """
+    return json.dumps(_Log(review, origins).written(), indent=2) + "\n"
+
+
+class _Log:
+    """Writes a review, with what its results refer to."""
+
+    def __init__(self, review: ReviewDocument, origins: Mapping[Name, Origin]) -> None:
+        """Take the review, and find out what its files are relative to."""
+        self.review = review
+        self.origins = origins
+        self.places = {f"{resource}: {given}": at for (resource, given), at in origins.items()}
+        self.root = _source_root()
+        self.hashes: Counter[str] = Counter()
+
+    def written(self) -> Object:
+        """The whole log."""
+        driver = {
+            "name": "clusckpt",
+            "version": version("clusckpt"),
+            "rules": [*_rules(self.review)],
+        }
+        run = {
+            "tool": {"driver": driver},
+            "invocations": [
+                {"executionSuccessful": True, "toolExecutionNotifications": [*self._left_out()]}
+            ],
+            "results": [*islice(self._results(), MOST_RESULTS)],
+        }
+        return {"$schema": SCHEMA, "version": "2.1.0", "runs": [run]}
+
+    def _results(self) -> Iterator[Object]:
+        """Every result, findings first.
+
+        What a baseline accepts is none. Not every reader heeds a suppression, but GitHub closes an
+        alert whose result is gone.
+        """
+        review = self.review
+        yield from (self._finding(one) for one in review.findings if one.accepted is None)
+        yield from (self._advice(one) for one in review.advice if one.accepted is None)
+        yield from map(self._undecided, review.undecided)
+        yield from map(self._missing, review.not_known)
+        yield from (self._unknown_move(move) for move in review.failovers if move.unknown)
+        yield from map(self._unreadable, review.unreadable)
+
+    def _left_out(self) -> Iterator[Object]:
+        """What is accepted, and why."""
+        found: tuple[Finding | Advice, ...] = (*self.review.findings, *self.review.advice)
+        for one in found:
+            if one.accepted is not None:
+                told = f"{one.fingerprint} is accepted until {one.accepted.until}:"
+                yield {"level": "note", "message": _text(told, one.accepted.reason)}
+
+    def _result(
+        self, rule_id: str, level: str, told: Sequence[str], places: Sequence[Object], known: str
+    ) -> Object:
+        """A result at the first of some places; its message links the others."""
+        first, *others = places
+        related = [place | {"id": number} for number, place in enumerate(others, 1)]
+        links = ", ".join(f"[{one['id']}]({one['id']})" for one in related)
+        self.hashes[known] += 1
+        text = _text(*told)["text"]
+        return {
+            "ruleId": rule_id,
+            "level": level,
+            "message": {"text": f"{text} See also {links}." if links else text},
+            "locations": [first],
+            "relatedLocations": related,
+            "partialFingerprints": {LINE_HASH: f"{known}:{self.hashes[known]}"},
+        }
+
+    def _finding(self, one: Finding) -> Object:
+        pairs = (*one.conflicts, *one.apart)
+        roots = dict.fromkeys(root for pair in pairs for root in pair.roots)
+        told = f"{some(one.resources)} share {some(one.roots)}: this design {WHEN[one.severity]}."
+        places = [*map(self._place, islice(roots, MOST_RELATED))]
+        message = (told, *_repair(one))
+        result = self._result(one.rule, LEVELS[one.severity], message, places, one.fingerprint)
+        result["partialFingerprints"][FINGERPRINT] = one.fingerprint
+        return result | {"codeFlows": [*_run(one, places[0])]}
+
+    def _advice(self, one: Advice) -> Object:
+        evidence = [*islice(self._evidence(one), MOST_RELATED)]
+        details = [text for _, text in evidence[:MOST_NAMES]]
+        message = f"{one.title}: {some(one.places)}.", *details, one.advice
+        places = [self._at(origin, text) for origin, text in evidence] or [
+            self._at(self.places.get(fold(place), self._somewhere()), place)
+            for place in one.places[:MOST_RELATED]
+        ]
+        result = self._result(one.id, one.level, message, places, one.fingerprint)
+        result["partialFingerprints"][FINGERPRINT] = one.fingerprint
+        return result
+
+    def _evidence(self, advice: Advice) -> Iterator[tuple[Origin, str]]:
+        """Yield the log lines or changed values on which a warning rests."""
+        if advice.id == FAILED_RESTORE.id:
+            for seen in self.review.seen:
+                if seen.rule in {RuleID.RESTORE_BEFORE_ONLINE, RuleID.CRYPTO_CONTAINERS}:
+                    yield Origin(seen.file, seen.line), seen.sentence
+        elif advice.id == PENDING_OVERWRITE.id:
+            for restore in self.review.restores:
+                for row in restore.changes:
+                    text = f"{row.key} {row.value}: {row.now} becomes {row.then}."
+                    yield Origin(restore.live), text
+        elif advice.id == FAILOVER_CHANGE.id:
+            for move in self.review.failovers:
+                for change in move.changes:
+                    text = f"When {move.group} moves to {move.target}, {change_sentence(change)}."
+                    yield self._somewhere(), text
+
+    def _unknown_move(self, move: Failover) -> Object:
+        known = fingerprint_of(NOT_KNOWN, *map(fold, (move.group, move.source, move.target)))
+        message = f"{failover_text(move)}.", f"{some(move.unknown)}."
+        place = self._at(self._somewhere(), move.group)
+        return self._result(NOT_KNOWN, "note", message, [place], known)
+
+    def _undecided(self, one: UndecidedPair) -> Object:
+        names = [root.resource for root in one.roots]
+        message = f"Undecided for {' and '.join(names)} at {one.key}: {one.reason}."
+        known = fingerprint_of(NOT_KNOWN, sorted(map(fold, names)), fold(one.key))
+        return self._result(NOT_KNOWN, "note", [message], [*map(self._place, one.roots)], known)
+
+    def _missing(self, one: NotKnown) -> Object:
+        message = f"Not proved, because information is missing: {missing_text(one)}."
+        known = fingerprint_of(NOT_KNOWN, one.missing)
+        command = f"To collect it, run: {one.command}"
+        return self._result(
+            NOT_KNOWN, "note", (message, command), [self._at(self._somewhere(), one.missing)], known
+        )
+
+    def _unreadable(self, one: Unread) -> Object:
+        place = self._at(Origin(one.file or self.review.files[0], one.line), one.text)
+        known = fingerprint_of(NOT_KNOWN, one.reason, one.text)
+        return self._result(
+            NOT_KNOWN, "note", [f"Could not be read: {one.reason}."], [place], known
+        )
+
+    def _place(self, root: Root) -> Object:
+        origin = self.origins.get((fold(root.resource), fold(root.given)), self._somewhere())
+        resource, group = shortened(root.resource), shortened(root.group)
+        logical = {"name": resource, "fullyQualifiedName": f"{group}/{resource}"}
+        place = self._at(origin, f"{root.resource} checkpoints {root.given}")
+        return place | {"logicalLocations": [logical]}
+
+    def _somewhere(self) -> Origin:
+        return Origin(self.review.files[0])
+
+    def _at(self, origin: Origin, message: str) -> Object:
+        """A place in a file; without a line, GitHub does not show a result."""
+        region = {"startLine": origin.line or 1}
+        physical = {"artifactLocation": _artifact(origin.file, self.root), "region": region}
+        return {"physicalLocation": physical, "message": _text(message)}
+
+
+def _source_root() -> Path:
+    """The folder of the repository, from which code hosts take URIs, or else the current one."""
+    here = Path.cwd()
+    return next((one for one in (here, *here.parents) if (one / ".git").exists()), here)
+
+
+@lru_cache
+def _artifact(file: str, root: Path) -> Object:
+    path = Path(file).resolve()
+    if path.is_relative_to(root):
+        return {"uri": quote(path.relative_to(root).as_posix()), "uriBaseId": "%SRCROOT%"}
+    return {"uri": path.as_uri()}
+
+
+def _text(*sentences: str) -> Object:
+    """A message in which nothing from a file is a link."""
+    return {"text": _literal(" ".join(map(shortened, sentences)).replace("](", "] ("))}
+
+
+def _literal(text: str) -> str:
+    """Double the braces of a message string; single ones are placeholders (SARIF 3.11.5)."""
+    return text.replace("{", "{{").replace("}", "}}")
+
+
+def _rules(review: ReviewDocument) -> Iterator[Object]:
+    """The rule of findings, that of what is not known, and each advice as a rule of its own."""
+    record = rule(RuleID.INSTANCES)
+    more = f"Source: {record.source}"
+    yield _rule("error", record.id, record.title, record.sentence, more, "very-high")
+    title = "The input has too little information to decide"
+    sentence = (
+        "It is unknown whether data can be lost here. This result is neither a finding nor a pass."
+    )
+    more = (
+        "Export-ClusterDesign.ps1 collects everything that a review needs. To generate it, run: "
+        "clusckpt export --to script"
+    )
+    yield _rule("note", NOT_KNOWN, title, sentence, more, "very-high")
+    for one in review.advice:
+        more = f"{one.advice} Source: {one.source}"
+        yield _rule(one.level, one.id, one.title, one.reason, more, "high")
+
+
+def _rule(level: str, name: str, title: str, sentence: str, more: str, precision: str) -> Object:
+    sentence, more = _literal(sentence), _literal(more)
+    return {
+        "id": name,
+        "name": title,
+        "shortDescription": {"text": _literal(title)},
+        "fullDescription": {"text": sentence},
+        "help": {"text": f"{sentence} {more}", "markdown": f"> {sentence}\n\n{more}"},
+        "defaultConfiguration": {"level": level},
+        "properties": {
+            "tags": ["reliability", "failover-cluster", "checkpoint"],
+            "precision": precision,
+            "problem.severity": PROBLEMS[level],
+        },
+    }
+
+
+def _run(finding: Finding, place: Object) -> Iterator[Object]:
+    """The witness, step by step; a step has no place in a file but that of its finding."""
+    if finding.witness is not None:
+        steps = [
+            {"location": place | {"message": _text(f"{step.call}: {step.status}")}}
+            for step in finding.witness.steps
+        ]
+        yield {"message": _text(finding.witness.story), "threadFlows": [{"locations": steps}]}
+
+
+def _repair(finding: Finding) -> Iterator[str]:
+    """The changes that end a finding; of very many the first ones."""
+    if finding.repair is not None:
+        changes = [
+            f"Repair: change the checkpoint of {one.resource} from {one.before} to {one.after}."
+            for one in finding.repair.names
+        ]
+        changes += [
+            f"Repair: restrict {one.resource} to {', '.join(one.after)}."
+            for one in finding.repair.owners
+        ]
+        told = first(changes, MOST_NAMES)
+        yield from told
+        if len(told) < len(changes):
+            yield f"The repair has {counted(len(changes) - len(told), 'more change')}."

@@ -1,0 +1,168 @@
+"""The summary of a review: what a meeting has to know, in a few sentences."""
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import PurePath
+from typing import Final, Literal
+
+from clusckpt.design.review.descriptions import (
+    NO_COLLISION,
+    WHEN,
+    alternatives,
+    change_sentence,
+    counted,
+    not_known_names,
+)
+from clusckpt.design.review.evidence import alerts
+from clusckpt.pages.descriptions import shortened
+from clusckpt_spec.formats.review import SEVERITIES, Finding, ReviewDocument, Severity
+
+Verdict = Severity | Literal["warning", "undecided", "accepted", "holds"]
+"""The worst severity of all findings that nobody accepted, or what is so without any."""
+
+SYMBOLS: Final[dict[Verdict, str]] = {
+    "now": "✖",
+    "one-failure": "▲",
+    "two-failures": "△",
+    "owner-change": "◇",
+    "warning": "!",
+    "undecided": "?",
+    "accepted": "◐",
+    "holds": "✔",
+}
+"""A shape for each verdict, so that nothing is told by colour alone."""
+
+MOST_NAMES: Final = 4
+"""No more resources are named in a sentence; of more, their number says enough."""
+
+_WITHOUT_FINDING: Final[dict[Verdict, str]] = {
+    "undecided": "Not proved: the input is incomplete",
+    "accepted": "Every key collision is accepted",
+    "holds": NO_COLLISION,
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Summary:
+    """What a review comes to: a headline, and the sentences that explain it."""
+
+    verdict: Verdict
+    headline: str
+    sentences: tuple[str, ...]
+
+    @property
+    def symbol(self) -> str:
+        """The shape of the verdict."""
+        return SYMBOLS[self.verdict]
+
+
+def summary_of(review: ReviewDocument) -> Summary:
+    """The summary of a review.
+
+    >>> summary_of(ReviewDocument("clusckpt-review/1", "C", ("c.yaml",), "mscs-page", 0)).headline
+    'No key collision'
+    """
+    new = open_findings(review)
+    verdict = _verdict(review, new)
+    headline = _WITHOUT_FINDING.get(verdict) or f"This design {WHEN[new[0].severity]}"
+    if warnings := alerts(review):
+        joint = ", but" if verdict in {"holds", "accepted"} else ";"
+        headline = f"{headline}{joint} {alternatives(warnings, 'and')}"
+        verdict = verdict if new and verdict != "owner-change" else "warning"
+    elif verdict in {"holds", "accepted"} and any(move.unknown for move in review.failovers):
+        verdict, headline = "undecided", f"{headline}, but the effect of a failover is unknown"
+    return Summary(verdict, headline, tuple(_sentences(review, new)))
+
+
+def open_findings(review: ReviewDocument) -> tuple[Finding, ...]:
+    """The findings that nobody accepted, the most severe first."""
+    return tuple(one for one in review.findings if one.accepted is None)
+
+
+def _verdict(review: ReviewDocument, new: tuple[Finding, ...]) -> Verdict:
+    if new:
+        return min((one.severity for one in new), key=SEVERITIES.index)
+    if review.undecided or review.unreadable or review.not_known:
+        return "undecided"
+    return "accepted" if review.findings else "holds"
+
+
+def _sentences(review: ReviewDocument, new: tuple[Finding, ...]) -> Iterator[str]:
+    if new:
+        shared = _shared(new[0]) if len(new) == 1 else _several(new)
+        who = "they" if len(new) == 1 and len(new[0].resources) == 2 else "two of them"  # noqa: PLR2004 - a pair
+        yield (
+            f"{shared}. When {who} run on the same node, the one that comes online last "
+            "overwrites the other's data."
+        )
+    yield from _repairs(new)
+    yield from _beside(review)
+    found = {name for one in new for name in one.resources}
+    if free := sum(name not in found for name in review.free):
+        told = counted(free, "other resource" if new else "resource")
+        yield f"{told} {'is' if free == 1 else 'are'} proved to have no key collision."
+
+
+def _beside(review: ReviewDocument) -> Iterator[str]:
+    """What exports of a running cluster add, and what is left open."""
+    changing = [move for move in review.failovers if move.changes]
+    for move in changing[:1]:
+        change = shortened(change_sentence(move.changes[0]))
+        yield f"When {shortened(move.group)} moves to {shortened(move.target)}, {change}."
+    if unknown := sum(bool(move.unknown) for move in review.failovers):
+        yield f"The effect of {counted(unknown, 'possible move')} is unknown."
+    for restore in review.restores:
+        if restore.changes:
+            of = f" of {shortened(restore.resource)}" if restore.resource else ""
+            places = counted(len(restore.changes), "key or value", "keys and values")
+            live = shortened(PurePath(restore.live).name)
+            yield f"The next restore{of} would change {places} in {live}."
+    if review.seen:
+        yield f"The logs show {counted(len(review.seen), 'checkpoint problem')}."
+    if unknown := len(not_known_names(review)):
+        yield (
+            f"Nothing is proved about {counted(unknown, 'resource')}, because information is "
+            "missing."
+        )
+    if review.undecided:
+        pairs = counted(len(review.undecided), "pair of resources", "pairs of resources")
+        yield f"The design has too little information to decide {pairs}."
+    if review.unreadable:
+        yield f"{counted(len(review.unreadable), 'part')} of the files could not be read."
+
+
+def _shared(finding: Finding) -> str:
+    *others, last = map(shortened, finding.resources)
+    named = f"{', '.join(others)} and {last}"
+    who = named if len(others) < MOST_NAMES else f"{len(finding.resources)} resources"
+    if len(finding.roots) == 1:
+        return f"{who} checkpoint the same {kind_of(finding)}, {shortened(finding.roots[0])}"
+    return f"{who} checkpoint nested {kind_of(finding)}s"
+
+
+def _several(new: tuple[Finding, ...]) -> str:
+    resources = {name for one in new for name in one.resources}
+    return f"{len(resources)} resources share {len(new)} keys or containers"
+
+
+def kind_of(finding: Finding) -> str:
+    """What the resources of a finding share: a registry key or a key container."""
+    pair = (*finding.conflicts, *finding.apart)[0]
+    return "registry key" if pair.roots[0].kind == "registry" else "key container"
+
+
+def _repairs(new: tuple[Finding, ...]) -> Iterator[str]:
+    repairs = [one.repair for one in new if one.repair is not None and not one.repair.refusal]
+    names = [name for one in repairs for name in one.names]
+    owners = [name for one in repairs for name in one.owners]
+    changes = []
+    if len(names) == 1:
+        changes.append(f"give {shortened(names[0].resource)} its own {kind_of(new[0])}")
+    elif names:
+        changes.append(f"rename {len(names)} checkpoints")
+    if owners:
+        changes.append(f"restrict the possible owners of {counted(len(owners), 'resource')}")
+    if changes:
+        needed = sum(one.repair is not None for one in new)
+        most = "" if len(repairs) == needed else f" for {len(repairs)} of {needed} findings"
+        yield f"Repair{most}: {' and '.join(changes)}."

@@ -1,0 +1,106 @@
+"""A resource or group about which several files say something.
+
+What one file leaves out another fills in. Where two disagree the first is taken, and the
+disagreement is kept for the report.
+"""
+
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+
+from clusckpt.core.names import Folded, fold
+from clusckpt.files.messages import listed, quoted
+from clusckpt.importers.facts import NO_KIND, GroupFacts, Kinds, ResourceFacts
+from clusckpt_spec.formats.cluster import RegistryCheckpoint
+
+
+@dataclass(slots=True)
+class Known:
+    """What is known of something so far, by what it is called in messages."""
+
+    name: str
+    disputes: list[str] = field(default_factory=list)
+    disputed: set[str] = field(default_factory=set)
+    _said: dict[str, tuple[str, ...]] = field(default_factory=dict)
+
+    def learn(self, what: str, said: str | Iterable[str] | None) -> None:
+        """Take what a file says of something, unless another has said it before."""
+        if said is None or said == "":
+            return
+        new = (said,) if isinstance(said, str) else tuple(said)
+        known = self._said.setdefault(what, new)
+        if known is not new and set(map(fold, known)) != set(map(fold, new)):
+            told = f"{listed(new)} here but {listed(known)} in another file, which takes precedence"
+            self.disputed.add(what)
+            self.disputes.append(f"the {what} of {quoted(self.name)}: {told}")
+
+    def every(self, what: str) -> tuple[str, ...] | None:
+        """All that is known of something; None if nobody says it."""
+        return self._said.get(what)
+
+    def one(self, what: str) -> str:
+        """The one thing that is known; empty if nobody says it."""
+        return next(iter(self._said.get(what, ())), "")
+
+
+@dataclass(slots=True)
+class GrowingGroup(Known):
+    """A group."""
+
+    def add(self, facts: GroupFacts) -> None:
+        """Take what a file says."""
+        self.learn("owner", facts.owner)
+        self.learn("preferred owners", facts.preferred_owners)
+
+
+@dataclass(slots=True)
+class GrowingResource(Known):
+    """A resource, with its checkpoints.
+
+    It has no others of the kinds in `whole`, and some file shows it `online`. `hosts` are possible
+    owners beside which there may be others. `unseen` are keys of which no file shows the view
+    (A12).
+    """
+
+    listings: list[ResourceFacts] = field(default_factory=list)
+    whole: Kinds = NO_KIND
+    online: bool = False
+    hosts: dict[Folded, str] = field(default_factory=dict)
+    unseen: set[Folded] = field(default_factory=set)
+    required_keys: dict[RegistryCheckpoint, None] = field(default_factory=dict)
+
+    def add(self, facts: ResourceFacts) -> None:
+        """Take what a file says."""
+        self.learn("id", facts.id)
+        self.learn("type", facts.type)
+        self.learn("group", facts.group)
+        if facts.owners_known:
+            self.learn("possible owners", facts.possible_owners)
+        for node in facts.possible_owners or ():
+            self.hosts.setdefault(fold(node), node)
+        self.learn("dependencies", facts.dependencies)
+        self.whole |= facts.whole
+        self.online |= facts.online
+        self.required_keys |= dict.fromkeys(facts.required_keys)
+        if facts.registry_checkpoints or facts.crypto_checkpoints:
+            self.listings.append(facts)
+
+    def containers(self) -> tuple[str, ...]:
+        """Every container once."""
+        found: dict[Folded, str] = {}
+        for facts in self.listings:
+            for given in facts.crypto_checkpoints:
+                found.setdefault(fold(given), given)
+        return tuple(found.values())
+
+    def keys(self) -> tuple[RegistryCheckpoint, ...]:
+        """Every key once, in the view that some file shows; `unseen` is known afterwards."""
+        if len(self.listings) == 1 and self.listings[0].views_known:
+            return self.listings[0].registry_checkpoints
+        found: dict[Folded, RegistryCheckpoint] = {}
+        for facts in self.listings:
+            for entry in facts.registry_checkpoints:
+                key = fold(entry.key)
+                if key not in found or (facts.views_known and key in self.unseen):
+                    found[key] = entry
+                    (self.unseen.discard if facts.views_known else self.unseen.add)(key)
+        return tuple(found.values())

@@ -1,0 +1,419 @@
+r"""Stand-ins for the names in a design or a trace, so that it can be given to others.
+
+A name has one stand-in wherever it stands, and in other letter case the same one in other case:
+whatever the rules compare is as alike as before, and the verdict is the same. What every Windows
+has keeps its name: below `SOFTWARE\Microsoft`, and the keys above what others put there.
+
+A table says where which name stands in a structure; what is not in it is no name.
+"""
+
+import re
+from collections.abc import Callable, Iterator, Mapping
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any, Final, TypeVar
+
+import msgspec
+
+from clusckpt.core.containers import InvalidContainer, parse_container
+from clusckpt.core.names import SEPARATOR, Folded, fold
+from clusckpt.core.registry import value_of
+from clusckpt.files.cluster_file import check_format
+from clusckpt.files.conversion import converted
+from clusckpt.files.documents import load_document
+from clusckpt.files.errors import UnusableInput
+from clusckpt.files.hive_prefixes import HIVE
+from clusckpt.files.trace_file import TraceFile
+from clusckpt_spec.formats.cluster import UNKNOWN_GROUP, Cluster, Resource
+from clusckpt_spec.formats.stand_ins import STAND_INS_FORMAT, StandInFile
+from clusckpt_spec.formats.trace import Header, Trace, TraceLine
+from clusckpt_spec.formats.values import RawValue, RegistryType, WrittenValue
+
+_WELL_KNOWN: Final = re.compile(
+    r"""
+    HKLM:? | HKEY_LOCAL_MACHINE | CLUSTER
+    | SOFTWARE (?:\\WOW6432NODE)? (?:
+        \\MICROSOFT (?:\\.*)?
+        | \\CLASSES (?:\\(?:CLSID|DIRECTSHOW|INTERFACE|MEDIA\ TYPE|MEDIAFOUNDATION))?
+        | \\(?:CLIENTS|POLICIES|REGISTEREDAPPLICATIONS)
+        | \\IBM (?:\\ADSM (?:\\CURRENTVERSION (?:\\BACKUPCLIENT (?:\\NODES)?)?)?)?
+    )?
+    | SYSTEM (?:\\(?:CURRENTCONTROLSET|CONTROLSET\d{3}) (?:
+        \\(?:CONTROL|ENUM|HARDWARE\ PROFILES|POLICIES|SERVICES)
+        | \\SERVICES\\(?:CERTSVC|MSEXCHANGE\w+|MSMQ|MSDTC) (?:\\(?:CONFIGURATION|PARAMETERS\w*))?
+        | \\SERVICES\\[^\\]+\\(?:PARAMETERS|PERFORMANCE)
+    )?)?
+    """,
+    re.VERBOSE,
+)
+"""The keys, in capitals, whose last level keeps its name."""
+
+_INSTANCE: Final = re.compile(
+    r"(?P<before>(?:MSSQL|MSAS|MSRS|MSOLAP|SQLAGENT|REPORTSERVER)[0-9_]*[.$])(?P<name>.+)",
+    re.IGNORECASE,
+)
+"""A level that has the name of an instance of SQL Server in it."""
+
+SQL_RESOURCE_NAME: Final = re.compile(r"SQL Server(?: ?\((?P<name>[^()]+)\))?", re.IGNORECASE)
+"""The name that SQL Server setup gives to the resource of a default or named instance."""
+
+_DEFAULT_INSTANCES: Final = frozenset({"MSSQLSERVER", "SQLEXPRESS"})
+
+_PUBLISHED_TYPES: Final = frozenset(
+    fold(one)
+    for one in (
+        "DFS Replicated Folder",
+        "DHCP Service",
+        "Distributed File System",
+        "Distributed Transaction Coordinator",
+        "File Server",
+        "File Share",
+        "File Share Witness",
+        "Generic Application",
+        "Generic Script",
+        "Generic Service",
+        "IP Address",
+        "IPv6 Address",
+        "Message Queuing",
+        "MSMQ",
+        "MSMQTriggers",
+        "Network Name",
+        "Physical Disk",
+        "Print Spooler",
+        "SQL Server",
+        "SQL Server Agent",
+        "SQL Server Availability Group",
+        "Virtual Machine",
+        "Virtual Machine Configuration",
+        "WINS Service",
+    )
+)
+
+_Part = TypeVar("_Part", bound=msgspec.Struct)
+_Shape = Any
+"""Where names stand: a function for a name; by field, a dict; for a mapping, the shapes of its keys
+and of its values; for a list, that of each entry."""
+
+
+@dataclass
+class StandIns:
+    """The stand-ins that were given so far; one more is made whenever a new name is met."""
+
+    given: dict[str, dict[str, str]] = field(default_factory=dict)
+    _spelled: dict[str, dict[Folded, list[str]]] = field(default_factory=dict)
+    _contents: dict[tuple[int, bytes], int] = field(default_factory=dict)
+
+    def __post_init__(self) -> None:
+        """Know the names that were given before, in any letter case."""
+        for kind, names in self.given.items():
+            for name, stand_in in names.items():
+                self._spellings(kind, name).append(stand_in)
+
+    def of(self, kind: str, name: str) -> str:
+        """The stand-in for a name; an empty name stays."""
+        if not name:
+            return name
+        # Registry names can hold lone surrogates, which the mapping file cannot.
+        name = name.encode("utf-8", "backslashreplace").decode()
+        given = self.given.setdefault(kind, {})
+        if name not in given:
+            spellings = self._spellings(kind, name)
+            first = spellings[0] if spellings else _PATTERNS[kind].format(len(self._spelled[kind]))
+            given[name] = _in_other_case(first, len(spellings))
+            spellings.append(given[name])
+        return given[name]
+
+    def _spellings(self, kind: str, name: str) -> list[str]:
+        """The stand-ins of a name in the letter cases that were met."""
+        return self._spelled.setdefault(kind, {}).setdefault(fold(name), [])
+
+    def cluster(self, cluster: Cluster) -> Cluster:
+        """The cluster with stand-ins."""
+        for one in cluster.resources:  # their names say which instances there are
+            self._keep_instance_name(one)
+            self._resource(one.name)
+        return self._replaced(cluster, self._cluster)
+
+    def _keep_instance_name(self, resource: Resource) -> None:
+        """Name a SQL Server resource as setup does: the coverage check finds its keys that way."""
+        found = SQL_RESOURCE_NAME.fullmatch(resource.name)
+        if found and fold(resource.type) in {"", "SQL SERVER"}:
+            spellings = self._spellings("resources", resource.name)
+            name = found["name"]
+            if not spellings:
+                is_default = name is None or fold(name) in _DEFAULT_INSTANCES
+                kept = resource.name if is_default else f"SQL Server ({self.of('instances', name)})"
+                self.given.setdefault("resources", {})[resource.name] = kept
+                spellings.append(kept)
+
+    def header(self, header: Header) -> Header:
+        """The header of a trace with stand-ins, without its title and its source."""
+        bare = msgspec.structs.replace(header, title="", source="", incident=None)
+        registry = (self.node, (self.key, (self._value_name, self._content)))
+        containers = (self.node, (self.container, self._text))
+        shape = {"cluster": self._cluster, "registry": registry, "containers": containers}
+        return self._replaced(bare, shape)
+
+    def trace(self, trace: TraceFile) -> TraceFile:
+        """The trace with stand-ins, read as often as it is gone through."""
+        path = self.of("files", Path(trace.path).name)
+        return TraceFile(path, self.header(trace.header), _Replaced(trace, self))
+
+    def whole_trace(self, trace: Trace, path: str) -> Trace:
+        """A trace that is in memory, with stand-ins; the path is for messages."""
+        lines = tuple(self.line(one, path) for one in trace.lines)
+        return Trace(self.header(trace.header), lines)
+
+    def line(self, line: TraceLine, path: str) -> TraceLine:
+        """A line of a trace with stand-ins.
+
+        Raises:
+            UnusableInput: it has the bytes or the size of a buffer, which depend on the names.
+        """
+        fields = msgspec.to_builtins(line.event) | msgspec.to_builtins(line.observed or {})
+        buffers = [one for one in _OF_BUFFERS if fields.get(one) is not None]
+        if buffers:
+            allowed = "a trace without raw buffers or buffer sizes, which depend on the real names"
+            advice = "remove these fields, or run the command without --stand-ins"
+            came = f"buffer data that cannot be pseudonymized ({', '.join(buffers)})"
+            raise UnusableInput(path, line.number, came, allowed, advice)
+        seen = line.observed
+        return msgspec.structs.replace(
+            line,
+            event=self._replaced(line.event, self._event),
+            observed=None if seen is None else self._replaced(seen, self._observation),
+            clock=None if line.clock is None else self.node(line.clock),
+        )
+
+    def node(self, name: str) -> str:
+        """The stand-in for a node; its domain has one of its own."""
+        host, dot, domain = name.partition(".")
+        return f"{self.of('nodes', host)}{dot}{self.of('domains', domain)}"
+
+    def key(self, key: str) -> str:
+        r"""The key with stand-ins for the levels that not every Windows has.
+
+        >>> print(StandIns().key(r"SOFTWARE\Acme\Microsoft"), StandIns().key(r"HKLM\Software\Acme"))
+        SOFTWARE\Key1\Key2 HKLM\Software\Key1
+        """
+        levels = key.split(SEPARATOR)
+        first = 1 if HIVE.match(key) else 0
+        return SEPARATOR.join(
+            self._level(SEPARATOR.join(levels[min(first, at) : at + 1]), one)
+            for at, one in enumerate(levels)
+        )
+
+    def container(self, given: str) -> str:
+        r"""The container with a stand-in for its name; a provider of Microsoft keeps its own.
+
+        >>> print(StandIns().container(r"1\Microsoft Strong Cryptographic Provider\Payroll"))
+        1\Microsoft Strong Cryptographic Provider\Container1
+        """
+        try:
+            parts = parse_container(given)
+        except InvalidContainer:
+            return self.of("containers", given)
+        number = given.partition(SEPARATOR)[0]
+        is_public = not parts.provider or fold(parts.provider).startswith("MICROSOFT ")
+        provider = parts.provider if is_public else self.of("containers", parts.provider)
+        return SEPARATOR.join((number, provider, self.of("containers", parts.key)))
+
+    def _level(self, path: str, level: str) -> str:
+        """One level of a key; the path ends with it."""
+        if not _WELL_KNOWN.fullmatch(fold(path)):
+            found = _INSTANCE.fullmatch(level)
+            return self._instance(found) if found else self.of("keys", level)
+        if found := _INSTANCE.fullmatch(level):
+            return self._instance(found)
+        # Older releases name the key of an instance like the instance.
+        is_instance = fold(level) in self._spelled.get("instances", {})
+        return self.of("instances", level) if is_instance else level
+
+    def _instance(self, found: re.Match[str]) -> str:
+        name = found["name"]
+        is_default = fold(name) in _DEFAULT_INSTANCES
+        return found["before"] + (name if is_default else self.of("instances", name))
+
+    def checkpoint(self, given: str) -> str:
+        r"""What a checkpoint names: `Type\Name\Key` is a container, everything else a key."""
+        try:
+            parse_container(given)
+        except InvalidContainer:
+            return self.key(given)
+        return self.container(given)
+
+    def _resource(self, name: str) -> str:
+        if found := re.search(r"\((?P<name>[^()]+)\)\Z", name):
+            self._instance_of_resource(found["name"])
+        return self.of("resources", name)
+
+    def _instance_of_resource(self, name: str) -> None:
+        """An instance of SQL Server is named in brackets behind the resource, and in its keys."""
+        if fold(name) not in _DEFAULT_INSTANCES:
+            self.of("instances", name)
+
+    def _type(self, name: str) -> str:
+        return name if fold(name) in _PUBLISHED_TYPES else self.of("types", name)
+
+    def _value_name(self, name: str) -> str:
+        return self.of("values", name)
+
+    def _text(self, text: str) -> str:
+        return f"text {self._number(RegistryType.REG_SZ, text.encode('utf-8', 'surrogatepass'))}"
+
+    def _content(self, written: Any) -> Any:  # noqa: ANN401 - a value as JSON has it
+        """Other contents of the same type; what was equal is equal, in whatever form it stands."""
+        value = value_of("", msgspec.convert(written, WrittenValue))
+        number = self._number(value.type, value.content)
+        if value.type == RegistryType.REG_SZ:
+            return f"text {number}"
+        if value.type == RegistryType.REG_DWORD:
+            return number
+        return msgspec.to_builtins(
+            RawValue(RegistryType(value.type).name, number.to_bytes(8, "little").hex())
+        )
+
+    def _number(self, kind: int, content: bytes) -> int:
+        return self._contents.setdefault((kind, content), len(self._contents) + 1)
+
+    def _file(self, name: str) -> str:
+        r"""A file of a backup; its folder is named by the ID of a resource."""
+        folder, separator, file = name.rpartition(SEPARATOR)
+        return f"{self.of('ids', folder)}{separator}{file}" if folder else file
+
+    def _replaced(self, part: _Part, shape: _Shape) -> _Part:
+        return msgspec.convert(_shaped(msgspec.to_builtins(part), shape), type(part))
+
+    @property
+    def _cluster(self) -> _Shape:
+        return {
+            "name": lambda name: self.of("clusters", name),
+            "nodes": [self.node],
+            "resources": [
+                {
+                    "name": self._resource,
+                    "group": self._group,
+                    "id": lambda name: self.of("ids", name),
+                    "type": self._type,
+                    "possible_owners": [self.node],
+                    "dependencies": [self._resource],
+                    "registry_checkpoints": [{"key": self.key}],
+                    "required_keys": [{"key": self.key}],
+                    "crypto_checkpoints": [self.container],
+                }
+            ],
+            "groups": [{"name": self._group, "owner": self.node, "preferred_owners": [self.node]}],
+        }
+
+    @property
+    def _event(self) -> _Shape:
+        return {
+            "node": self.node,
+            "host_node": self.node,
+            "group": self._group,
+            "resource": self._resource,
+            "key": self.key,
+            "name": self._value_name,
+            "value": self._content,
+            "container": self.container,
+            "keys": self._text,
+            "checkpoint": self.checkpoint,
+            "input": self.checkpoint,
+            "path": lambda path: self.of("backups", path),
+        }
+
+    @property
+    def _observation(self) -> _Shape:
+        tree = (self.key, (self._value_name, self._content))
+        return {
+            "states": (self._resource, None),
+            "owners": (self._group, self.node),
+            "registry": (self.node, tree),
+            "containers": (self.node, (self.container, self._text)),
+            "stored": (self._resource, (self.key, tree)),
+            "checkpoints": (self._resource, [self.checkpoint]),
+            "groups": (self._group, None),
+            "logged": [{"resource": self._resource, "about": self.checkpoint}],
+            "backup_files": (lambda path: self.of("backups", path), [self._file]),
+        }
+
+    def _group(self, name: str) -> str:
+        if name.startswith(UNKNOWN_GROUP):
+            return UNKNOWN_GROUP + self.of("groups", name)
+        return self.of("groups", name)
+
+
+_PATTERNS: Final[Mapping[str, str]] = {
+    "clusters": "Cluster{}",
+    "nodes": "Node{}",
+    "domains": "domain{}.example",
+    "groups": "Group{}",
+    "resources": "Resource{}",
+    "types": "Type{}",
+    "instances": "INSTANCE{}",
+    "keys": "Key{}",
+    "values": "Value{}",
+    "containers": "Container{}",
+    "backups": "Backup{}",
+    "ids": "00000000-0000-0000-0000-{:012}",
+    "files": "file{}",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class _Replaced:
+    """The lines of a trace with stand-ins."""
+
+    trace: TraceFile
+    stand_ins: StandIns
+
+    def __iter__(self) -> Iterator[TraceLine]:
+        return (self.stand_ins.line(one, self.trace.path) for one in self.trace.lines)
+
+
+_OF_BUFFERS: Final = ("input_bytes", "output_size", "output", "bytes_returned")
+
+
+def _in_other_case(stand_in: str, number: int) -> str:
+    """The stand-in as it is, or another spelling for each number.
+
+    >>> [_in_other_case("Key1", number) for number in range(4)]
+    ['Key1', 'key1', 'KEy1', 'kEy1']
+    """
+    return "".join(one.swapcase() if number >> at & 1 else one for at, one in enumerate(stand_in))
+
+
+def _shaped(value: Any, shape: _Shape) -> Any:  # noqa: ANN401 - as JSON has it
+    """A value with stand-ins where the shape says that names stand."""
+    if value is None or shape is None:
+        return value
+    if isinstance(shape, dict):
+        return {name: _shaped(one, shape.get(name)) for name, one in value.items()}
+    if isinstance(shape, list):
+        return [_shaped(one, shape[0]) for one in value]
+    if isinstance(shape, tuple):
+        names, inner = shape
+        return {names(name): _shaped(one, inner) for name, one in value.items()}
+    change: Callable[[Any], Any] = shape
+    return change(value)
+
+
+def load_stand_ins(path: Path) -> StandIns:
+    """The stand-ins of a file, so that a name keeps its own from one report to the next.
+
+    Raises:
+        UnusableInput: there is a file, and it has none.
+    """
+    if not path.exists():
+        return StandIns()
+    document = load_document(path)
+    check_format(document.content, STAND_INS_FORMAT, document)
+    kept = msgspec.structs.asdict(converted(document.content, StandInFile, document))
+    del kept["format"]
+    return StandIns(kept)
+
+
+def dump_stand_ins(stand_ins: StandIns) -> str:
+    """The list of names and stand-ins, to be kept."""
+    file = StandInFile(STAND_INS_FORMAT, **stand_ins.given)
+    return msgspec.json.format(msgspec.json.encode(file), indent=2).decode() + "\n"

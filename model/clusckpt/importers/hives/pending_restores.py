@@ -1,0 +1,277 @@
+"""What the next online of a resource would overwrite: saved checkpoints held against live keys.
+
+Three files say it together. A saved checkpoint holds the tree that is put back, the cluster
+database says of which key it is, and an export from a node what is there now. The database does not
+show in which view a key is (A12): it is looked for in the native one.
+
+A restore replaces the whole tree, and what the saved tree lacks is gone then (CKPT-TREE-REPLACED).
+"""
+
+from collections import defaultdict
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass
+
+from clusckpt.core.names import (
+    SEPARATOR,
+    Folded,
+    FoldedPath,
+    Path,
+    fold,
+    fold_path,
+    join_path,
+    parse_path,
+)
+from clusckpt.core.registry import EMPTY_KEY, RegistryKey, Value, canonical, find
+from clusckpt.importers.facts import ExportedKey, Facts, Unread
+from clusckpt.importers.hives.tree_builder import described, described_apart
+
+
+@dataclass(frozen=True, slots=True)
+class ChangedValue:
+    """A value that a restore adds, deletes or replaces; `key` is its key below the root.
+
+    `live` is what is there before, `saved` what is there afterwards; None stands for no value.
+    """
+
+    key: Path
+    live: Value | None
+    saved: Value | None
+
+    @property
+    def name(self) -> str:
+        """The name of the value, empty for the default value of its key."""
+        either = self.live or self.saved
+        return either.name if either else ""
+
+
+@dataclass(frozen=True, slots=True)
+class Differences:
+    """All that a restore changes. A key that comes or goes does so with all that is below it."""
+
+    created: tuple[Path, ...]
+    deleted: tuple[Path, ...]
+    values: tuple[ChangedValue, ...]
+
+
+def differences(live: RegistryKey | None, saved: RegistryKey) -> Differences:
+    r"""What becomes different when a saved tree takes the place of the live one.
+
+    Args:
+        live: the tree of the key as the node has it; None if there is no such key.
+        saved: the tree that is put back.
+
+    >>> from clusckpt.core.registry import value_of
+    >>> port, path = value_of("Port", 80), value_of("Path", "C:\\")
+    >>> found = differences(EMPTY_KEY.with_value(port), EMPTY_KEY.with_value(path))
+    >>> [(one.name, one.live is None, one.saved is None) for one in found.values]
+    [('Path', True, False), ('Port', False, True)]
+    """
+    created: list[Path] = [()] if live is None else []
+    deleted: list[Path] = []
+    values: list[ChangedValue] = []
+    pending: list[tuple[Path, RegistryKey | None, RegistryKey | None]] = [((), live, saved)]
+    while pending:
+        path, before, after = pending.pop()
+        values.extend(_changed_values(path, before or EMPTY_KEY, after or EMPTY_KEY))
+        for name, one, other in _subkeys(before or EMPTY_KEY, after or EMPTY_KEY):
+            pending.append(((*path, name), one, other))
+            if one is None and before is not None:
+                created.append((*path, name))
+            if other is None and after is not None:
+                deleted.append((*path, name))
+    values.sort(key=lambda one: (fold_path(one.key), fold(one.name)))
+    return Differences(_in_order(created), _in_order(deleted), tuple(values))
+
+
+def _changed_values(path: Path, live: RegistryKey, saved: RegistryKey) -> Iterator[ChangedValue]:
+    for folded in {*live.values, *saved.values}:
+        before, after = live.values.get(folded), saved.values.get(folded)
+        if before is None or after is None or _data(before) != _data(after):
+            yield ChangedValue(path, before, after)
+
+
+def _data(value: Value) -> tuple[int, bytes]:
+    """What of a value counts: the case of its name does not (CKPT-NAMES-CASELESS)."""
+    return value.type, value.content
+
+
+def _subkeys(
+    live: RegistryKey, saved: RegistryKey
+) -> Iterator[tuple[str, RegistryKey | None, RegistryKey | None]]:
+    """Each subkey of either key, with its name, as it is before and afterwards."""
+    for folded in {*live.subkeys, *saved.subkeys}:
+        before, after = live.subkeys.get(folded), saved.subkeys.get(folded)
+        name = (before or after or ("",))[0]
+        yield name, before and before[1], after and after[1]
+
+
+def _in_order(paths: list[Path]) -> tuple[Path, ...]:
+    return tuple(sorted(paths, key=fold_path))
+
+
+@dataclass(frozen=True, slots=True)
+class Restore:
+    """What one checkpoint changes on a node when its resource comes online there.
+
+    `resource` is its name, or its identifier if no file has the name; `key` is below
+    HKEY_LOCAL_MACHINE, and empty if no file says it. `live` is the file that says what the node
+    has. With `assumed`, nothing says that both are of one key, but there are no others. Unless
+    `whole`, something in the live file could not be read.
+    """
+
+    resource: str
+    key: str
+    live: str
+    differences: Differences
+    assumed: bool = False
+    whole: bool = True
+
+
+@dataclass(frozen=True, slots=True)
+class Restores:
+    """The checkpoints that could be held against live keys, and the files that could not."""
+
+    compared: tuple[Restore, ...]
+    uncompared: tuple[Unread, ...]
+
+
+@dataclass(frozen=True, slots=True)
+class _Listed:
+    """A checkpoint as the cluster database lists it."""
+
+    resource: str
+    key: Path
+
+
+def restores(files: Iterable[Facts]) -> Restores:
+    """Say for every saved checkpoint what the next online would overwrite on each node.
+
+    Args:
+        files: what each file says: saved checkpoints, live exports, and the cluster database.
+
+    >>> from clusckpt.core.registry import EMPTY_KEY
+    >>> saved = ExportedKey(EMPTY_KEY, number="00000001")
+    >>> live = ExportedKey(EMPTY_KEY, key=("Software", "Acme"))
+    >>> restores([Facts(keys=(saved, live))]).compared[0].differences.values
+    ()
+    """
+    known = tuple(files)
+    keys = [key for facts in known for key in facts.keys]
+    saved = [key for key in keys if key.number]
+    live = [key for key in keys if not key.number]
+    listed = _listed(known, saved)
+    by_key = _by_key(live)
+    compared: list[Restore] = []
+    uncompared: list[Unread] = []
+    for one in saved:
+        entry = listed.get((fold(one.resource), fold(one.number)))
+        found = list(_on_nodes(one, entry, by_key)) if entry else []
+        if not found and len(saved) == len(live) == 1 and not (entry and live[0].key):
+            found = [_assumed(one, entry, live[0])]
+        compared += found
+        if not found:
+            uncompared.append(Unread(None, one.file, _missing(entry)))
+    files_used = {restore.live for restore in compared}
+    unused = dict.fromkeys(one.file for one in live if one.file not in files_used)
+    reason = "none of the stored copies in the input is for a key in this file"
+    uncompared += [Unread(None, file, reason) for file in unused]
+    return Restores(tuple(compared), tuple(uncompared))
+
+
+def _listed(
+    files: Iterable[Facts], saved: Iterable[ExportedKey]
+) -> dict[tuple[Folded, Folded], _Listed]:
+    """What the database lists, by resource and number, for the resources of saved checkpoints."""
+    wanted = {fold(one.resource) for one in saved}
+    found = {}
+    for resource in (one for facts in files for one in facts.resources if fold(one.id) in wanted):
+        numbered = zip(resource.checkpoint_numbers, resource.registry_checkpoints, strict=False)
+        for number, checkpoint in numbered:
+            entry = _Listed(resource.name or resource.id, parse_path(checkpoint.key))
+            found[fold(resource.id), fold(number)] = entry
+    return found
+
+
+def _by_key(live: Iterable[ExportedKey]) -> dict[FoldedPath, list[ExportedKey]]:
+    """The live exports by the key with which they begin."""
+    found = defaultdict(list)
+    for one in live:
+        if one.key is not None:
+            found[fold_path(canonical(one.key))].append(one)
+    return dict(found)
+
+
+def _on_nodes(
+    saved: ExportedKey, entry: _Listed, live: Mapping[FoldedPath, Sequence[ExportedKey]]
+) -> Iterator[Restore]:
+    """The checkpoint against every export of its key, or of one above it."""
+    wanted = fold_path(canonical(entry.key))
+    for length in range(len(wanted) + 1):
+        for there in live.get(wanted[:length], ()):
+            found = differences(find(there.tree, entry.key[length:]), saved.tree)
+            name = join_path(entry.key)
+            yield Restore(entry.resource, name, there.file, found, whole=there.whole)
+
+
+def _assumed(saved: ExportedKey, entry: _Listed | None, live: ExportedKey) -> Restore:
+    """The only checkpoint against the only live key."""
+    return Restore(
+        entry.resource if entry else saved.resource,
+        join_path((entry and entry.key) or live.key or ()),
+        live.file,
+        differences(live.tree, saved.tree),
+        assumed=True,
+        whole=live.whole,
+    )
+
+
+def _missing(entry: _Listed | None) -> str:
+    """What is needed before a checkpoint can be compared."""
+    if entry is None:
+        return (
+            "the key of this stored copy is unknown, because no cluster database in the input "
+            "lists it"
+        )
+    key = join_path(entry.key)
+    return (
+        rf"the input has no export of this key from a node; run on the node: reg export HKLM\{key} "
+        "FILE"
+    )
+
+
+COLUMNS = ("Key", "Value", "On the node now", "After the next online")
+_DEFAULT = "(Default)"
+
+
+def rows(restore: Restore) -> Iterator[tuple[str, str, str, str]]:
+    r"""Everything that a restore changes: first keys that come and go, then value by value.
+
+    >>> from clusckpt.importers.hives.pending_restores import differences
+    >>> from clusckpt.core.registry import EMPTY_KEY, value_of
+    >>> live = EMPTY_KEY.with_value(value_of("Port", 80))
+    >>> [row] = rows(Restore("Web", "Software\\Acme", "N1.reg", differences(live, EMPTY_KEY)))
+    >>> row
+    ('Software\\Acme', 'Port', 'REG_DWORD 80', 'no such value')
+    """
+    found = restore.differences
+    for path in found.created:
+        yield _below(restore.key, path), "", "no such key", "created"
+    for path in found.deleted:
+        yield _below(restore.key, path), "", "there", "deleted"
+    for one in found.values:
+        live, saved = _both(one.live, one.saved)
+        yield _below(restore.key, one.key), one.name or _DEFAULT, live, saved
+
+
+def _below(root: str, path: Path) -> str:
+    return SEPARATOR.join((root, *path)) if root else SEPARATOR.join(path)
+
+
+def _both(live: Value | None, saved: Value | None) -> tuple[str, str]:
+    if live is None or saved is None:
+        return _described(live), _described(saved)
+    return described_apart(live, saved)
+
+
+def _described(value: Value | None) -> str:
+    return "no such value" if value is None else described(value)

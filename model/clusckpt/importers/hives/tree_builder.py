@@ -1,0 +1,164 @@
+"""Registry trees while they are read: key by key, with what the bytes of a value stand for."""
+
+from __future__ import annotations
+
+from collections.abc import Container, Iterable
+from dataclasses import dataclass, field
+from typing import Literal
+
+from rpds import HashTrieMap
+
+from clusckpt.core.buffers import MalformedList, decoded
+from clusckpt.core.names import Folded, Path, fold
+from clusckpt.core.registry import EMPTY_KEY, RegistryKey, Value
+from clusckpt.files.messages import listed, quoted
+from clusckpt_spec.formats.values import RegistryType
+
+_SHOWN_BYTES = 16
+_KIND_NAMES: dict[int, str] = {kind.value: kind.name for kind in RegistryType}
+_TEXTS = frozenset({RegistryType.REG_SZ, RegistryType.REG_EXPAND_SZ, RegistryType.REG_LINK})
+_NUMBERS: dict[tuple[int, int], Literal["little", "big"]] = {
+    (RegistryType.REG_DWORD, 4): "little",
+    (RegistryType.REG_DWORD_BIG_ENDIAN, 4): "big",
+    (RegistryType.REG_QWORD, 8): "little",
+}
+"""The order of the bytes of a number, by its type and how many there are."""
+
+
+def text_of(value: Value | None) -> str | None:
+    r"""The text of a REG_SZ; None if the value is anything else, or not well-formed.
+
+    >>> text_of(Value("Name", 1, b"A\0\0\0")), text_of(Value("Name", 1, b"A\0"))
+    ('A', None)
+    """
+    if value is None or value.type != RegistryType.REG_SZ:
+        return None
+    return _terminated(value.content)
+
+
+def list_of(value: Value | None) -> tuple[str, ...] | None:
+    r"""The strings of a REG_MULTI_SZ; None if the value is anything else, or not well-formed.
+
+    >>> list_of(Value("Contains", 7, b"A\0\0\0\0\0")), list_of(Value("Contains", 1, b"A\0\0\0"))
+    (('A',), None)
+    """
+    if value is None or value.type != RegistryType.REG_MULTI_SZ:
+        return None
+    try:
+        return decoded(value.content)
+    except MalformedList:
+        return None
+
+
+def described(value: Value) -> str:
+    r"""The type and the contents of a value for a person: on one line, short, nothing hidden.
+
+    >>> print(described(Value("Port", 4, b"P\0\0\0")))
+    REG_DWORD 80
+    >>> print(described(Value("Path", 2, b"%\0A\0%\0\0\0")))
+    REG_EXPAND_SZ "%A%"
+    >>> print(described(Value("Blob", 3, bytes(20))))
+    REG_BINARY 00 00 00 00 00 00 00 00 00 00 00 00 00 00 00 00 … (20 bytes)
+    """
+    kind = _KIND_NAMES.get(value.type, f"type {value.type:#x}")
+    return f"{kind} {_meaning(value) or _bytes(value.content)}"
+
+
+def described_apart(one: Value, other: Value) -> tuple[str, str]:
+    r"""Describe two values that differ, each so that it does not look like the other.
+
+    >>> described_apart(Value("A", 1, b"A\0\0\0"), Value("A", 1, b"B\0\0\0"))
+    ('REG_SZ "A"', 'REG_SZ "B"')
+    >>> print(described_apart(Value("A", 3, bytes(17)), Value("A", 3, bytes(16) + b"1"))[1])
+    REG_BINARY 00 00 00 00 00 00 00 00 00 00 00 00 00 00 00 00 … (17 bytes), with 31 at byte 16
+    """
+    shown = described(one), described(other)
+    if shown[0] != shown[1]:
+        return shown
+    sizes = len(one.content), len(other.content)
+    if sizes[0] != sizes[1]:
+        return f"{shown[0]} in {sizes[0]} bytes", f"{shown[1]} in {sizes[1]} bytes"
+    pairs = enumerate(zip(one.content, other.content, strict=True))
+    at, (here, there) = next((at, pair) for at, pair in pairs if pair[0] != pair[1])
+    return f"{shown[0]}, with {here:02x} at byte {at}", f"{shown[1]}, with {there:02x} at byte {at}"
+
+
+def _meaning(value: Value) -> str | None:
+    """The contents as text, a list or a number, if they are exactly that."""
+    if order := _NUMBERS.get((value.type, len(value.content))):
+        return str(int.from_bytes(value.content, order))
+    if value.type in _TEXTS:
+        text = _terminated(value.content)
+        return None if text is None else quoted(text)
+    strings = list_of(value)
+    return None if strings is None else listed(strings)
+
+
+def _bytes(content: bytes) -> str:
+    shown = content[:_SHOWN_BYTES].hex(" ")
+    return f"{shown} … ({len(content)} bytes)" if len(content) > _SHOWN_BYTES else shown or "empty"
+
+
+def _terminated(content: bytes) -> str | None:
+    """The text that ends with its only terminator."""
+    if len(content) % 2:
+        return None
+    text, terminator, rest = content.decode("utf-16-le", "surrogatepass").partition("\0")
+    return text if terminator and not rest else None
+
+
+@dataclass(slots=True, eq=False)
+class GrowingKey:
+    """A key that is being read, with its own name; values and subkeys by folded name.
+
+    `finished` is what it becomes.
+    """
+
+    name: str
+    values: dict[Folded, Value] = field(default_factory=dict)
+    subkeys: dict[Folded, GrowingKey] = field(default_factory=dict)
+    finished: RegistryKey = EMPTY_KEY
+
+    def opened(self, path: Iterable[str]) -> GrowingKey:
+        """Return the key at a path below this one, creating what is missing."""
+        key = self
+        for component in path:
+            folded = fold(component)
+            if folded not in key.subkeys:
+                key.subkeys[folded] = GrowingKey(component)
+            key = key.subkeys[folded]
+        return key
+
+    def topmost(self, listed: Container[GrowingKey]) -> tuple[Path, ...]:
+        """Return the paths of the listed keys that have no listed key above them."""
+        found = []
+        pending: list[tuple[Path, GrowingKey]] = [((), self)]
+        while pending:
+            path, key = pending.pop()
+            if key in listed:
+                found.append(path)
+            else:
+                pending.extend(((*path, below.name), below) for below in key.subkeys.values())
+        return tuple(found)
+
+
+def grown(top: GrowingKey) -> RegistryKey:
+    """The finished tree of a key with all below it.
+
+    >>> top = GrowingKey("", subkeys={fold("Software"): GrowingKey("Software")})
+    >>> grown(top).subkeys[fold("software")]
+    ('Software', RegistryKey(values=HashTrieMap({}), subkeys=HashTrieMap({})))
+    """
+    keys = [top]
+    for key in keys:
+        keys.extend(key.subkeys.values())
+    for key in reversed(keys):
+        values = HashTrieMap(key.values) if key.values else EMPTY_KEY.values
+        subkeys = EMPTY_KEY.subkeys
+        if key.subkeys:
+            subkeys = HashTrieMap(
+                {folded: (below.name, below.finished) for folded, below in key.subkeys.items()}
+            )
+        if key.values or key.subkeys:
+            key.finished = RegistryKey(values, subkeys)
+    return top.finished

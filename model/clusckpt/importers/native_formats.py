@@ -1,0 +1,144 @@
+"""The project's own formats among what can be read: a cluster, and traces, which are refused."""
+
+import re
+from dataclasses import replace
+from itertools import chain
+
+from clusckpt.core.names import Folded, fold
+from clusckpt.core.state import CheckpointKind
+from clusckpt.files.cluster_file import parse_cluster
+from clusckpt.files.documents import Document, parse_document
+from clusckpt.files.errors import UnusableInput
+from clusckpt.files.messages import escaped, quoted
+from clusckpt.importers.facts import EVERY_KIND, NO_KIND, Facts, GroupFacts, Kinds, ResourceFacts
+from clusckpt.importers.pasted_text import plain
+from clusckpt.importers.reader import Contents, Reader
+from clusckpt_spec.formats.cluster import (
+    CLUSTER_FORMAT,
+    Cluster,
+    Group,
+    RegistryCheckpoint,
+    Resource,
+)
+
+_OWN_WORDS = ("clusckpt-", "possible_owners", "registry_checkpoints")
+"""The beginning of the name of each of our formats, and fields by which a cluster is known that was
+written without it; no export of anybody else has them."""
+
+_TRACE = re.compile(r'\s*\{[^\n]*"format"\s*:\s*"clusckpt-trace/')
+
+
+def facts_of_cluster(cluster: Cluster) -> Facts:
+    """What a cluster says, as any other export would say it."""
+    every_resource = "resources" not in cluster.not_known
+    resources = tuple(map(_resource, cluster.resources))
+    whole = EVERY_KIND.intersection(*(one.whole for one in resources))
+    return Facts(
+        cluster=cluster.name,
+        nodes=None if "nodes" in cluster.not_known else cluster.nodes,
+        platform=cluster.platform,
+        groups=tuple(map(_group, cluster.groups)),
+        resources=resources,
+        every_group=every_resource,
+        every_resource=every_resource,
+        whole=whole if every_resource else NO_KIND,
+    )
+
+
+def _group(group: Group) -> GroupFacts:
+    return GroupFacts(
+        group.name, owner=group.owner, preferred_owners=group.preferred_owners or None
+    )
+
+
+def _resource(resource: Resource) -> ResourceFacts:
+    return ResourceFacts(
+        name=resource.name,
+        id=resource.id,
+        type=resource.type or None,
+        group=resource.group,
+        possible_owners=resource.possible_owners,
+        owners_known="possible_owners" not in resource.not_known,
+        # Left out, they must not contradict an export that is reviewed beside the design.
+        dependencies=resource.dependencies or None,
+        registry_checkpoints=resource.registry_checkpoints,
+        crypto_checkpoints=resource.crypto_checkpoints,
+        views_known="view" not in resource.not_known,
+        whole=_whole(resource),
+        required_keys=resource.required_keys,
+    )
+
+
+def _whole(resource: Resource) -> Kinds:
+    """The kinds of which a resource has no other checkpoints than those that are listed."""
+    lists = {
+        CheckpointKind.REGISTRY: "registry_checkpoints",
+        CheckpointKind.CRYPTO: "crypto_checkpoints",
+    }
+    return frozenset(kind for kind, name in lists.items() if name not in resource.not_known)
+
+
+def _recognises(contents: Contents) -> bool:
+    return any(word in contents.text for word in _OWN_WORDS)
+
+
+def _read(contents: Contents) -> Facts:
+    """Read a cluster; a trace has nothing to review, and what `clusckpt` writes is no input."""
+    if _TRACE.match(contents.text):
+        came, advice = "a trace (clusckpt-trace/1)", f"run: clusckpt check {escaped(contents.path)}"
+        raise UnusableInput(contents.path, None, came, f"a cluster ({CLUSTER_FORMAT})", advice)
+    try:
+        return _with_plain_names(*_parsed(contents.written, contents.path))
+    except UnusableInput:
+        if contents.text == contents.written:
+            raise
+    facts, _ = _parsed(contents.text, contents.path)
+    lines = enumerate(contents.written.split("\n"), 1)
+    number = next(number for number, line in lines if plain(line) != line)
+    told = "look-alike Unicode characters are read as their plain equivalents"
+    return replace(facts, assumed=(f"{escaped(contents.path)}:{number}: {told}",))
+
+
+def _parsed(text: str, path: str) -> tuple[Facts, Document]:
+    document = parse_document(text, path)
+    return facts_of_cluster(parse_cluster(document.content, document)), document
+
+
+def _with_plain_names(facts: Facts, document: Document) -> Facts:
+    """Take checkpoints by the characters that people see in their names, and say where it matters.
+
+    Nothing is refused for such a character: as it was written, the file may be a sound cluster.
+    """
+    keys_named = (key.key for one in facts.resources for key in one.registry_checkpoints)
+    others = (name for one in facts.resources for name in one.crypto_checkpoints)
+    if all(map(str.isascii, chain(keys_named, others))):
+        return facts
+    assumed: list[str] = []
+
+    def seen(name: str, *location: str | int) -> str:
+        meant = plain(name)
+        if meant != name:
+            odd = ", ".join(
+                f"U+{ord(letter):04X}"
+                for letter in sorted({*name} - {*meant})
+                if not letter.isascii()
+            )
+            place = f"{escaped(document.path)}:{document.line_of(('resources', *location))}"
+            assumed.append(f"{place}: {quoted(name)} contains {odd} and is read as {quoted(meant)}")
+        return meant
+
+    resources = []
+    for place, one in enumerate(facts.resources):
+        keys: dict[Folded, RegistryCheckpoint] = {}
+        for at, key in enumerate(one.registry_checkpoints):
+            name = seen(key.key, place, "registry_checkpoints", at, "key")
+            keys.setdefault(fold(name), RegistryCheckpoint(name, key.view))
+        given = enumerate(one.crypto_checkpoints)
+        names = (seen(name, place, "crypto_checkpoints", at) for at, name in given)
+        containers = tuple(dict.fromkeys(names))
+        every = tuple(keys.values())
+        resources.append(replace(one, registry_checkpoints=every, crypto_checkpoints=containers))
+    return replace(facts, resources=tuple(resources), assumed=tuple(assumed))
+
+
+CLUSTER = Reader(f"a cluster ({CLUSTER_FORMAT}, JSON or YAML)", _recognises, _read)

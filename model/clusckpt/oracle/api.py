@@ -1,0 +1,236 @@
+"""What `clusckpt` offers to programs: they are told what is wrong with what they hand over.
+
+A file is checked when it is read. What a program has made is checked here, in the same words, and
+goes on to the function of the same name, which checks nothing: inside the project that is called.
+"""
+
+from collections.abc import Iterable, Iterator
+from contextlib import contextmanager
+from typing import Any, Final, cast
+
+from clusckpt.core.initial import initial_state as unchecked_state
+from clusckpt.core.rules import MSCS_PAGE_RULES, Rulebook
+from clusckpt.core.rules import rulebook as unchecked_rulebook
+from clusckpt.core.state import ClusterState
+from clusckpt.core.steps import Outcome
+from clusckpt.core.steps.step import step as unchecked_step
+from clusckpt.files.conversion import plain
+from clusckpt.files.errors import UnusableInput
+from clusckpt.files.key_checks import KnownNames
+from clusckpt.files.locations import FileLine
+from clusckpt.files.messages import closest, invalid
+from clusckpt.files.trace_checks import ClusterNames
+from clusckpt.files.trace_file import header_of
+from clusckpt.files.trace_line import CALLS, event_of, line_of
+from clusckpt.oracle.factored import replay as unchecked_replay
+from clusckpt.oracle.search_mode import SearchMode
+from clusckpt.oracle.verdict import Report
+from clusckpt_spec.formats.events import AnyEvent
+from clusckpt_spec.formats.trace import Header, TraceLine
+from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
+
+
+class UnusableArgument(UnusableInput, KeyError, ValueError):
+    """An argument that cannot be used; who catches what the first release raised catches this."""
+
+
+def step(
+    state: ClusterState, event: AnyEvent, rules: Rulebook = MSCS_PAGE_RULES
+) -> frozenset[Outcome]:
+    r"""Every outcome that the rules allow; the empty set if the event cannot happen here.
+
+    Args:
+        state: the cluster before the event.
+        event: what is called or happens. Its node must exist; a call on a resource or a group that
+            there is not answers so.
+        rules: the rulebook, which carries the reading.
+
+    Raises:
+        TooManyOrders: if more ends of an online are possible than are followed.
+        UnknownControlCode: if a control code has nothing to do with checkpoints.
+        UnusableInput: if an argument is something else, or no trace could have the event.
+
+    >>> from clusckpt.examples import two_nodes
+    >>> from clusckpt_spec.formats.events import NodeCrash, OnlineClusterResource
+    >>> sorted(outcome.status.name for outcome in step(two_nodes(), OnlineClusterResource("A")))
+    ['ERROR_IO_PENDING', 'ERROR_SUCCESS']
+    >>> step(two_nodes(), NodeCrash("N3"))
+    Traceback (most recent call last):
+    clusckpt.oracle.api.UnusableArgument: step: got unknown node "N3" at node; allowed: ...
+    """
+    with _as_released():
+        _needs(
+            "step", state, ClusterState, "a ClusterState", "create one with initial_state(header)"
+        )
+        _needs_event("step", event)
+        _needs_rules("step", rules)
+        source = FileLine("step")
+        names = _names(sorted(node.name for node in state.nodes.values()))
+        event = event_of(plain(event, source), type(event), source, names)
+    return unchecked_step(state, event, rules)
+
+
+def initial_state(header: Header) -> ClusterState:
+    """The cluster of a header: every node up, every resource offline, copies as at the add.
+
+    A checkpoint whose root the owner does not have has no copy yet.
+
+    Args:
+        header: what a trace begins with.
+
+    Raises:
+        UnusableInput: if it is something else, or no trace could begin with it.
+
+    >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
+    >>> from clusckpt_spec.formats.trace import TRACE_FORMAT
+    >>> cluster = Cluster(CLUSTER_FORMAT, ("N1",), (Group("G"),), (Resource("SQL", group="G"),))
+    >>> state = initial_state(Header(TRACE_FORMAT, cluster))
+    >>> state.nodes["N1"].up, state.resources["SQL"].state.name
+    (True, 'OFFLINE')
+    """
+    with _as_released():
+        return unchecked_state(checked_header("initial_state", header))
+
+
+def replay(
+    header: Header,
+    lines: Iterable[TraceLine],
+    rules: Rulebook,
+    extent: SearchMode = SearchMode.EVERY,
+) -> Report:
+    """Follow a trace to its end, to its first violation, or until it cannot be followed.
+
+    Args:
+        header: the cluster at the start.
+        lines: the events with what was returned and observed; read one at a time.
+        rules: the rulebook of the reading to judge by.
+        extent: how many of the possible states are followed; if few are, only a trace that
+            conforms is judged.
+
+    Raises:
+        UnusableInput: if an argument is something else, or no trace could have a line.
+    """
+    with _as_released():
+        header = checked_header("replay", header)
+        _needs_rules("replay", rules)
+        needs_list("replay", lines, "a list of TraceLine", _LINES)
+        names = _names(header.cluster.nodes)
+        return unchecked_replay(header, (_line(one, names) for one in lines), rules, extent)
+
+
+def rulebook(reading: Reading) -> Rulebook:
+    """The rulebook of a reading.
+
+    Raises:
+        UnusableInput: if it is something else, such as the name of a reading.
+
+    >>> from clusckpt_spec.readings import KB174070, MSCS_PAGE
+    >>> rulebook(MSCS_PAGE).saves_at_offline, rulebook(KB174070).saves_at_offline
+    (False, True)
+    """
+    with _as_released():
+        _needs_reading("rulebook", reading)
+    return unchecked_rulebook(reading)
+
+
+def named_reading(place: str, given: str | Reading) -> Reading:
+    """Return a reading, given it or the name of a shipped one.
+
+    Raises:
+        UnusableInput: for anything else.
+    """
+    found = READINGS.get(given, given) if isinstance(given, str) else given
+    _needs_reading(place, found)
+    return cast("Reading", found)
+
+
+def checked_header(place: str, header: object) -> Header:
+    """The header, its keys below the hive, if a trace can begin with it.
+
+    Args:
+        place: what was called, for the message.
+        header: what came.
+
+    Raises:
+        UnusableInput: if it is something else, or its names do not fit together.
+    """
+    _needs(place, header, Header, "a Header", _HEADER)
+    source = FileLine(place)
+    return header_of(plain(header, source), source)
+
+
+def needs_list(place: str, given: object, allowed: str, advice: str) -> None:
+    """Hold that something can be gone through, and is no text.
+
+    Raises:
+        UnusableInput: if it cannot.
+    """
+    if isinstance(given, str) or not isinstance(given, Iterable):
+        raise UnusableInput(place, None, invalid(given), allowed, advice)
+
+
+_HEADER: Final = (
+    'use load_trace("trace.jsonl").header, checkpoint_cluster.header, or '
+    'Header("clusckpt-trace/1", load_cluster("cluster.yaml"))'
+)
+_LINES: Final = 'use load_trace("trace.jsonl").lines or [TraceLine(2, event), ...]'
+
+
+class _EveryName(KnownNames):
+    """A call on a resource or a group that there is not is answered, so any can be named."""
+
+    def __contains__(self, _: str) -> bool:
+        return True
+
+
+def _names(nodes: Iterable[str]) -> ClusterNames:
+    return ClusterNames(
+        KnownNames("node", nodes), _EveryName("group", ()), _EveryName("resource", ())
+    )
+
+
+def _line(line: TraceLine, names: ClusterNames) -> TraceLine:
+    _needs("replay", line, TraceLine, "a TraceLine", _LINES)
+    _needs_event("replay", line.event)
+    given = cast("dict[str, Any]", plain(line, FileLine("replay", line.number)))
+    fields, number = given.pop("event"), given.pop("number")
+    beside = {name: value for name, value in given.items() if value is not None}
+    return line_of(fields | beside, "replay", number, names)
+
+
+def _needs(place: str, given: object, kind: type, allowed: str, advice: str) -> None:
+    if not isinstance(given, kind):
+        raise UnusableInput(place, None, invalid(given), allowed, advice)
+
+
+def _needs_event(place: str, event: object) -> None:
+    if type(event) not in CALLS.values():
+        advice = 'use a class from clusckpt_spec.formats.events, such as NodeCrash("N1")'
+        raise UnusableInput(place, None, invalid(event), "an event", advice)
+
+
+def _needs_rules(place: str, rules: object) -> None:
+    if not isinstance(rules, Rulebook):
+        allowed = "a rulebook, such as WINDOWS_OBSERVED_RULES"
+        advice = f"use rulebook({_reading_meant(rules)})"
+        raise UnusableInput(place, None, invalid(rules), allowed, advice)
+
+
+def _needs_reading(place: str, given: object) -> None:
+    if not isinstance(given, Reading):
+        allowed = "a reading, such as clusckpt_spec.readings.WINDOWS_OBSERVED"
+        raise UnusableInput(place, None, invalid(given), allowed, f"use {_reading_meant(given)}")
+
+
+def _reading_meant(given: object) -> str:
+    """How a program writes the reading that was probably meant."""
+    name = given.name if isinstance(given, Reading) else str(given)
+    return f'reading("{closest(name, READINGS) or WINDOWS_OBSERVED.name}")'
+
+
+@contextmanager
+def _as_released() -> Iterator[None]:
+    try:
+        yield
+    except UnusableInput as refused:
+        raise UnusableArgument(*refused.args) from None

@@ -1,0 +1,282 @@
+"""Drawing: from a trace, gone through once more, to its space-time diagram."""
+
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import suppress
+from dataclasses import dataclass, replace
+from typing import Final
+
+from clusckpt.core.initial import initial_state
+from clusckpt.core.names import Folded
+from clusckpt.core.rules import Part, Rulebook
+from clusckpt.core.state import ClusterState
+from clusckpt.core.steps.restore import TooManyOrders
+from clusckpt.oracle import Violation
+from clusckpt.oracle.candidates import Candidate, TooManyCandidates, closed, outcomes
+from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.oracle.line import returns
+from clusckpt.oracle.observation import mismatches
+from clusckpt.pages.descriptions import answer, observed, shortened, told
+from clusckpt.pages.diagram import Diagram, DrawnMove, Step, moves, standing
+from clusckpt.pages.snapshots import (
+    MOST_STATES,
+    OPEN,
+    Blank,
+    Cell,
+    Naming,
+    Picture,
+    Place,
+    Root,
+    Scope,
+    first_of_name,
+    picture,
+    scope_of,
+)
+from clusckpt_spec.formats.events import CaptureDelayPasses
+from clusckpt_spec.formats.trace import Header, TraceLine
+
+
+@dataclass(frozen=True, slots=True)
+class FollowedLine:
+    """A line and what the rules leave possible after it.
+
+    `possible` is what the oracle goes on from. At a `violation` that is what was seen, and
+    `allowed` is what the rules allow instead, as close to that as they do. A line that
+    `is_followed` is not has neither. `is_sample` means that more states are possible than listed.
+    """
+
+    line: TraceLine
+    allowed: Sequence[Candidate] = ()
+    possible: Sequence[Candidate] = ()
+    violation: Violation | None = None
+    is_followed: bool = True
+    is_sample: bool = False
+
+
+def followed(
+    header: Header,
+    lines: Iterable[TraceLine],
+    rules: Rulebook,
+) -> Iterator[FollowedLine]:
+    """Every line of a trace, followed under one reading as far as the oracle follows it.
+
+    >>> from clusckpt.testkit.predictions.bundled import bundled_trace
+    >>> from clusckpt.core.rules import MSCS_PAGE_RULES
+    >>> trace = bundled_trace("rc11-login-mode-flips")
+    >>> [one.violation is None for one in followed(trace.header, trace.lines, MSCS_PAGE_RULES)]
+    [True, False]
+    """
+    follower = FactoredFollower(header, rules, goes_on=True)
+    possible, is_sample = _possible(follower)
+    for line in lines:
+        if _has_ended(follower):
+            yield FollowedLine(line, is_followed=False)
+            continue
+        before, known = () if is_sample else possible, len(follower.report().violations)
+        follower.follow(line)
+        found = follower.report().violations[known:]
+        possible, is_sample = _possible(follower)
+        if found:
+            allowed = () if is_sample else _allowed(before, line, rules)
+            yield FollowedLine(line, allowed, possible, found[0], is_sample=is_sample)
+        elif _has_ended(follower):
+            yield FollowedLine(line, is_followed=False)
+        else:
+            yield FollowedLine(line, possible, possible, is_sample=is_sample)
+
+
+def _possible(follower: FactoredFollower) -> tuple[list[Candidate], bool]:
+    """Return the possible states, or two of them if there are too many, and which it is."""
+    with suppress(TooManyCandidates):
+        if len(every := follower.candidates(MOST_STATES)) <= MOST_STATES:
+            return every, False
+    everywhere = TraceLine(0, CaptureDelayPasses())
+    return follower.inspect(lambda states: states.samples(everywhere), everywhere), True
+
+
+def _has_ended(follower: FactoredFollower) -> bool:
+    return follower.has_ended
+
+
+def _allowed(before: Sequence[Candidate], line: TraceLine, rules: Rulebook) -> Sequence[Candidate]:
+    """What the rules allow after a line: with the status that it returned, if any has it."""
+    limit = 4 * MOST_STATES
+    unlogged = [replace(one, logged=frozenset()) for one in before]
+    try:
+        every = outcomes(closed(unlogged, rules, most=limit), line.event, rules)
+        returned = [one for one in every if returns(one, line)]
+        possible = closed(returned or every, rules, most=limit)
+    except (TooManyCandidates, TooManyOrders):
+        return ()
+    distances = [_distance(one, line, rules) for one in possible]
+    nearest = min(distances, default=0)
+    return [one for one, far in zip(possible, distances, strict=True) if far == nearest]
+
+
+def _distance(candidate: Candidate, line: TraceLine, rules: Rulebook) -> int:
+    """How many states and owners were seen otherwise."""
+    found = mismatches(candidate, line, rules.reading)
+    return sum(one.part in (Part.STATE, Part.OWNER) for one in found)
+
+
+MOST_STEPS: Final = 200
+"""No more steps than this are drawn; the first violation is among them."""
+
+MOST_ROOTS: Final = 16
+"""No more checkpoints than this are drawn."""
+
+STEPS_AFTER: Final = 20
+"""So many steps after the first violation are drawn, where not all can be."""
+
+
+def drawn(header: Header, lines: Sequence[TraceLine], rules: Rulebook) -> Diagram:
+    """The diagram of a trace under one reading.
+
+    Args:
+        header: the cluster at the start.
+        lines: all lines, or as many as are to be followed.
+        rules: the rulebook of the reading.
+
+    >>> from clusckpt.core.rules import MSCS_PAGE_RULES
+    >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
+    >>> from clusckpt_spec.formats.events import OnlineClusterResource
+    >>> from clusckpt_spec.formats.trace import TRACE_FORMAT
+    >>> cluster = Cluster(CLUSTER_FORMAT, ("N1",), (Group("G"),), (Resource("SQL", group="G"),))
+    >>> lines = [TraceLine(2, OnlineClusterResource("SQL"), "ERROR_SUCCESS")]
+    >>> [sorted(step.cells.values()) for step in drawn(Header(TRACE_FORMAT, cluster), lines,
+    ...     MSCS_PAGE_RULES).steps]
+    [['N1', 'Online', 'online', 'up']]
+    """
+    drawing = Drawing(header, scope_of(header, lines))
+    start = drawing.cells(drawing.before)
+    found = list(followed(header, lines, rules))
+    steps = [drawing.step(at, one) for at, one in enumerate(found, 1)]
+    first, last = _window(steps)
+    return Diagram(
+        rules.reading.name,
+        drawing.scope,
+        drawing.names,
+        drawing.roots,
+        drawing.naming.values,
+        (steps[first - 1].cells or {}) if first else start,
+        tuple(steps[first:last]),
+        len(steps) - (last - first),
+        drawing.roots_left_out,
+        any(line.is_sample for line in found),
+    )
+
+
+def _why_blank(one: FollowedLine) -> str:
+    """Why nothing can be drawn after a line; empty if something can."""
+    if not one.is_followed:
+        return "not checked: checking stopped at an earlier line"
+    if one.is_sample and one.violation:
+        return f"more than {MOST_STATES} states remain possible here"
+    return ""
+
+
+def _window(steps: Sequence[Step]) -> tuple[int, int]:
+    """The first step that is drawn and the one after the last, counted from 0."""
+    broken = next((at for at, step in enumerate(steps) if step.violation), 0)
+    last = min(len(steps), max(MOST_STEPS, broken + STEPS_AFTER))
+    return max(0, last - MOST_STEPS), last
+
+
+class Drawing:
+    """What is known while a trace is followed: the picture so far, names, roots and labels."""
+
+    def __init__(self, header: Header, scope: Scope) -> None:
+        """Begin with the cluster of a header."""
+        state = initial_state(header)
+        self.scope = scope
+        self.naming = Naming()
+        self.names: dict[Folded, str] = {name: name for name in scope.resources}
+        self.names |= {name: node.name for name, node in state.nodes.items()}
+        self.roots: dict[Root, str] = {}
+        self.roots_left_out = 0
+        self._meet([state])
+        self.before: Picture = picture([state], scope)
+
+    def step(self, number: int, one: FollowedLine) -> Step:
+        """The step of a line; the picture after it is kept for the next one."""
+        line = one.line
+        plain = Step(number, line.number, shortened(told(line.event)), answer(line), observed(line))
+        blank = _why_blank(one)
+        if blank:
+            return replace(plain, why_blank=blank, violation=one.violation)
+        states = [candidate.state for candidate in one.possible]
+        self._meet(states)
+        after = picture(states, self.scope)
+        step = replace(
+            plain,
+            cells=self.cells(after),
+            wrong=self._wrong(after, one),
+            moves=self._moves(after, one),
+            violation=one.violation,
+        )
+        self.before = standing(self.before, after, line.event)
+        return step
+
+    def cells(self, seen: Picture) -> dict[Place, str]:
+        """What is shown at each place: a word, or the label of the contents."""
+        return {
+            self._drawn(place): self._shown(place, cell)
+            for place, cell in seen.items()
+            if place.root is None or place.root in self.roots
+        }
+
+    def _drawn(self, place: Place) -> Place:
+        """Where a place is drawn: a tree that several resources checkpoint is drawn once."""
+        if place.kind != "tree" or place.root is None:
+            return place
+        return replace(place, root=first_of_name(self.roots)[place.root.name])
+
+    def _shown(self, place: Place, cell: Cell) -> str:
+        if isinstance(cell, Blank):
+            return cell.text
+        if isinstance(cell, str) or place.root is None:
+            return str(cell)
+        return self.naming.label(cell)
+
+    def _wrong(self, after: Picture, one: FollowedLine) -> dict[Place, str]:
+        """The places that were seen otherwise than the rules allow, with what they allow."""
+        if one.violation is None:
+            return {}
+        allowed = picture([candidate.state for candidate in one.allowed], self.scope)
+        wrong = {
+            place: cell
+            for place, cell in allowed.items()
+            if OPEN not in (cell, after.get(place, OPEN)) and cell != after[place]
+        }
+        return self.cells(wrong)
+
+    def _moves(self, after: Picture, one: FollowedLine) -> tuple[DrawnMove, ...]:
+        """The moves of the roots that are drawn."""
+        return tuple(
+            DrawnMove(
+                kind=move.kind,
+                root=move.root,
+                node=move.node,
+                label=self._shown(move.place, move.content),
+                place=self._drawn(move.place),
+                tree=self._drawn(Place("tree", move.node, move.root)),
+            )
+            for move in moves(self.before, after, one.line.event, one.possible)
+            if move.root in self.roots
+        )
+
+    def _meet(self, states: Sequence[ClusterState]) -> None:
+        """Note the names and the checkpoints that come up."""
+        left_out = set()
+        for state in states[:MOST_STATES]:
+            for name in self.scope.resources:
+                resource = state.resources.get(name)
+                if resource is None:
+                    continue
+                self.names[name] = resource.name
+                for checkpoint in sorted(resource.checkpoints.values(), key=lambda one: one.name):
+                    root = Root(name, checkpoint.name)
+                    if root in self.roots or len(self.roots) < MOST_ROOTS:
+                        self.roots.setdefault(root, checkpoint.given)
+                    else:
+                        left_out.add(root)
+        self.roots_left_out = max(self.roots_left_out, len(left_out))

@@ -1,0 +1,81 @@
+"""The page: verdicts, reasons and space-time diagrams of traces, in one HTML file."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from typing import Final
+
+from clusckpt.oracle import Judgement, JudgementKind, Report, VerdictKind
+from clusckpt.pages.descriptions import allowing, also_allowing, assumptions, resting_on
+from clusckpt.pages.diagram import Diagram
+from clusckpt.pages.figure import SCRIPT, STYLE, figure
+from clusckpt.pages.html_frame import PAGE_STYLES, rendered
+from clusckpt.pages.results import Judged, together
+from clusckpt_spec.ambiguities import AMBIGUITIES
+from clusckpt_spec.register import rule
+
+SYMBOLS: Final = {
+    JudgementKind.CONFORMS: "✔",
+    JudgementKind.ALLOWED_ONLY_UNDER: "◐",
+    JudgementKind.VIOLATES: "✖",
+    JudgementKind.UNSPECIFIED: "?",
+    JudgementKind.UNDECIDED: "?",
+    VerdictKind.CONFORMS: "✔",
+    VerdictKind.VIOLATES: "✖",
+    VerdictKind.UNDECIDED: "?",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Subject:
+    """A trace on the page.
+
+    Args:
+        judged: the trace with its judgement.
+        diagram: what is drawn of it, under the reading of the report that tells most.
+        is_slice: whether that is only the slice that explains the violation.
+    """
+
+    judged: Judged
+    diagram: Diagram
+    is_slice: bool = False
+
+
+def page(subjects: Sequence[Subject]) -> str:
+    """The page about some traces.
+
+    >>> page([]).splitlines()[0]
+    '<!DOCTYPE html>'
+    """
+    return rendered(
+        "page.html.j2",
+        styles=[*PAGE_STYLES, STYLE],
+        scripts=[SCRIPT],
+        subjects=[_filled(at, one) for at, one in enumerate(subjects, start=1)],
+        together=together([one.judged for one in subjects]),
+        symbols=SYMBOLS,
+        rule=rule,
+        allowing=allowing,
+        assumptions=assumptions,
+        also_allowing=also_allowing,
+        resting_on=resting_on,
+        questions={found: AMBIGUITIES[found].question for found in AMBIGUITIES},
+    )
+
+
+def _filled(number: int, subject: Subject) -> Mapping[str, object]:
+    judgement = subject.judged.judgement
+    deciding = judgement.deciding_report
+    return {
+        "id": f"t{number}",
+        "subject": subject.judged,
+        "judgement": judgement,
+        "deciding_report": deciding,
+        "is_slice": subject.is_slice,
+        "others": [one for one in _others(judgement, deciding) if one.violations],
+        "figure": figure(f"t{number}", subject.diagram),
+        "steps": {step.line: step.number for step in subject.diagram.steps},
+    }
+
+
+def _others(judgement: Judgement, deciding: Report) -> list[Report]:
+    return [one for one in judgement.reports.values() if one is not deciding]

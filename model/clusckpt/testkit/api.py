@@ -1,0 +1,85 @@
+"""`clusckpt.conform`: the conformance run as a function."""
+
+from collections.abc import Iterable, Sequence
+from contextlib import closing
+from typing import Literal, cast
+
+from clusckpt.files.conversion import converted
+from clusckpt.files.locations import FileLine
+from clusckpt.oracle import PRODUCT_READINGS
+from clusckpt.oracle.api import named_reading, needs_list
+from clusckpt.testkit.conformance import Plan, run, search
+from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
+from clusckpt.testkit.conformance.report import report
+from clusckpt.testkit.conformance.sandbox import Sandbox
+from clusckpt.testkit.systems.objects import Factory, ObjectSystem
+from clusckpt.testkit.systems.process import ProcessSystem
+from clusckpt.testkit.systems.system import SystemUnderTest
+from clusckpt_spec.formats.conformance import ConformanceReport
+from clusckpt_spec.readings import Reading
+from clusckpt_spec.register import rule
+
+Suite = Literal["random", "quick"]
+Disruption = Literal["crashes", "quorum-loss", "database-restore"]
+
+
+def conform(  # noqa: PLR0913 - the options of the command
+    system: Factory | SystemUnderTest | Sequence[str],
+    *,
+    readings: Iterable[str | Reading] = PRODUCT_READINGS,
+    budget: int | str = 200,
+    seed: int = 0,
+    suite: Suite = "random",
+    allow: Iterable[Disruption] = (),
+    require: Iterable[str] = (),
+    key_prefix: str | None = None,
+    timeout: float = 60.0,
+) -> ConformanceReport:
+    """Test an implementation and return the report. The options are those of `clusckpt conform`.
+
+    `system` is a class or function that takes `(cluster, registry)` and returns an object as
+    `CheckpointMachine` tests it; or an object with the adapter protocol's methods (`initialize`,
+    `reset`, `call`, `observe`, `close`); or an adapter command as a list of words.
+
+    >>> import sys
+    >>> conform([sys.executable, "-m", "clusckpt.testkit.systems"], budget=1).verdict
+    'conforms'
+
+    Raises:
+        UnusableInput: if an argument cannot be used.
+        SystemFault: if an adapter does not start or shut down.
+    """
+    for name, value in {"readings": readings, "allow": allow, "require": require}.items():
+        needs_list("conform", value, "a list", f"use {name}=[...]")
+    suite, allowed = converted(
+        [suite, list(allow)], tuple[Suite, list[Disruption]], FileLine("conform")
+    )
+    plan = Plan(
+        tuple(named_reading("conform", reading) for reading in readings) or PRODUCT_READINGS,
+        search.budget(str(budget)),
+        seed,
+        sandbox=Sandbox.under(key_prefix),
+        required=frozenset(rule(name).id for name in require),
+    )
+    with closing(_opened(system, timeout)) as opened:
+        if suite == "quick":
+            result = run_quick(opened, opened.initialize(), plan, QuickOptions(frozenset(allowed)))
+        else:
+            result = run(opened, opened.initialize(), plan)
+    if result.interrupted:
+        raise KeyboardInterrupt
+    return report(result)
+
+
+def _opened(system: Factory | SystemUnderTest | Sequence[str], timeout: float) -> SystemUnderTest:
+    if callable(system):
+        return ObjectSystem(system, plain_clusters=True)
+    if isinstance(system, Sequence) or not hasattr(system, "initialize"):
+        needs_list(
+            "conform",
+            system,
+            "a class, or a command as a list",
+            'call conform(MyClass) or conform(["python", "adapter.py"])',
+        )
+        return ProcessSystem(cast("Sequence[str]", system), timeout_s=timeout)
+    return system

@@ -1,0 +1,166 @@
+"""The rules that an accepted line tested: those that another result would have refuted.
+
+A rule counts only if it explains the observation in every run that remains possible, under every
+reading that does. A restore counts only if it changed a value.
+"""
+
+from collections.abc import Container, Iterator, Sequence
+from itertools import chain
+from typing import Any, Final, cast
+
+from clusckpt.core.containers import container_id
+from clusckpt.core.names import Folded, fold, lies_under
+from clusckpt.core.rules import Part, Rulebook
+from clusckpt.core.rules.clause import Where
+from clusckpt.oracle.blame import Mismatch, concerns, rule_of_mismatch
+from clusckpt.oracle.candidates import Candidate
+from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.oracle.factored.cell import key_path
+from clusckpt.oracle.rule_coverage import has_service_status, observed_places
+from clusckpt_spec.formats import events
+from clusckpt_spec.formats.adapter import ResetParams
+from clusckpt_spec.formats.trace import Observation, TraceLine
+from clusckpt_spec.register.record import RuleID
+
+_NEED_DATA: Final = frozenset(
+    {
+        RuleID.CAPTURE_ONLINE,
+        RuleID.RESTORE_BEFORE_ONLINE,
+        RuleID.KB_CAPTURE_AT_ADD,
+        RuleID.DELETED_WITH_RESOURCE,
+        RuleID.IN_BACKUP,
+        RuleID.FAILOVER,
+    }
+)
+"""Rules that a status alone cannot test."""
+
+_STATE_RULES: Final[dict[type, RuleID]] = {
+    events.OnlineClusterResource: RuleID.ONLINE_STATES,
+    events.OfflineClusterResource: RuleID.OFFLINE_STATES,
+    events.MoveClusterGroup: RuleID.MOVE_GROUP,
+    events.NodeCrash: RuleID.FAILOVER,
+    events.ClusterResourceControl: RuleID.NOT_PASSED_TO_DLL,
+}
+
+
+class Refutable:
+    """Collects the tested rules of one program, line by line."""
+
+    def __init__(self, start: ResetParams) -> None:
+        """Start with the values that the program sets up."""
+        self.rules: set[RuleID] = set()
+        self._values: dict[tuple[Folded, Where, Folded], object] = {}
+        self._has_waited = False
+        self._roots = {
+            (resource.name, key_path(root.key, root.view))
+            for resource in start.cluster.resources
+            for root in resource.registry_checkpoints
+        }
+        self._changed(
+            Observation(
+                registry=cast("Any", start.registry), containers=cast("Any", start.containers)
+            )
+        )
+
+    def add(self, line: TraceLine, followers: Sequence[tuple[FactoredFollower, Rulebook]]) -> None:
+        """Record a line that these followers have just accepted."""
+        event = line.event
+        if isinstance(event, events.RegSetValueEx | events.RegDeleteValue):
+            self._values[fold(event.node), key_path(event.key, event.view), fold(event.name)] = (
+                getattr(event, "value", None)
+            )
+        if isinstance(event, events.CryptGenKey):
+            self._values[fold(event.node), container_id(event.container), fold("")] = event.keys
+        if isinstance(event, events.RegistryWrite | events.CaptureDelayPasses):
+            self._has_waited = isinstance(event, events.CaptureDelayPasses)
+        changed = self._changed(line.observed or Observation())
+        found = []
+        for follower, rules in followers:
+            tested = set[RuleID]()
+            for candidates, part in follower.witnesses(line):
+                tested |= set.intersection(
+                    *({*self._tested(candidate, part, changed)} for candidate in candidates)
+                )
+            if rules.delays_captures and not self._has_waited:
+                tested.discard(RuleID.CAPTURE_ONLINE)
+            found.append(tested)
+        if found:
+            self.rules |= set.intersection(*found)
+
+    def _changed(self, seen: Observation) -> set[tuple[Folded, Where]]:
+        """Record observed values, and return the keys and containers that differ from before."""
+        values: dict[tuple[Folded, Where, Folded], object] = {
+            (fold(node), key_path(key), fold(name)): value
+            for node, tree in seen.registry.items()
+            for key, named in tree.items()
+            for name, value in (named or {}).items()
+        }
+        for node, containers in seen.containers.items():
+            values |= {
+                (fold(node), container_id(name), fold("")): keys
+                for name, keys in containers.items()
+            }
+        changed = {place[:2] for place, value in values.items() if self._values.get(place) != value}
+        self._values |= values
+        return changed
+
+    def _tested(
+        self, candidate: Candidate, line: TraceLine, changed: Container[tuple[Folded, Where]]
+    ) -> Iterator[RuleID]:
+        if (
+            has_service_status(line)
+            and candidate.outcome
+            and candidate.outcome.rule not in _NEED_DATA
+        ):
+            yield candidate.outcome.rule
+        seen = line.observed or Observation()
+        if (seen.states or seen.owners) and (rule := _STATE_RULES.get(type(line.event))):
+            yield rule
+        if any(
+            name.upper().endswith((".CPT", ".CPR")) for name in chain(*seen.backup_files.values())
+        ):
+            yield RuleID.IN_BACKUP
+        for place in observed_places(seen):
+            if place.part in {Part.COPY, Part.LIST}:
+                yield from _latest(candidate, place.part, place.subject, place.where)
+            elif (place.subject, place.where) in changed:
+                yield from self._restored(candidate, place)
+
+    def _restored(self, candidate: Candidate, place: Mismatch) -> Iterator[RuleID]:
+        """Yield the rules that a restored value shows: the restore, and what made its copy."""
+        if RuleID.RESTORE_BEFORE_ONLINE not in _latest(
+            candidate, place.part, place.subject, place.where
+        ):
+            return
+        yield RuleID.RESTORE_BEFORE_ONLINE
+        yield rule_of_mismatch(candidate.provenance, place)
+        if not isinstance(place.where, tuple):
+            yield RuleID.CRYPTO_CONTAINERS
+            return
+        owners = {name for name, root in self._roots if lies_under(root, place.where)}
+        if len(owners) > 1:
+            yield RuleID.INSTANCES
+        elif (
+            len(
+                copies := {
+                    key[1:] for key in candidate.provenance.latest if key[0] is Part.COPY and key[2]
+                }
+            )
+            == 1
+        ):
+            yield from _latest(candidate, Part.COPY, *copies.pop())
+
+
+def _latest(candidate: Candidate, part: Part, subject: Folded, where: Where) -> list[RuleID]:
+    """Return the rule that last changed a place, if any. A database restore tests its backup."""
+    changes = [
+        (moment, rule)
+        for moment, changed, rule in candidate.provenance.rules(part, subject)
+        if concerns(changed, where)
+    ]
+    rules = [rule for _, rule in sorted(changes)[-1:]]
+    if part is not Part.COPY:
+        return rules
+    # A lost copy is recorded under the restore rule, and tests nothing.
+    rules = [rule for rule in rules if rule is not RuleID.RESTORE_BEFORE_ONLINE]
+    return [*rules, RuleID.IN_BACKUP] if RuleID.RESTORE_DATABASE in rules else rules

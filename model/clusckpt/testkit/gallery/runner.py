@@ -1,0 +1,105 @@
+"""A showing: the conformance kit run on exhibits, several at a time, and what came of it."""
+
+from collections.abc import Iterator, Mapping, Sequence
+from contextlib import suppress
+from functools import partial
+from types import MappingProxyType
+from typing import Final
+
+from clusckpt.testkit.conformance import Budget, Plan, Result, run
+from clusckpt.testkit.gallery.case import Exhibit
+from clusckpt.testkit.gallery.cluster_cases import CLUSTER_BUGS, CLUSTER_ODD
+from clusckpt.testkit.gallery.generated import GENERATED_BUGS
+from clusckpt.testkit.gallery.model_cases import CHOICE_BUGS, CHOICE_ODD, MODEL_BUGS, MODEL_ODD
+from clusckpt.testkit.systems.system import SystemFault
+from clusckpt_spec.formats.gallery import Showing
+from clusckpt_spec.system.workers import in_parallel
+
+
+def shown(exhibit: Exhibit, budget: Budget, seed: int = 0) -> Showing:
+    """Run the kit on an exhibit; the exhibit is closed whatever happens.
+
+    >>> from clusckpt.testkit.gallery import EXHIBITS
+    >>> one = shown(EXHIBITS["skip capture"], Budget(programs=4))
+    >>> one.found, one.is_as_it_should_be
+    ('CKPT-CAPTURE-ONLINE', True)
+    """
+    system = exhibit.system()
+    try:
+        capabilities = system.initialize()
+        result = run(system, capabilities, Plan((exhibit.judged_by,), budget, seed))
+    except SystemFault as error:
+        return _not_shown(exhibit, str(error))
+    finally:
+        # What it has to say at its end is no finding.
+        with suppress(SystemFault):
+            system.close()
+    if result.interrupted:
+        raise KeyboardInterrupt
+    return _showing(exhibit, result)
+
+
+def _showing(exhibit: Exhibit, result: Result) -> Showing:
+    first = next(iter(result.findings), None)
+    return Showing(
+        name=exhibit.name,
+        kind=exhibit.kind,
+        over=exhibit.over,
+        reading=exhibit.judged_by.name,
+        right_rules=tuple(sorted(rule.value for rule in exhibit.right_rules)),
+        found="" if first is None else first.rule.value,
+        programs=result.programs,
+        executions=result.executions,
+        seconds=round(result.seconds, 1),
+        calls=0 if first is None else len(first.execution.trace.lines),
+        steady=first is None or first.steady,
+        faults=tuple(f"{one.fault.kind}: {one.fault.detail}" for one in result.faults),
+        undecided=result.undecided,
+    )
+
+
+def _not_shown(exhibit: Exhibit, fault: str) -> Showing:
+    return Showing(
+        name=exhibit.name,
+        kind=exhibit.kind,
+        over=exhibit.over,
+        reading=exhibit.judged_by.name,
+        right_rules=tuple(sorted(rule.value for rule in exhibit.right_rules)),
+        found="",
+        programs=0,
+        executions=0,
+        seconds=0.0,
+        faults=(fault,),
+    )
+
+
+EXHIBITS: Final[Mapping[str, Exhibit]] = MappingProxyType(
+    {
+        one.name: one
+        for one in (
+            *(*MODEL_BUGS, *CHOICE_BUGS, *CLUSTER_BUGS, *GENERATED_BUGS),
+            *(*MODEL_ODD, *CHOICE_ODD, *CLUSTER_ODD),
+        )
+    }
+)
+"""The bugs, then the oddities."""
+
+
+def showings(names: Sequence[str], budget: Budget, seed: int, jobs: int) -> Iterator[Showing]:
+    """Run the kit on exhibits, and give each showing as it comes.
+
+    Args:
+        names: of the exhibits.
+        budget: what each of them may use.
+        seed: that of every run.
+        jobs: so many at a time; one: in this process.
+
+    Raises:
+        WorkerCrashed: if a process ended before its work.
+    """
+    work = partial(_shown, budget=budget, seed=seed)
+    yield from (showing for _, showing in in_parallel(work, names, jobs))
+
+
+def _shown(name: str, budget: Budget, seed: int) -> Showing:
+    return shown(EXHIBITS[name], budget, seed)

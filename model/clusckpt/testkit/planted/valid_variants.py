@@ -1,0 +1,205 @@
+"""Legal but odd: what the documents permit although few would expect it.
+
+A tool that accuses one of these is wrong, however right it is about the planted bugs.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from dataclasses import replace
+
+from clusckpt.core.names import Folded, fold
+from clusckpt.core.registry import RegistryKey, Value, find
+from clusckpt.core.rules import (
+    KB174070_RULES,
+    MSCS_PAGE_RULES,
+    WINDOWS_OBSERVED_RULES,
+    Rulebook,
+    Transition,
+    rulebook,
+)
+from clusckpt.core.rules.capture import Changed, ignored
+from clusckpt.core.state import Backup, CheckpointName, ClusterState, Quorum
+from clusckpt.core.steps import Outcome, step
+from clusckpt.oracle.evidence import with_choice
+from clusckpt.testkit.planted.clauses import captured
+from clusckpt.testkit.planted.definitions import LegalButOdd
+from clusckpt.testkit.planted.delays import without
+from clusckpt_spec.ambiguities import AmbiguityID
+from clusckpt_spec.api.states import ResourceState
+from clusckpt_spec.formats.events import (
+    AnyEvent,
+    CaptureCheckpoint,
+    OfflineClusterResource,
+    TakeSnapshot,
+)
+from clusckpt_spec.readings import KB174070, WINDOWS_OBSERVED
+
+Outcomes = frozenset[Outcome]
+
+
+def every_tree_captured(transition: Transition, node: Folded, changed: Changed) -> Transition:
+    """Any change makes every online resource of the node renew every copy of a tree."""
+    transition = captured(transition, node, changed)
+    state = transition.state
+    for name, resource in state.hosted_on(node):
+        if resource.state is ResourceState.ONLINE:
+            state = renewed(state, name, resource.checkpoints)
+    return transition.to(state)
+
+
+def every_waiting_tree_captured(
+    transition: Transition, node: Folded, changed: Changed
+) -> Transition:
+    """Any change makes every online resource of the node store all that waits to be captured.
+
+    No other tree: one whose restore failed is not to be captured before it changes.
+    """
+    transition = captured(transition, node, changed)
+    state = transition.state
+    for name, resource in state.hosted_on(node):
+        if resource.state is ResourceState.ONLINE:
+            state = renewed(state, name, resource.dirty | resource.doubtful)
+    return transition.to(state)
+
+
+def renewed_at_offline(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
+    """What is online when it is asked to go offline renews its copies of trees first.
+
+    Where every change was captured at once they are what the copies have already.
+    """
+    name = fold(event.resource) if isinstance(event, OfflineClusterResource) else Folded("")
+    resource = state.resources.get(name)
+    if resource is not None and resource.state is ResourceState.ONLINE:
+        state = renewed(state, name, resource.checkpoints)
+    return step(state, event, rules)
+
+
+def renewed(
+    state: ClusterState, name: Folded, checkpoints: Collection[CheckpointName]
+) -> ClusterState:
+    """The state in which each of these copies of a tree is the tree that the owner has now.
+
+    A tree that has no copy gets none, because what has not changed while the resource is online
+    is not to be captured. Keys of containers are no registry tree, and are not watched (A39).
+    """
+    registry, copies = state.nodes[state.owner_of(name)].registry, state.copies
+    resource = state.resources[name]
+    for entry in resource.checkpoints.values() if state.quorum is Quorum.ONLINE else ():
+        there = find(registry, entry.root) if entry.root else None
+        has_copy = isinstance(copies.get((name, entry.name)), RegistryKey)
+        if there is not None and has_copy and entry.name in checkpoints:
+            copies = copies.insert((name, entry.name), there)
+    return replace(state, copies=copies)
+
+
+def written_into(there: RegistryKey | None, copy: RegistryKey) -> RegistryKey:
+    """What is there is made equal to the copy, and names keep the case that the node knows."""
+    if there is None:
+        return copy
+    values, subkeys = copy.values, copy.subkeys
+    for folded, value in copy.values.items():
+        known = there.values.get(folded, value)
+        values = values.insert(folded, Value(known.name, value.type, value.content))
+    for folded, (_, key) in copy.subkeys.items():
+        if folded in there.subkeys:
+            name, below = there.subkeys[folded]
+            subkeys = subkeys.insert(folded, (name, written_into(below, key)))
+    return RegistryKey(values, subkeys)
+
+
+def backed_up_at_rest(state: ClusterState) -> Backup:
+    """The backup says of no resource that it runs, since none does after a restore."""
+    resources = state.resources
+    for name, resource in state.resources.items():
+        rested = replace(resource, state=ResourceState.OFFLINE, restored=frozenset())
+        resources = resources.insert(name, rested)
+    return Backup(resources, state.copies)
+
+
+def compared_in_lower_case(given: str) -> Folded:
+    """Names are compared in lower case."""
+    return Folded(given.lower())
+
+
+LEGAL_BUT_ODD: tuple[LegalButOdd, ...] = (
+    LegalButOdd(
+        "saves at offline, as KB174070 says",
+        "An orderly offline saves every checkpoint, as KB174070 describes.",
+        KB174070_RULES,
+        KB174070,
+    ),
+    LegalButOdd(
+        "saves at offline, though the page does not ask for it",
+        "Taking a resource offline refreshes every stored copy from the owner node.",
+        MSCS_PAGE_RULES,
+        behaviour=renewed_at_offline,
+    ),
+    LegalButOdd(
+        "captures every tree at any change",
+        "Any change captures more trees than necessary, but only for online resources.",
+        replace(MSCS_PAGE_RULES, capture=every_tree_captured),
+    ),
+    LegalButOdd(
+        "restores into the names that are there",
+        "A restore keeps the letter case of existing keys and values; names are case-insensitive.",
+        replace(MSCS_PAGE_RULES, replacement=written_into),
+    ),
+    LegalButOdd(
+        "backs up resources as if at rest",
+        "The backup contains every checkpoint but does not record which resources were running.",
+        replace(MSCS_PAGE_RULES, backup=backed_up_at_rest),
+    ),
+    LegalButOdd(
+        "compares names in lower case",
+        "Names are compared in lower case instead of upper case, which is not observable.",
+        replace(MSCS_PAGE_RULES, comparison=compared_in_lower_case),
+    ),
+    LegalButOdd(
+        "captures at once, though it may wait",
+        "Every change made while online is captured immediately and separately.",
+        replace(WINDOWS_OBSERVED_RULES, capture=MSCS_PAGE_RULES.capture),
+        WINDOWS_OBSERVED,
+    ),
+    LegalButOdd(
+        "captures all that waits at any change",
+        "Each change triggers all pending captures on the node.",
+        replace(WINDOWS_OBSERVED_RULES, capture=every_waiting_tree_captured),
+        WINDOWS_OBSERVED,
+    ),
+    LegalButOdd(
+        "captures as late as it may",
+        "Nothing is captured until the delay has passed; one capture then covers all changes.",
+        WINDOWS_OBSERVED_RULES,
+        WINDOWS_OBSERVED,
+        without(CaptureCheckpoint, TakeSnapshot),
+    ),
+    LegalButOdd(
+        "follows a root that was made anew",
+        "A key that replaces a deleted root is captured, as the documents specify.",
+        rulebook(with_choice(WINDOWS_OBSERVED, AmbiguityID.A45, "followed")),
+        with_choice(WINDOWS_OBSERVED, AmbiguityID.A45, "either"),
+    ),
+    LegalButOdd(
+        "captures what another resource restored",
+        "A restore for one resource counts as a change that another resource captures immediately.",
+        replace(WINDOWS_OBSERVED_RULES, recapture=MSCS_PAGE_RULES.capture),
+        WINDOWS_OBSERVED,
+    ),
+    LegalButOdd(
+        "takes no notice of what another resource restored",
+        (
+            "A restore for one resource does not trigger a capture for another resource with "
+            "the same key."
+        ),
+        replace(WINDOWS_OBSERVED_RULES, recapture=ignored),
+        WINDOWS_OBSERVED,
+    ),
+    LegalButOdd(
+        "takes no notice of changes between online and offline",
+        "Changes made while a resource is coming online are neither captured nor overwritten.",
+        replace(WINDOWS_OBSERVED_RULES, between=ignored),
+        WINDOWS_OBSERVED,
+    ),
+)
+"""What must not be accused."""

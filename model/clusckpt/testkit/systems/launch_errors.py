@@ -1,0 +1,87 @@
+"""Why the command of an adapter does not start, and how to write it so that it does.
+
+An operating system says only that something was not found or cannot be executed, each in words of
+its own.
+"""
+
+import errno
+import os
+import shutil
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Final
+
+from clusckpt.files.messages import quoted
+from clusckpt.testkit.systems.system import Fault, FaultKind
+
+_EXAMPLE: Final = "python adapter.py"
+_LONGEST_FIRST_LINE: Final = 256
+_NOT_EXECUTABLE: Final = (errno.EACCES, errno.EPERM, errno.ENOEXEC)
+
+
+def not_started(command: Sequence[str], error: Exception) -> Fault:
+    """The fault of a command that could not be started.
+
+    Args:
+        command: the program and its arguments.
+        error: what starting it raised.
+
+    >>> fault = not_started(["adaptr", "--fast"], FileNotFoundError(errno.ENOENT, ""))
+    >>> print(fault.detail)
+    program "adaptr" not found
+    """
+    detail, advice = _explained(command, error)
+    return Fault(FaultKind.NOT_STARTED, "initialize", detail, advice)
+
+
+def _explained(command: Sequence[str], error: Exception) -> tuple[str, str]:
+    """What is wrong with a command, and what to do about it."""
+    if not command or not command[0]:
+        return "no command was given", f"give a program and its arguments, such as {_EXAMPLE}"
+    program, number = command[0], getattr(error, "errno", None)
+    if advice := _spelled_otherwise(command):
+        return f"program {quoted(program)} not found", advice
+    if number in _NOT_EXECUTABLE:
+        advice = f"put the interpreter first, as in {_EXAMPLE}, or make the file executable"
+        return f"{quoted(program)} is not executable", advice
+    if number != errno.ENOENT:
+        reason = getattr(error, "strerror", None) or str(error)
+        return f"cannot start {quoted(program)} ({reason})", "check the command"
+    if there := shutil.which(program):
+        return _without_interpreter(program, Path(there))
+    advice = "check the name or install the program; pass each argument separately"
+    return f"program {quoted(program)} not found", advice
+
+
+def _spelled_otherwise(command: Sequence[str]) -> str:
+    """What to write if there is a program, and only the command does not name it as it should."""
+    program = command[0]
+    for number in range(len(command), 1, -1):
+        path = " ".join(command[:number])
+        if Path(path).is_file():
+            return f"quote the path, because it contains spaces: {quoted(path)}"
+    if Path(program).name == program and Path(program).is_file() and not shutil.which(program):
+        here = f"{os.curdir}{os.sep}{program}"
+        return f"include the folder, as in {quoted(here)}, or the interpreter, as in {_EXAMPLE}"
+    first, *rest = program.split() or [""]
+    if rest and not Path(program).exists() and shutil.which(first):
+        return f"do not quote the whole command; pass {quoted(first)} and its arguments separately"
+    return ""
+
+
+def _without_interpreter(program: str, there: Path) -> tuple[str, str]:
+    """A file that is there and yet was not found: what it needs to run is not."""
+    if there.suffix != Path(program).suffix:  # a console of Windows adds .cmd, and Windows does not
+        advice = f"use the full file name: {quoted(there.name)}"
+        return f"{quoted(program)} is missing its file extension", advice
+    with there.open("rb") as file:
+        first = file.readline(_LONGEST_FIRST_LINE).removesuffix(b"\n")
+    if not first.startswith(b"#!"):
+        detail = f"{quoted(program)} needs a dynamic loader that is not installed"
+        return detail, "use a program built for this machine"
+    interpreter = quoted(first.removeprefix(b"#!").strip(b" ").decode(errors="replace"))
+    detail = f"interpreter {interpreter} in the first line of {quoted(program)} not found"
+    return (
+        detail,
+        f"check that line and its line ending, or put the interpreter first, as in {_EXAMPLE}",
+    )

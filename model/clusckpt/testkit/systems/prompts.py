@@ -1,0 +1,259 @@
+"""Questions to a person: asked until the answer can be used, and kept in a session file.
+
+A session that was interrupted is resumed with the same file: what was answered before is not
+asked again. The file holds one JSON object a line, with a question and the answer to it.
+
+An answer that is taken back may have been used already: whoever asked does it all again, and gets
+the answers before it without a question.
+"""
+
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import IO, Final, NoReturn
+
+import msgspec
+
+from clusckpt.files.atomic_write import write_file
+from clusckpt.files.errors import UnusableInput
+from clusckpt.files.messages import cut, escaped, quoted
+from clusckpt.testkit.systems.reg_query import FIRST_WORD
+
+LONGEST_ANSWER: Final = 64 * 1024
+MOST_TRIES: Final = 100
+_MOST_SESSION_BYTES: Final = 64 * 1024 * 1024
+
+BACK: Final = "back"
+"""The answer that takes the one before it back."""
+
+_REWORDED: Final = {
+    "its status, once nothing is pending? 0 if it succeeded, a number": (
+        "Wait until nothing is pending, then enter the status: 0 for success, an error number"
+    ),
+    "with commas between them": "separated by commas",
+    ": the value ": ": what is the value ",
+    "? text in double quotes": "? Enter text in double quotes",
+    "What you noted them as": "Enter the label that you gave them",
+    "its keys? As a list": "which keys are listed? Enter a JSON list",
+    "with a program of yours": "from your own program",
+    "others could go as well": "the cmdlet could remove other checkpoints",
+}
+"""Phrases in the questions of version 0.2.0, and their current wording.
+
+Session files store the text of each question, so rewording a question needs an entry here.
+"""
+
+Check = Callable[[str], str | None]
+"""Says what is allowed if an answer cannot be used; None if it can."""
+
+
+class SessionEnded(Exception):
+    """The person has gone, or gave no answer that can be used however often it was asked."""
+
+
+class TakenBack(UnusableInput):
+    """The last answer was taken back, and has to be asked for again, by `Dialogue.rewind`."""
+
+    def __init__(self, session: Path | None) -> None:
+        """Say how to go on where nobody asks again."""
+        came = f'"{BACK}", which undid the last answer'
+        advice = "run the same command again to continue from that question"
+        super().__init__(str(session or "the console"), None, came, "another answer", advice)
+
+
+class Answered(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """A line of a session file."""
+
+    question: str
+    answer: str
+
+
+class Dialogue:
+    r"""A person who reads questions on one stream and answers on another.
+
+    Args:
+        answers: where the answers come from, one a line.
+        questions: where the questions go.
+        session: the file that keeps the answers, if they are to be kept.
+
+    Raises:
+        UnusableInput: if there is a session file that cannot be read.
+
+    >>> from io import StringIO
+    >>> questions = StringIO()
+    >>> dialogue = Dialogue(StringIO("seven\n7\n"), questions)
+    >>> dialogue.ask("How many?", lambda answer: None if answer.isdigit() else "a number")
+    '7'
+    >>> questions.getvalue().splitlines()
+    ['How many?', '> invalid answer "seven"; expected a number', '> ']
+    """
+
+    def __init__(self, answers: IO[str], questions: IO[str], session: Path | None = None) -> None:
+        """Read what was answered before."""
+        self._answers = answers
+        self._questions = questions
+        self._session = session
+        self._known = list(_answered(session))
+        self._told: list[str] = []
+        self._ended = ""
+        self.asked = 0
+
+    @property
+    def way_on(self) -> str:
+        """What to do to go on with a session that has ended."""
+        if self._session is None:
+            return "start again and answer in the form that each question asks for"
+        file = escaped(str(self._session))
+        named = f'"{file}"' if " " in file else file
+        return f"run the same command with --console {named}"
+
+    def tell(self, text: str) -> None:
+        """Show a line above the next question that has no answer yet: what to do before it."""
+        self._told.append(text)
+
+    def rewind(self, asked: int) -> bool:
+        """Go back to where so many questions had been asked, if all of them still have answers."""
+        if asked > len(self._known):
+            return False
+        self.asked = asked
+        self._told.clear()
+        return True
+
+    def ask(self, question: str, check: Check) -> str:
+        """The answer to a question, from the session file if it is there.
+
+        Args:
+            question: what to ask; the same in every session.
+            check: says what is wrong with an answer.
+
+        Raises:
+            SessionEnded: if no answer comes that can be used.
+            TakenBack: if the answer before it is taken back.
+            UnusableInput: if the session file has the answer to another question, one that
+                cannot be used, or cannot be written.
+        """
+        told, self._told = self._told, []
+        if self.asked < len(self._known):
+            answered = self._known[self.asked]
+            self._refuse_other(answered, question, check)
+        else:
+            if not self._ended:
+                self._write(*told, question)
+            answered = Answered(question, self._usable(check))
+            self._keep(answered)
+        self.asked += 1
+        return answered.answer
+
+    def _usable(self, check: Check) -> str:
+        for _ in range(MOST_TRIES):
+            answer = self._next()
+            if answer == BACK:
+                self._take_back()
+            elif answer:
+                allowed = check(answer) if len(answer) <= LONGEST_ANSWER else "a shorter answer"
+                if allowed is None:
+                    return answer
+                self._write(f"invalid answer {quoted(answer)}; expected {allowed}")
+        return self._end(f"no valid answer after {MOST_TRIES} attempts")
+
+    def _next(self) -> str:
+        """The next answer: a line, or all that `reg query` prints, up to two empty lines."""
+        line = self._line("> ")
+        if not line.startswith(FIRST_WORD):
+            return line.strip()
+        lines, size = [line], len(line)
+        while size <= LONGEST_ANSWER and any(lines[-2:]):
+            lines.append(
+                line := self._line("" if line else "enter one more empty line to finish > ")
+            )
+            size += len(line)
+        return "\n".join(lines).rstrip("\n")
+
+    def _line(self, prompt: str) -> str:
+        """The next line without its end.
+
+        Somebody who has gone is asked nothing more: a terminal reads on after its end.
+        """
+        if self._ended:
+            raise SessionEnded(self._ended)
+        self._questions.write(prompt)
+        self._questions.flush()
+        try:
+            line = self._answers.readline(LONGEST_ANSWER + 2)
+        except KeyboardInterrupt:
+            line = ""
+        return line.rstrip("\r\n") if line else self._end("end of input")
+
+    def _end(self, reason: str) -> NoReturn:
+        self._ended = reason
+        self._write("", f"Stopped: {reason}. To continue, {self.way_on}")
+        raise SessionEnded(reason)
+
+    def _take_back(self) -> None:
+        """Forget the last answer, in the session file as well."""
+        if not self._known:
+            self._write("there is no answer to undo")
+            return
+        self._known.pop()
+        self._save()
+        raise TakenBack(self._session)
+
+    def _write(self, *lines: str) -> None:
+        for line in lines:
+            self._questions.write(f"{escaped(line)}\n")
+        self._questions.flush()
+
+    def _refuse_other(self, answered: Answered, question: str, check: Check) -> None:
+        is_same = question in {answered.question, _reworded(answered.question)}
+        if is_same and check(answered.answer) is None:
+            return
+        came = (
+            f"a saved answer that does not fit this run: {quoted(answered.answer)} to "
+            f"{quoted(answered.question)}"
+        )
+        allowed = f"a valid answer to {quoted(question)}"
+        advice = "use the options that the session was started with, or choose a new session file"
+        raise UnusableInput(str(self._session), None, came, allowed, advice)
+
+    def _keep(self, answered: Answered) -> None:
+        self._known.append(answered)
+        self._save()
+
+    def _save(self) -> None:
+        if self._session is not None:
+            lines = [msgspec.json.encode(one) + b"\n" for one in self._known]
+            write_file(self._session, b"".join(lines), "--console")
+
+
+def _reworded(question: str) -> str:
+    """Return a question from an older session file in its current wording."""
+    for old, new in _REWORDED.items():
+        question = question.replace(old, new)
+    return question
+
+
+def _answered(session: Path | None) -> Iterator[Answered]:
+    """What a session file holds; nothing if there is no such file yet."""
+    if session is None or not session.exists():
+        return iter(())
+    try:
+        with session.open("rb") as file:
+            content = file.read(_MOST_SESSION_BYTES)
+    except OSError as error:
+        raise _unusable(session, error) from error
+    return iter([_line(session, at, one) for at, one in enumerate(content.splitlines(), start=1)])
+
+
+def _line(session: Path, number: int, line: bytes) -> Answered:
+    try:
+        return msgspec.json.decode(line, type=Answered)
+    except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
+        came = f"an invalid session line ({cut(str(error))})"
+        allowed = 'a line such as {"question": "…", "answer": "…"}'
+        advice = "delete this line and all later lines, then resume"
+        raise UnusableInput(str(session), number, came, allowed, advice) from error
+
+
+def _unusable(session: Path, error: OSError) -> UnusableInput:
+    came = f"an unreadable session file ({error.strerror or error})"
+    allowed = "a readable and writable file, or a new file in an existing folder"
+    return UnusableInput(str(session), None, came, allowed, "choose another session file")

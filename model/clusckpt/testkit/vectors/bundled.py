@@ -1,0 +1,188 @@
+"""The committed files: vectors, their manifest, the ledger of every ID; a case told to a person."""
+
+from collections.abc import Iterator
+from functools import cache
+from importlib import resources
+from importlib.resources.abc import Traversable
+from typing import Any
+
+import msgspec
+
+from clusckpt_spec.formats.trace import Observation
+from clusckpt_spec.formats.vectors import Case, NearMiss, Result, Step, VectorFile, VectorManifest
+
+MANIFEST_NAME = "manifest.json"
+LEDGER_NAME = "ledger.json"
+
+
+class Ledger(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """Every ID that was ever published; those that are withdrawn with the reason.
+
+    An ID follows from what its case says, so it can be withdrawn and never change its meaning.
+    """
+
+    ids: tuple[str, ...]
+    withdrawn: dict[str, str] = {}
+
+
+class UnknownCase(LookupError):
+    """No committed case has the ID that was asked for."""
+
+
+def folder() -> Traversable:
+    """Where the committed files are."""
+    return resources.files("clusckpt").joinpath("data", "vectors")
+
+
+def shipped() -> dict[str, bytes]:
+    """Every file that a project takes over: vectors, manifest, ledger, and the runners.
+
+    >>> sorted(name for name in shipped() if not name.endswith(".json"))
+    ['runner.c', 'runner.mjs']
+    """
+    runners = resources.files("clusckpt").joinpath("data", "runners")
+    return {
+        file.name: file.read_bytes()
+        for place in (folder(), runners)
+        for file in place.iterdir()
+        if file.is_file()
+    }
+
+
+@cache
+def committed_manifest() -> VectorManifest:
+    """The committed manifest.
+
+    >>> committed_manifest().cases >= 2000
+    True
+    """
+    return msgspec.json.decode(folder().joinpath(MANIFEST_NAME).read_bytes(), type=VectorManifest)
+
+
+@cache
+def committed() -> dict[str, VectorFile]:
+    """The committed files, by the names that the manifest gives them.
+
+    >>> committed()["capture.json"].file
+    'capture'
+    """
+    return {
+        name: msgspec.json.decode(folder().joinpath(name).read_bytes(), type=VectorFile)
+        for name in committed_manifest().files
+    }
+
+
+@cache
+def ledger() -> Ledger:
+    """The committed ledger.
+
+    >>> ledger().withdrawn.keys() <= set(ledger().ids)
+    True
+    """
+    return msgspec.json.decode(folder().joinpath(LEDGER_NAME).read_bytes(), type=Ledger)
+
+
+def found(identity: str) -> tuple[VectorFile, Case]:
+    """The committed case of an ID, with its file.
+
+    Raises:
+        UnknownCase: if there is none; the message says what an ID is like.
+
+    >>> found("none")
+    Traceback (most recent call last):
+    ...
+    clusckpt.testkit.vectors.bundled.UnknownCase: unknown test vector ID 'none'; ...
+    """
+    for file in committed().values():
+        for case in file.cases:
+            if case.id == identity:
+                return file, case
+    message = (
+        f"unknown test vector ID {identity[:60]!r}; an ID has 12 hexadecimal digits (list "
+        "them with `clusckpt vectors --list`)"
+    )
+    raise UnknownCase(message)
+
+
+def extended(known: Ledger, ids: set[str]) -> bytes:
+    """The ledger with further IDs, as its file has it."""
+    every = Ledger(tuple(sorted({*known.ids, *ids})), known.withdrawn)
+    return msgspec.json.format(msgspec.json.encode(every), indent=1) + b"\n"
+
+
+def unaccounted(known: Ledger, ids: set[str]) -> list[str]:
+    """What is wrong between the ledger and the cases that there are, in words.
+
+    >>> unaccounted(Ledger(("a", "b"), {"b": "wrong"}), {"a", "c"})
+    ['c is not in the ledger']
+    >>> unaccounted(Ledger(("a", "b"), {"b": "wrong"}), {"b"})
+    ['a was removed without a reason in the ledger', 'b is withdrawn but still generated']
+    """
+    gone = {*known.ids} - ids - {*known.withdrawn}
+    return [
+        *(f"{one} was removed without a reason in the ledger" for one in sorted(gone)),
+        *(f"{one} is not in the ledger" for one in sorted(ids - {*known.ids})),
+        *(f"{one} is withdrawn but still generated" for one in sorted(ids & {*known.withdrawn})),
+    ]
+
+
+Flat = dict[str, str]
+"""What is seen, each thing by where it is."""
+
+
+def told(file: VectorFile, case: Case) -> Iterator[str]:
+    """The lines about a case; of each result, what is not as it was before the event."""
+    yield f"{case.id}  {case.title} ({file.title})"
+    yield f"readings: {', '.join(case.readings)}"
+    yield f"rules: {', '.join(case.rules)}"
+    yield f"ambiguities: {', '.join(case.ambiguities) or 'none'}"
+    yield f"detects planted bugs: {', '.join(case.kills) or 'none'}"
+    cluster = file.starts[case.start].cluster
+    yield f"start: {case.start}, nodes {', '.join(cluster.nodes)}"
+    before: Flat = {}
+    for number, step in enumerate(case.steps, start=1):
+        yield f"{number}. {step.event}"
+        yield from _results(file, step, before)
+        before = flat(file.observations[step.allowed[step.chosen].observed])
+
+
+def _results(file: VectorFile, step: Step, before: Flat) -> Iterator[str]:
+    for place, result in enumerate(step.allowed):
+        mark = "->" if place == step.chosen else "  "
+        yield f"   {mark} may return {_answer(result)}: {_changes(file, result, before)}"
+    for miss in step.forbidden:
+        found = _changes(file, miss, before)
+        yield f"      must not return {_answer(miss)}: {found} [{miss.rule}, {miss.bug}]"
+
+
+def _answer(result: Result | NearMiss) -> str:
+    listed = "" if result.listed is None else f" and list {[*sum(result.listed, ())]}"
+    return " or ".join(str(one) for one in result.returned) + listed
+
+
+def _changes(file: VectorFile, result: Result | NearMiss, before: Flat) -> str:
+    after = flat(file.observations[result.observed])
+    changed = [f"{at} = {now}" for at, now in after.items() if before.get(at) != now]
+    gone = [f"{at} is removed" for at in before if at not in after]
+    return "; ".join(changed + gone) or "no change"
+
+
+def flat(observation: Observation) -> Flat:
+    """What was seen as lines, each thing by where it is.
+
+    >>> flat(Observation(states={"A": "Online"}, owners={"G": "N1"}))
+    {'states A': 'Online', 'owners G': 'N1'}
+    """
+    return dict(_flat("", msgspec.to_builtins(observation)))
+
+
+def _flat(at: str, part: Any) -> Iterator[tuple[str, str]]:  # noqa: ANN401 - any JSON
+    if isinstance(part, dict) and part:
+        for name, entry in part.items():
+            yield from _flat(f"{at} {name}".strip(), entry)
+    elif part is None:
+        yield at, "absent"
+    elif isinstance(part, (list, tuple)):
+        yield at, ", ".join(map(str, part)) or "none"
+    else:
+        yield at, str(part)

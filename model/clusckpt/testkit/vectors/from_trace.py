@@ -1,0 +1,240 @@
+"""A regression vector: a file with one case, made from a slice, with what it watches."""
+
+from collections.abc import Iterator
+from typing import Any, Final
+
+import msgspec
+
+from clusckpt.core.registry import value_of
+from clusckpt.core.rules import Rulebook
+from clusckpt.files.trace_line import status_number
+from clusckpt.oracle.minimization.trials import RETURNED, parts
+from clusckpt.pages.descriptions import Slice
+from clusckpt.testkit.vectors.cases import Returned, Told, identified, statuses
+from clusckpt.testkit.vectors.exploration import Follower, Model, Seen, States, TooManyStates
+from clusckpt.testkit.vectors.files import rendered
+from clusckpt.testkit.vectors.paths import Leg, seen_as
+from clusckpt.testkit.vectors.script import Planned, Script, Subject
+from clusckpt_spec.api.status import Status
+from clusckpt_spec.formats.adapter import NamedValues, ObserveParams
+from clusckpt_spec.formats.events import RegDeleteValue, RegSetValueEx
+from clusckpt_spec.formats.trace import Observation, ObservedKey, ObservedTree, Trace, TraceLine
+from clusckpt_spec.formats.values import WrittenValue
+from clusckpt_spec.formats.vectors import NearMiss, Start, VectorFile
+
+_KEYS = {"registry", "stored"}
+
+_LEFT_OUT = {"returned", "output", "bytes_returned", "logged", "backup_files"}
+"""What is no state of the cluster, or what a line names in part only."""
+
+
+def agrees(line: TraceLine, whole: Observation) -> bool:
+    """Whether the states and contents seen after a line are so in a complete observation.
+
+    >>> from clusckpt_spec.formats.events import NodeCrash
+    >>> line = TraceLine(2, NodeCrash("N1"), observed=Observation({"A": "Failed"}))
+    >>> agrees(line, Observation({"A": "Failed", "B": "Online"})), agrees(line, Observation())
+    (True, False)
+    """
+    if line.observed is None:
+        return True
+    seen, there = msgspec.to_builtins(line.observed), msgspec.to_builtins(whole)
+    looked = [part for part in parts(line) if part[0] not in _LEFT_OUT]
+    return all(_same(part, seen, there) for part in looked)
+
+
+def _same(part: tuple[str, ...], seen: Any, there: Any) -> bool:  # noqa: ANN401 - any JSON
+    for name in part:
+        if not isinstance(there, dict) or name not in there:
+            return False
+        seen, there = seen[name], there[name]
+    if part[0] in _KEYS:
+        return _same_key(seen, there)
+    if isinstance(seen, list):
+        return sorted(map(str, seen)) == sorted(map(str, there))
+    return bool(seen == there)
+
+
+def _same_key(seen: ObservedKey, there: ObservedKey) -> bool:
+    if seen is None or there is None:
+        return seen is there
+    return all(_value(name, held) == _value(name, there.get(name)) for name, held in seen.items())
+
+
+def _value(name: str, written: Any) -> object:  # noqa: ANN401 - any JSON
+    return None if written is None else value_of(name, msgspec.convert(written, type=WrittenValue))
+
+
+def watched(trace: Trace) -> ObserveParams:
+    """What is looked at after each event: what the slice saw, and every state, owner and root."""
+    cluster = trace.header.cluster
+    seen = [line.observed for line in trace.lines if line.observed is not None]
+    names = tuple(one.name for one in cluster.resources)
+    groups = tuple(one.name for one in cluster.groups)
+    named = _named(trace)
+    registry = {node: dict(named) for node in cluster.nodes} if named else {}
+    containers: dict[str, tuple[str, ...]] = {}
+    stored: dict[str, dict[str, NamedValues]] = {}
+    for one in seen:
+        for node, tree in one.registry.items():
+            registry[node] = _with(registry.get(node, {}), tree)
+        for node, held in one.containers.items():
+            containers[node] = tuple(dict.fromkeys((*containers.get(node, ()), *held)))
+        for resource, roots in one.stored.items():
+            copies = stored.setdefault(resource, {})
+            for root, copy in roots.items():
+                copies[root] = _with(copies.get(root, {}), copy or {})
+    return ObserveParams(
+        states=_all(names, (name for one in seen for name in one.states)),
+        owners=_all(groups, (name for one in seen for name in one.owners)),
+        groups=_all((), (name for one in seen for name in one.groups)),
+        checkpoints=_all(names, (name for one in seen for name in one.checkpoints)),
+        registry=registry,
+        containers=containers,
+        stored=stored,
+        backup_files=_all((), (path for one in seen for path in one.backup_files)),
+        logged=any(part[0] == "logged" for line in trace.lines for part in parts(line)),
+    )
+
+
+def _named(trace: Trace) -> NamedValues:
+    """The keys that the start or a write has, with their values."""
+    found: dict[str, tuple[str, ...]] = {}
+    for tree in trace.header.registry.values():
+        found = _with(found, {key: dict(held) for key, held in tree.items()})
+    for line in trace.lines:
+        event = line.event
+        if isinstance(event, RegSetValueEx | RegDeleteValue) and event.view == "native":
+            found = _with(found, {event.key: {event.name: None}})
+    return found
+
+
+def _with(known: NamedValues, tree: ObservedTree) -> NamedValues:
+    """The keys and values with further ones."""
+    found = dict(known)
+    for key, held in tree.items():
+        found[key] = tuple(dict.fromkeys((*found.get(key, ()), *(held or {}))))
+    return found
+
+
+def _all(first: tuple[str, ...], further: Iterator[str]) -> tuple[str, ...]:
+    return tuple(dict.fromkeys((*first, *further)))
+
+
+START: Final = "slice"
+MOST_WAYS: Final = 200
+"""So many ways through a slice are tried."""
+
+
+class NoVector(ValueError):
+    """The slice cannot be told as a case; the message says why."""
+
+
+def regression_vector(found: Slice, rules: Rulebook, name: str) -> VectorFile:
+    """The file: complete sets of what is allowed, and what was seen last as a near miss.
+
+    Args:
+        found: the slice.
+        rules: the rulebook of the reading that finds its violation.
+        name: what the file is called.
+
+    Raises:
+        NoVector: if the last event cannot happen at all, or too much may have happened.
+    """
+    header = found.trace.header
+    start = Start(header.cluster, watched(found.trace), header.registry, header.containers)
+    legs = _legs(found.trace.lines, Follower(Model(rules, is_noted=True), start))
+    title = header.title or f"a slice of {name}"
+    script = Script(title, START, tuple(leg.planned for leg in legs))
+    subject = Subject(name, title, frozenset(), (), {START: start}, (script,))
+    told = Told(identified(name, start, legs), script, (rules.reading.name,), legs, (), ())
+    file = msgspec.json.decode(rendered(subject, [told]).content, type=VectorFile)
+    return _with_near_miss(file, found, legs[-1])
+
+
+def _legs(lines: tuple[TraceLine, ...], follower: Follower) -> tuple[Leg, ...]:
+    """The first way through the events on which everything before the last line was seen so."""
+    ways = _ways(lines, follower, follower.begun)
+    for _, legs in zip(range(MOST_WAYS), ways, strict=False):
+        if legs:
+            return legs
+    message = (
+        "no vector: a test vector needs possible events, at most 600 candidate states, and one "
+        "run that matches all earlier observations; use the slice as the test instead"
+    )
+    raise NoVector(message)
+
+
+def _ways(
+    lines: tuple[TraceLine, ...], follower: Follower, states: States
+) -> Iterator[tuple[Leg, ...]]:
+    """Ways through the events; an empty one where it goes no further."""
+    line, *rest = lines
+    try:
+        sights = follower.sights(states, line.event)
+    except TooManyStates:
+        sights = {}
+    fitting = [one for one in sights if not rest or _fits(line, one, sights[one].returned)]
+    if not fitting:
+        yield ()
+    for chosen in sorted(fitting, key=lambda one: (not sights[one].settled, _order(one))):
+        leg = Leg(Planned(line.event), sights, chosen)
+        if not rest:
+            yield (leg,)
+            continue
+        further = seen_as(sights, chosen.observed)
+        for legs in _ways(tuple(rest), follower, further):
+            yield (leg, *legs) if legs else ()
+
+
+def _fits(line: TraceLine, sight: Seen, returned: frozenset[Status]) -> bool:
+    if line.returned is not None:
+        number = status_number(line.returned)
+        if not any(one.satisfied_by(number) for one in returned):
+            return False
+    return agrees(line, msgspec.json.decode(sight.observed, type=Observation))
+
+
+def _order(sight: Seen) -> tuple[bytes, str]:
+    return sight.observed, repr((sight.listed, sight.sizes))
+
+
+def _with_near_miss(file: VectorFile, found: Slice, leg: Leg) -> VectorFile:
+    """The file with what was seen after the last event, next to all that is as it should be."""
+    case, line = file.cases[0], found.trace.lines[-1]
+    step = case.steps[-1]
+    right = step.allowed[step.chosen]
+    seen = _patched(file.observations[right.observed], line)
+    returned: tuple[Returned, ...] = statuses(leg.sights[leg.chosen].returned)
+    if line.returned is not None:
+        returned = (status_number(line.returned),)
+    if any(
+        file.observations[one.observed] == seen and not {*returned}.isdisjoint(one.returned)
+        for one in step.allowed
+    ):
+        message = "no vector: a test vector cannot express the last observation"
+        raise NoVector(message)
+    rule = found.violation.rule.value
+    miss = NearMiss(returned, len(file.observations), rule, f"line {found.lines[-1]}")
+    last = msgspec.structs.replace(step, forbidden=(miss,))
+    rules = tuple(dict.fromkeys((*case.rules, rule)))
+    case = msgspec.structs.replace(case, steps=(*case.steps[:-1], last), rules=rules)
+    return msgspec.structs.replace(file, observations=(*file.observations, seen), cases=(case,))
+
+
+def _patched(right: Observation, line: TraceLine) -> Observation:
+    """An allowed observation with everything put in that was seen after a line."""
+    whole = msgspec.to_builtins(right)
+    seen = {} if line.observed is None else msgspec.to_builtins(line.observed)
+    for part in parts(line):
+        if part == RETURNED or part[0] in {"output", "bytes_returned"}:
+            continue
+        place, held = whole, seen
+        for name in part[:-1]:
+            if not isinstance(place.get(name), dict):
+                place[name] = {}
+            place, held = place[name], held[name]
+        before, now = place.get(part[-1]), held[part[-1]]
+        both = isinstance(before, dict) and isinstance(now, dict)
+        place[part[-1]] = {**before, **now} if both else now
+    return msgspec.convert(whole, Observation)

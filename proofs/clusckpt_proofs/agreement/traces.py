@@ -1,0 +1,118 @@
+"""Runs of the transition system, retold as traces of the reference model.
+
+A run says `restore(R1, K1)`; a trace says what anybody could have logged. Each step of the run is
+an event of the model whose outcome is this very step and leads to the same state, so a run that
+can be retold is one that both readings of the rules allow.
+"""
+
+from collections.abc import Iterable, Mapping, Sequence
+from typing import Any
+
+from msgspec.structs import replace
+
+from clusckpt.core.state import ClusterState
+from clusckpt.core.steps import Outcome, step
+from clusckpt_proofs.agreement.abstraction import Abstraction
+from clusckpt_proofs.agreement.comparison import explained
+from clusckpt_proofs.agreement.scope import VALUE_NAME, Carrier
+from clusckpt_spec.api.states import state_label
+from clusckpt_spec.api.status import Status
+from clusckpt_spec.formats.events import AnyEvent
+from clusckpt_spec.formats.trace import Observation, ObservedKey, Trace, TraceLine
+from clusckpt_spec.system.compiler import Instance, Table
+
+
+def retold(carrier: Carrier, schedule: Iterable[Instance], title: str) -> Trace:
+    """The trace of a run from the carrier's start, with what was returned and what can be seen.
+
+    Raises:
+        ValueError: if the reference model has no event for a step of the run.
+    """
+    return replayed(carrier, schedule, title, exactly=True)[0]
+
+
+def replayed(
+    carrier: Carrier, schedule: Iterable[Instance], title: str, *, exactly: bool
+) -> tuple[Trace, tuple[Instance, ...]]:
+    """Return the trace of a run, and the steps that its events took.
+
+    Unless `exactly`, an event may take extra steps: setting a value creates its key first, and a
+    move restarts a failed resource.
+
+    Raises:
+        ValueError: if the reference model has no event for a step of the run.
+    """
+    abstraction, state = Abstraction(carrier), carrier.start
+    lines: list[TraceLine] = []
+    waiting, taken = list(schedule), list[Instance]()
+    while waiting:
+        event, outcome, instances = _event(abstraction, state, waiting, exactly=exactly)
+        state = outcome.state
+        taken += instances
+        for instance in instances[instances.index(waiting[0]) :]:
+            if instance in waiting:
+                waiting.remove(instance)
+        status = None if outcome.status is Status.UNSPECIFIED_FAILURE else outcome.status.name
+        lines.append(TraceLine(len(lines) + 2, event, status, _seen(abstraction, state)))
+    return Trace(replace(carrier.header, title=title), tuple(lines)), tuple(taken)
+
+
+def _event(
+    abstraction: Abstraction, state: ClusterState, waiting: Sequence[Instance], *, exactly: bool
+) -> tuple[AnyEvent, Outcome, list[Instance]]:
+    """The first event, in the carrier's order, that does the next step, or the next few at once."""
+    inexact = []
+    for event in abstraction.carrier.events:
+        for outcome in step(state, event, abstraction.carrier.rules):
+            instances = [one for move in outcome.moves for one in abstraction.instances(move)]
+            if waiting[0] in instances and not explained(abstraction, state, outcome)[1]:
+                if instances == list(waiting[: len(instances)]):
+                    return event, outcome, instances
+                inexact.append((event, outcome, instances))
+    if inexact and not exactly:
+        return min(inexact, key=lambda found: (len(found[2]), found[2]))
+    message = f"the reference model has no event for {waiting[0]}"
+    raise ValueError(message)
+
+
+def _seen(abstraction: Abstraction, state: ClusterState) -> Observation:
+    """The state of every resource, every key of every node, every copy."""
+    carrier = abstraction.carrier
+    tables: Mapping[str, Any] = dict(
+        zip(
+            (entry.name for entry in carrier.program.symbols),
+            abstraction.state(state),
+            strict=True,
+        )
+    )
+    trees = zip(carrier.node_names, tables["registry"], strict=True)
+    names = enumerate(carrier.resource_names)
+    return Observation(
+        states={one.name: state_label(one.state) for one in state.resources.values()},
+        registry={
+            node: {key: _held(data) for key, data in zip(carrier.keys, tree, strict=True)}
+            for node, tree in trees
+        },
+        stored={
+            name: {
+                root: _copy(carrier, tables["stored"][number][at], tables["copy"][number][at], root)
+                for at, root in enumerate(carrier.keys)
+            }
+            for number, name in names
+        },
+    )
+
+
+def _copy(carrier: Carrier, stored: Table, copy: Table, root: str) -> dict[str, ObservedKey] | None:
+    """The copy of a root, key by key; None if there is none."""
+    if not stored:
+        return None
+    below = [at for at, key in enumerate(carrier.keys) if f"{key}\\".startswith(f"{root}\\")]
+    return {carrier.keys[at]: _held(copy[at]) for at in below}
+
+
+def _held(data: Table) -> ObservedKey:
+    """What a key is seen to hold: absent, empty, or a value."""
+    if not data:
+        return None
+    return {VALUE_NAME: data - 1 if data > 1 else None}

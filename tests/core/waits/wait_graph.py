@@ -1,0 +1,299 @@
+"""Who waits for whom while a control code is answered, and why no checkpoint code can deadlock.
+
+MsCS "Checkpointing": "the Cluster service does not pass any of the control codes involved with
+checkpointing to resource DLLs, which means that resource DLLs can use the checkpointing control
+codes freely without risking deadlocks" (CKPT-NOT-PASSED-TO-DLL). Start with `wait_for_graph`.
+The transition system `clusckpt_spec.system.calls` says the same in another way, and
+`tests.proofs.agreement.wait_comparison` compares the two.
+
+Startup is left out: it is called once for the whole DLL, before there is any resource whose
+checkpoints could be spoken of.
+
+Nobody in a closed cycle can go on. An entry point that has issued no code waits for nobody and
+returns by itself, so only those with a call are in the graph.
+
+The one subtle fact: the cluster service is one waiter for each call, because it answers a call
+while others wait. One single waiter for all of them would close cycles that do not exist: a DLL
+that adds a checkpoint while another DLL's code is on its way to it would then wait for itself.
+"""
+
+from collections.abc import Iterable, Iterator, Sequence
+from dataclasses import dataclass
+from enum import StrEnum
+from itertools import pairwise
+from typing import TypeAlias
+
+import networkx as nx
+
+from clusckpt.core.names import fold
+from clusckpt_spec.api.control_codes import ControlCode
+from clusckpt_spec.register.record import RuleID
+
+__all__ = [
+    "Caller",
+    "ClusterService",
+    "Code",
+    "ControlCall",
+    "DllEntryPoint",
+    "EntryPoint",
+    "OrdinaryCode",
+    "ResourceMonitor",
+    "WaitForGraph",
+    "Waiter",
+    "closed_cycle",
+    "explain_cycle",
+    "wait_for_graph",
+]
+
+
+class EntryPoint(StrEnum):
+    """An entry point, by its published name (MsCS, resource DLL entry-point functions)."""
+
+    OPEN = "Open"
+    """The DLL gets to know a resource; it may add checkpoints here (MsCS/implementing-open)."""
+    CLOSE = "Close"
+    """The DLL has to forget a resource."""
+    ONLINE = "Online"
+    """A resource is to come online."""
+    OFFLINE = "Offline"
+    """A resource is to go offline in order."""
+    TERMINATE = "Terminate"
+    """A resource is to go offline at once, in order or not."""
+    LOOKS_ALIVE = "LooksAlive"
+    """A quick look at whether a resource is working."""
+    IS_ALIVE = "IsAlive"
+    """A thorough look at whether a resource is working."""
+    ARBITRATE = "Arbitrate"
+    """A node tries to get hold of a quorum-capable resource."""
+    RELEASE = "Release"
+    """A node lets go of a quorum-capable resource."""
+    RESOURCE_CONTROL = "ResourceControl"
+    """A control code for a resource has been passed on to its DLL."""
+    RESOURCE_TYPE_CONTROL = "ResourceTypeControl"
+    """A control code for a resource type has been passed on to its DLL."""
+
+
+class OrdinaryCode(StrEnum):
+    """Some control codes that are not about checkpoints, and that a DLL must answer itself.
+
+    Source: MsCS, pages of these codes and of the ResourceControl entry point.
+    """
+
+    GET_PRIVATE_PROPERTIES = "CLUSCTL_RESOURCE_GET_PRIVATE_PROPERTIES"
+    """Ask a resource for the properties that only its DLL knows."""
+    VALIDATE_PRIVATE_PROPERTIES = "CLUSCTL_RESOURCE_VALIDATE_PRIVATE_PROPERTIES"
+    """Ask a resource whether it would take such properties."""
+    SET_PRIVATE_PROPERTIES = "CLUSCTL_RESOURCE_SET_PRIVATE_PROPERTIES"
+    """Give a resource such properties."""
+
+
+Code = ControlCode | OrdinaryCode
+
+
+@dataclass(frozen=True, slots=True)
+class ControlCall:
+    """A control code that has been issued and not been answered yet.
+
+    `resource` is the resource from inside whose DLL it was issued and `inside` the entry point;
+    None for both if a program outside every DLL issued it. `target` is the resource that the code
+    is for. `on_its_way` is false for an ordinary code that the cluster service has not passed on
+    so far.
+    """
+
+    resource: str | None
+    inside: EntryPoint | None
+    code: Code
+    target: str
+    on_its_way: bool = True
+
+    @property
+    def passed_to_dll(self) -> bool:
+        """Whether the DLL of the target has to answer: never for a checkpoint code.
+
+        Rule: CKPT-NOT-PASSED-TO-DLL.
+
+        >>> ControlCall(None, None, ControlCode.GET_CRYPTO_CHECKPOINTS, "SQL").passed_to_dll
+        False
+        >>> ControlCall(None, None, OrdinaryCode.GET_PRIVATE_PROPERTIES, "SQL").passed_to_dll
+        True
+        """
+        return self.on_its_way and not isinstance(self.code, ControlCode)
+
+    @property
+    def published_name(self) -> str:
+        """The name of the code in the documents."""
+        return self.code.published_name if isinstance(self.code, ControlCode) else self.code.value
+
+
+@dataclass(frozen=True, slots=True)
+class Caller:
+    """A program outside every resource DLL, such as an administrator's tool; of call `call`."""
+
+    call: int
+
+    def __str__(self) -> str:
+        """Name the waiter in a sentence."""
+        return f"the caller of call {self.call}"
+
+
+@dataclass(frozen=True, slots=True)
+class ClusterService:
+    """The cluster service, as far as it is busy with call `call`."""
+
+    call: int
+
+    def __str__(self) -> str:
+        """Name the waiter in a sentence."""
+        return f"the cluster service, busy with call {self.call}"
+
+
+@dataclass(frozen=True, slots=True)
+class ResourceMonitor:
+    """The resource monitor of a resource, which calls the entry points of its DLL."""
+
+    resource: str
+
+    def __str__(self) -> str:
+        """Name the waiter in a sentence."""
+        return f"the resource monitor of {self.resource}"
+
+
+@dataclass(frozen=True, slots=True)
+class DllEntryPoint:
+    """An entry point of a resource's DLL: one that runs, or one that is due to run."""
+
+    resource: str
+    entry_point: EntryPoint
+
+    def __str__(self) -> str:
+        """Name the waiter in a sentence."""
+        return f"{self.entry_point} of {self.resource}"
+
+
+Waiter = Caller | ClusterService | ResourceMonitor | DllEntryPoint
+
+
+WaitForGraph: TypeAlias = "nx.DiGraph[Waiter]"
+Wait = tuple[Waiter, Waiter, str]
+"""Who waits, for whom, and why."""
+
+ONE_AT_A_TIME = "a resource DLL handles only one call at a time for each resource"
+
+
+def wait_for_graph(calls: Iterable[ControlCall]) -> WaitForGraph:
+    """The graph of who waits for whom; `because` on an edge says why.
+
+    Names of resources are compared without case, and spelled as they came first. Calls are
+    numbered from 1.
+
+    Rule: CKPT-NOT-PASSED-TO-DLL.
+
+    >>> from clusckpt_spec.api.control_codes import ControlCode
+    >>> add = ControlCall("SQL", EntryPoint.ONLINE, ControlCode.ADD_REGISTRY_CHECKPOINT, "SQL")
+    >>> [(str(one), str(other)) for one, other in wait_for_graph([add]).edges]
+    [('Online of SQL', 'the cluster service, busy with call 1')]
+    """
+    numbered = list(enumerate(_spelled_alike(calls), start=1))
+    graph: WaitForGraph = nx.DiGraph()
+    for waiting, awaited, because in _waits(numbered):
+        graph.add_edge(waiting, awaited, because=because)
+    return graph
+
+
+def closed_cycle(graph: WaitForGraph) -> list[Waiter] | None:
+    """Parties of which each waits for the next and the last for the first; None if there are none.
+
+    >>> from tests.core.waits.wait_graph import OrdinaryCode
+    >>> ask = ControlCall("SQL", EntryPoint.ONLINE, OrdinaryCode.GET_PRIVATE_PROPERTIES, "SQL")
+    >>> [str(waiter) for waiter in closed_cycle(wait_for_graph([ask]))][-1]
+    'ResourceControl of SQL'
+    """
+    try:
+        return [edge[0] for edge in nx.find_cycle(graph)]
+    except nx.NetworkXNoCycle:
+        return None
+
+
+def _waits(numbered: Sequence[tuple[int, ControlCall]]) -> Iterator[Wait]:
+    for number, call in numbered:
+        yield _issuer(number, call), ClusterService(number), _issued(call)
+        if call.passed_to_dll:
+            yield from _passed_on(number, call)
+    answering = {call.target for _, call in numbered if call.passed_to_dll}
+    for _, call in numbered:
+        if call.resource in answering and call.inside not in {None, EntryPoint.RESOURCE_CONTROL}:
+            due = DllEntryPoint(call.resource, EntryPoint.RESOURCE_CONTROL)
+            yield due, DllEntryPoint(call.resource, call.inside), ONE_AT_A_TIME
+
+
+def _issuer(number: int, call: ControlCall) -> Waiter:
+    if call.resource is None or call.inside is None:
+        return Caller(number)
+    return DllEntryPoint(call.resource, call.inside)
+
+
+def _issued(call: ControlCall) -> str:
+    return f"it has issued {call.published_name} for {call.target}"
+
+
+def _passed_on(number: int, call: ControlCall) -> Iterator[Wait]:
+    monitor = ResourceMonitor(call.target)
+    yield ClusterService(number), monitor, "it forwarded the control code and needs the reply"
+    due = DllEntryPoint(call.target, EntryPoint.RESOURCE_CONTROL)
+    yield monitor, due, "this DLL entry point handles the control code"
+
+
+def _spelled_alike(calls: Iterable[ControlCall]) -> Iterator[ControlCall]:
+    """The calls with one spelling for each resource."""
+    spelled: dict[str, str] = {}
+    for call in calls:
+        resource = call.resource and spelled.setdefault(fold(call.resource), call.resource)
+        target = spelled.setdefault(fold(call.target), call.target)
+        yield ControlCall(resource, call.inside, call.code, target, call.on_its_way)
+
+
+NO_CYCLE = (
+    "no deadlock: the wait-for graph has no cycle. The cluster service handles "
+    f"checkpoint codes itself and passes none to a resource DLL ({RuleID.NOT_PASSED_TO_DLL})."
+)
+
+
+def explain_cycle(calls: Iterable[ControlCall]) -> str:
+    r"""Tell which parties wait for each other, and why; or that nobody does.
+
+    Rule: CKPT-NOT-PASSED-TO-DLL.
+
+    >>> from tests.core.waits.wait_graph import EntryPoint, OrdinaryCode
+    >>> from clusckpt_spec.api.control_codes import ControlCode
+    >>> def told(code):
+    ...     print(explain_cycle([ControlCall("SQL", EntryPoint.ONLINE, code, "SQL")]))
+    >>> told(OrdinaryCode.GET_PRIVATE_PROPERTIES)  # doctest: +NORMALIZE_WHITESPACE
+    deadlock: 4 parties wait for each other in a cycle:
+      Online of SQL
+        waits for the cluster service, busy with call 1:
+        it has issued CLUSCTL_RESOURCE_GET_PRIVATE_PROPERTIES for SQL
+      the cluster service, busy with call 1
+        waits for the resource monitor of SQL:
+        it forwarded the control code and needs the reply
+      the resource monitor of SQL
+        waits for ResourceControl of SQL:
+        this DLL entry point handles the control code
+      ResourceControl of SQL
+        waits for Online of SQL:
+        a resource DLL handles only one call at a time for each resource
+    >>> told(ControlCode.ADD_REGISTRY_CHECKPOINT)  # doctest: +NORMALIZE_WHITESPACE
+    no deadlock: the wait-for graph has no cycle. The cluster service handles checkpoint
+    codes itself and passes none to a resource DLL (CKPT-NOT-PASSED-TO-DLL).
+    """
+    graph = wait_for_graph(calls)
+    cycle = closed_cycle(graph)
+    if cycle is None:
+        return NO_CYCLE
+    heading = f"deadlock: {len(cycle)} parties wait for each other in a cycle:"
+    waits = (_wait(graph, one, other) for one, other in pairwise([*cycle, cycle[0]]))
+    return "\n".join((heading, *waits))
+
+
+def _wait(graph: WaitForGraph, waiting: Waiter, awaited: Waiter) -> str:
+    because: str = graph.edges[waiting, awaited]["because"]
+    return f"  {waiting}\n    waits for {awaited}:\n    {because}"

@@ -1,0 +1,89 @@
+"""Roots that meet are found by what is above them, and never by trying all pairs."""
+
+import pytest
+from hypothesis import given
+
+from clusckpt.design.collisions import Root, find_conflicts, roots_of
+from clusckpt.design.collisions import conflicts as analysis
+from clusckpt.design.collisions.conflicts import TooManyOverlaps
+from clusckpt.design.collisions.overlaps import compared_root, meetings
+from clusckpt.design.collisions.roots import canonical_root, checkpoint_of, entries_of
+from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
+from tests.designs import clusters
+
+
+def resource(name: str, *keys: str) -> Resource:
+    """A resource in a group of its own, on both nodes."""
+    roots = tuple(map(RegistryCheckpoint, keys))
+    return Resource(name, f"G{name}", possible_owners=("N1", "N2"), registry_checkpoints=roots)
+
+
+def design(*resources: Resource) -> Cluster:
+    """A cluster of two nodes."""
+    groups = tuple(Group(one.group) for one in resources)
+    return Cluster("clusckpt-cluster/1", ("N1", "N2"), groups, resources)
+
+
+def overlaps(cluster: Cluster) -> list[tuple[str, str, str]]:
+    """Every pair that meets: the upper resource and its root, and the lower resource."""
+    pairs = (pair for one in meetings(cluster) for pair in one.overlaps())
+    return sorted((upper.resource, upper.text, lower.resource) for upper, lower in pairs)
+
+
+def test_upper_root_first() -> None:
+    """Every pair of overlapping roots of two resources is given once, the upper root first."""
+    cluster = design(
+        resource("A", r"S\X", r"S\X\Y"), resource("B", r"S\X\Y"), resource("C", r"S\Z")
+    )
+
+    assert overlaps(cluster) == [("A", r"S\X", "B"), ("A", r"S\X\Y", "B")]
+
+
+@given(clusters())
+def test_every_overlap(cluster: Cluster) -> None:
+    """The pairs that meet are those of which one root covers the other, tried one by one."""
+    every = [(one.name, entry.root) for one in cluster.resources for entry in roots_of(one)]
+    tried = {
+        frozenset([(one, root), (other, key)])
+        for one, root in every
+        for other, key in every
+        if one != other and root.covers(key)
+    }
+    found = [
+        frozenset([(upper.resource, upper.root), (lower.resource, lower.root)])
+        for one in meetings(cluster)
+        for upper, lower in one.overlaps()
+    ]
+
+    assert set(found) == tried
+    assert len(found) == len(tried)
+
+
+@given(clusters())
+def test_text_stands_for_the_root(cluster: Cluster) -> None:
+    """Two checkpoints have the same text if and only if they have the same canonical root."""
+    texts: dict[str, Root] = {}
+    for one in cluster.resources:
+        for entry in entries_of(one):
+            root = canonical_root(checkpoint_of(entry, cluster.platform))
+            assert texts.setdefault(compared_root(entry, cluster.platform), root) == root
+
+    assert len(set(texts.values())) == len(texts)
+
+
+def test_many_roots_without_pairing() -> None:
+    """Forty thousand roots below one root and beside each other are compared with few others."""
+    keys = [rf"Software\Vendor\{place:05}" for place in range(20_000)]
+    resources = [resource("A", "Software", *keys), resource("B", r"System\X")]
+    found = meetings(design(*resources, resource("C", *(f"{key}x" for key in keys))))
+
+    assert sum(one.size for one in found) == 20_000
+
+
+def test_too_many_overlaps(monkeypatch: pytest.MonkeyPatch) -> None:
+    """More overlapping pairs than are judged are refused."""
+    monkeypatch.setattr(analysis, "MOST_OVERLAPS", 2)
+    with pytest.raises(TooManyOverlaps) as refused:
+        find_conflicts(design(*(resource(name, r"Software\X") for name in "ABC")))
+
+    assert str(refused.value) == "more than 2 pairs of overlapping roots"

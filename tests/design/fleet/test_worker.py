@@ -1,0 +1,180 @@
+"""One cluster of a fleet: whatever comes of it is an answer."""
+
+import msgspec
+import pytest
+
+from clusckpt.design.advice import EVERY_ADVICE, Advice
+from clusckpt.design.fleet import worker as reviewing
+from clusckpt.design.fleet.discovery import ClusterFiles
+from clusckpt.design.fleet.task import VERSION, Task
+from clusckpt.design.fleet.worker import review_cluster, review_elsewhere
+from clusckpt.importers.reader import Contents
+from clusckpt_spec.formats.fleet import FLEET_FORMAT, ClusterRow, FindingRow
+from clusckpt_spec.formats.review import Acceptance
+from tests.design.fleet.cases import KEY, NODES, cluster, colliding, sound
+
+
+def without_time(row: ClusterRow) -> ClusterRow:
+    """A row as it is every time."""
+    assert row.seconds > 0
+    return msgspec.structs.replace(row, seconds=0.0)
+
+
+@pytest.mark.rule("CKPT-INSTANCES")
+def test_a_cluster_has_a_row_and_findings() -> None:
+    """A design that collides has its counts, and a row with the repair for each finding."""
+    reviewed = review_cluster(cluster("a.json", colliding("SQL")), Task())
+    (finding,) = reviewed.findings
+
+    assert without_time(reviewed.cluster) == ClusterRow(
+        FLEET_FORMAT,
+        "a.json",
+        name="SQL",
+        files=("a.json",),
+        status=1,
+        worst="one-failure",
+        one_failure=1,
+        fingerprint="of a.json",
+    )
+    assert finding.repair[0] == "Stop-ClusterResource -Name 'B'"
+    assert finding == FindingRow(
+        FLEET_FORMAT,
+        "a.json",
+        finding.fingerprint,
+        "one-failure",
+        "CKPT-INSTANCES",
+        "Instances that share a key",
+        resources=("A", "B"),
+        keys=(KEY,),
+        nodes=NODES,
+        conflicts=1,
+        repair=finding.repair,
+    )
+
+
+def test_a_baseline_is_for_the_whole_fleet() -> None:
+    """A finding that the baseline accepts is counted as accepted, and makes no cluster fail."""
+    files = cluster("a.json", colliding())
+    known = review_cluster(files, Task()).findings[0].fingerprint
+    accepted = {known: Acceptance("never written", "2027-06-30")}
+    reviewed = review_cluster(files, Task(accepted=accepted))
+
+    assert (reviewed.cluster.status, reviewed.cluster.worst, reviewed.cluster.accepted) == (
+        0,
+        "",
+        1,
+    )
+    assert [one.accepted for one in reviewed.findings] == ["never written"]
+
+
+@pytest.mark.parametrize("advice", EVERY_ADVICE, ids=lambda advice: advice.id)
+def test_advice_has_rows_too(advice: Advice) -> None:
+    """Advice and notes are counted apart from each other, and have rows with their places."""
+    reviewed = review_cluster(cluster("a.json", msgspec.json.encode(advice.example)), Task())
+    found = {one.rule: one for one in reviewed.findings}[advice.id]
+    grades = [one.severity for one in reviewed.findings]
+
+    assert found.severity == ("note" if advice.level == "note" else "advice")
+    assert found.resources
+    assert reviewed.cluster.advice == grades.count("advice")
+    assert reviewed.cluster.notes == grades.count("note")
+
+
+def test_a_sound_cluster_holds() -> None:
+    """A design without a collision has status 0 and no findings."""
+    reviewed = review_cluster(cluster("a.json", sound()), Task())
+
+    assert (reviewed.cluster.status, reviewed.cluster.reasons, reviewed.findings) == (0, (), ())
+
+
+def test_what_is_not_known_is_open() -> None:
+    """Possible owners that no file gives leave a cluster undecided, with the reason."""
+    row = review_cluster(cluster("a.json", colliding(owners=None)), Task()).cluster
+
+    assert (row.status, row.undecided, len(row.reasons)) == (3, 1, 1)
+
+
+def test_one_bad_file_leaves_the_others() -> None:
+    """What the other files of a cluster say is reviewed, and the bad one is told."""
+    row = review_cluster(cluster("a", b"\xff\xfe\xfd", colliding(), b"notes"), Task()).cluster
+
+    assert (row.status, row.one_failure, row.unreadable, row.error) == (1, 1, 2, "")
+    assert [reason.partition(";")[0] for reason in row.reasons] == [
+        "a/0:1: invalid UTF-16 data",
+        "a/2: unrecognized file format",
+    ]
+
+
+def test_nothing_usable_is_an_error() -> None:
+    """A cluster of which no file can be used says why, with what to do next."""
+    row = review_cluster(cluster("a.json", b""), Task()).cluster
+
+    assert (row.status, row.unreadable) == (3, 1)
+    assert row.error == (
+        "a.json: empty file; expected a cluster, a trace or the output of "
+        "Get-ClusterCheckpoint (check that the command that wrote the file succeeded)"
+    )
+
+
+def test_a_folder_with_two_clusters_is_an_error() -> None:
+    """Files about different clusters are not put together; a pattern can take them apart."""
+    other = sound().replace(b'"N1","N2"', b'"M1","M2"')
+    row = review_cluster(cluster("site", sound(), other), Task()).cluster
+
+    assert row.error == (
+        'site/1: a different cluster, with the nodes "M1", "M2"; expected files that describe one '
+        'cluster; "site/0" has the nodes "N1", "N2" (select the entries that are single clusters, '
+        "as in --glob=*/*)"
+    )
+
+
+def test_an_empty_folder_is_an_error() -> None:
+    """A folder without files is no cluster that holds."""
+    row = review_cluster(ClusterFiles("a", ()), Task()).cluster
+
+    assert row.status == 3
+    assert row.error == (
+        "a: an empty folder; expected a folder with the files of one cluster "
+        "(exclude it with --glob)"
+    )
+
+
+@pytest.mark.parametrize(
+    ("error", "told", "fingerprint"),
+    [
+        (
+            ValueError("odd\n"),
+            "internal error during the review (ValueError: odd\\u000a)",
+            "of a.json",
+        ),
+        (
+            RecursionError("deep"),
+            "internal error during the review (RecursionError: deep)",
+            "of a.json",
+        ),
+        (MemoryError(), "the review ran out of memory (use fewer --jobs", ""),
+    ],
+)
+def test_a_review_that_breaks_is_an_answer(
+    monkeypatch: pytest.MonkeyPatch, error: Exception, told: str, fingerprint: str
+) -> None:
+    """Whatever a review raises is told, and tried again only if more memory would help."""
+
+    def broken(contents: Contents) -> None:
+        assert contents.path == "a.json"
+        raise error
+
+    monkeypatch.setattr(reviewing, "facts_of", broken)
+    row = review_cluster(cluster("a.json", sound()), Task()).cluster
+
+    assert (row.status, row.fingerprint) == (3, fingerprint)
+    assert row.error.startswith(f"a.json: {told}")
+
+
+def test_another_version_reviews_nothing() -> None:
+    """A machine with another version refuses, because it might come to something else."""
+    with pytest.raises(RuntimeError) as refusal:
+        review_elsewhere(cluster("a.json", sound()), Task(version="0"), timeout_s=600)
+
+    assert str(refusal.value) == f"the worker has clusckpt {VERSION}, but the client has clusckpt 0"
+    assert review_elsewhere(cluster("a.json", sound()), Task(), timeout_s=600).cluster.status == 0

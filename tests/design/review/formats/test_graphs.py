@@ -1,0 +1,83 @@
+"""Graphs for other programs: read back by networkx and by Graphviz."""
+
+import json
+import subprocess
+from io import BytesIO
+from xml.etree import ElementTree as ET
+
+import networkx as nx
+import pytest
+
+from clusckpt.design.review.formats.graphs import dot, graphml
+from tests.design.review.formats.designs import Reviewed, hostile, sql_server, three_findings
+from tests.pages.traces import HOSTILE
+from tests.programs import program
+
+SVG_TEXT = "{http://www.w3.org/2000/svg}text"
+
+
+def drawn(of: Reviewed) -> dict[str, str]:
+    """What Graphviz reads from the DOT of a review: the shape of each label."""
+    text = dot(of.document, of.cluster)
+    done = subprocess.run(  # noqa: S603 - our own graph
+        [program("dot"), "-Tjson0"], input=text.encode(), capture_output=True, check=True
+    )
+    return {one["label"]: one["shape"] for one in json.loads(done.stdout)["objects"]}
+
+
+def test_graphml_has_everything() -> None:
+    """Nodes, resources and keys are there with their names, and the finding they belong to."""
+    of = sql_server()
+    graph = nx.read_graphml(BytesIO(graphml(of.document, of.cluster).encode()))
+    told = {one["name"]: one for _, one in graph.nodes(data=True)}
+
+    assert told["N1"]["kind"] == "node"
+    assert told["SQL Server (A)"]["finding"] == "5decdab214d7"
+    shared = told[r"SOFTWARE\Microsoft\SQL Server Cryptographic Provider"]
+    assert (shared["kind"], shared["severity"]) == ("registry key", "one-failure")
+    assert told["SQL Server Agent (A)"]["finding"] == ""
+    assert {one["relation"] for _, _, one in graph.edges(data=True)} == {
+        "may run on",
+        "checkpoints",
+    }
+
+
+def test_dot_has_what_is_shared() -> None:
+    """Graphviz draws the nodes, and the resources and keys of findings."""
+    assert drawn(three_findings()) == {
+        "N1": "box3d",
+        "N2": "box3d",
+        "N3": "box3d",
+        **dict.fromkeys("ABCDEF", "box"),
+        r"✖ Software\\Now": "folder",
+        r"▲ Software\\Then": "folder",
+        r"◇ Software\\Never": "folder",
+    }
+
+
+LIKE_ESCAPES = ["R&D <b>", "a&amp;b", "&#65;", 'a\\nb\\N\\"', "\\G", "<<b>a</b>>", "a\\"]
+
+
+@pytest.mark.parametrize("name", LIKE_ESCAPES)
+def test_a_label_shows_the_name(name: str) -> None:
+    """Nothing in a name is an entity, an escape or a tag to Graphviz."""
+    of = hostile(name)
+    done = subprocess.run(  # noqa: S603 - our own graph
+        [program("dot"), "-Tsvg"],
+        input=dot(of.document, of.cluster).encode(),
+        capture_output=True,
+        check=True,
+    )
+    shown = {"".join(one.itertext()) for one in ET.fromstring(done.stdout).iter(SVG_TEXT)}  # noqa: S314 - our own
+
+    assert {f"1{name}", f"2{name}", f"R1{name}", f"R2{name}"} <= shown
+
+
+@pytest.mark.parametrize("name", [HOSTILE, '"', "\\", 'a" [shape=star]; b [label="', "\x01\ufffe"])
+def test_hostile_names(name: str) -> None:
+    """Any name is a name to Graphviz and to a reader of XML."""
+    of = hostile(name)
+    graph = nx.read_graphml(BytesIO(graphml(of.document, of.cluster).encode()))
+
+    assert set(drawn(of).values()) == {"box3d", "box", "folder"}
+    assert len(graph) == 5

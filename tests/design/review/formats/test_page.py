@@ -1,0 +1,191 @@
+"""The page of a review: complete without its scripts, in order, and with everything escaped."""
+
+import json
+import unicodedata
+from collections.abc import Callable
+from functools import cache
+
+import msgspec
+import pytest
+
+from clusckpt.core.rules import MSCS_PAGE_RULES
+from clusckpt.design.review.descriptions import NOT_CAPTURED
+from clusckpt.design.review.formats.page import page
+from clusckpt_spec.formats.review import (
+    Acceptance,
+    Advice,
+    Overwritten,
+    Restore,
+    ReviewDocument,
+    Seen,
+    UndecidedPair,
+    Unread,
+)
+from tests.browsing import Reader
+from tests.design.review.formats.designs import (
+    LONG,
+    Reviewed,
+    hostile,
+    resource,
+    reviewed,
+    sql_server,
+    three_findings,
+)
+from tests.pages.traces import HOSTILE
+
+
+def html(of: Reviewed, document: ReviewDocument | None = None) -> str:
+    """The page of a review, or of the same one with another document."""
+    return page(document or of.document, of.cluster, MSCS_PAGE_RULES)
+
+
+@cache
+def read() -> Reader:
+    """The page about two SQL Servers."""
+    return Reader(html(sql_server()))
+
+
+def test_verdict_then_map_then_finding() -> None:
+    """The verdict comes first, then the map, then the finding with its run, repair and rule."""
+    text = read().text
+    order = [
+        "This design can lose data after one node fails",
+        "Map of shared keys",
+        "Finding",
+    ]
+    order += ["A run that loses data", "Rule"]
+    places = [text.index(one) for one in order]
+
+    assert places == sorted(places)
+
+
+def test_a_finding_is_complete() -> None:
+    """Whose data are lost, the run, why there is no repair, the rule and its source."""
+    told = " ".join(read().text)
+
+    assert "loses data SQL Server (A) and SQL Server (B) : each one's data is overwritten" in told
+    assert "At step 5, restoring SOFTWARE\\Microsoft\\SQL Server Cryptographic Provider" in told
+    assert "✖ B lost" in told
+    assert "of SQL Server (B) cannot be renamed: every instance of SQL Server" in told
+    assert "alternatives Possible owners: give SQL Server (A) and SQL Server (B) separate" in told
+    assert "CKPT-INSTANCES" in told
+    assert 'MsCS "Checkpointing"' in told
+
+
+def test_a_repair_is_complete() -> None:
+    """The new name, what it costs, the commands, and the script that is better than typing them."""
+    of = reviewed(resource("A", "N1", r"Software\X"), resource("B", "N1", r"Software\X"))
+    told = " ".join(Reader(html(of)).text)
+
+    assert "repair give B its own key: Software\\X (B)" in told
+    assert "impact Offline during the repair: B. You must configure the application of B" in told
+    assert "Stop-ClusterResource -Name 'B'" in told
+    assert "Do not type these commands on a production cluster. Generate a script" in told
+
+
+def test_the_page_stands_alone() -> None:
+    """Nothing is loaded: no element names another file, and the policy forbids it."""
+    loaded = [one[name] for _, one in read().elements for name in ("src", "data") if name in one]
+    links = [one["href"] or "" for _, one in read().elements if "href" in one]
+    (policy,) = [one["content"] for one in read().all("meta") if one.get("http-equiv") is not None]
+
+    assert loaded == []
+    assert all(link.startswith("#") for link in links)
+    assert policy is not None
+    assert policy.startswith("default-src 'none'; ")
+    assert read().all("link") == []
+
+
+@pytest.mark.parametrize("of", [sql_server, three_findings])
+def test_ids_are_unique_and_references_lead_somewhere(of: Callable[[], Reviewed]) -> None:
+    """Every element is closed, no id is there twice, and every label and link has its target."""
+    reader = Reader(html(of()))
+    ids = [one["id"] for _, one in reader.elements if "id" in one]
+    labels = [one["aria-labelledby"] for _, one in reader.elements if "aria-labelledby" in one]
+    links = [(one["href"] or "").removeprefix("#") for _, one in reader.elements if "href" in one]
+
+    assert len(ids) == len(set(ids))
+    assert {*labels, *links} <= set(ids)
+    assert reader.open == []
+
+
+def test_hostile_names_are_text() -> None:
+    """Names that look like markup, script or template come out as the text that they are."""
+    text = html(hostile(HOSTILE))
+    reader = Reader(text)
+    hidden = {letter for letter in text if unicodedata.category(letter) in ("Cc", "Cf", "Cs")}
+
+    assert len(reader.all("script")) == len(read().all("script"))
+    assert reader.all("img") == []
+    assert not any(name.startswith("on") for _, one in reader.elements for name in one)
+    assert f"1{HOSTILE}".replace("\u202e", "\\u202e") in reader.text
+    assert reader.open == []
+    assert hidden == {"\n"}
+
+
+def test_hostile_names_on_the_map() -> None:
+    """What the scripts read is JSON, in which no name can end the element that it stands in."""
+    text = html(hostile(HOSTILE))
+    start = text.index('<script type="application/json"')
+    data = text[text.index(">", start) + 1 : text.index("</script>", start)]
+
+    assert "<" not in data
+    assert json.loads(data)["nodes"][0] == f"1{HOSTILE}".replace("\u202e", "\\u202e")
+
+
+def test_long_names_do_not_make_a_long_page() -> None:
+    """A name of 10,000 characters is told by its beginning, wherever it stands."""
+    assert len(html(hostile(LONG))) - len(html(hostile("L"))) < 100_000
+
+
+def test_what_stands_beside_findings() -> None:
+    """Advice, logs, what the next online overwrites, and what is open have their sections."""
+    of = sql_server()
+    root = of.document.findings[0].conflicts[0].roots[0]
+    told = msgspec.structs.replace(
+        of.document,
+        advice=(
+            Advice("a1", "SERVICE-KEY", "A service key", ("A: S",), "It broke.", "Move it.", "KB"),
+        ),
+        seen=(Seen("log.txt", "once", "A copy was not made.", "Look at the disk.", "KB", 7),),
+        restores=(Restore("SQL", "K", "N1.reg", (Overwritten("K", "v", "old", "new"),)),),
+        undecided=(UndecidedPair((root, root), "K", "owners are not known"),),
+        unreadable=(Unread("t.txt", "cut off", 3, "A..."),),
+        assumptions=("Taken in the native view.",),
+        notes=("Remove it.",),
+    )
+    text = Reader(html(of, told)).text
+
+    for one in ("A service key", "A copy was not made.", "old", "owners are not known", "cut off"):
+        assert one in " ".join(text)
+    assert "Taken in the native view." in text
+    assert NOT_CAPTURED in text
+    assert "Warnings and notes" not in Reader(html(reviewed(resource("A", "N1")))).text
+
+
+def test_accepted_findings_are_marked() -> None:
+    """A finding that a baseline accepts says why and until when."""
+    resources = resource("A", "N1", r"Software\X"), resource("B", "N1", r"Software\X")
+    (finding,) = reviewed(*resources).document.findings
+    accepted = {finding.fingerprint: Acceptance("never written", "2030-01-01")}
+    text = Reader(html(reviewed(*resources, accepted=accepted))).text
+
+    assert "until 2030-01-01:" in text
+    assert "never written" in text
+
+
+def test_a_design_without_findings_has_no_map() -> None:
+    """Where nothing is shared, the page says so and lists what is proved."""
+    reader = Reader(html(reviewed(resource("A", "N1", r"Software\X"))))
+
+    assert "No key collision" in reader.text
+    assert "Map of shared keys" not in reader.text
+    assert "No key collision" in reader.text
+
+
+def test_what_is_not_on_the_page_is_counted(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Of very many findings some are on the page, and the others are counted."""
+    monkeypatch.setattr("clusckpt.design.review.formats.page.MOST_FINDINGS", 1)
+    text = " ".join(Reader(html(three_findings())).text)
+
+    assert "2 more findings are not shown" in text

@@ -1,0 +1,218 @@
+"""The script: it changes nothing before somebody asks it to, and obeys no name."""
+
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+from tree_sitter import Node
+
+from clusckpt.design.review import document_of, read_design, review_design
+from clusckpt.design.review.formats.powershell import powershell
+from tests.design.review.formats.designs import Reviewed, hostile, resource, reviewed, sql_server
+from tests.pages.traces import HOSTILE
+from tests.powershell.check import PARSER, faults, nodes_in, text_of
+
+PRODUCTION = Path(__file__).parents[3] / "data" / "repairs" / "production.yaml"
+"""Four nodes and fourteen resources, with apostrophes, dollars and brackets in their names."""
+
+CHANGING = {
+    "Add-ClusterCheckpoint",
+    "Move-ClusterGroup",
+    "Remove-ClusterCheckpoint",
+    "Set-ClusterOwnerNode",
+    "Start-ClusterResource",
+    "Stop-ClusterResource",
+    "reg.exe",
+}
+
+BILLING = r"""    @{
+        Group = 'Billing [2]'
+        Node = 'NODE4'
+        Findings = '8501a22e91cb'
+        Resources = @(
+            @{
+                Name = 'Billing service [2]'
+                Owners = @('NODE3', 'NODE4')
+                Keep = @()
+                Checkpoints = @('Software\Contoso\Bob''s $Billing', '1\Microsoft Strong Cryptographic Provider\Billing')
+            }
+        )
+        Changes = @(
+            @{
+                Resource = 'Billing service [2]'
+                Kind = 'registry'
+                Listed = 'Software\Contoso\Bob''s $Billing'
+                From = 'Software\Contoso\Bob''s $Billing'
+                To = 'Software\Contoso\Bob''s $Billing (Billing service [2])'
+                Twin = ''
+            }
+        )
+        Nodes = @()
+        Apart = @()
+"""  # noqa: E501 - as it is written
+
+COSTS = r"""# 8501a22e91cb: Billing service [1], Billing service [2] share Software\Contoso\Bob's $Billing
+# - Offline during the repair: Billing service [2], and as a result Billing queue reader and Billing
+#   web.
+# - You must configure the application of Billing service [2] to use the new names. If there is no
+#   setting for that, this repair does not work: see --repair owners.
+#
+"""  # noqa: E501 - as it is written
+
+
+def script(of: Reviewed) -> str:
+    """The script of a review, without its byte order mark."""
+    text = powershell(of.document, of.cluster)
+    assert text.startswith("\ufeff")
+    return text.removeprefix("\ufeff")
+
+
+def production() -> Reviewed:
+    """The review of the realistic cluster."""
+    given = read_design([PRODUCTION])
+    return Reviewed(given, document_of(review_design(given)))
+
+
+def commands(source: str) -> set[str]:
+    """The names of all commands."""
+    return {text_of(one) for one in nodes_in(source) if one.type == "command_name"}
+
+
+def unasked(source: str) -> set[str]:
+    """The commands that run without -Apply: all but those in a step, or where it is asked for."""
+    functions = {
+        text_of(one.named_children[0]): one
+        for one in nodes_in(source)
+        if one.type == "function_statement"
+    }
+    found, waiting = set[str](), [PARSER.parse(source.encode()).root_node]
+    while waiting:
+        for name in _run_by(waiting.pop()):
+            if name not in found:
+                found.add(name)
+                if name in functions:
+                    waiting += functions[name].named_children
+    return found
+
+
+def _run_by(node: Node) -> Iterator[str]:
+    """The commands that run with a node; what a function does runs where it is called."""
+    if node.type == "function_statement":
+        return
+    if node.type == "if_statement" and "$Apply" in text_of(node.named_children[0]):
+        yield from _run_by(node.named_children[0])
+        return
+    if node.type == "command_name":
+        yield text_of(node)
+    is_step = node.type == "command" and text_of(node).startswith("Step ")
+    for child in node.named_children[:1] if is_step else node.named_children:
+        yield from _run_by(child)
+
+
+def test_nothing_is_changed_unasked() -> None:
+    """Whatever changes something is in a step, which is done with -Apply only."""
+    source = script(production())
+
+    assert commands(source) >= CHANGING
+    assert unasked(source) & CHANGING == set()
+    assert unasked(source) > {"Get-Difference", "Invoke-Repair", "Step", "Write-Host"}
+    assert unasked(source.replace("Step 'bring the resources back online'", "&")) >= {
+        "Start-ClusterResource"
+    }
+
+
+def test_cmdlets_take_what_they_are_given() -> None:
+    """The script holds against the published parameters of every cmdlet that it uses."""
+    source = script(production())
+
+    assert faults(source) == []
+    assert faults(source.replace("-CheckpointName $told -Force", "-CheckpointName $told")) != []
+
+
+def test_data_of_a_group() -> None:
+    """What was reviewed and what is to change stands there as text, whatever the names are."""
+    source = script(production())
+
+    assert BILLING in source
+    assert source.endswith(")\n\nInvoke-Repair $Plans\n")
+
+
+def test_what_it_costs() -> None:
+    """Before the data stands what is offline, and what people have to do."""
+    source = script(production())
+
+    assert COSTS in source
+
+
+def test_one_plan_for_a_group() -> None:
+    """A group goes offline once for all of its findings, and has its nodes to move to."""
+    shared = [resource(name, "N1", rf"Software\{name}") for name in "AB"]
+    both = resource("C", "N1", r"Software\A", r"Software\B")
+    source = script(reviewed(*shared, both))
+
+    assert source.count("Group = 'N1/C'") == 1
+    assert source.count("Resource = 'C'") == 2
+    assert "Findings = '" in source
+    assert "Group = 'N1/A'" not in source
+
+
+@pytest.mark.parametrize(
+    "name",
+    [
+        HOSTILE,
+        "'; Remove-Item C:\\ -Recurse; '",
+        "\u2019; Remove-Item C:\\ -Recurse; \u2019",
+        "a\nRemove-Item C:\\ -Recurse",
+        "a\u0085Remove-Item C:\\ -Recurse",
+        "#> Remove-Item C:\\ <#",
+        "$(Remove-Item C:\\)",
+        '`"}; Remove-Item C:\\; {',
+    ],
+)
+def test_hostile_names_are_not_obeyed(name: str) -> None:
+    """Whatever a name says, the script has the same commands and no syntax error."""
+    source = script(hostile(name))
+
+    assert faults(source) == []
+    assert commands(source) <= commands(script(production()))
+    assert all(one.isprintable() for one in source.splitlines())
+
+
+def test_names_that_a_script_cannot_have() -> None:
+    """What nobody could read, or reg.exe would lose, is left to a person."""
+    told = "# Repair N1/B manually: a name contains an unprintable character or a double quote."
+
+    for key, found in ((r'Software\"X"', True), (r"Software\“X”", False)):
+        source = script(reviewed(resource("A", "N1", key), resource("B", "N1", key)))
+
+        assert (told in source) is found
+
+
+def test_what_it_does_not_repair() -> None:
+    """A finding without a repair is told with its reason, and with what can be done instead."""
+    source = script(sql_server())
+
+    assert "# - This script does not repair it: SOFTWARE\\Microsoft\\SQL Server Crypto" in source
+    assert "# - Anti-affinity: give SQL Server (A) and SQL Server (B) a common name in" in source
+    assert "$Plans" not in source.rpartition("#endregion")[2]
+
+
+def test_without_findings() -> None:
+    """There is a script all the same, and it says that there is nothing to do."""
+    source = script(reviewed(resource("A", "N1", r"Software\X")))
+
+    assert source.endswith("# There is nothing to repair.\n")
+    assert "Invoke-Repair" not in unasked(source)
+
+
+def test_owners_that_are_not_known() -> None:
+    """A node on which a resource was seen is no list of possible owners to compare with."""
+    seen = [
+        replace(resource(name, "N1", "Software\\X", owners=("N1",)), not_known=("possible_owners",))
+        for name in "AB"
+    ]
+    source = script(reviewed(*seen))
+
+    assert "Owners = @();" in source
+    assert "Owners = @('N1')" not in source

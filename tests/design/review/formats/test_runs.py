@@ -1,0 +1,44 @@
+"""The run of a finding: few columns, and the loss at its end."""
+
+from hypothesis import given, settings
+
+from clusckpt.core.rules import MSCS_PAGE_RULES
+from clusckpt.design.review import ReviewInput, document_of, review_design
+from clusckpt.design.review.formats.page import run_of
+from clusckpt.pages.diagram import MoveKind
+from clusckpt_spec.formats.cluster import Cluster
+from tests.design.review.formats.designs import sql_server, three_findings
+from tests.designs import clusters
+
+
+def test_only_the_two_resources_are_drawn() -> None:
+    """Of two SQL Servers with 14 keys between them, the shared key alone is drawn."""
+    run = run_of(sql_server().document.findings[0], MSCS_PAGE_RULES)
+
+    assert run is not None
+    assert (
+        list(run.diagram.roots.values())
+        == ["SOFTWARE\\Microsoft\\SQL Server Cryptographic Provider"] * 2
+    )
+    assert [len(lane.columns) for lane in run.chart.lanes] == [3, 3, 2]
+
+
+def test_without_a_conflict_there_is_no_run() -> None:
+    """What only possible owners keep apart has no witness."""
+    assert run_of(three_findings().document.findings[-1], MSCS_PAGE_RULES) is None
+
+
+@settings(max_examples=25)
+@given(clusters(known=True))
+def test_every_run_ends_with_the_loss(cluster: Cluster) -> None:
+    """Whatever is shared, the last step puts the data of another there.
+
+    Those of a container are not lost for good: its stored copy still has its keys.
+    """
+    review = review_design(ReviewInput(cluster, ("design",)))
+    for finding in document_of(review, with_witnesses=True).findings:
+        run = run_of(finding, MSCS_PAGE_RULES)
+        if run is not None:
+            assert not any(step.violation for step in run.diagram.steps)
+            assert run.marked == len(run.diagram.steps)
+            assert MoveKind.RESTORE in {move.kind for move in run.diagram.steps[-1].moves}

@@ -1,0 +1,242 @@
+"""SARIF: valid by the official schema, and all of it in the part that GitHub takes."""
+
+import gzip
+import json
+from functools import cache
+from pathlib import Path
+from typing import Any
+
+import jsonschema
+import msgspec
+import pytest
+
+from clusckpt.design.advice import EVERY_ADVICE
+from clusckpt.design.review.formats.sarif import sarif
+from clusckpt.design.review.origins import find_origins
+from clusckpt_spec.formats.review import Acceptance, NotKnown, UndecidedPair, Unread
+from tests.design.review.formats.designs import (
+    LONG,
+    Reviewed,
+    hostile,
+    resource,
+    reviewed,
+    sql_server,
+    three_findings,
+)
+from tests.pages.traces import HOSTILE
+
+SCHEMA = Path(__file__).parents[3] / "data" / "sarif" / "sarif-schema-2.1.0.json"
+
+
+@cache
+def validator() -> jsonschema.Draft4Validator:
+    """Holds a document against the official schema."""
+    return jsonschema.Draft4Validator(json.loads(SCHEMA.read_text(encoding="utf-8")))
+
+
+def run(of: Reviewed) -> Any:
+    """The only run of a valid log."""
+    log = json.loads(sarif(of.document, {}))
+    validator().validate(log)
+    (only,) = log["runs"]
+    return only
+
+
+def test_levels_follow_severity() -> None:
+    """What can be lost now or after one failure is an error, the rest is milder."""
+    assert [one["level"] for one in run(three_findings())["results"]] == ["error", "error", "note"]
+
+
+def test_a_place_is_a_line() -> None:
+    """Each resource is placed on the line of the file that has its checkpoint."""
+    of = sql_server()
+    (only,) = json.loads(sarif(of.document, find_origins(of.given)))["runs"]
+    lines = Path(of.given.files[0]).read_text(encoding="utf-8").splitlines()
+    key = r"- key: SOFTWARE\Microsoft\SQL Server Cryptographic Provider"
+
+    for result in only["results"]:
+        places = [
+            one["physicalLocation"]["region"]["startLine"]
+            for one in (*result["locations"], *result["relatedLocations"])
+        ]
+        assert [lines[line - 1].strip() for line in places] == [key, key]
+        assert places[0] != places[1]
+
+
+def test_an_unknown_line_is_the_first() -> None:
+    """GitHub shows no result without a line, so one that is not known is the first of the file."""
+    result, advice = run(sql_server())["results"]
+
+    assert [one["locations"][0]["physicalLocation"]["region"] for one in (result, advice)] == [
+        {"startLine": 1},
+        {"startLine": 1},
+    ]
+
+
+def test_files_are_relative_to_the_repository(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """A code host finds a file wherever in a repository the command ran; others are absolute."""
+    (tmp_path / ".git").mkdir()
+    (tmp_path / "a b").mkdir()
+    monkeypatch.chdir(tmp_path / "a b")
+    resources = resource("A", "N1", r"Software\X"), resource("B", "N1", r"Software\X")
+
+    assert [artifact(reviewed(*resources, file=file)) for file in ("c.yaml", "/c.yaml")] == [
+        {"uri": "a%20b/c.yaml", "uriBaseId": "%SRCROOT%"},
+        {"uri": Path("/c.yaml").resolve().as_uri()},
+    ]
+
+
+def artifact(of: Reviewed) -> object:
+    """The file in which the only finding of a review is."""
+    (result,) = run(of)["results"]
+    return result["locations"][0]["physicalLocation"]["artifactLocation"]
+
+
+def test_a_finding_is_known_again() -> None:
+    """The fingerprint is that of every other form, also in the only one that GitHub compares."""
+    result, _ = run(sql_server())["results"]
+
+    assert result["partialFingerprints"] == {
+        "clusckpt/v1": "5decdab214d7",
+        "primaryLocationLineHash": "5decdab214d7:1",
+    }
+
+
+def test_results_on_one_line_are_told_apart() -> None:
+    """Each result has a hash of its own, even if two say the same of one file."""
+    unread = (Unread("t.txt", "cut off", line, "A...") for line in (3, 9))
+    document = msgspec.structs.replace(three_findings().document, unreadable=tuple(unread))
+    hashes = [
+        one["partialFingerprints"]["primaryLocationLineHash"]
+        for one in run(Reviewed(three_findings().given, document))["results"]
+    ]
+
+    assert len(set(hashes)) == 5
+    assert hashes[-2].removesuffix(":1") == hashes[-1].removesuffix(":2")
+
+
+def test_rules_explain_themselves() -> None:
+    """Each rule has all that GitHub shows of it, and no text is longer than it takes."""
+    log = run(sql_server())
+    rules = log["tool"]["driver"]["rules"]
+    texts = [one[part]["text"] for one in rules for part in ("shortDescription", "fullDescription")]
+
+    assert [(one["id"], one["properties"]["problem.severity"]) for one in rules] == [
+        ("CKPT-INSTANCES", "error"),
+        ("not-known", "recommendation"),
+        ("machine-wide-key", "warning"),
+    ]
+    assert {one["ruleId"] for one in log["results"]} < {one["id"] for one in rules}
+    assert rules[0]["help"]["markdown"].startswith("> Multiple resource instances on different")
+    assert max(map(len, texts)) <= 1024
+    assert max(len(one.reason) for one in EVERY_ADVICE) <= 1024
+
+
+def test_other_places_are_linked() -> None:
+    """GitHub shows a related place if the message links it; no name is a link by itself."""
+    names = "A](1)", "B"
+    (result,) = run(reviewed(*(resource(one, "N1", r"Software\X") for one in names)))["results"]
+    text = result["message"]["text"]
+
+    assert text.startswith(r"A] (1), B share Software\X: this design can lose data now. Repair: ")
+    assert text.endswith(" See also [1](1).")
+    assert [(one["id"], one["message"]["text"]) for one in result["relatedLocations"]] == [
+        (1, r"B checkpoints Software\X")
+    ]
+
+
+def test_the_witness_is_a_flow() -> None:
+    """The steps of the run are the steps of a code flow."""
+    result, _ = run(sql_server())["results"]
+    (flow,) = result["codeFlows"]
+    (thread,) = flow["threadFlows"]
+
+    assert len(thread["locations"]) == 5
+    assert thread["locations"][-1]["location"]["message"]["text"] == (
+        'MoveClusterGroup(group="SQL Server (B)", node="N1"): ERROR_SUCCESS'
+    )
+
+
+def test_accepted_findings_open_no_alert() -> None:
+    """What a baseline accepts is no result but a note of the run; all else is a result."""
+    resources = resource("A", "N1", r"Software\X"), resource("B", "N1", r"Software\X")
+    (finding,) = reviewed(*resources).document.findings
+    accepted = {finding.fingerprint: Acceptance("never written", "2030-01-01")}
+    only = run(reviewed(*resources, accepted=accepted))
+
+    assert only["results"] == []
+    assert only["invocations"][0]["toolExecutionNotifications"] == [
+        {
+            "level": "note",
+            "message": {
+                "text": f"{finding.fingerprint} is accepted until 2030-01-01: never written"
+            },
+        }
+    ]
+    assert len(run(reviewed(*resources))["results"]) == 1
+
+
+def test_what_is_not_known_is_a_note() -> None:
+    """What is undecided or was not read is there to be seen, and no error."""
+    of, reason = sql_server(), "owners are not known"
+    roots = of.document.findings[0].conflicts[0].roots
+    told = msgspec.structs.replace(
+        of.document,
+        findings=(),
+        advice=(),
+        undecided=(UndecidedPair(roots, "K", reason),),
+        unreadable=(Unread("t.txt", "cut off", 3, "A..."),),
+        not_known=(NotKnown(("A", "B"), "their lists", "Get-ClusterCheckpoint"),),
+    )
+    results = run(Reviewed(of.given, told))["results"]
+
+    assert [(one["ruleId"], one["level"], one["message"]["text"]) for one in results] == [
+        (
+            "not-known",
+            "note",
+            f"Undecided for SQL Server (A) and SQL Server (B) at K: {reason}. See also [1](1).",
+        ),
+        (
+            "not-known",
+            "note",
+            (
+                "Not proved, because information is missing: A, B: their lists. "
+                "To collect it, run: Get-ClusterCheckpoint"
+            ),
+        ),
+        ("not-known", "note", "Could not be read: cut off."),
+    ]
+    assert results[2]["locations"][0]["physicalLocation"]["region"] == {"startLine": 3}
+
+
+def test_large_reviews_fit() -> None:
+    """Of very many results the worst are there, and each is short however much it is about."""
+    of = three_findings()
+    unread = tuple(Unread("t.txt", LONG, at, LONG) for at in range(6_000))
+    many = msgspec.structs.replace(of.document, unreadable=unread)
+    crowd = reviewed(*(resource(f"R{at}", "N1", r"Software\X") for at in range(50)))
+    log = sarif(many, {})
+    results = json.loads(log)["runs"][0]["results"]
+    (shared,) = run(crowd)["results"]
+
+    assert len(results) == 5_000
+    assert [one["level"] for one in results[:4]] == ["error", "error", "note", "note"]
+    assert len(gzip.compress(log.encode())) < 10_000_000
+    assert len(shared["relatedLocations"]) == 19
+    assert "R0, R1, R2, R3, R4, R5, R6, R7 and 42 more share" in shared["message"]["text"]
+    assert "The repair has 46 more changes." in shared["message"]["text"]
+
+
+def test_hostile_names() -> None:
+    """Any name leaves the log valid, and hides nothing."""
+    assert "\u202e" not in json.dumps(run(hostile(HOSTILE)), ensure_ascii=False)
+
+
+def test_the_schema_refuses_what_is_wrong() -> None:
+    """The check above can fail: a level that SARIF does not know is refused."""
+    log = json.loads(sarif(sql_server().document, {}))
+    log["runs"][0]["results"][0]["level"] = "fatal"
+
+    assert not validator().is_valid(log)

@@ -1,0 +1,105 @@
+"""The picture: nodes with their resources, and a line from each to what it shares."""
+
+from itertools import pairwise
+from xml.etree import ElementTree as ET
+
+import pytest
+
+from clusckpt.design.review.formats.svg import Picture, picture_of, svg
+from tests.design.review.formats.designs import (
+    LONG,
+    Reviewed,
+    hostile,
+    resource,
+    reviewed,
+    three_findings,
+)
+from tests.pages.traces import HOSTILE
+
+NAMES = [f"R{place:02}" for place in range(50)]
+
+
+def picture(of: Reviewed) -> Picture:
+    """The picture of a review."""
+    return picture_of(of.document, of.cluster)
+
+
+def test_resources_stand_in_their_nodes() -> None:
+    """Each node has a box around the resources that it owns."""
+    (part,) = picture(three_findings()).parts
+    inside = {
+        host.lines[0]: [
+            box.lines[0]
+            for box in part.boxes
+            if host.y < box.y < host.end and box.kind == "resource"
+        ]
+        for host in part.hosts
+    }
+
+    assert inside == {"N1": ["A", "B", "C", "E"], "N2": ["D", "F"]}
+
+
+def test_of_many_resources_some_of_each_node_are_drawn() -> None:
+    """No node looks empty because the others took all the room."""
+    resources = [resource(f"R{at}", f"N{at // 10 + 1}", r"Software\X") for at in range(30)]
+    (part,) = picture(reviewed(*resources)).parts
+
+    assert [box.lines[0] for box in part.boxes if box.kind == "resource"] == [
+        f"R{at}" for node in (0, 10, 20) for at in range(node, node + 4)
+    ]
+
+
+def test_only_what_can_be_lost_now_has_thick_lines() -> None:
+    """Resources that are on one node have other lines than those that are not yet."""
+    (part,) = picture(three_findings()).parts
+
+    assert [(tie.resource.lines[0], tie.kind) for tie in part.ties] == [
+        ("A", "now live"),
+        ("B", "now live"),
+        ("C", "one-failure"),
+        ("D", "one-failure"),
+        ("E", "owner-change"),
+        ("F", "owner-change"),
+    ]
+
+
+def test_many_resources_are_drawn_finding_by_finding() -> None:
+    """Where one map could not be read, there is one for each of the first findings."""
+    resources = [
+        resource(name, "N1", rf"Software\{name[:2]}{at // 2}") for at, name in enumerate(NAMES)
+    ]
+    drawn = picture(reviewed(*resources))
+
+    assert (len(drawn.parts), drawn.left_out) == (20, 5)
+    assert all(
+        one.end <= other.hosts[0].y
+        for one, other in zip(drawn.parts, drawn.parts[1:], strict=False)
+    )
+
+
+def test_boxes_do_not_touch() -> None:
+    """What is shared keeps its distance, although all have the same resources."""
+    resources = [resource(name, "N1", *(rf"Software\{key}" for key in "XYZ")) for name in "AB"]
+    (part,) = picture(reviewed(*resources)).parts
+    shared = [box for box in part.boxes if box.kind != "resource"]
+
+    assert len(shared) == 3
+    assert all(one.end < other.y for one, other in pairwise(shared))
+
+
+@pytest.mark.parametrize("name", [HOSTILE, LONG, "\x01\x1b"])
+def test_hostile_names(name: str) -> None:
+    """The picture stays XML, with nothing that loads or runs."""
+    of = hostile(name)
+    root = ET.fromstring(svg(of.document, of.cluster))  # noqa: S314 - we wrote it
+
+    assert {one.tag.rpartition("}")[2] for one in root.iter()} == {
+        "svg",
+        "title",
+        "style",
+        "rect",
+        "path",
+        "text",
+        "tspan",
+    }
+    assert len(svg(of.document, of.cluster)) < 20_000

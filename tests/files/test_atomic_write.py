@@ -1,0 +1,144 @@
+"""A file is written whole or not at all, and nothing in the packages writes in another way."""
+
+import ast
+import os
+import stat
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+import clusckpt
+import clusckpt_proofs
+from clusckpt.files.atomic_write import make_folder, replaced, write_file
+from clusckpt.files.errors import UnusableInput
+
+POSIX = pytest.mark.skipif(sys.platform == "win32", reason="Windows has no such files")
+ALLOWED = "a path in a writable folder with enough free space"
+
+WRITING = {"write_text", "write_bytes"}
+APART = {
+    "model/clusckpt/files/atomic_write.py": "the one place",
+    "proofs/clusckpt_proofs/recheck/schema.py": "a generator, which must not use the model",
+}
+
+
+def written_by(source: str) -> Iterator[int]:
+    """The lines on which a module writes a file, or opens one to write to it."""
+    for node in ast.walk(ast.parse(source)):
+        if isinstance(node, ast.Call) and isinstance(node.func, ast.Attribute):
+            modes = [one.value for one in node.args if isinstance(one, ast.Constant)]
+            opens = node.func.attr == "open" and any(set("wax") & set(str(one)) for one in modes)
+            if opens or node.func.attr in WRITING:
+                yield node.lineno
+
+
+def test_one_module_writes_files() -> None:
+    """All others write through it, but for examples that stand alone."""
+    roots = [Path(package.__file__).parent for package in (clusckpt, clusckpt_proofs)]
+    modules = [path for root in roots for path in root.rglob("*.py") if "data" not in path.parts]
+    repository = roots[0].parent.parent
+    writing = {
+        path.relative_to(repository).as_posix()
+        for path in modules
+        if any(written_by(path.read_text(encoding="utf-8")))
+    }
+
+    assert writing == set(APART)
+
+
+@pytest.mark.parametrize("ending", [RuntimeError, KeyboardInterrupt])
+@pytest.mark.parametrize("old", ["old", None])
+def test_half_a_file_is_never_there(
+    tmp_path: Path, ending: type[BaseException], old: str | None
+) -> None:
+    """Until all is written the old file stays, or none; nothing else is left over."""
+    path = tmp_path / "a"
+    if old is not None:
+        path.write_text(old)
+
+    def write_half() -> None:
+        with replaced(path) as stream:
+            stream.write(b"new")
+            stream.flush()
+            raise ending
+
+    with pytest.raises(ending):
+        write_half()
+
+    assert [one.read_text() for one in tmp_path.iterdir()] == ([] if old is None else [old])
+
+
+@POSIX
+def test_what_a_file_was_it_stays(tmp_path: Path) -> None:
+    """A link leads to the new content, and the permissions are those of the old file."""
+    path, link = tmp_path / "a", tmp_path / "link"
+    path.write_text("old")
+    path.chmod(0o640)
+    link.symlink_to("a")
+    write_file(link, b"new")
+
+    assert link.is_symlink()
+    assert path.read_text() == "new"
+    assert stat.S_IMODE(path.stat().st_mode) == 0o640
+    assert sorted(one.name for one in tmp_path.iterdir()) == ["a", "link"]
+
+
+def test_a_new_file_is_like_any_other(tmp_path: Path) -> None:
+    """Its permissions are those that the system gives, and its name may be as long as any."""
+    write_file(tmp_path / "a", b"")
+    (tmp_path / "b").write_text("")
+    write_file(tmp_path / ("n" * 255), b"new")
+
+    assert (tmp_path / "a").stat().st_mode == (tmp_path / "b").stat().st_mode
+    assert (tmp_path / ("n" * 255)).read_text() == "new"
+
+
+@POSIX
+def test_a_pipe_is_written_to(tmp_path: Path) -> None:
+    """What is no regular file stays what it is."""
+    pipe = tmp_path / "pipe"
+    os.mkfifo(pipe)
+    reader = os.open(pipe, os.O_RDONLY | os.O_NONBLOCK)
+    write_file(pipe, b"new")
+    came = os.read(reader, 10)
+    os.close(reader)
+
+    assert came == b"new"
+    assert stat.S_ISFIFO(pipe.stat().st_mode)
+
+
+@pytest.mark.parametrize(
+    ("name", "reason"),
+    [
+        (".", "Is a directory"),
+        ("missing/a", "No such file or directory"),
+        ("a\0b", "embedded null byte"),
+        pytest.param("/dev/full", "No space left on device", marks=POSIX),
+    ],
+)
+def test_a_file_that_cannot_be_written(tmp_path: Path, name: str, reason: str) -> None:
+    """The message names the file, the reason and the option."""
+    path = tmp_path / name
+    with pytest.raises(UnusableInput) as refusal:
+        write_file(path, b"new", "--reg")
+
+    told = str(path).replace("\0", "\\u0000")
+    assert str(refusal.value) == (
+        f"{told}: got a file that cannot be written ({reason}); allowed: {ALLOWED}; "
+        "next: choose another --reg"
+    )
+
+
+def test_a_folder_that_cannot_be_made(tmp_path: Path) -> None:
+    """A file where the folder should be is refused."""
+    path = tmp_path / "a"
+    path.write_text("old")
+    with pytest.raises(UnusableInput) as refusal:
+        make_folder(path, "--slice")
+
+    assert str(refusal.value) == (
+        f"{path}: got a folder that cannot be written (File exists); allowed: {ALLOWED}; "
+        "next: choose another --slice"
+    )

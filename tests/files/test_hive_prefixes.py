@@ -1,0 +1,108 @@
+"""The hive in front of a key is left out wherever a person names a key."""
+
+import json
+from pathlib import Path
+
+import pytest
+
+from clusckpt.files.cluster_file import parse_cluster
+from clusckpt.files.errors import UnusableInput
+from clusckpt.files.locations import FileLine
+from clusckpt.files.reading_file import load_reading
+from clusckpt.files.trace_file import parse_trace
+from clusckpt.pytest_plugin.clusters import SmallCluster
+from clusckpt_spec.formats.events import ClusterResourceControl, LoseStoredCopy, RegSetValueEx
+from clusckpt_spec.formats.trace import LoggedEvent
+
+HIVES = ["HKLM\\", "HKLM:\\", "HKEY_LOCAL_MACHINE\\", "hklm:\\"]
+KEY = "Software\\Acme"
+
+
+def cluster(key: str) -> dict[str, object]:
+    """A design with one checkpoint."""
+    owned = {"name": "SQL", "group": "G", "registry_checkpoints": [{"key": key}]}
+    groups = [{"name": "G"}]
+    return {
+        "format": "clusckpt-cluster/1",
+        "nodes": ["N1"],
+        "groups": groups,
+        "resources": [owned],
+    }
+
+
+def trace(key: str, *lines: dict[str, object]) -> str:
+    """The text of a trace that begins with a value under a key."""
+    registry = {"N1": {key: {"Port": 1}}}
+    header = {"format": "clusckpt-trace/1", "cluster": cluster(key), "registry": registry}
+    return "\n".join(json.dumps(one) for one in (header, *lines))
+
+
+@pytest.mark.parametrize("hive", HIVES)
+def test_designs_and_fixtures(hive: str) -> None:
+    """The checkpoints of a design and of the cluster of a test are below the hive."""
+    (owned,) = parse_cluster(cluster(hive + KEY), FileLine("a.json")).resources
+    header = SmallCluster(resources={"SQL": (hive + KEY,)}).header
+
+    assert [one.key for one in owned.registry_checkpoints] == [KEY]
+    assert header.cluster.resources[0].registry_checkpoints == owned.registry_checkpoints
+    assert header.registry == {"N1": {KEY: {"Port": 1}}}
+
+
+@pytest.mark.parametrize("hive", HIVES)
+def test_traces(hive: str) -> None:
+    """In the header, in events and in what was seen."""
+    written = {"call": "RegSetValueEx", "node": "N1", "key": hive + KEY, "name": "v", "value": 1}
+    lost = {"call": "LoseStoredCopy", "resource": "SQL", "checkpoint": hive + KEY}
+    seen = {
+        "registry": {"N1": {hive + KEY: {"v": 1}}},
+        "stored": {"SQL": {hive + KEY: {hive + KEY: {"v": 1}}}},
+        "logged": [{"id": 1024, "resource": "SQL", "about": hive + KEY}],
+    }
+    read = parse_trace(trace(hive + KEY, written, lost | {"observed": seen}), "a trace")
+    observed = read.lines[1].observed
+
+    assert read.header.registry == {"N1": {KEY: {"Port": 1}}}
+    assert [one.event for one in read.lines] == [
+        RegSetValueEx("N1", KEY, "v", 1),
+        LoseStoredCopy("SQL", KEY),
+    ]
+    assert observed is not None
+    assert observed.registry == {"N1": {KEY: {"v": 1}}}
+    assert observed.stored == {"SQL": {KEY: {KEY: {"v": 1}}}}
+    assert observed.logged == (LoggedEvent(1024, "SQL", KEY),)
+
+
+def test_what_a_control_code_had_stays() -> None:
+    """The buffer of a control code and the list that it answered are as they were."""
+    sent = {"call": "ClusterResourceControl", "resource": "SQL", "code": 1, "input": "HKLM\\A"}
+    seen = {"checkpoints": {"SQL": ["HKLM\\A"]}}
+    (line,) = parse_trace(trace(KEY, sent | {"observed": seen}), "a trace").lines
+
+    assert line.event == ClusterResourceControl("SQL", 1, "HKLM\\A")
+    assert line.observed is not None
+    assert line.observed.checkpoints == {"SQL": ("HKLM\\A",)}
+
+
+def test_a_key_with_and_without_the_hive_is_there_twice() -> None:
+    """No value is lost where both spellings stand in one tree: the second is refused."""
+    seen = {"registry": {"N1": {KEY: {"v": 1}, f"HKLM\\{KEY}": {"v": 2}}}}
+    crash = {"call": "NodeCrash", "node": "N1", "observed": seen}
+    with pytest.raises(UnusableInput) as refused:
+        parse_trace(trace(KEY, crash), "a trace")
+
+    assert refused.value.came.startswith(
+        r'duplicate key "HKLM\Software\Acme" (an alias of "Software\Acme")'
+    )
+
+
+def test_readings(tmp_path: Path) -> None:
+    """The keys that a product leaves out are below the hive."""
+    path = tmp_path / "ours.toml"
+    path.write_text(
+        'format = "clusckpt-reading/1"\nname = "ours"\nsummary = "Ours."\nbase = "vcs-regrep"\n'
+        "[reasons]\nexclude-keys = 'Seen.'\n[product]\n"
+        "exclude-keys = ['HKLM:\\Software\\Acme']\n",
+        encoding="utf-8",
+    )
+
+    assert load_reading(path).product.exclude_keys == (KEY,)

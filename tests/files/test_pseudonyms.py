@@ -1,0 +1,162 @@
+"""Names that are replaced before a design or a trace is given to others."""
+
+import json
+import re
+from pathlib import Path
+
+import msgspec
+import pytest
+from typer.testing import CliRunner
+
+from clusckpt.cli.app import app
+from clusckpt.core.rules import MSCS_PAGE_RULES, rulebook
+from clusckpt.design.review import Terms, document_of, read_design, review_design
+from clusckpt.design.review.inputs import ReviewInput
+from clusckpt.design.review.pseudonyms import with_stand_ins
+from clusckpt.files.errors import UnusableInput
+from clusckpt.files.pseudonyms import StandIns, dump_stand_ins, load_stand_ins
+from clusckpt.files.trace_file import dump_trace, load_trace, parse_trace
+from clusckpt.oracle import replay
+from clusckpt_spec.formats.cluster import Cluster
+from clusckpt_spec.readings import READINGS
+
+EXPORTS = Path(__file__).parents[1] / "data" / "exports"
+INCIDENTS = Path(__file__).parents[2] / "model" / "clusckpt" / "data" / "incidents"
+DESIGNS = [
+    *(one for one in sorted(EXPORTS.iterdir()) if one.is_dir() and one.name != "as-found"),
+    *sorted((EXPORTS / "as-found").glob("[0-9]*")),
+]
+
+
+def _outcome(given: ReviewInput) -> tuple[int, list[tuple[str, int]], int]:
+    """What a review comes to, without any name."""
+    found = document_of(review_design(given, Terms(rules=MSCS_PAGE_RULES)))
+    kinds = sorted((one.severity, len(one.resources)) for one in found.findings)
+    return found.status, kinds, len(found.advice)
+
+
+@pytest.mark.parametrize("design", DESIGNS, ids=lambda one: one.name)
+def test_a_review_comes_to_the_same(design: Path) -> None:
+    """With stand-ins there are the same findings and advice, and nothing more is proved."""
+    given = read_design([design])
+    changed = with_stand_ins(given, StandIns())
+
+    assert _outcome(changed) == _outcome(given)
+    assert len(review_design(changed).free) <= len(review_design(given).free)
+
+
+@pytest.mark.parametrize("incident", sorted(INCIDENTS.glob("*.jsonl")), ids=lambda one: one.stem)
+def test_a_trace_gets_the_same_verdict(incident: Path) -> None:
+    """Every reading judges a trace of an incident as before, at the same line, by the same rule."""
+    trace = load_trace(incident)
+    stand_ins = StandIns()
+    written = dump_trace(stand_ins.whole_trace(trace, str(incident)))
+    changed = parse_trace(written, "changed")
+    names = {json.dumps(name) for named in stand_ins.given.values() for name in named}
+
+    assert [name for name in names if name in re.sub('"type":"[^"]*"', "", written)] == []
+    for reading in READINGS.values():
+        before = replay(trace.header, trace.lines, rulebook(reading))
+        after = replay(changed.header, changed.lines, rulebook(reading))
+        broken = [(one.rule, one.line) for one in before.violations]
+        assert (after.kind, [(one.rule, one.line) for one in after.violations]) == (
+            before.kind,
+            broken,
+        )
+
+
+def _design(**fields: object) -> Cluster:
+    resource = {"name": "SQL Server (PAY)", "group": "G", "id": "", "type": "Contoso Payroll"}
+    content = {
+        "format": "clusckpt-cluster/1",
+        "nodes": ["sql1.contoso.com", "SQL2"],
+        "groups": [{"name": "G", "owner": "sql1.contoso.com"}],
+        "resources": [resource | fields],
+    }
+    return msgspec.convert(content, Cluster)
+
+
+def test_no_name_is_left() -> None:
+    """Nodes, domains, groups, resources, types, keys, instances and containers are replaced."""
+    keys = [
+        r"SOFTWARE\Contoso\Payroll",
+        r"SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.PAY\Cluster",
+        r"SOFTWARE\Microsoft\Microsoft SQL Server\PAY",
+        r"SYSTEM\CurrentControlSet\Services\MSSQL$PAY\Parameters",
+    ]
+    design = _design(
+        registry_checkpoints=[{"key": one} for one in keys],
+        crypto_checkpoints=[r"1\Contoso CSP\Payroll key"],
+    )
+    (changed,) = (replaced := StandIns().cluster(design)).resources
+
+    assert (replaced.nodes, changed.name) == (("Node1.domain1.example", "Node2"), "Resource1")
+    assert (changed.group, changed.type) == ("Group1", "Type1")
+    assert [one.key for one in changed.registry_checkpoints] == [
+        r"SOFTWARE\Key1\Key2",
+        r"SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL15.INSTANCE1\Cluster",
+        r"SOFTWARE\Microsoft\Microsoft SQL Server\INSTANCE1",
+        r"SYSTEM\CurrentControlSet\Services\MSSQL$INSTANCE1\Parameters",
+    ]
+    assert changed.crypto_checkpoints == (r"1\Container1\Container2",)
+
+
+def test_a_name_in_other_case_has_its_stand_in_in_other_case() -> None:
+    """What a reading tells apart stays apart, and what it takes for the same stays so."""
+    stand_ins = StandIns()
+    named = [stand_ins.key(one) for one in ("Acme", "ACME", "Acme", "Other", "acme")]
+
+    assert named == ["Key1", "key1", "Key1", "Key2", "KEy1"]
+
+
+def test_names_keep_their_stand_ins(tmp_path: Path) -> None:
+    """The list of an earlier report is gone on with."""
+    first, path = StandIns(), tmp_path / "names.json"
+    first.node("SQL1"), first.key(r"Software\Acme")
+    path.write_text(dump_stand_ins(first), encoding="utf-8")
+    again = load_stand_ins(path)
+
+    assert json.loads(path.read_text("utf-8"))["nodes"] == {"SQL1": "Node1"}
+    assert [again.node("SQL2"), again.node("sql1"), again.key("Acme")] == ["Node2", "node1", "Key1"]
+
+
+def test_the_bytes_of_a_buffer_are_refused() -> None:
+    """They have names in them, and their number depends on the names."""
+    trace = load_trace(INCIDENTS / "knandu-value-follows-move.jsonl")
+    event = msgspec.structs.replace
+    line = event(trace.lines[0], observed=event(trace.lines[0].observed, bytes_returned=12))
+
+    with pytest.raises(UnusableInput) as refused:
+        StandIns().line(line, "t.jsonl")
+    assert str(refused.value).startswith(
+        "t.jsonl:2: got buffer data that cannot be pseudonymized (bytes_returned); allowed: a "
+        "trace without"
+    )
+
+
+def test_answers_with_stand_ins(tmp_path: Path) -> None:
+    """`review`, `check` and `export` share one list, and say nothing that stands in it."""
+    names, design = tmp_path / "names.json", EXPORTS / "sql-key-management"
+    trace = INCIDENTS / "knandu-value-follows-move.jsonl"
+    told = [
+        CliRunner().invoke(app, [*command, "--stand-ins", str(names)])
+        for command in (
+            ["review", str(design), "--format", "json", "--witness"],
+            ["export", str(design), "--to", "cluster"],
+            ["check", str(trace), "--format", "json"],
+        )
+    ]
+    given = json.loads(names.read_text("utf-8"))
+
+    assert [one.exit_code for one in told] == [1, 0, 0]
+    assert given["files"] == {"knandu-value-follows-move.jsonl": "file1"}
+    for name in (*given["groups"], *given["files"], "Control-Plane"):
+        assert name not in "".join(one.stdout for one in told)
+
+
+def test_stand_ins_beside_what_has_the_names() -> None:
+    """An older review has the names, so that it cannot be compared."""
+    done = CliRunner().invoke(app, ["review", "x", "--stand-ins", "n", "--since", "y"])
+
+    assert done.exit_code == 2
+    assert "got --since with --stand-ins" in done.stderr

@@ -1,0 +1,166 @@
+r"""Saved checkpoints, live exports and a cluster database say what the next online overwrites."""
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from clusckpt.core.registry import EMPTY_KEY, put_key, value_of
+from clusckpt.importers.facts import ExportedKey, Facts, ResourceFacts, Unread
+from clusckpt.importers.hives import READERS
+from clusckpt.importers.hives.pending_restores import (
+    Differences,
+    Restore,
+    Restores,
+    differences,
+    restores,
+    rows,
+)
+from clusckpt.importers.reader import Contents
+from clusckpt_spec.formats.cluster import RegistryCheckpoint
+from tests.hives.key_management import FOLDER, key_management_files
+
+SAVED = put_key(EMPTY_KEY, ("New",), EMPTY_KEY.with_value(value_of("Port", 80)))
+LIVE = put_key(EMPTY_KEY, ("Old", "Older"), EMPTY_KEY.with_value(value_of("Port", 81)))
+CHECKPOINT = ExportedKey(SAVED, resource="id-1", number="00000001", file="id-1/00000001.CPT")
+THERE = ExportedKey(LIVE, key=("Software", "Acme"), file="N1.reg")
+DATABASE = Facts(
+    resources=(
+        ResourceFacts(
+            "Web",
+            "ID-1",
+            registry_checkpoints=(RegistryCheckpoint(r"SOFTWARE\Acme"),),
+            checkpoint_numbers=("00000001",),
+        ),
+    )
+)
+
+
+def read(path: Path) -> Facts:
+    """What the reader that recognises a file finds in it."""
+    contents = Contents(str(path), path.read_bytes())
+    [reader] = [reader for reader in READERS if reader.recognises(contents)]
+    return reader.read(contents)
+
+
+def test_committed_files() -> None:
+    """The committed hives and exports are those that their generator writes."""
+    found = {path.relative_to(FOLDER).as_posix() for path in FOLDER.rglob("*") if path.is_file()}
+
+    assert found == set(key_management_files())
+    for name, content in key_management_files().items():
+        assert (FOLDER / name).read_bytes() == content
+
+
+def test_hive_and_export_agree() -> None:
+    """The cluster database says the same as a hive and as a `.reg` file."""
+    assert read(FOLDER / "CLUSDB") == read(FOLDER / "cluster.reg")
+
+
+def test_the_collision_of_two_instances() -> None:
+    """When B comes online on N1, it replaces what A has in the key that both checkpoint."""
+    found = restores(read(path) for path in sorted(FOLDER.rglob("*")) if path.is_file())
+    [restore] = found.compared
+    shared = r"SOFTWARE\Microsoft\SQL Server Cryptographic Provider"
+    vaults = [f'REG_SZ "https://vault-{instance}.example/"' for instance in "ab"]
+
+    assert restore.resource == "SQL Server (B)"
+    assert found.uncompared == ()
+    assert list(rows(restore)) == [
+        (rf"{shared}\Keys\MasterB", "", "no such key", "created"),
+        (rf"{shared}\Keys\MasterA", "", "there", "deleted"),
+        (shared, "Vault", *vaults),
+        (rf"{shared}\Keys\MasterA", "Credential", 'REG_SZ "Key of A"', "no such value"),
+        (rf"{shared}\Keys\MasterB", "Credential", "no such value", 'REG_SZ "Key of B"'),
+    ]
+
+
+def test_keys_come_and_go() -> None:
+    """A key that comes or goes is told once, with all that is below it, and each of its values."""
+    found = differences(LIVE, SAVED)
+
+    assert (found.created, found.deleted) == ((("New",),), (("Old",),))
+    assert [(one.key, one.name) for one in found.values] == [
+        (("New",), "Port"),
+        (("Old", "Older"), "Port"),
+    ]
+
+
+def test_same_trees() -> None:
+    """Nothing is overwritten where the names of keys and values differ in case only."""
+    other = put_key(EMPTY_KEY, ("NEW",), EMPTY_KEY.with_value(value_of("PORT", 80)))
+
+    assert differences(other, SAVED) == Differences((), (), ())
+
+
+@pytest.mark.parametrize("root", [("Software", "Acme"), ("SOFTWARE",), ()])
+def test_larger_exports(root: tuple[str, ...]) -> None:
+    """An export of the key, or of one above it, says what is there."""
+    tree = put_key(EMPTY_KEY, ("Software", "Acme")[len(root) :], LIVE)
+    found = restores([DATABASE, Facts(keys=(CHECKPOINT, ExportedKey(tree, root, file="N1.reg")))])
+    expected = Restore("Web", r"SOFTWARE\Acme", "N1.reg", differences(LIVE, SAVED))
+
+    assert found == Restores((expected,), ())
+
+
+def test_every_node() -> None:
+    """A checkpoint is held against what each node has."""
+    other = replace(THERE, tree=SAVED, file="N2.reg")
+    found = restores([DATABASE, Facts(keys=(CHECKPOINT, THERE, other))])
+
+    assert [(one.live, bool(one.differences.values)) for one in found.compared] == [
+        ("N1.reg", True),
+        ("N2.reg", False),
+    ]
+
+
+def test_missing_key() -> None:
+    """If an export of a key above shows that the node has no such key, the restore creates it."""
+    above = ExportedKey(EMPTY_KEY, key=("Software",), whole=False)
+    [restore] = restores([DATABASE, Facts(keys=(CHECKPOINT, above))]).compared
+
+    assert restore == Restore("Web", r"SOFTWARE\Acme", "", differences(None, SAVED), whole=False)
+    assert restore.differences.created == ((),)
+
+
+@pytest.mark.parametrize(
+    ("files", "resource", "key"),
+    [
+        ([Facts(keys=(CHECKPOINT, THERE))], "id-1", r"Software\Acme"),
+        ([Facts(keys=(CHECKPOINT, replace(THERE, key=None)))], "id-1", ""),
+        ([DATABASE, Facts(keys=(CHECKPOINT, replace(THERE, key=None)))], "Web", r"SOFTWARE\Acme"),
+    ],
+)
+def test_one_of_each(files: list[Facts], resource: str, key: str) -> None:
+    """A single checkpoint and a single live key are taken to be of one key, and that is said."""
+    expected = Restore(resource, key, "N1.reg", differences(LIVE, SAVED), assumed=True)
+
+    assert restores(files) == Restores((expected,), ())
+
+
+@pytest.mark.parametrize(
+    ("files", "reason"),
+    [
+        (
+            [Facts(keys=(CHECKPOINT, THERE, THERE))],
+            (
+                "the key of this stored copy is unknown, because no cluster database in the input "
+                "lists it"
+            ),
+        ),
+        (
+            [DATABASE, Facts(keys=(CHECKPOINT, replace(THERE, key=("Software", "Other"))))],
+            (
+                "the input has no export of this key from a node; run on the node: reg export "
+                r"HKLM\SOFTWARE\Acme FILE"
+            ),
+        ),
+    ],
+)
+def test_what_cannot_be_compared(files: list[Facts], reason: str) -> None:
+    """A checkpoint is never held against a key that may be another; both files are reported."""
+    unused = Unread(
+        None, "N1.reg", "none of the stored copies in the input is for a key in this file"
+    )
+
+    assert restores(files) == Restores((), (Unread(None, "id-1/00000001.CPT", reason), unused))

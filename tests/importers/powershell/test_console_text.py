@@ -1,0 +1,465 @@
+"""What PowerShell prints is read completely or reported line by line, never guessed."""
+
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+from hypothesis import given
+from hypothesis import strategies as st
+
+from clusckpt.core.state import CheckpointKind
+from clusckpt.files.errors import UnusableInput
+from clusckpt.importers.detection import facts_of
+from clusckpt.importers.facts import (
+    EVERY_KIND,
+    NO_KIND,
+    Facts,
+    GroupFacts,
+    Kinds,
+    OwnerList,
+    ResourceFacts,
+    Unread,
+)
+from clusckpt.importers.powershell.console_text import PRINTED
+from clusckpt.importers.reader import Contents
+from clusckpt_spec.formats.cluster import RegistryCheckpoint
+
+WHOLE = "; print it with Format-Table -AutoSize | Out-String -Width 4096"
+
+PUBLISHED = Path(__file__).parents[2] / "data" / "powershell-outputs.txt"
+HEAD = "Resource  Name                Type  Key\n--------  ----                ----  ---\n"
+REGISTRY = r"R         software\x"
+CRYPTO = "R         Provider            1     Crypto"
+LISTED = ResourceFacts(
+    "R",
+    registry_checkpoints=(RegistryCheckpoint(r"software\x"),),
+    views_known=False,
+    whole=EVERY_KIND,
+)
+REGISTRY_ONLY = frozenset({CheckpointKind.REGISTRY})
+
+
+def read(text: str) -> Facts:
+    """Read the output in a text."""
+    contents = Contents("a.txt", text.encode())
+
+    assert PRINTED.recognises(contents)
+    return PRINTED.read(contents)
+
+
+def unread(text: str) -> list[tuple[int | None, str]]:
+    """The numbers of the lines that could not be read, with the reasons."""
+    return [(entry.line, entry.reason) for entry in read(text).unread]
+
+
+def test_published_output() -> None:
+    """Of Microsoft's own example the registry rows are read and the cut rows are reported."""
+    facts = PRINTED.read(Contents(str(PUBLISHED), PUBLISHED.read_bytes()))
+
+    assert facts.resources == (
+        ResourceFacts(
+            "Cluster Name",
+            registry_checkpoints=(RegistryCheckpoint(r"software\clusname"),),
+            views_known=False,
+            whole=REGISTRY_ONLY,
+        ),
+    )
+    assert facts.whole == REGISTRY_ONLY
+    assert [(entry.line, entry.reason) for entry in facts.unread] == [
+        (5, 'the Name is truncated: "Microsoft Enhanced Cryptog..."' + WHOLE),
+        (11, 'the Name is truncated: "Microsoft Enhanced Cryptog..."' + WHOLE),
+        (21, 'the Name is truncated: "Microsoft Base Cryptograph..."' + WHOLE),
+    ]
+
+
+def test_one_character_ellipsis() -> None:
+    """The output of newer PowerShell, which cuts with one character, is read the same."""
+    published = PUBLISHED.read_text(encoding="utf-8")
+
+    assert [line for line, _ in unread(published.replace("...", "\N{HORIZONTAL ELLIPSIS}  "))] == [
+        5,
+        11,
+        21,
+    ]
+
+
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+def test_saved_output(encoding: str) -> None:
+    """The output is read in each encoding that PowerShell saves it in, with its line breaks."""
+    raw = f"\n{HEAD}{REGISTRY}\n{CRYPTO}\n\n\n".replace("\n", "\r\n").encode(encoding)
+    facts = PRINTED.read(Contents("a.txt", raw))
+
+    assert facts.resources[0].registry_checkpoints == LISTED.registry_checkpoints
+    assert facts.resources[0].crypto_checkpoints == (r"1\Provider\Crypto",)
+    assert facts.unread == ()
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "",
+        "   ",
+        r"PS C:\>Get-ClusterCheckpoint",
+        r"PS C:\Users\Administrator> ",
+        "PS> Get-ClusterCheckpoint",
+        r"[server]: PS C:\>Get-ClusterCheckpoint",
+        ">> -CryptoCheckpointKey x",
+        "# a comment",
+        "   # a comment",
+        "**********************",
+        "Windows PowerShell transcript start",
+        r"Machine: SQL01 (Microsoft Windows NT 10.0.17763.0)",
+        "WSManStackVersion: 3.0",
+        r"Transcript started, output file is C:\design.txt",
+    ],
+)
+def test_lines_without_contents(line: str) -> None:
+    """Blanks, prompts, comments and the words of a transcript are no contents."""
+    facts = read(f"{line}\n{HEAD}{REGISTRY}\n\n{line}\n{line}")
+
+    assert facts.resources[0].registry_checkpoints == LISTED.registry_checkpoints
+    assert facts.unread == ()
+
+
+def test_colours() -> None:
+    """The colours that PowerShell 7 prints a header in take no room."""
+    coloured = HEAD.replace("Resource  ", "\x1b[32;1mResource  \x1b[0m\x1b[32;1m", 1)
+
+    assert read(f"{coloured}{REGISTRY}").resources == (LISTED,)
+
+
+def test_prompt_ends_a_table() -> None:
+    """After a prompt, lines belong to no table until the next header."""
+    assert unread(f"{HEAD}{REGISTRY}\nPS C:\\>x\n{REGISTRY}\n{HEAD}{REGISTRY}") == [
+        (5, "the line is not part of a table or list")
+    ]
+
+
+def test_comment_inside_a_table() -> None:
+    """A comment between rows is skipped, unless it may as well be a row."""
+    text = f"{HEAD}# only text that runs over columns\n#1 Disk   software\\x\n{REGISTRY}"
+
+    assert unread(text) == [(4, "the line may be a comment or a row")]
+
+
+def test_tables_without_a_gap() -> None:
+    """A header ends the table above it."""
+    facts = read(f"Resource    Name\n--------    ----\nQ           software\\y\n{HEAD}{CRYPTO}\n")
+
+    assert [resource.name for resource in facts.resources] == ["Q", "R"]
+    assert facts.unread == ()
+
+
+def test_localised_table() -> None:
+    """Every row of a table in another language is reported."""
+    text = f"Ressource  Name\n---------  ----\nR          software\\x\n\n{HEAD}{REGISTRY}"
+
+    assert read(text).resources == (LISTED,)
+    assert unread(text) == [(3, 'unrecognized object with the properties "ressource", "name"')]
+
+
+def test_wrapped_rows() -> None:
+    """If a line may continue the row above it, neither of the two is used."""
+    text = (
+        f"{HEAD}{REGISTRY}\nR         Microsoft Base      1     Crypto\n          Provider v1.0\n"
+    )
+
+    assert read(text).resources == (replace(LISTED, whole=NO_KIND),)
+    assert unread(text) == [
+        (4, "the next line may continue the cells of this row"),
+        (5, "the row has no Resource; it may continue the previous line"),
+    ]
+
+
+@pytest.mark.parametrize(
+    "table",
+    [
+        f"{HEAD}R         software\\A long\nname\\x\n",
+        "Resource\tName\n--------\t----\nR\tsoftware\\A long\nname\\x\n",
+        (
+            f"Resource             Registry Checkpoint\n{'-' * 20} {'-' * 50}\n"
+            f"{'R':20} software\\A\nname\\x\n"
+        ),
+    ],
+    ids=["blanks", "tabs", "cluster.exe"],
+)
+def test_rows_that_a_mail_program_broke(table: str) -> None:
+    """The beginning of a key is no key."""
+    facts = read(f"{HEAD}Q         software\\y\n\n{table}")
+
+    assert [one.name for one in facts.resources if one.registry_checkpoints] == ["Q"]
+    assert [entry.line for entry in facts.unread] == [7, 8]
+
+
+def test_cut_cells_leave_the_others() -> None:
+    """What is complete in a row counts, and a node that is cut off leaves the nodes unknown."""
+    text = (
+        "Name  State  OwnerGroup  ResourceType\n----  -----  ----------  ------------\n"
+        "A     Up     Cluster...  IP Address\n\n"
+        "Name  State  Type\n----  -----  ----\nN1    Up     Node\nN...  Up     Node\n"
+    )
+    facts = read(text)
+
+    assert facts.resources == (ResourceFacts("A", type="IP Address"),)
+    assert facts.nodes is None
+    assert facts.unread == (
+        Unread(
+            3,
+            "A     Up     Cluster...  IP Address",
+            'the OwnerGroup is truncated: "Cluster..."' + WHOLE,
+        ),
+        Unread(8, "N...  Up     Node", 'the Name is truncated: "N..."' + WHOLE),
+    )
+
+
+def test_owners() -> None:
+    """Owner lists are those of what the command names, and of either if it names nothing."""
+    table = "\nClusterObject  OwnerNodes\n-------------  ----------\nSQL            {N1, N2}\n\n"
+    facts = read(
+        f"PS C:\\>Get-ClusterGroup |\n>> Get-ClusterOwnerNode{table}"
+        f'PS C:\\>Get-ClusterOwnerNode -Resource "SQL"{table}PS C:\\>$owners{table}'
+    )
+
+    assert facts == Facts(
+        platform="x64",
+        groups=(GroupFacts("SQL", preferred_owners=("N1", "N2")),),
+        resources=(ResourceFacts("SQL", possible_owners=("N1", "N2")),),
+        owner_lists=(OwnerList("SQL", ("N1", "N2"), table=13),),
+    )
+
+
+def test_dashed_line_without_a_header() -> None:
+    """Dashes under nothing open no table."""
+    assert unread(f"\n--------  ----\n{REGISTRY}\n\n{HEAD}{REGISTRY}") == [
+        (2, "the dashed line has no header above it"),
+        (3, "the line is not part of a table or list"),
+    ]
+
+
+@pytest.mark.parametrize(
+    "text",
+    ["Resource  Name\n", "nodes: [N1]\n---\n", "# x\n\n-- -\n", '{"a": "\n-- --\n"}', "<a/>"],
+)
+def test_other_text(text: str) -> None:
+    """Text without a dashed line of two columns, and without a list, is no such output."""
+    assert not PRINTED.recognises(Contents("a.txt", text.encode()))
+
+
+def test_markdown_table() -> None:
+    """A table of Markdown is read like one of a console, and prose below it is no row."""
+    table = "| Resource | Name |\n|---|---|\n| R | software\\x |\n\nThat was it.\n"
+
+    assert read(table).resources == (LISTED,)
+    assert unread(table.replace("x |", "x | y |").replace("\n\n", "\n| R | software\\z |\n")) == [
+        (3, "the row has 3 cells but the header has 2"),
+        (5, "the row has 1 cells but the header has 2"),
+    ]
+
+
+def test_tabs() -> None:
+    """A tab is the end of a cell where it stands between all dashes, and else so many blanks."""
+    table = "Resource\tName\tType\tKey\n--------\t----\t----\t---\nLong name\tsoftware\\x\t\t\n"
+    blanks = "Resource   Name\n--------   ----\nLong name  software\\x\n"
+    listed = (replace(LISTED, name="Long name"),)
+
+    for text in (table, table.replace("\t\t\n", "\n"), blanks, f"\t{blanks}".replace("\n", "\n\t")):
+        assert read(text).resources == listed
+        assert facts_of(Contents("a.txt", text.encode())).resources == listed
+
+
+def test_gaps_between_rows() -> None:
+    """Rows with gaps between them, as web pages and mails leave them, are rows; prose is not."""
+    prose = "Everything above was copied from the console on N1"
+
+    assert read(f"{HEAD}\n{REGISTRY}\n\n{CRYPTO}\n\n{prose}\n").resources == (
+        replace(LISTED, crypto_checkpoints=(r"1\Provider\Crypto",)),
+    )
+
+
+@pytest.mark.parametrize(
+    ("command", "kind"), [("Get-ClusterResource", "resources"), ("Get-ClusterGroup", "groups")]
+)
+def test_kind_by_command(command: str, kind: str) -> None:
+    """Columns that every kind of object has are those of what the command lists."""
+    facts = read(f"PS C:\\>{command} | ft State, Name\n\nState   Name\n-----   ----\nOnline  A\n")
+
+    assert [one.name for one in getattr(facts, kind)] == ["A"]
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        "SQL01 > {}",
+        "C:\\temp # {}",
+        "\N{HEAVY RIGHT-POINTING ANGLE QUOTATION MARK ORNAMENT} {}",
+        "1) The output of `{}` on SQL01:",
+        "**{}**",
+    ],
+)
+def test_commands_in_other_lines(line: str) -> None:
+    """A prompt of one's own or a title names the command, which may not ask for everything."""
+    table = f"\n{HEAD}{REGISTRY}\nQ         software\\y\n\n"
+
+    for command, whole in (
+        ("Get-ClusterCheckpoint", EVERY_KIND),
+        ("Get-ClusterCheckpoint | where Name -like s*", NO_KIND),
+        ("$some | Get-ClusterCheckpoint", NO_KIND),
+    ):
+        assert read(f"{line.format(command)}\n{table}").whole == whole
+
+
+def test_prose_with_a_cmdlet() -> None:
+    """Words behind a cmdlet are no arguments, and an error that shows a line is no command."""
+    table = f"\n{HEAD}{REGISTRY}\nQ         software\\y\n\n"
+
+    assert read(f"What Get-ClusterCheckpoint gives on SQL01\n{table}").whole == EVERY_KIND
+    assert read(f"Get-ClusterNode: no\n   1 |  Get-ClusterNode\n{table}").whole == NO_KIND
+
+
+@pytest.mark.parametrize("header", ["Object    Name   Value", "Resource  Name   Value"])
+def test_settings(header: str) -> None:
+    """A setting of a resource is no checkpoint, whatever key it names."""
+    settings = f"{header}\n--------  ----   -----\nR         Path   SOFTWARE\\y\n"
+
+    assert read(f"{HEAD}{REGISTRY}\n\n{settings}") == read(f"{HEAD}{REGISTRY}\n")
+
+
+LIST = f"PS C:\\> Get-ClusterCheckpoint\n\n{HEAD}"
+REMOVE = "PS C:\\> Remove-ClusterCheckpoint -ResourceName R -CheckpointName"
+
+
+@pytest.mark.parametrize(
+    ("console", "keys", "whole"),
+    [
+        (f"{LIST}{REGISTRY}\n\n{LIST}{REGISTRY[:-1]}y\n\n", ["y"], EVERY_KIND),
+        (f"{LIST}{REGISTRY}\n\n{REMOVE} software\\x\n", [], EVERY_KIND),
+        (f"{LIST}{REGISTRY}\n\n{REMOVE} software\\x\nRemove-X : no\n", ["x"], EVERY_KIND),
+        (f"{LIST}{REGISTRY}\n\nPS C:\\> Add-ClusterCheckpoint R\n\n", ["x"], NO_KIND),
+        (
+            f"{LIST}{REGISTRY}\n\nPS C:\\> Add-ClusterCheckpoint R\n\n{HEAD}{REGISTRY[:-1]}y\n\n",
+            ["x", "y"],
+            EVERY_KIND,
+        ),
+        (
+            f"{LIST}{REGISTRY}\n\nPS C:\\> Add-ClusterCheckpoint R\n\n{HEAD}{REGISTRY[:-1]}...\n\n",
+            ["x"],
+            frozenset({CheckpointKind.CRYPTO}),
+        ),
+    ],
+    ids=["listed again", "removed", "not removed", "added unseen", "added", "added and cut off"],
+)
+def test_changes_in_a_console(console: str, keys: list[str], whole: Kinds) -> None:
+    """What is there after the last command counts, and nothing that was added is forgotten."""
+    facts = read(f"{console}PS C:\\> ")
+    (one,) = facts.resources
+
+    assert [checkpoint.key for checkpoint in one.registry_checkpoints] == [
+        f"software\\{key}" for key in keys
+    ]
+    assert facts.whole == whole
+
+
+def test_owners_that_change_in_a_console() -> None:
+    """Where something was changed, owners are those that were listed last."""
+    table = "\n\nName  OwnerNode  State\n----  ---------  -----\nG     {}         Online\n\n"
+    before, after = f"PS C:\\> Get-ClusterGroup{table}", "PS C:\\> Move-ClusterGroup G -Node N2"
+
+    assert [one.owner for one in read(before.format("N1") + after + table.format("N2")).groups] == [
+        None,
+        "N2",
+    ]
+    assert len(read(before.format("N1") + before.format("N2")).groups) == 2
+
+
+def test_file_that_ends_inside_a_row() -> None:
+    """Rows are as long as each other, so one that is shorter at the end of a file was cut off."""
+    rows = f"{REGISTRY:39}\nQ         software\\lon"
+
+    assert unread(f"{HEAD}{rows}") == [(4, r'the Name is truncated: "software\lon..."' + WHOLE)]
+    assert unread(f"{HEAD}{rows}ger\n") == unread(f"{HEAD}{REGISTRY}") == []
+
+
+def test_broken_value_before_a_prompt() -> None:
+    """A value that goes on is not used, and a prompt below a list is no part of it."""
+    item = "Resource : R\nName     : software\\x"
+
+    assert read(f"{item}\nPS C:\\> cls").resources == (LISTED,)
+    assert unread(f"{item}\ny\n") == [(1, "the Name spans several lines")]
+
+
+def test_gaps_between_narrow_rows() -> None:
+    """A row with one blank between its cells is a row below a gap too, or it is reported."""
+    table = "Resource Name        Type Key\n-------- ----        ---- ---\nSQL (A1) software\\a  \n"
+    rows = "SQL (A1) software\\xyz\n\nSQL (A2) P           1    K\n"
+
+    assert [one.name for one in read(f"{table}\n{rows}").resources] == ["SQL (A1)", "SQL (A2)"]
+    assert unread(f"{table}\nSQL (A1) software\\b\n\nOf these software\\b is ours\n") == [
+        (5, "the line is not part of a table or list")
+    ]
+
+
+def test_two_clusters() -> None:
+    """What commands about two clusters list is not mixed."""
+    node = "\n\nName  State\n----  -----\n{}    Up\n\n"
+    here, there = (f"PS C:\\> Get-ClusterNode{more}{node}" for more in ("", " -Cluster C"))
+    named = "PS C:\\> Get-ClusterNode | fl *\n\nCluster : C\nName    : N1\nState   : Up\n\n"
+
+    assert unread(here.format("N1") + there.format("N1")) == [
+        (
+            11,
+            (
+                'the object belongs to another cluster: "C" instead of the default cluster (no '
+                "-Cluster parameter)"
+            ),
+        )
+    ]
+    assert unread(there.format("N1") + here.format("N1")) == [
+        (
+            11,
+            (
+                "the object belongs to another cluster: the default cluster (no -Cluster "
+                'parameter) instead of "C"'
+            ),
+        )
+    ]
+    assert unread(here.format("N1") + named + there.format("N1")) == []
+    with pytest.raises(UnusableInput, match="got a second cluster, with the nodes "):
+        read(here.format("N1") + here.format("N2"))
+
+
+def test_nothing_to_use() -> None:
+    """If no line can be used, the first reason is the message."""
+    with pytest.raises(UnusableInput) as refused:
+        read("Ressource  Name\n---------  ----\nR          software\\x\n")
+
+    assert str(refused.value) == (
+        'a.txt:3: got no usable data: unrecognized object with the properties "ressource", '
+        '"name"; allowed: the output of Get-ClusterNode, Get-ClusterGroup, Get-ClusterResource, '
+        "Get-ClusterOwnerNode, Get-ClusterResourceDependency or Get-ClusterCheckpoint; next: save "
+        "the cmdlet output with ConvertTo-Json, or print it with: Get-ClusterCheckpoint | "
+        "Format-Table Resource, Name, Type, Key -AutoSize | Out-String -Width 4096"
+    )
+
+
+CELLS = st.text("ab\\. -#1ä", max_size=8).map(str.strip)
+
+
+@given(st.lists(st.tuples(CELLS, CELLS, CELLS, CELLS), max_size=4), st.integers(8, 12))
+def test_nothing_is_guessed(rows: list[tuple[str, ...]], width: int) -> None:
+    """What Format-Table prints, cut or not, is read back exactly or not at all."""
+
+    def printed(cells: tuple[str, ...]) -> str:
+        cut = [c if len(c) <= width else f"{c[: width - 3]}..." for c in cells]
+        return " ".join(f"{cell:{width}}" for cell in cut)
+
+    names = ("Resource", "Name", "Type", "Key")
+    dashes = printed(tuple("-" * len(name) for name in names))
+    table = "\n".join([printed(names), dashes, *map(printed, rows)])
+    facts = read(f"{HEAD}{REGISTRY}\n\n{table}")
+    keys = {(row[0].upper(), row[1].upper()) for row in rows} | {("R", r"SOFTWARE\X")}
+    containers = {"\\".join((row[2] or "0", row[1], row[3])).upper() for row in rows}
+
+    for resource in facts.resources:
+        found = {(resource.name.upper(), one.key.upper()) for one in resource.registry_checkpoints}
+        assert found <= keys
+        assert {one.upper() for one in resource.crypto_checkpoints} <= containers

@@ -1,0 +1,41 @@
+"""Objects are found inside lists and wrappers, each once, and not inside other objects."""
+
+import pytest
+
+from clusckpt.importers.powershell.nested_objects import objects_in
+
+NODE: dict[str, object] = {"Name": "N1", "State": "Up"}
+
+
+@pytest.mark.parametrize(
+    "content",
+    [
+        NODE,
+        [NODE],
+        [[NODE], NODE],
+        {"value": [NODE], "Count": 1},
+        {"Nodes": NODE, "Groups": [], "Saved": "today"},
+    ],
+)
+def test_wrappers(content: object) -> None:
+    """Lists, wrapped lists and objects without a name of their own hold others."""
+    assert [given.properties for given in objects_in(content, {id(NODE): 4})] == [
+        {"name": "N1", "state": "Up"}
+    ]
+    assert next(objects_in(content, {id(NODE): 4})).line == 4
+
+
+def test_objects_inside_objects() -> None:
+    """What stands inside an object with a name, or of a known kind, belongs to it."""
+    network = {"Name": "Cluster Network 1", "Node": NODE}
+    checkpoint = {"ClusterObject": {"Name": "R"}, "OwnerNodes": [NODE]}
+
+    assert [set(given.properties) for given in objects_in([network, checkpoint], {})] == [
+        {"name", "node"},
+        {"clusterobject", "ownernodes"},
+    ]
+
+
+def test_plain_values() -> None:
+    """Values that are no objects are told once for each list."""
+    assert [given.told() for given in objects_in([1, "a", [None]], {})] == ['"1", "a"', '"None"']

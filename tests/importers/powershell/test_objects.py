@@ -1,0 +1,116 @@
+"""A property is taken as it is shown completely, or not at all."""
+
+import pytest
+
+from clusckpt.importers.powershell.objects import Given, Lost, given_of, names_of, text_of
+from clusckpt.importers.reader import Unclear
+
+
+@pytest.mark.parametrize(
+    ("written", "text"),
+    [
+        (" SQL Server ", "SQL Server"),
+        (None, ""),
+        (24, "24"),
+        ({"Id": "7", "Name": "SQL Server"}, "SQL Server"),
+        (["SQL Server"], "SQL Server"),
+        (
+            "Microsoft Base Cryptographic Provider v1.0",
+            "Microsoft Base Cryptographic Provider v1.0",
+        ),
+        ("System", "System"),
+    ],
+)
+def test_text(written: object, text: str) -> None:
+    """Text, numbers and objects with a name are taken as text."""
+    assert text_of(given_of({"Name": written}), "Name") == text
+
+
+@pytest.mark.parametrize(
+    ("written", "reason"),
+    [
+        (Lost('is truncated: "SQL..."'), 'the Name is truncated: "SQL..."'),
+        (
+            "Microsoft.FailoverClusters.PowerShell.ClusterGroup",
+            (
+                "the Name is a type name instead of a value: "
+                '"Microsoft.FailoverClusters.PowerShell.ClusterGroup"'
+            ),
+        ),
+        ("System.Object[]", 'the Name is a type name instead of a value: "System.Object[]"'),
+        (
+            "System.Collections.Generic.List`1[System.String]",
+            (
+                "the Name is a type name instead of a value: "
+                '"System.Collections.Generic.List`1[System.String]"'
+            ),
+        ),
+        ("@{Name=SQL Server}", 'the Name is a type name instead of a value: "@{Name=SQL Server}"'),
+        ({"Id": "7"}, "the Name is an object without a Name"),
+        ({"Name": {"Name": "SQL"}}, "the Name is an object without a Name"),
+        (["A", "B"], "the Name is an object without a Name"),
+        ("A\nB", r'the Name contains a control character: "A\u000aB"'),
+    ],
+)
+def test_unclear_text(written: object, reason: str) -> None:
+    """What was cut off or not written out is refused with the reason."""
+    with pytest.raises(Unclear) as refused:
+        text_of(given_of({"Name": written}), "Name")
+
+    assert str(refused.value) == reason
+
+
+@pytest.mark.parametrize(
+    ("written", "names"),
+    [
+        ("{N1, N2}", ("N1", "N2")),
+        ("{}", ()),
+        ("N1", ("N1",)),
+        ("N1 N2", ("N1", "N2")),
+        ("N1; N2", ("N1", "N2")),
+        ("", None),
+        (None, None),
+        ([], ()),
+        (["N1", {"Name": "N2"}], ("N1", "N2")),
+        ({"value": ["N1", "N2"], "Count": 2}, ("N1", "N2")),
+    ],
+)
+def test_names(written: object, names: tuple[str, ...] | None) -> None:
+    """A list of nodes is taken from each way of writing it; none is not the same as not said."""
+    assert names_of(given_of({"OwnerNodes": written}), "OwnerNodes") == names
+
+
+@pytest.mark.parametrize(
+    ("written", "reason"),
+    [
+        ("{N1, N2", 'the OwnerNodes is incomplete: "{N1, N2"'),
+        ("{N1 N2, N3}", '"N1 N2" in the OwnerNodes is not a single node name'),
+        (["N1", None], '"" in the OwnerNodes is not a single node name'),
+        (
+            "System.Collections.Specialized.StringCollection",
+            (
+                "the OwnerNodes is a type name instead of a value: "
+                '"System.Collections.Specialized.StringCollection"'
+            ),
+        ),
+        (Lost('is truncated: "{N1, N..."'), 'the OwnerNodes is truncated: "{N1, N..."'),
+    ],
+)
+def test_unclear_names(written: object, reason: str) -> None:
+    """A list that was cut or left out is refused."""
+    with pytest.raises(Unclear) as refused:
+        names_of(given_of({"OwnerNodes": written}), "OwnerNodes")
+
+    assert str(refused.value) == reason
+
+
+def test_printed_names() -> None:
+    """In a printed line a blank may be where the list was cut, or the next column."""
+    with pytest.raises(Unclear, match='"N1 N2" in the OwnerNodes is not a single node name'):
+        names_of(Given({"ownernodes": "N1 N2"}, 3, "R  N1 N2"), "OwnerNodes")
+
+
+def test_told() -> None:
+    """A message shows the line of a printed object, or else its text."""
+    assert Given({"name": "A"}, 3, "A    Online").told() == "A    Online"
+    assert Given({"name": "A", "state": 2, "id": "", "type": "IP"}).told() == "A  IP"

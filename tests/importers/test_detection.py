@@ -1,0 +1,105 @@
+"""The contents of a file say how it is read; its name does not matter."""
+
+from pathlib import Path
+
+import pytest
+
+from clusckpt.files.errors import UnusableInput
+from clusckpt.importers.detection import facts_of, read_facts, readable
+from clusckpt.importers.reader import Contents
+
+DATA = Path(__file__).parents[1] / "data"
+PUBLISHED = DATA / "powershell-outputs.txt"
+CLUSTER = '{"format": "clusckpt-cluster/1", "nodes": ["N1"], "groups": [], "resources": []}'
+HEADER = f'{{"format": "clusckpt-trace/1", "cluster": {CLUSTER}}}'
+NEXT = "next: pass a file in one of these formats; see docs/reference/formats.md for the format"
+
+
+def refused(path: Path, text: str) -> str:
+    """The message with which a text is refused, without the path."""
+    path.write_text(text, encoding="utf-8")
+    with pytest.raises(UnusableInput) as refusal:
+        read_facts(path)
+    return str(refusal.value).removeprefix(str(path))
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        CLUSTER,
+        CLUSTER.replace(",", ",\n"),
+        "nodes: [N1]\ngroups: []\nresources: []\nformat: clusckpt-cluster/1\n",
+    ],
+)
+@pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16"])
+def test_cluster(tmp_path: Path, text: str, encoding: str) -> None:
+    """A cluster is recognised in each accepted encoding, in JSON and YAML."""
+    path = tmp_path / "export.dat"
+    path.write_bytes(text.encode(encoding))
+
+    assert read_facts(path).nodes == ("N1",)
+
+
+def test_published_output() -> None:
+    """Microsoft's own example is recognised."""
+    assert {one.name.lower() for one in read_facts(PUBLISHED).resources} == {"cluster name"}
+
+
+@pytest.mark.parametrize(
+    "name",
+    [
+        "powershell-outputs.txt",
+        "exports/logs/clusterlog-2003-kb897666.txt",
+        "exports/logs/events.xml",
+        "exports/sql-key-management/CLUSDB",
+        "exports/sql-key-management/cluster.reg",
+    ],
+)
+def test_contents_in_memory(name: str) -> None:
+    """Contents that are in memory say the same as the file that they come from."""
+    path = DATA / name
+
+    assert facts_of(Contents(str(path), path.read_bytes())) == read_facts(path)
+
+
+@pytest.mark.parametrize("text", [HEADER, f'{HEADER}\n{{"call": "NodeCrash", "node": "N1"}}\n'])
+def test_trace(tmp_path: Path, text: str) -> None:
+    """A trace has nothing to review; the message names the command that reads it."""
+    path = tmp_path / "a"
+
+    assert refused(path, text) == (
+        ": got a trace (clusckpt-trace/1); allowed: a cluster (clusckpt-cluster/1); "
+        f"next: run: clusckpt check {path}"
+    )
+
+
+@pytest.mark.parametrize("text", ['{"nodes": ["N1"]}', "just some text", "Hello: this: is\n\tnot"])
+def test_no_format(tmp_path: Path, text: str) -> None:
+    """What no reader recognises is refused with the formats that can be read."""
+    assert refused(tmp_path / "a", text) == (
+        f": got unrecognized file format; allowed: {readable()}; {NEXT}"
+    )
+
+
+def test_another_format_of_ours(tmp_path: Path) -> None:
+    """Another format of the project is refused where it is named."""
+    assert refused(tmp_path / "a", '{\n"format": "clusckpt-vectors/1"}') == (
+        ':2: got unexpected format "clusckpt-vectors/1" at format; allowed: "clusckpt-cluster/1"; '
+        "next: check the file name and the format version"
+    )
+
+
+def test_empty(tmp_path: Path) -> None:
+    """An empty file is refused as such."""
+    assert refused(tmp_path / "a", " \n").startswith(": got empty file; allowed: ")
+
+
+def test_cluster_without_its_format(tmp_path: Path) -> None:
+    """Whoever writes a design by hand and forgets the first line is told just that."""
+    text = (
+        "nodes: [N1]\ngroups: [{name: G}]\nresources: [{name: R, group: G, possible_owners: [N1]}]"
+    )
+
+    assert refused(tmp_path / "a.yaml", text).startswith(
+        ':1: got missing field "format"; allowed: "clusckpt-cluster/1"; '
+    )

@@ -1,0 +1,147 @@
+"""What mail, Markdown and word processors do to text is undone before anybody reads it."""
+
+import json
+
+import pytest
+
+from clusckpt.importers.detection import facts_of
+from clusckpt.importers.facts import Facts
+from clusckpt.importers.pasted_text import plain, unwrapped
+from clusckpt.importers.reader import Contents
+
+TABLE = r"""Resource  Name
+--------  ----
+R         SOFTWARE\A B
+S         SOFTWARE\A B
+"""
+CSV = "Resource,Name\nR,SOFTWARE\\A B\nS,SOFTWARE\\A B\n"
+JSON = json.dumps([{"Resource": one, "Name": r"SOFTWARE\A B"} for one in "RS"], indent=1) + "\n"
+OWN = r"""format: clusckpt-cluster/1
+nodes: [N1]
+groups: [{name: G}]
+resources:
+- name: R
+  group: G
+  registry_checkpoints:
+  - key: SOFTWARE\A B
+- name: S
+  group: G
+  registry_checkpoints: [{key: "SOFTWARE\\A B"}]
+"""
+
+
+def quoted(text: str) -> str:
+    """A text as a mail program quotes it."""
+    return "".join(f"> {line}\n" for line in text.splitlines())
+
+
+def keys(text: str) -> set[tuple[str, str]]:
+    """The keys in a text, each with its resource."""
+    facts = facts_of(Contents("a", text.encode()))
+    return {(one.name, key.key) for one in facts.resources for key in one.registry_checkpoints}
+
+
+@pytest.mark.parametrize("text", [TABLE, CSV, JSON, OWN], ids=["table", "CSV", "JSON", "YAML"])
+@pytest.mark.parametrize(
+    "around",
+    [
+        "{}",
+        "```\n{}```\n",
+        "The checkpoints of our cluster:\n\n~~~ text\n{}\n~~~\nDo they collide?\n",
+    ],
+    ids=["nothing", "fence", "fence and prose"],
+)
+def test_every_format(text: str, around: str) -> None:
+    """Each format is read out of a fence, out of a mail, and out of a mail in another mail."""
+    pasted = around.format(text)
+
+    for one in (pasted, quoted(pasted), quoted(f"Anna wrote:\n{quoted(pasted)}")):
+        assert keys(one) == {("R", r"SOFTWARE\A B"), ("S", r"SOFTWARE\A B")}
+
+
+def test_lines_keep_their_numbers() -> None:
+    """What is taken away leaves blank lines."""
+    text = f"Hello\n```\n{TABLE}T         {'x' * 20}...\n```\nBye"
+
+    assert [one.line for one in facts_of(Contents("a", quoted(text).encode())).unread] == [7]
+
+
+def test_tables_beside_a_fence() -> None:
+    """Nothing is left out if there are tables outside the fence, or in several."""
+    other = TABLE.replace("R  ", "T  ")
+
+    assert len(keys(f"{TABLE}\n```\n{other}```")) == 3
+    assert len(keys(f"```\n{TABLE}```\nand\n```\n{other}```")) == 3
+
+
+def test_commands_beside_a_quote() -> None:
+    """A line of a script that only begins like a quote hides nothing."""
+    assert keys('cluster res R /addcheck:"SOFTWARE\\A"\n> log.txt echo done\n') == {
+        ("R", r"SOFTWARE\A")
+    }
+
+
+def test_a_command_that_goes_on() -> None:
+    """The marks that a console writes where a command goes on are no quotes of a mail."""
+    console = "PS C:\\> Get-ClusterGroup |\n>> Get-ClusterOwnerNode\n"
+
+    assert unwrapped(console) == console
+    assert unwrapped(quoted(console)) == console
+
+
+def test_marks_with_a_margin() -> None:
+    """The mark of a quote may be indented, on some lines or on all."""
+    assert unwrapped("> a\n > b\n  >c\n") == "a\nb\nc\n"
+
+
+def test_a_long_line_that_a_mail_broke() -> None:
+    """What a mail program wrapped without a mark is no answer, which stands between gaps."""
+    assert unwrapped("> a\nb\n> c\n\nNo.\n\n> d\n") == "a\nb\nc\n\n\n\nd\n"
+
+
+def test_characters_that_look_like_others() -> None:
+    """Blanks of every kind are blanks, and what takes no room is not there."""
+    assert plain("SQL\u00a0Server\u202f(A)\u200b\ufeff") == "SQL Server (A)"
+    assert plain("Größe") == "Größe"
+
+
+@pytest.mark.parametrize("text", [TABLE, CSV, JSON], ids=["table", "CSV", "JSON"])
+def test_blanks_in_exports(text: str) -> None:
+    """A no-break space in an export is a blank."""
+    assert keys(text.replace("A B", "A\u00a0B", 1)) == keys(text)
+
+
+def own(text: str) -> Facts:
+    """What a cluster in our format says."""
+    return facts_of(Contents("a.yaml", text.encode()))
+
+
+@pytest.mark.parametrize(
+    ("written", "line"),
+    [("- key: SOFTWARE\\A\u00a0B", 8), ('[{key: "SOFTWARE\\\\A\\u00a0B"}]', 11)],
+)
+def test_blanks_in_a_cluster(written: str, line: int) -> None:
+    """In our own format the key is taken for the one that is meant, and that is said."""
+    plainly = written.replace("\u00a0", " ").replace("\\u00a0", " ")
+    facts = own(OWN.replace(plainly, written))
+
+    assert facts.resources == own(OWN).resources
+    assert own(OWN).assumed == ()
+    assert facts.assumed == (
+        (rf'a.yaml:{line}: "SOFTWARE\A\u00a0B" contains U+00A0 and is read as "SOFTWARE\A B"'),
+    )
+
+
+def test_keys_that_only_differ_in_a_blank() -> None:
+    """A resource with both spellings of a key has it once; such a file is not refused."""
+    both = OWN.replace(
+        "  - key: SOFTWARE\\A B\n", "  - key: SOFTWARE\\A B\n  - key: SOFTWARE\\A\u00a0B\n"
+    )
+
+    assert both != OWN
+    assert own(both).resources == own(OWN).resources
+
+
+def test_old_line_ends() -> None:
+    """Lines may end as they did on old systems."""
+    assert keys(CSV.replace("\n", "\r")) == keys(CSV)

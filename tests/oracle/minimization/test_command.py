@@ -1,0 +1,96 @@
+"""`clusckpt check --slice` writes slices that are judged alike, and vectors."""
+
+import json
+from importlib import resources
+from pathlib import Path
+
+import pytest
+from typer.testing import CliRunner, Result
+
+from clusckpt.cli.app import app
+from clusckpt.files.errors import UnusableInput
+from clusckpt.oracle import minimization as slicing
+from clusckpt.oracle.minimization import NotViolated
+
+DATA = Path(str(resources.files("clusckpt").joinpath("data", "incidents")))
+BREAKING = DATA / "rc11-login-mode-flips.jsonl"
+CONFORMING = DATA / "rc03-optimizer-edits-lost.jsonl"
+
+
+def _run(*arguments: str | Path) -> Result:
+    return CliRunner().invoke(app, [str(argument) for argument in arguments])
+
+
+def test_a_slice_is_written_and_told(tmp_path: Path) -> None:
+    """The lines, both files and the command are told; what conforms has no slice."""
+    result = _run("check", CONFORMING, BREAKING, "--slice", tmp_path)
+    name = tmp_path / "rc11-login-mode-flips"
+
+    assert result.exit_code == 1
+    assert sorted(one.name for one in tmp_path.iterdir()) == [
+        "rc11-login-mode-flips.slice.jsonl",
+        "rc11-login-mode-flips.vector.json",
+    ]
+    assert f"{BREAKING}:3 minimized to 2 lines\n" in result.stderr
+    assert f"clusckpt check --reading windows-observed {name}.slice.jsonl" in result.stderr
+
+
+def test_the_lines_that_explain_are_always_shown() -> None:
+    """A violation comes with its slice in words, in text and in JSON, without being asked for."""
+    text = _run("check", BREAKING).stdout
+    (found,) = json.loads(_run("check", "--format", "json", BREAKING).stdout)["traces"]
+
+    assert "  slice    minimal set of lines showing the violation:\n" in text
+    assert "           line 2: SQL Server (I03) is asked to come online" in text
+    assert found["slice"]["is_shortest"]
+    assert [one["line"] for one in found["slice"]["lines"]] == [2, 3]
+
+
+def test_what_has_no_slice_is_said(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """A violation that cannot be found again line by line is told without a slice, and no error."""
+
+    def refused(*_: object, **__: object) -> None:
+        raise NotViolated
+
+    monkeypatch.setattr(slicing, "sliced", refused)
+    result = _run("check", BREAKING, "--slice", tmp_path)
+
+    assert result.exit_code == 1
+    assert (
+        f"{BREAKING}: no slice: the violation depends on unlogged events or timing" in result.stderr
+    )
+
+
+def test_a_slice_is_judged_as_the_whole(tmp_path: Path) -> None:
+    """The command that is told finds the same violation in the slice."""
+    _run("check", "--reading", "mscs-page", BREAKING, "--slice", tmp_path)
+    result = _run("check", "--reading", "mscs-page", tmp_path / f"{BREAKING.stem}.slice.jsonl")
+
+    assert result.exit_code == 1
+    assert result.stdout.startswith("violates CKPT-RESTORE-BEFORE-ONLINE ")
+
+
+def test_files_of_one_name_do_not_meet(tmp_path: Path) -> None:
+    """Two traces with the same name give two slices."""
+    _run("check", "--reading", "mscs-page", BREAKING, BREAKING, "--slice", tmp_path)
+
+    assert (tmp_path / "rc11-login-mode-flips-2.slice.jsonl").exists()
+
+
+def test_windows_minds_no_case(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Two names that are one on this system give two slices as well."""
+    monkeypatch.setattr("clusckpt.cli.slices.normcase", str.lower)
+    louder = tmp_path / BREAKING.name.upper()
+    louder.write_bytes(BREAKING.read_bytes())
+    _run("check", "--reading", "mscs-page", louder, BREAKING, "--slice", tmp_path / "slices")
+
+    assert (tmp_path / "slices" / "rc11-login-mode-flips-2.slice.jsonl").exists()
+
+
+def test_a_folder_that_cannot_be_written_to(tmp_path: Path) -> None:
+    """A file where the folder should be is refused as input that cannot be used."""
+    (tmp_path / "file").write_text("", encoding="utf-8")
+    result = _run("check", "--reading", "mscs-page", BREAKING, "--slice", tmp_path / "file")
+
+    assert isinstance(result.exception, UnusableInput)
+    assert result.exception.advice == "choose another --slice"

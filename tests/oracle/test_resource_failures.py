@@ -1,0 +1,45 @@
+"""A resource that was seen to have failed has failed by an event, which nobody need write."""
+
+import pytest
+
+from clusckpt.oracle.resource_failures import WithOwnFailures
+from clusckpt_spec.formats.events import (
+    AnyEvent,
+    FailClusterResource,
+    MoveClusterGroup,
+    OnlineClusterResource,
+    RegDeleteTree,
+)
+from clusckpt_spec.formats.trace import Observation, TraceLine
+
+SEEN = Observation(states={"A": "Failed", "B": "Online", "C": "Failed"})
+
+
+@pytest.mark.parametrize("event", [OnlineClusterResource("A"), MoveClusterGroup("G")])
+def test_a_failure_follows(event: AnyEvent) -> None:
+    """Each resource that has failed fails after the event; what was seen was seen after that."""
+    line = TraceLine(7, event, "ERROR_IO_PENDING", SEEN)
+
+    lines = WithOwnFailures([line])
+
+    assert list(lines) == [
+        TraceLine(7, event, "ERROR_IO_PENDING"),
+        TraceLine(7, FailClusterResource("A")),
+        TraceLine(7, FailClusterResource("C"), observed=SEEN),
+    ]
+    assert lines.failures == {"A": 7, "C": 7}
+
+
+@pytest.mark.parametrize(
+    "line",
+    [
+        TraceLine(2, OnlineClusterResource("A")),
+        TraceLine(2, OnlineClusterResource("A"), 0, SEEN),
+        TraceLine(2, OnlineClusterResource("A"), observed=Observation(states={"A": "Offline"})),
+        TraceLine(2, FailClusterResource("A"), observed=SEEN),
+        TraceLine(2, RegDeleteTree("N1", "A"), observed=SEEN),
+    ],
+)
+def test_other_lines_stay(line: TraceLine) -> None:
+    """Nothing is added where nothing failed, or where the answer says that all went well."""
+    assert list(WithOwnFailures([line])) == [line]

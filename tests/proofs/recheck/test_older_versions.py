@@ -1,0 +1,83 @@
+"""Certificates that an earlier version wrote are checked against their own specification."""
+
+import shutil
+from collections.abc import Callable
+from hashlib import sha256
+from pathlib import Path
+
+import msgspec
+import pytest
+
+from clusckpt_proofs.certificates import encoded
+from clusckpt_proofs.recheck.__main__ import main
+from clusckpt_proofs.recheck.directory import load
+from clusckpt_proofs.recheck.older_versions import own_faults
+from clusckpt_proofs.recheck.records import MANIFEST, Manifest
+
+WRITTEN = Path(__file__).parents[2] / "data" / "earlier" / "certificates"
+STEP = "mscs-page/calls/step/one_code_at_a_time/pass_on"
+
+
+@pytest.fixture
+def copy(tmp_path: Path) -> Path:
+    """A copy that a test may spoil."""
+    return Path(shutil.copytree(WRITTEN, tmp_path / "copy"))
+
+
+def _faults(directory: Path, manifest: Manifest) -> list[str]:
+    return [str(one) for one in own_faults(directory, manifest)]
+
+
+def _without(manifest: Manifest, part: str) -> Manifest:
+    kept = tuple(one for one in manifest.obligations if part not in one.name)
+    return msgspec.structs.replace(manifest, obligations=kept)
+
+
+def test_what_differs_from_today_is_told(capsys: pytest.CaptureFixture[str]) -> None:
+    """Both solvers agree with all of it; a theorem that today's specification lacks is no fault."""
+    status = main([str(WRITTEN), "--jobs", "1"])
+    _, *differences, last = capsys.readouterr().out.splitlines()
+
+    assert status == 0
+    assert all(line.startswith("differs from the current specification: ") for line in differences)
+    assert any("has no 'one_call_at_a_time' under this reading" in line for line in differences)
+    assert last == "recheck: 0 findings; agrees"
+
+
+def test_a_step_that_is_missing_is_found() -> None:
+    """An invariant that one action is not shown to keep is not proved."""
+    assert _faults(WRITTEN, _without(load(WRITTEN), STEP)) == [
+        f"{STEP}: missing certificate for this action"
+    ]
+
+
+def test_an_invariant_that_is_only_assumed_is_found() -> None:
+    """Every invariant that the steps assume has to be shown itself."""
+    assert _faults(WRITTEN, _without(load(WRITTEN), "/one_code_at_a_time")) == [
+        "mscs-page/calls/step: the induction assumes an invariant that has no certificate"
+    ]
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        lambda text: text.replace("(check-sat)", "(assert false)\n(check-sat)"),
+        lambda text: text.replace("(and (request resource target) ", "(and false "),
+    ],
+)
+def test_a_step_of_another_specification_is_found(copy: Path, change: Callable[[str], str]) -> None:
+    """A proof about terms that no other certificate has is told apart, hash or no hash."""
+    manifest = load(copy)
+    (path,) = next(one.files for one in manifest.obligations if one.name == STEP)
+    content = change((copy / path).read_text(encoding="ascii")).encode()
+    (copy / path).write_bytes(content)
+    files = tuple(
+        msgspec.structs.replace(one, sha256=sha256(content).hexdigest())
+        if one.path == path
+        else one
+        for one in manifest.files
+    )
+    (copy / MANIFEST).write_bytes(encoded(msgspec.structs.replace(manifest, files=files)))
+
+    assert any("specification differs" in one for one in _faults(copy, load(copy)))
+    assert main([str(copy), "--jobs", "1"]) == 1

@@ -1,0 +1,93 @@
+"""What a run says of itself: what it tried, how it ended, and what was promised and not there."""
+
+import pytest
+
+from clusckpt.oracle import VerdictKind
+from clusckpt.testkit.conformance import Budget, Plan, report, run
+from clusckpt.testkit.conformance.clusters import names_of
+from clusckpt.testkit.conformance.contents import one_of_each
+from clusckpt.testkit.conformance.feature_coverage import KINDS, kinds_tried
+from clusckpt.testkit.conformance.text import text
+from clusckpt.testkit.systems.model import ModelSystem
+from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
+from clusckpt_spec.formats.adapter import Answer, ResetParams
+from clusckpt_spec.formats.cluster import (
+    CLUSTER_FORMAT,
+    Cluster,
+    Group,
+    RegistryCheckpoint,
+    Resource,
+)
+from clusckpt_spec.formats.events import (
+    AnyEvent,
+    ClusterResourceControl,
+    MoveClusterGroup,
+    OnlineClusterResource,
+)
+from clusckpt_spec.readings import WINDOWS_OBSERVED
+
+ROOT = names_of("App").roots[0]
+START = ResetParams(
+    Cluster(
+        CLUSTER_FORMAT,
+        ("N1", "N2"),
+        (Group("G"),),
+        (Resource("R", "G", registry_checkpoints=(RegistryCheckpoint(ROOT),)),),
+    ),
+    {"N1": one_of_each(ROOT, with_a_lot=True)},
+)
+
+
+class Promising(ModelSystem):
+    """The model, which says that it can make a call and cannot."""
+
+    def __init__(self, refused: type[AnyEvent]) -> None:
+        """Take the call that is refused."""
+        super().__init__(WINDOWS_OBSERVED)
+        self._refused = refused
+
+    def call(self, event: AnyEvent) -> Answer:
+        """Refuse that call, and do all else."""
+        if isinstance(event, self._refused):
+            raise SystemFault(Fault(FaultKind.UNSUPPORTED, "call", "error", "mend it"))
+        return super().call(event)
+
+
+def test_what_lies_under_a_root_is_tried() -> None:
+    """A tree with one of each tries every kind of data; without an online it tries none."""
+    data = {kind for kind in KINDS if kind.group == "data"}
+
+    assert data <= kinds_tried(START, [OnlineClusterResource("R")])
+    assert not data & kinds_tried(START, [])
+
+
+def test_an_interrupt_gives_what_was_seen_so_far() -> None:
+    """The report tells that the run was ended, and which readings were refuted before."""
+
+    def interrupted(programs: int) -> None:
+        if programs == 8:
+            raise KeyboardInterrupt
+
+    system = ModelSystem(WINDOWS_OBSERVED)
+    result = run(system, system.initialize(), Plan(), interrupted)
+    lines = text(report(result))
+
+    assert (result.programs, result.verdict) == (8, VerdictKind.UNDECIDED)
+    assert result.consistent == ("windows-observed",)
+    assert any(line.startswith("  interrupted before the budget was used up") for line in lines)
+
+
+@pytest.mark.parametrize(
+    ("system", "missing"),
+    [
+        (Promising(MoveClusterGroup), ["MoveClusterGroup"]),
+        (Promising(ClusterResourceControl), ["ClusterResourceControl"]),
+        (ModelSystem(WINDOWS_OBSERVED), []),
+    ],
+)
+def test_what_is_promised_must_be_there_once(system: ModelSystem, missing: list[str]) -> None:
+    """A call that is named and always refused keeps a run from a verdict."""
+    result = run(system, system.initialize(), Plan(budget=Budget(24)))
+
+    assert result.verdict is (VerdictKind.UNDECIDED if missing else VerdictKind.CONFORMS)
+    assert [one.fault.method for one in result.faults] == missing
