@@ -22,6 +22,7 @@ from clusckpt.pages.descriptions import (
     allowing,
     also_allowing,
     assumptions,
+    describe_slice,
     explaining,
     resting_on,
 )
@@ -216,7 +217,7 @@ def _trace(judged: Judged) -> dict[str, Any]:
     if judged.slice is not None:
         document["slice"] = {
             "is_shortest": judged.slice.is_shortest,
-            "lines": [{"line": at, "told": told} for at, told in judged.slice.sentences],
+            "lines": [{"line": at, "told": told} for at, told in describe_slice(judged.slice)],
         }
     if judged.weighed is not None:
         document["evidence"] = {

@@ -8,7 +8,7 @@ import msgspec
 
 from clusckpt.core.rules import rulebook
 from clusckpt.oracle.underspecified import width
-from clusckpt.pages.descriptions import Slice
+from clusckpt.oracle.verdict import Slice
 from clusckpt.pages.diagram_builder import MOST_ROOTS, MOST_STEPS, drawn
 from clusckpt.pages.results import Judged
 from clusckpt.pages.trace_page import Subject, page

@@ -11,6 +11,7 @@ from subprocess import list2cmdline
 SHOWN_CHARACTERS = 80
 SHOWN_NAMES = 12
 COMPARED_NAMES = 1000
+MAX_REPORT_CHARACTERS = 400
 
 _PERHAPS_HIDDEN = re.compile("[^\n\x20-\x7e]")
 
@@ -128,3 +129,14 @@ def describe(problem: str, expected: str, advice: str = "") -> str:
     """
     text = f"{problem}; expected {expected}" if expected else problem
     return f"{text} ({advice})" if advice else text
+
+
+def shortened(text: str) -> str:
+    """Text as a page tells it: escaped, and no longer than anybody reads.
+
+    >>> len(shortened("long" * 1000))
+    401
+    """
+    if len(text) <= MAX_REPORT_CHARACTERS:
+        return escaped(text)
+    return f"{escaped(text[:MAX_REPORT_CHARACTERS])}…"

@@ -21,7 +21,7 @@ from clusckpt.oracle.blame import (
 from clusckpt.oracle.candidates import Candidate
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent, MoveClusterGroup
-from clusckpt_spec.formats.trace import Observation, TraceLine
+from clusckpt_spec.formats.trace import Observation, Trace, TraceLine
 from clusckpt_spec.register import RuleID
 
 
@@ -231,3 +231,24 @@ class RuleBroken(AssertionError):
         """Carry the rule."""
         super().__init__(text)
         self.rule = broken
+
+
+@dataclass(frozen=True, slots=True)
+class Slice:
+    """A slice, whose last line breaks a rule.
+
+    Args:
+        trace: the slice, its lines counted on from 2.
+        lines: the number that each of its lines has in the whole trace.
+        violation: what its last line breaks.
+        trials: how many replays it took.
+        is_shortest: whether nothing of it can be spared; not if as much was tried as may be.
+        related: for a wide trace, every line about the roots that the violation involves.
+    """
+
+    trace: Trace
+    lines: tuple[int, ...]
+    violation: Violation
+    trials: int
+    is_shortest: bool
+    related: Trace | None = None

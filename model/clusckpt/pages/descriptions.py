@@ -1,21 +1,20 @@
 """Sentences: what was called and seen, what the rules allow instead, and the lines that show it."""
 
 from collections.abc import Callable, Iterator
-from dataclasses import dataclass
 from typing import Any, Final
 
 import msgspec
 
-from clusckpt.core.registry import described_seen, described_value
-from clusckpt.files.messages import escaped
+from clusckpt.core.registry import described_value
 from clusckpt.files.trace_line import status_number
 from clusckpt.importers.logs.findings import KEEP_THE_KEY
 from clusckpt.oracle import WINDOWS_READINGS, Judgement, JudgementKind, Report, Violation
+from clusckpt.oracle.observation_text import observed
 from clusckpt.oracle.rule_coverage import Grounds
-from clusckpt.oracle.verdict import status_name
+from clusckpt.oracle.verdict import Slice, status_name
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
-from clusckpt_spec.formats.trace import Observation, Trace, TraceLine
+from clusckpt_spec.formats.trace import TraceLine
 from clusckpt_spec.register import rule
 
 _TOLD: Final[dict[type[AnyEvent], Callable[[Any], str]]] = {
@@ -84,25 +83,6 @@ def _input(text: str | None) -> str:
     return "" if text is None else f" with {text!r}"
 
 
-MOST_TOLD: Final = 40
-"""No more things of one line are told."""
-
-
-MOST_CHARACTERS: Final = 400
-"""No more characters of one thing are told."""
-
-
-def shortened(text: str) -> str:
-    """Text as a page tells it: escaped, and no longer than anybody reads.
-
-    >>> len(shortened("long" * 1000))
-    401
-    """
-    if len(text) <= MOST_CHARACTERS:
-        return escaped(text)
-    return f"{escaped(text[:MOST_CHARACTERS])}…"
-
-
 def answer(line: TraceLine) -> str:
     """What the call of a line returned; empty if that is not known.
 
@@ -113,82 +93,10 @@ def answer(line: TraceLine) -> str:
     return "" if line.returned is None else status_name(status_number(line.returned))
 
 
-def observed(line: TraceLine) -> tuple[str, ...]:
-    """Everything that was seen after the event of a line.
-
-    >>> from clusckpt_spec.formats.events import NodeCrash
-    >>> observed(TraceLine(2, NodeCrash("N1"), observed=Observation({"SQL": "Failed"})))
-    ('state of SQL: Failed',)
-    """
-    if line.observed is None:
-        return ()
-    seen = [*_states(line.observed), *_contents(line.observed), *_rest(line.observed)]
-    told, more = tuple(map(shortened, seen[:MOST_TOLD])), len(seen) - MOST_TOLD
-    return (*told, f"and {more} more") if more > 0 else told
-
-
-def _states(seen: Observation) -> Iterator[str]:
-    yield from (f"state of {name}: {state}" for name, state in seen.states.items())
-    yield from (f"state of group {name}: {state}" for name, state in seen.groups.items())
-    yield from (f"owner of {group}: {node}" for group, node in seen.owners.items())
-
-
-def _contents(seen: Observation) -> Iterator[str]:
-    for node, tree in seen.registry.items():
-        yield from (f"{key} on {node}: {described_seen(held)}" for key, held in tree.items())
-    for node, containers in seen.containers.items():
-        for name, keys in containers.items():
-            yield f"container {name} on {node}: {keys or 'no such container'}"
-    for resource, roots in seen.stored.items():
-        for root, copy in roots.items():
-            what = f"stored copy of {root} of {resource}"
-            if not copy:
-                yield f"{what}: {'no copy' if copy is None else 'a copy'}"
-            for key, held in (copy or {}).items():
-                yield f"{what}, key {key}: {described_seen(held)}"
-
-
-def _rest(seen: Observation) -> Iterator[str]:
-    for resource, names in seen.checkpoints.items():
-        yield f"checkpoints of {resource}: {', '.join(names) or 'none'}"
-    if seen.output is not None:
-        yield f"output buffer: {seen.output or 'no bytes'}"
-    if seen.bytes_returned is not None:
-        yield f"lpcbBytesReturned: {seen.bytes_returned}"
-    for event in seen.logged or ():
-        about = " ".join(one for one in (event.resource, event.about) if one)
-        yield f"event log: {event.id} {about}".rstrip()
-    if seen.logged == ():
-        yield "event log: no related entries"
-    for path, files in seen.backup_files.items():
-        yield f"files of the backup at {path}: {', '.join(files) or 'none'}"
-
-
-@dataclass(frozen=True, slots=True)
-class Slice:
-    """A slice, whose last line breaks a rule.
-
-    Args:
-        trace: the slice, its lines counted on from 2.
-        lines: the number that each of its lines has in the whole trace.
-        violation: what its last line breaks.
-        trials: how many replays it took.
-        is_shortest: whether nothing of it can be spared; not if as much was tried as may be.
-        related: for a wide trace, every line about the roots that the violation involves.
-    """
-
-    trace: Trace
-    lines: tuple[int, ...]
-    violation: Violation
-    trials: int
-    is_shortest: bool
-    related: Trace | None = None
-
-    @property
-    def sentences(self) -> Iterator[tuple[int, str]]:
-        """What happened and was seen at each line, by its number in the whole trace."""
-        for line, number in zip(self.trace.lines, self.lines, strict=True):
-            yield number, _sentence(line)
+def describe_slice(minimized: Slice) -> Iterator[tuple[int, str]]:
+    """Describe each line of a slice, with its number in the original trace."""
+    for line, number in zip(minimized.trace.lines, minimized.lines, strict=True):
+        yield number, _sentence(line)
 
 
 def _sentence(line: TraceLine) -> str:
@@ -298,4 +206,4 @@ MADE_ANEW: Final = (
 def explaining(found: Slice) -> Iterator[str]:
     """The lines that explain a violation, under a heading that says whether they are the fewest."""
     yield f"{'minimal set of lines' if found.is_shortest else 'lines'} showing the violation:"
-    yield from (f"line {number}: {sentence}" for number, sentence in found.sentences)
+    yield from (f"line {number}: {sentence}" for number, sentence in describe_slice(found))

@@ -10,12 +10,14 @@ from clusckpt.core.names import Folded
 from clusckpt.core.rules import Part, Rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps.restore import TooManyOrders
+from clusckpt.files.messages import shortened
 from clusckpt.oracle import Violation
 from clusckpt.oracle.candidates import Candidate, TooManyCandidates, closed, outcomes
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.line import returns
 from clusckpt.oracle.observation import mismatches
-from clusckpt.pages.descriptions import answer, observed, shortened, told
+from clusckpt.oracle.observation_text import observed
+from clusckpt.pages.descriptions import answer, told
 from clusckpt.pages.diagram import Diagram, DrawnMove, Step, moves, standing
 from clusckpt.pages.snapshots import (
     MOST_STATES,

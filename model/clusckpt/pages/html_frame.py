@@ -14,8 +14,7 @@ from typing import Final
 
 import jinja2
 
-from clusckpt.files.messages import printable
-from clusckpt.pages.descriptions import shortened
+from clusckpt.files.messages import printable, shortened
 
 SHARED: Final = "pages"
 """The folder of `clusckpt` whose templates, styles and scripts every page can use."""

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from clusckpt.files.messages import typed
 from clusckpt.oracle import Evidence, Judgement, Report, VerdictKind
 from clusckpt.oracle.rule_coverage import Grounds
-from clusckpt.pages.descriptions import Slice
+from clusckpt.oracle.verdict import Slice
 from clusckpt_spec.formats.trace import Header, TraceLine
 
 

@@ -5,7 +5,13 @@ from dataclasses import dataclass
 from typing import Final
 
 from clusckpt.oracle import Judgement, JudgementKind, Report, VerdictKind
-from clusckpt.pages.descriptions import allowing, also_allowing, assumptions, resting_on
+from clusckpt.pages.descriptions import (
+    allowing,
+    also_allowing,
+    assumptions,
+    describe_slice,
+    resting_on,
+)
 from clusckpt.pages.diagram import Diagram
 from clusckpt.pages.figure import SCRIPT, STYLE, figure
 from clusckpt.pages.html_frame import PAGE_STYLES, rendered
@@ -70,6 +76,7 @@ def _filled(number: int, subject: Subject) -> Mapping[str, object]:
         "subject": subject.judged,
         "judgement": judgement,
         "deciding_report": deciding,
+        "slice_lines": list(describe_slice(subject.judged.slice)) if subject.judged.slice else [],
         "is_slice": subject.is_slice,
         "others": [one for one in _others(judgement, deciding) if one.violations],
         "figure": figure(f"t{number}", subject.diagram),

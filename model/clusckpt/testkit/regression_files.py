@@ -8,7 +8,7 @@ import msgspec
 from clusckpt.core.rules import Rulebook
 from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.trace_file import dump_trace
-from clusckpt.pages.descriptions import Slice
+from clusckpt.oracle.verdict import Slice
 from clusckpt.testkit.vectors.from_trace import NoVector, regression_vector
 
 

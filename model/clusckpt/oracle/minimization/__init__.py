@@ -4,6 +4,6 @@ Start by reading `slice`; `trials` says what counts as the same violation.
 """
 
 from clusckpt.oracle.minimization.minimize import NotViolated, sliced
-from clusckpt.pages.descriptions import Slice
+from clusckpt.oracle.verdict import Slice
 
 __all__ = ["NotViolated", "Slice", "sliced"]

@@ -42,9 +42,10 @@ from clusckpt.oracle.minimization.trials import (
     parts,
     without,
 )
+from clusckpt.oracle.observation_text import observed
 from clusckpt.oracle.replay import LOST
 from clusckpt.oracle.underspecified import width
-from clusckpt.pages.descriptions import Slice, observed
+from clusckpt.oracle.verdict import Slice
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.events import AnyEvent, RegSetValueEx
 from clusckpt_spec.formats.trace import Header, Trace, TraceLine

@@ -9,7 +9,7 @@ from clusckpt.core.registry import value_of
 from clusckpt.core.rules import Rulebook
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle.minimization.trials import RETURNED, parts
-from clusckpt.pages.descriptions import Slice
+from clusckpt.oracle.verdict import Slice
 from clusckpt.testkit.vectors.cases import Returned, Told, identified, statuses
 from clusckpt.testkit.vectors.exploration import Follower, Model, Seen, States, TooManyStates
 from clusckpt.testkit.vectors.files import rendered

@@ -11,7 +11,7 @@ from typing import Final
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.design.review.descriptions import natural
-from clusckpt.pages.descriptions import shortened
+from clusckpt.files.messages import shortened
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Failure, Finding, ReviewDocument, Severity
 

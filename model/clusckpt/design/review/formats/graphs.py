@@ -18,8 +18,7 @@ from clusckpt.design.collisions.graph import (
     collision_graph,
 )
 from clusckpt.design.review.formats.summary import SYMBOLS, kind_of
-from clusckpt.files.messages import escaped
-from clusckpt.pages.descriptions import shortened
+from clusckpt.files.messages import escaped, shortened
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Finding, ReviewDocument
 

@@ -22,8 +22,7 @@ from clusckpt.design.review.descriptions import (
 )
 from clusckpt.design.review.formats.summary import SYMBOLS, open_findings, summary_of
 from clusckpt.design.review.text_layout import command, first, is_long, rest, told_whole
-from clusckpt.files.messages import escaped
-from clusckpt.pages.descriptions import shortened
+from clusckpt.files.messages import escaped, shortened
 from clusckpt_spec.formats.review import Advice, Failover, Finding, Repair, ReviewDocument
 
 MAX_CHANGES: Final = 5

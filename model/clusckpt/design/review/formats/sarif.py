@@ -29,7 +29,7 @@ from clusckpt.design.review.evidence import FAILED_RESTORE, FAILOVER_CHANGE, PEN
 from clusckpt.design.review.findings import fingerprint_of
 from clusckpt.design.review.origins import Name, Origin
 from clusckpt.design.review.text_layout import first
-from clusckpt.pages.descriptions import shortened
+from clusckpt.files.messages import shortened
 from clusckpt_spec.formats.review import (
     Advice,
     Failover,

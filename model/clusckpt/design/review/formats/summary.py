@@ -14,7 +14,7 @@ from clusckpt.design.review.descriptions import (
     not_known_names,
 )
 from clusckpt.design.review.evidence import alerts
-from clusckpt.pages.descriptions import shortened
+from clusckpt.files.messages import shortened
 from clusckpt_spec.formats.review import SEVERITIES, Finding, ReviewDocument, Severity
 
 Verdict = Severity | Literal["warning", "undecided", "accepted", "holds"]

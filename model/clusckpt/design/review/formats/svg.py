@@ -10,7 +10,7 @@ from typing import Final
 
 from clusckpt.design.review.formats.design_map import DesignMap, MappedResource, Shared, design_map
 from clusckpt.design.review.formats.summary import SYMBOLS
-from clusckpt.pages.descriptions import shortened
+from clusckpt.files.messages import shortened
 from clusckpt.pages.html_frame import COLOURS, rendered
 from clusckpt.pages.text_wrap import BOLD, TEXT_SIZE, fitted
 from clusckpt_spec.formats.cluster import Cluster
