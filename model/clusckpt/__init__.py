@@ -75,12 +75,12 @@ __all__ = [
 _HOMES = {
     "core.state": ("ClusterState",),
     "core.steps": ("Outcome",),
-    "design.library": ("collision_graph", "review"),
-    "testkit.library": ("conform",),
+    "design.api": ("collision_graph", "review"),
+    "testkit.api": ("conform",),
     "files.cluster_file": ("load_cluster",),
     "files.trace_file": ("load_trace",),
     "oracle": ("Report", "VerdictKind"),
-    "oracle.library": ("initial_state", "replay", "rulebook", "step"),
+    "oracle.api": ("initial_state", "replay", "rulebook", "step"),
 }
 """The modules that public names come from; all others come from `core.rules`."""
 

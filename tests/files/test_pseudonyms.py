@@ -159,4 +159,4 @@ def test_stand_ins_beside_what_has_the_names() -> None:
     done = CliRunner().invoke(app, ["review", "x", "--stand-ins", "n", "--since", "y"])
 
     assert done.exit_code == 2
-    assert "got --since with --stand-ins" in done.stderr
+    assert "--since cannot be used with --stand-ins" in done.stderr
