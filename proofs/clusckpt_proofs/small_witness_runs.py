@@ -6,7 +6,6 @@ Each meets the premises of everything that is proved of its system.
 from collections.abc import Mapping
 
 from clusckpt_proofs.witness_run import N1, N2, R1, R2, SCOPE, Schedule
-from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.actions.restore import restores
 from clusckpt_spec.system.compiler import Concrete, Program, Table
@@ -152,7 +151,7 @@ def list_witness_run(reading: Reading) -> Schedule:
 
 def container_witness_run(reading: Reading) -> Schedule:
     """The run through every action about key containers that exists under a reading."""
-    fatal = restores(reading) and reading[AmbiguityID.A25] == "fatal"
+    fatal = restores(reading) and reading.failed_restore_is_fatal
     chapters = (
         *_FIRST_COPY,
         *_BESIDE,

@@ -5,7 +5,6 @@ what it meets is reachable; it is short enough to be read. Readings have differe
 has a witness run of its own, made of the same chapters.
 """
 
-from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.actions.restore import missing_is_fatal, restores
 from clusckpt_spec.system.calls import CALLS
@@ -202,7 +201,7 @@ def _last_chapters(reading: Reading, *, fatal: bool) -> Schedule:
 
 def checkpoint_witness_run(reading: Reading) -> Schedule:
     """The run through every action that exists under a reading; the others are left out of it."""
-    fatal = restores(reading) and reading[AmbiguityID.A25] == "fatal"
+    fatal = restores(reading) and reading.failed_restore_is_fatal
     chapters = (
         *_SET_UP,
         *_ONLINE,

@@ -22,6 +22,7 @@ from clusckpt_spec.readings import (
     reading,
 )
 from clusckpt_spec.readings.consistency import contradictions
+from clusckpt_spec.readings.record import noted
 
 SHIPPED = list(READINGS.values())
 LONGEST_SUMMARY = 100
@@ -287,3 +288,13 @@ def test_unknown_reading_is_explained(name: str, shown: str) -> None:
         "vcs-regrep, live-pair"
     )
     assert raised.value.name == name
+
+
+def test_predicates_follow_the_choices():
+    """A predicate also counts as asking for its ambiguity."""
+    assert noted(lambda reading: reading.captures_immediately, MSCS_PAGE) == (
+        True,
+        {AmbiguityID.A1: "immediate"},
+    )
+    assert not WINDOWS_OBSERVED.captures_immediately
+    assert WINDOWS_OBSERVED.captures_eventually

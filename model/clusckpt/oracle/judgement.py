@@ -24,7 +24,7 @@ def for_products(reading: Reading) -> Reading:
     >>> for_products(WINDOWS_OBSERVED)[AmbiguityID.A45], for_products(MSCS_PAGE) is MSCS_PAGE
     ('either', True)
     """
-    if reading[AmbiguityID.A45] != "not-followed":
+    if not reading.ignores_recreated_root:
         return reading
     return replace(reading, choices={**reading.choices, AmbiguityID.A45: "either"})
 

@@ -19,7 +19,6 @@ from clusckpt.testkit.monitors import monitors
 from clusckpt.testkit.planted import GALLERY
 from clusckpt.testkit.predictions import Prediction, predictions
 from clusckpt.testkit.vectors.bundled import committed_manifest
-from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.incidents import INCIDENTS
 from clusckpt_spec.readings import READINGS, Reading
 from clusckpt_spec.register import RuleID
@@ -104,9 +103,9 @@ def why_without(rule: RuleID, reading: Reading) -> str | None:
     >>> why_without(RuleID.KB_SAVE_AT_OFFLINE, KB174070) is None
     True
     """
-    if rule is RuleID.KB_SAVE_AT_OFFLINE and reading[AmbiguityID.A2] != "saved":
+    if rule is RuleID.KB_SAVE_AT_OFFLINE and not reading.saves_at_offline:
         return "the reading has no save at offline (A2)"
-    if rule is RuleID.KB_CAPTURE_AT_ADD and reading[AmbiguityID.A4] != "at-add":
+    if rule is RuleID.KB_CAPTURE_AT_ADD and not reading.captures_at_add:
         return "the reading does not capture when a checkpoint is added (A4)"
     if rule in _BY_RESTORE and reading.product.restore_when == "continuous":
         return "the product replicates continuously and has no restore step"

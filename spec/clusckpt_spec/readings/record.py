@@ -15,6 +15,7 @@ from typing import Literal, TypeVar
 
 from clusckpt_spec.ambiguities.choices import LATER_QUESTIONS
 from clusckpt_spec.ambiguities.record import AmbiguityID
+from clusckpt_spec.readings.predicates import ChoicePredicates
 
 __all__ = ["MSCS", "Product", "Reading", "RestoreWhen", "departures", "dimension"]
 
@@ -87,7 +88,7 @@ def departures(product: Product) -> tuple[str, ...]:
 
 
 @dataclass(frozen=True, slots=True)
-class Reading:
+class Reading(ChoicePredicates):
     """One way to read all the documents at once: a choice for each of A1 to A45.
 
     `choices` names one of the register's choices per ambiguity; `reasons` says why, with the

@@ -21,7 +21,7 @@ Changed = Callable[[Term, Term], Term]
 
 def immediate(reading: Reading) -> bool:
     """Whether a change while online is captured in the same step (A1)."""
-    return reading[AmbiguityID.A1] == "immediate"
+    return reading.captures_immediately
 
 
 def delayed(reading: Reading) -> bool:
@@ -38,12 +38,12 @@ def without_snapshots(s: State, discarded: Changed) -> State:
 
 def either_way(reading: Reading) -> bool:
     """Whether capture is optional for a change made in a pending state (A3)."""
-    return reading[AmbiguityID.A3] == "either"
+    return reading.may_capture_pending_changes
 
 
 def severs(reading: Reading) -> bool:
     """Whether a root recreated while its resource is online may be unmonitored (A45)."""
-    return reading[AmbiguityID.A45] != "followed"
+    return not reading.monitors_recreated_root
 
 
 def may_wait(reading: Reading) -> bool:
@@ -58,8 +58,8 @@ def faithful(reading: Reading) -> bool:
     Three things break this: a non-fatal restore failure (A25), a restore for another resource that
     does not count as a change (A24), and an unmonitored recreated root (A45).
     """
-    seen = reading[AmbiguityID.A24] != "not-recaptured" and not severs(reading)
-    return seen and reading[AmbiguityID.A25] == "fatal"
+    seen = not reading.restore_never_triggers_capture and not severs(reading)
+    return seen and reading.failed_restore_is_fatal
 
 
 def exact(reading: Reading) -> bool:
@@ -103,8 +103,7 @@ def captured(s: State, after: State, n: Term, changed: Changed) -> State:
 
 def capturable(s: State, r: Term, p: Term) -> Term:
     """Root `p` of `r` is eligible for capture. A45 decides this for a recreated root."""
-    choice = s.reading[AmbiguityID.A45]
-    if choice == "either":
+    if s.reading.may_monitor_recreated_root:
         return Or(s.dirty(r, p), s.severed(r, p))
     return And(s.dirty(r, p), *followed(s, r, p))
 
@@ -156,10 +155,9 @@ def between(s: State, r: Term, p: Term) -> Term:
 
 def restored_over(s: State, after: State, n: Term, changed: Changed) -> State:
     """Return `after` with the effect of a restore on node `n` on online resources (A24)."""
-    choice = s.reading[AmbiguityID.A24]
-    if choice == "recaptured":
+    if s.reading.restore_triggers_capture:
         return captured(s, after, n, changed)
-    if choice == "either":
+    if s.reading.restore_may_trigger_capture:
         return _dirty(s, after, n, lambda r, p: And(changed(r, p), online(s, r)))
     return diverging(s, after, n, changed)
 

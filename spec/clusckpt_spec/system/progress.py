@@ -13,7 +13,6 @@ from inspect import cleandoc
 
 from z3 import And, ForAll, Implies, Not, Or
 
-from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.actions.checkpoints import (
@@ -50,7 +49,7 @@ class Progress:
 
 def comes(reading: Reading) -> bool:
     """Whether a pending capture is guaranteed to happen eventually (A1)."""
-    return may_wait(reading) and reading[AmbiguityID.A1] == "eventual"
+    return may_wait(reading) and reading.captures_eventually
 
 
 def _waits(s: State, r: Term, p: Term) -> Term:

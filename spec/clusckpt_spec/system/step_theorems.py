@@ -6,7 +6,6 @@ stored copy, a tree, a status or the backup can change.
 
 from z3 import And, Exists, ForAll, If, Implies, Not, Or
 
-from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.actions.checkpoints import (
@@ -98,7 +97,7 @@ def copies_rest_with_their_resource(s: State, t: State, r: Term, p: Term, k: Ter
 
 def never_follows(reading: Reading) -> bool:
     """Whether a root recreated while its resource is online is never captured (A45)."""
-    return reading[AmbiguityID.A45] == "not-followed"
+    return reading.ignores_recreated_root
 
 
 @step_theorem(

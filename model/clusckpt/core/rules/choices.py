@@ -35,7 +35,6 @@ from clusckpt.core.rules.restore import (
     on_another_node,
 )
 from clusckpt.core.state import CheckpointKind, CheckpointName, Resource
-from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.readings import Reading
 
@@ -47,20 +46,18 @@ def capture_of(reading: Reading) -> Consequence:
 
 def recapture_of(reading: Reading) -> Consequence:
     """What follows, while online, from another resource's restore (A24)."""
-    choice = reading[AmbiguityID.A24]
-    if choice == "recaptured":
+    if reading.restore_triggers_capture:
         return capture_of(reading)
-    if choice == "either":
+    if reading.restore_may_trigger_capture:
         return _applied(marked_doubtful, _counts_as_online(reading))
     return ignored
 
 
 def between_of(reading: Reading) -> Consequence:
     """What follows from a change between online and offline (A3)."""
-    choice = reading[AmbiguityID.A3]
-    if choice == "overwritten":
+    if reading.overwrites_pending_changes:
         return restored_again
-    if choice == "either":
+    if reading.may_capture_pending_changes:
         return _applied(marked_doubtful, _counts_between(reading))
     return _applied(_effect(reading), _counts_between(reading))
 
@@ -76,26 +73,26 @@ def waits_of(reading: Reading) -> Waits:
     """What must have been restored before a resource is online (A27)."""
     if reading.product.restore_when == "continuous":
         return nothing
-    called_for = every_checkpoint if reading[AmbiguityID.A27] == "fatal" else every_stored_copy
+    called_for = every_checkpoint if reading.missing_copy_is_fatal else every_stored_copy
     return called_for if reading.product.restore_same_node else partial(on_another_node, called_for)
 
 
 def deletion_of(reading: Reading) -> Deletion:
     """What a deletion of a resource takes with it (A32, A42)."""
-    if reading[AmbiguityID.A32] == "registry-removed":
+    if reading.deletion_removes_keys:
         return deleted_with_trees
-    return deleted if reading[AmbiguityID.A42] == "one-step" else resource_deleted_first
+    return deleted if reading.deletes_atomically else resource_deleted_first
 
 
 def backup_of(reading: Reading) -> BackUp:
     """Which checkpoints a backup has (A36)."""
-    both = reading[AmbiguityID.A36] == "both-kinds"
+    both = reading.backs_up_containers
     return backed_up if both else backed_up_without_crypto
 
 
 def comparison_of(reading: Reading) -> Comparison:
     """How names of checkpoints are compared (A9)."""
-    caseless = reading[AmbiguityID.A9] == "case-insensitive"
+    caseless = reading.ignores_path_case
     return compared_without_case if caseless else compared_with_case
 
 
@@ -110,13 +107,13 @@ def _applied(effect: _Effect, concerned: Concerned) -> Consequence:
 
 
 def _effect(reading: Reading) -> _Effect:
-    return captured if reading[AmbiguityID.A1] == "immediate" else marked_dirty
+    return captured if reading.captures_immediately else marked_dirty
 
 
 def _counts_as_online(reading: Reading) -> Concerned:
     """Online, and failed where A29 says so; containers too where A39 says so."""
     states = {ResourceState.ONLINE}
-    if reading[AmbiguityID.A29] == "like-online":
+    if reading.captures_while_failed:
         states.add(ResourceState.FAILED)
     kinds = _watched_kinds(reading)
     return lambda resource, name: resource.state in states and name.kind in kinds
@@ -128,6 +125,6 @@ def _counts_between(reading: Reading) -> Concerned:
 
 
 def _watched_kinds(reading: Reading) -> frozenset[CheckpointKind]:
-    if reading[AmbiguityID.A39] == "monitored":
+    if reading.monitors_containers:
         return frozenset(CheckpointKind)
     return frozenset({CheckpointKind.REGISTRY})

@@ -64,7 +64,7 @@ class Rulebook:
     of_product: bool = False
 
     def chooses(self, ambiguity: AmbiguityID, choice: str) -> bool:
-        """Whether the reading makes this choice."""
+        """Return whether the reading makes a choice. New code uses the predicates of `Reading`."""
         return self.reading[ambiguity] == choice
 
     def names(self, text: str, checkpoint: Checkpoint) -> bool:
@@ -74,55 +74,55 @@ class Rulebook:
     @property
     def delays_captures(self) -> bool:
         """Whether a capture is separate from the change that causes it (A1)."""
-        return not self.chooses(AmbiguityID.A1, "immediate")
+        return not self.reading.captures_immediately
 
     @property
     def saves_at_offline(self) -> bool:
         """Whether an orderly offline saves every checkpoint (A2)."""
-        return self.chooses(AmbiguityID.A2, "saved")
+        return self.reading.saves_at_offline
 
     @property
     def saves_in_between(self) -> bool:
         """Whether that is done one by one until the resource is offline (A2, A3)."""
-        return self.saves_at_offline and self.chooses(AmbiguityID.A3, "either")
+        return self.saves_at_offline and self.reading.may_capture_pending_changes
 
     @property
     def severs_deleted_roots(self) -> bool:
         """Whether a root that is made anew while online may go unnoticed (A45)."""
-        return not self.chooses(AmbiguityID.A45, "followed")
+        return not self.reading.monitors_recreated_root
 
     @property
     def may_follow_anew(self) -> bool:
         """Whether such a root may be captured all the same (A45)."""
-        return self.chooses(AmbiguityID.A45, "either")
+        return self.reading.may_monitor_recreated_root
 
     @property
     def first_copy_at_online(self) -> bool:
         """Whether the online takes the first copy where the add has not (A4, A5)."""
-        if self.chooses(AmbiguityID.A4, "at-add"):
-            return self.chooses(AmbiguityID.A5, "nothing-captured")
-        return self.chooses(AmbiguityID.A4, "at-first-online")
+        if self.reading.captures_at_add:
+            return self.reading.offline_add_captures_nothing
+        return self.reading.captures_at_first_online
 
     @property
     def survives_failures(self) -> bool:
         """Whether a resource comes online although a restore failed (A25)."""
-        return self.chooses(AmbiguityID.A25, "logged-and-survived")
+        return self.reading.failed_restore_is_survived
 
     @property
     def spreads_copies(self) -> bool:
         """Whether other nodes get a tree when it is captured (A31, live replication)."""
         live = self.reading.product.restore_when == "continuous"
-        return live or self.chooses(AmbiguityID.A31, "eager")
+        return live or self.reading.replicates_eagerly
 
     @property
     def restores_at_move(self) -> bool:
         """Whether a move restores on the new node although nothing comes online (A30)."""
-        return self.chooses(AmbiguityID.A30, "at-move")
+        return self.reading.restores_at_move
 
     @property
     def keeps_removed_copies(self) -> bool:
         """Whether the copy of a checkpoint that is removed stays until its resource rests (A33)."""
-        return self.chooses(AmbiguityID.A33, "kept-until-offline")
+        return self.reading.keeps_copy_until_offline
 
     @property
     def remembers_node(self) -> bool:
@@ -190,7 +190,7 @@ def rulebook(reading: Reading) -> Rulebook:
     >>> rulebook(MSCS_PAGE).saves_at_offline, rulebook(KB174070).saves_at_offline
     (False, True)
     """
-    recaptured = reading[AmbiguityID.A24] == "recaptured"
+    recaptured = reading.restore_triggers_capture
     return Rulebook(
         reading,
         capture=capture_of(reading),

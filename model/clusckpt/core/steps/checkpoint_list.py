@@ -9,7 +9,6 @@ from clusckpt.core.rules.clause import clause
 from clusckpt.core.rules.removal import forgotten
 from clusckpt.core.state import Checkpoint, CheckpointName, ClusterState, NoTree, Quorum
 from clusckpt.core.steps.outcome import Outcome, outcome, refused
-from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.register.record import RuleID
@@ -50,10 +49,9 @@ def _refused(rules: Rulebook, state: ClusterState, name: Folded, checkpoint: Che
     if full or state.quorum is not Quorum.ONLINE:
         return True
     for other, resource in state.resources.items():
-        choice = AmbiguityID.A22 if other == name else AmbiguityID.A23
-        if rules.chooses(choice, "refused") and any(
-            _shares(entry, checkpoint) for entry in resource.checkpoints.values()
-        ):
+        reading = rules.reading
+        refuses = reading.refuses_nested_roots if other == name else reading.refuses_shared_roots
+        if refuses and any(_shares(entry, checkpoint) for entry in resource.checkpoints.values()):
             return True
     return False
 
@@ -76,12 +74,12 @@ def _first_copy(
     """
     rule, state = RuleID.KB_CAPTURE_AT_ADD, transition.state
     online = state.resources[name].state is ResourceState.ONLINE
-    if not rules.chooses(AmbiguityID.A4, "at-add"):
+    if not rules.reading.captures_at_add:
         return _to_be_captured(transition, name, checkpoint)
-    if not online and rules.chooses(AmbiguityID.A5, "nothing-captured"):
+    if not online and rules.reading.offline_add_captures_nothing:
         return _to_be_captured(transition, name, checkpoint)
     copy = local_copy(state, executor or state.owner_of(name), checkpoint)
-    if copy is None and rules.chooses(AmbiguityID.A6, "succeeds-empty"):
+    if copy is None and rules.reading.add_accepts_missing_key:
         copy = NoTree()
     return transition if copy is None else copied(transition, name, checkpoint, copy, rule)
 

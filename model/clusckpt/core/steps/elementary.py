@@ -15,7 +15,6 @@ from clusckpt.core.rules.capture import followed_copy, stored
 from clusckpt.core.rules.clause import clause
 from clusckpt.core.rules.removal import without_unlisted
 from clusckpt.core.state import RESTING, Checkpoint, CheckpointName, ClusterState, Resource
-from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.register.record import RuleID
 
@@ -83,7 +82,7 @@ def begin_offline(rules: Rulebook, transition: Transition, name: Folded) -> Tran
         transition = _saved(rules, transition, name)
     resource = transition.state.resources[name]
     transition = _with_state(transition, name, ResourceState.OFFLINE_PENDING, "begin_offline")
-    if rules.chooses(AmbiguityID.A3, "overwritten"):
+    if rules.reading.overwrites_pending_changes:
         return transition
     still = replace(
         transition.state.resources[name],
@@ -98,9 +97,7 @@ def begin_offline(rules: Rulebook, transition: Transition, name: Folded) -> Tran
 
 def _must_save(rules: Rulebook, checkpoint: Checkpoint) -> bool:
     """A product may keep a container's first copy (A39), or capture it before the offline."""
-    return (
-        bool(checkpoint.root) or not rules.of_product or rules.chooses(AmbiguityID.A39, "monitored")
-    )
+    return bool(checkpoint.root) or not rules.of_product or rules.reading.monitors_containers
 
 
 def _saved(rules: Rulebook, transition: Transition, name: Folded) -> Transition:
@@ -153,7 +150,7 @@ def may_complete_offline(rules: Rulebook, state: ClusterState, name: Folded) -> 
 @clause(RuleID.OFFLINE_STATES, RuleID.KB_SAVE_AT_OFFLINE)
 def complete_offline(rules: Rulebook, transition: Transition, name: Folded) -> Transition:
     """The resource DLL's Offline has run; a change on the way counted where A3 says so."""
-    if rules.saves_at_offline and rules.chooses(AmbiguityID.A3, "captured"):
+    if rules.saves_at_offline and rules.reading.captures_pending_changes:
         transition = _saved(rules, transition, name)
     transition = _with_state(transition, name, ResourceState.OFFLINE, "complete_offline")
     if rules.remembers_node:

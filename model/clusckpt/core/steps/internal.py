@@ -34,7 +34,6 @@ from clusckpt.core.steps.elementary import (
 from clusckpt.core.steps.outcome import Outcome, outcome
 from clusckpt.core.steps.ownership import failback_target, failover_targets
 from clusckpt.core.steps.restore import attempted, restorable
-from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
@@ -211,7 +210,7 @@ def let_delay_pass(
     for name, resource in sorted(state.resources.items()):
         for checkpoint in _in_flight(resource):
             transition = snapshot_stored(transition, name, checkpoint)
-    if not rules.chooses(AmbiguityID.A1, "optional"):
+    if not rules.reading.may_skip_capture:
         for name, checkpoint in _dirty(rules, transition.state):
             transition = _captured(rules, transition, name, checkpoint)
     return _ran(transition, RuleID.CAPTURE_ONLINE)
@@ -230,7 +229,7 @@ def _ran(transition: Transition, rule: RuleID) -> frozenset[Outcome]:
 
 
 def _watched(rules: Rulebook, resource: Resource) -> bool:
-    failed = rules.chooses(AmbiguityID.A29, "like-online")
+    failed = rules.reading.captures_while_failed
     return resource.state in (
         ResourceState.ONLINE,
         ResourceState.ONLINE_PENDING,
@@ -251,9 +250,9 @@ def _dirty(rules: Rulebook, state: ClusterState) -> Iterator[tuple[Folded, Check
 def _counts_as_online(rules: Rulebook, resource: Resource) -> bool:
     """Whether a resource's dirty trees must be captured: online, or as good as that (A3, A29)."""
     if resource.state is ResourceState.FAILED:
-        return rules.chooses(AmbiguityID.A29, "like-online")
+        return rules.reading.captures_while_failed
     online = resource.state is ResourceState.ONLINE
-    return online or rules.chooses(AmbiguityID.A3, "captured")
+    return online or rules.reading.captures_pending_changes
 
 
 def _captured(
@@ -288,7 +287,7 @@ def internal_events(state: ClusterState, rules: Rulebook) -> Iterator[InternalEv
             yield events.BringOnline(resource.name)
     for group in sorted(state.groups):
         yield from _of_group(state, group)
-    if rules.chooses(AmbiguityID.A42, "two-steps"):
+    if rules.reading.deletes_in_two_steps:
         for name in sorted({key[0] for key in state.copies} - set(state.resources)):
             yield events.DropStoredCopies(name)
 

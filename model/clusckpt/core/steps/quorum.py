@@ -14,7 +14,6 @@ from clusckpt.core.rules.clause import clause
 from clusckpt.core.state import Backup, CheckpointName, ClusterState, Quorum
 from clusckpt.core.steps.elementary import at_rest, crash, in_order
 from clusckpt.core.steps.outcome import Outcome, outcome, refused, unanswered
-from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import (
@@ -149,4 +148,4 @@ def _brought_back(transition: Transition, backup: Backup) -> Transition:
 
 
 def _removed(rules: Rulebook) -> bool:
-    return rules.chooses(AmbiguityID.A43, "since-2008")
+    return rules.reading.is_since_2008

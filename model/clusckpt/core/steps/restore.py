@@ -20,7 +20,6 @@ from clusckpt.core.rules.clause import MoveArgument, clause
 from clusckpt.core.rules.restore import hindrance, marked
 from clusckpt.core.state import Checkpoint, CheckpointKind, ClusterState
 from clusckpt.core.steps.elementary import at_rest, complete_online, in_order, may_complete_online
-from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.register.record import RuleID
 
@@ -48,7 +47,7 @@ def restorable(rules: Rulebook, state: ClusterState, name: Folded) -> list[Check
     """Those, and the ones that may be restored again because they changed since (A3)."""
     resource = state.resources[name]
     again = []
-    if resource.state is ResourceState.ONLINE_PENDING and rules.chooses(AmbiguityID.A3, "either"):
+    if resource.state is ResourceState.ONLINE_PENDING and rules.reading.may_capture_pending_changes:
         again = [
             entry
             for entry in in_order(resource)
@@ -63,7 +62,7 @@ def attempted(
 ) -> Transition:
     """The cluster service restores a checkpoint, or fails to."""
     group = [checkpoint]
-    if rules.chooses(AmbiguityID.A26, "all-or-nothing"):
+    if rules.reading.restores_all_or_nothing:
         others = unrestored(rules, transition.state, name)
         group += [other for other in others if other.name != checkpoint.name]
     missing = [entry.name for entry in group if (name, entry.name) not in transition.state.copies]
@@ -95,7 +94,7 @@ def _failure(
         return _failed(transition, name, move)
     resource = transition.state.resources[name]
     restored = resource.restored | {checkpoint.name}
-    if rules.chooses(AmbiguityID.A28, "good-copy-kept"):
+    if rules.reading.keeps_copy_after_failed_restore:
         resource = replace(resource, failed=resource.failed | {checkpoint.name})
     changed = transition.state.with_resource(name, resource)
     return transition.to(marked(changed, name, restored), move=move)

@@ -24,7 +24,6 @@ from clusckpt.design.collisions.witness_schedule import (
     seen,
 )
 from clusckpt.design.collisions.witness_setup import Roles, cast, left_by, opening
-from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.cluster import Cluster
@@ -153,7 +152,7 @@ def _after(state: ClusterState, event: AnyEvent, rules: Rulebook) -> ClusterStat
 def _recaptured(roles: Roles, rules: Rulebook) -> bool:
     """Whether the replaced resource takes what is restored for a change of its own (A24)."""
     registry = roles.key.root.kind is CheckpointKind.REGISTRY
-    return registry and rules.chooses(AmbiguityID.A24, "recaptured")
+    return registry and rules.reading.restore_triggers_capture
 
 
 def _check_loss(history: list[Seen], at: int, roles: Roles, *, recaptured: bool) -> None:

@@ -13,7 +13,6 @@ from clusckpt.core.names import Folded, FoldedPath, fold
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps.elementary import in_order
-from clusckpt_spec.ambiguities import AmbiguityID
 
 CheckpointID = tuple[Folded, Folded]
 """A resource and one of its checkpoints; equal for all spellings of the checkpoint's name."""
@@ -165,6 +164,4 @@ def initial_layout(state: ClusterState) -> Layout:
 
 def couples_roots(rules: Rulebook, checkpoints: int) -> bool:
     """Whether a reading ties the checkpoints of a resource to each other, or to their contents."""
-    return rules.leaves_keys_out or (
-        checkpoints > 1 and rules.chooses(AmbiguityID.A26, "all-or-nothing")
-    )
+    return rules.leaves_keys_out or (checkpoints > 1 and rules.reading.restores_all_or_nothing)

@@ -25,7 +25,6 @@ from clusckpt.oracle.factored.layout import (
     single_cell,
     union_of,
 )
-from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Platform, View
@@ -98,8 +97,9 @@ class Router:
             return layout.by_checkpoint.get(checkpoint_id(event.resource, event.checkpoint))
         if isinstance(event, events.ClusterResourceControl):
             return self._cell_of_code(event)
-        if isinstance(event, events.DeleteClusterResource) and self._rules.chooses(
-            AmbiguityID.A42, "two-steps"
+        if (
+            isinstance(event, events.DeleteClusterResource)
+            and self._rules.reading.deletes_in_two_steps
         ):
             # All of the resource's copies are dropped together, in a later step.
             self._require_coupled(layout.cells_of(fold(event.resource)))
@@ -129,20 +129,14 @@ class Router:
                 raise LayoutTooFine([layout.resources[resource]], new_cell=needed)
             rules, count = self._rules, len(layout.checkpoints_of[resource])
             is_full = count > (rules.reading.product.most_checkpoints or count)
-            if (
-                is_full
-                or couples_roots(rules, count)
-                or not rules.chooses(AmbiguityID.A15, "unordered")
-            ):
+            if is_full or couples_roots(rules, count) or not rules.reading.lists_in_any_order:
                 self._require_coupled(layout.cells_of(resource))
         return cell
 
     def _views(self, code: ControlCode) -> tuple[View, ...]:
         if code is ControlCode.ADD_REGISTRY_CHECKPOINT_32BIT:
             return ("32",)
-        return (
-            ("native", "32") if self._rules.chooses(AmbiguityID.A13, "caller-view") else ("native",)
-        )
+        return ("native", "32") if self._rules.reading.adds_in_caller_view else ("native",)
 
     def _component(self, event: AnyEvent, cell: Cell | None) -> int:
         layout = self._layout

@@ -19,7 +19,7 @@ from clusckpt.testkit.conformance.feature_coverage import KINDS, Kind
 from clusckpt.testkit.conformance.programs import callable_events
 from clusckpt.testkit.conformance.result import Finding, Result
 from clusckpt.testkit.conformance.swarm import Feature, pairs_of, supported
-from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
+from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.formats.conformance import (
     CONFORMANCE_FORMAT,
     ConformanceReport,
@@ -90,9 +90,9 @@ def _why_not_observed(rule: RuleID, result: Result) -> str:
 def _has(reading: Reading, rule: RuleID) -> bool:
     """Whether a reading has the rule: two of them stand for a choice that not all make."""
     if rule is RuleID.KB_SAVE_AT_OFFLINE:
-        return reading[AmbiguityID.A2] == "saved"
+        return reading.saves_at_offline
     if rule is RuleID.KB_CAPTURE_AT_ADD:
-        return reading[AmbiguityID.A4] == "at-add"
+        return reading.captures_at_add
     return True
 
 

@@ -13,7 +13,6 @@ from clusckpt.core.registry import canonical, find, key_fits
 from clusckpt.core.state import UNDER_WAY, Checkpoint, CheckpointKind, ClusterState, Quorum
 from clusckpt.core.steps import Outcome
 from clusckpt.testkit.monitors.monitor import Violation, monitor_of, violation, wrong_refusal
-from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent, ClusterResourceControl
@@ -243,7 +242,7 @@ def _refused_delete(reading: Reading, request: Request, listed: Checkpoint | Non
     if listed is None:
         path = _is_path(request.given) and request.kind is CheckpointKind.REGISTRY
         return Status.ERROR_FILE_NOT_FOUND if path else Status.UNSPECIFIED_FAILURE
-    kept = listed.view != "native" and reading[AmbiguityID.A11] == "plain-kind-only"
+    kept = listed.view != "native" and reading.deletes_in_native_view_only
     return Status.UNSPECIFIED_FAILURE if kept else None
 
 
@@ -271,7 +270,7 @@ def _is_usable(reading: Reading, before: ClusterState, request: Request) -> bool
         return False
     registry = before.nodes[before.owner_of(request.name)].registry
     there = find(registry, _root(before, request)) is not None
-    return there or reading[AmbiguityID.A6] == "succeeds-empty"
+    return there or reading.add_accepts_missing_key
 
 
 def _root(state: ClusterState, request: Request) -> FoldedPath:
@@ -325,7 +324,7 @@ def _only_list_changed(
         copies = copies.discard((name, one))
         if (name, one) in before.copies:
             copies = copies.insert((name, one), before.copies[name, one])
-    spread = reading.product.restore_when == "continuous" or reading[AmbiguityID.A31] == "eager"
+    spread = reading.product.restore_when == "continuous" or reading.replicates_eagerly
     reverted = replace(
         after.with_resource(name, replace(now, checkpoints=was.checkpoints, **under_way)),
         copies=copies,

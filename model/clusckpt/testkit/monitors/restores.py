@@ -13,7 +13,6 @@ from clusckpt.core.rules import LogEntry
 from clusckpt.core.state import RESTING, Checkpoint, ClusterState, Container
 from clusckpt.core.steps import Outcome
 from clusckpt.testkit.monitors.monitor import Violation, monitor_of, violation
-from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.events import AnyEvent, ClusterResourceControl, CryptGenKey
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID
@@ -70,7 +69,7 @@ def container_is_copied_at_add(
 ) -> Iterator[Violation]:
     """A container that is added has a copy of the keys that the owner has, if A4 and A5 say so."""
     name = fold(event.resource) if isinstance(event, ClusterResourceControl) else None
-    later = reading[AmbiguityID.A4] != "at-add" or reading[AmbiguityID.A5] == "nothing-captured"
+    later = not reading.captures_at_add or reading.offline_add_captures_nothing
     if name is None or name not in before.resources or name not in outcome.state.resources or later:
         return
     there = before.nodes[before.owner_of(name)].containers
@@ -138,9 +137,9 @@ def online_may_fail(
         return False
     for entry in after.resources[name].checkpoints.values():
         stored = (name, entry.name) in before.copies or (name, entry.name) in after.copies
-        if not stored and reading[AmbiguityID.A27] == "fatal":
+        if not stored and reading.missing_copy_is_fatal:
             return True
-        survives = reading[AmbiguityID.A25] == "logged-and-survived"
+        survives = reading.failed_restore_is_survived
         if stored and not survives and _is_blocked(reading, after, name, entry):
             return True
     return False

@@ -2,7 +2,6 @@
 
 from z3 import And, ForAll, If, Implies, Not, Or
 
-from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.capture import (
     capturable,
@@ -50,7 +49,7 @@ def add_checkpoint(s: State, resource: Term, root: Term) -> Step:
         s.claims(resource, root),
         Not(s.checkpoint(resource, root)),
     )
-    if s.reading[AmbiguityID.A6] == "fails":
+    if s.reading.add_requires_existing_key:
         guard = And(guard, exists(s, node, root))
     return Step(guard=guard, after=recorded(s, after))
 
@@ -116,7 +115,7 @@ def take_snapshot(s: State, resource: Term, root: Term) -> Step:
     )
     guard = And(
         s.dirty(resource, root),
-        *(() if s.reading[AmbiguityID.A45] == "either" else followed(s, resource, root)),
+        *(() if s.reading.may_monitor_recreated_root else followed(s, resource, root)),
         exists(s, node, root),
         _past_restore(s, resource, root),
         Not(in_flight(s, resource, root)),

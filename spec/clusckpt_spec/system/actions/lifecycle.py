@@ -5,7 +5,6 @@ The steps between accepting and completing an online request are in `restore`.
 
 from z3 import And, Exists, ForAll, If, Implies, Not, Or
 
-from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.capture import copied, either_way, followed, without_snapshots
@@ -35,7 +34,7 @@ def begin_online(s: State, resource: Term) -> Step:
 
 def saves(reading: Reading) -> bool:
     """Whether an orderly offline saves every checkpoint (A2)."""
-    return reading[AmbiguityID.A2] == "saved"
+    return reading.saves_at_offline
 
 
 @action(RuleID.OFFLINE_STATES, RuleID.KB_SAVE_AT_OFFLINE, resource="resource")

@@ -2,7 +2,6 @@
 
 from z3 import And, ForAll, If, Implies, Not, Or
 
-from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.actions.lifecycle import with_status
@@ -101,7 +100,7 @@ def fail_restore(s: State, resource: Term, root: Term, key: Term) -> Step:
         restored=lambda r, p: Or(s.restored(r, p), own(r, p)),
         diverged=lambda r, p: Or(s.diverged(r, p), own(r, p)),
     )
-    if s.reading[AmbiguityID.A25] == "fatal":
+    if s.reading.failed_restore_is_fatal:
         after = with_status(s, resource, FAILED)
     cause = And(s.under(root, key), s.blocked(s.owner(resource), key))
     return Step(guard=And(_awaits_restore(s, resource, root), cause), after=recorded(s, after))
@@ -109,7 +108,7 @@ def fail_restore(s: State, resource: Term, root: Term, key: Term) -> Step:
 
 def missing_is_fatal(reading: Reading) -> bool:
     """Whether a missing stored copy prevents a resource from coming online (A27)."""
-    return restores(reading) and reading[AmbiguityID.A27] == "fatal"
+    return restores(reading) and reading.missing_copy_is_fatal
 
 
 @action(RuleID.RESTORE_BEFORE_ONLINE, when=missing_is_fatal, resource="resource", root="key")
@@ -147,7 +146,7 @@ def complete_online(s: State, resource: Term) -> Step:
 
 def replicates(reading: Reading) -> bool:
     """Whether trees are copied to nodes that do not own the resource (A31, live replication)."""
-    return not restores(reading) or reading[AmbiguityID.A31] == "eager"
+    return not restores(reading) or reading.replicates_eagerly
 
 
 @action(

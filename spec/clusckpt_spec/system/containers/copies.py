@@ -7,7 +7,6 @@ reading does so (A39).
 
 from z3 import And, If, Not, Or
 
-from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.actions.restore import replicates, restores
@@ -25,7 +24,7 @@ from clusckpt_spec.system.terms import Term
 
 def overwritten(reading: Reading) -> bool:
     """Whether a change while online pending counts as an offline change (A3)."""
-    return reading[AmbiguityID.A3] == "overwritten"
+    return reading.overwrites_pending_changes
 
 
 @action(RuleID.CRYPTO_CONTAINERS, node="node", container="key", data="data")
@@ -69,7 +68,7 @@ def refuse_crypto_checkpoint(s: ContainerState, resource: Term, container: Term)
     Ambiguity A41 decides whether the list stays unchanged.
     """
     after = s
-    if s.reading[AmbiguityID.A41] == "listed-without-copy":
+    if s.reading.failed_add_stays_listed:
         after = s.updated(
             crypto_checkpoint=lambda r, p: Or(
                 s.crypto_checkpoint(r, p), And(r == resource, p == container)
@@ -130,7 +129,7 @@ def restore_container(s: ContainerState, resource: Term, container: Term) -> Ste
 def fail_container_restore(s: ContainerState, resource: Term, container: Term) -> Step:
     """A restore fails, for example on a read-only container. The resource may fail (A25)."""
     after = in_phase(s, resource, FAILED)
-    if s.reading[AmbiguityID.A25] != "fatal":
+    if not s.reading.failed_restore_is_fatal:
         after = s.updated(
             crypto_restored=lambda r, p: Or(
                 s.crypto_restored(r, p), And(r == resource, p == container)

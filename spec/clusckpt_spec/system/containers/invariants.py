@@ -2,7 +2,6 @@
 
 from z3 import And, Not, Or
 
-from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.actions.lifecycle import saves_in_between
@@ -26,13 +25,13 @@ def put_back_until_online(reading: Reading) -> bool:
     This requires that restore failures are fatal (A25), that a change while online pending is
     overwritten again (A3), and that copies reach a node only by a restore (A31).
     """
-    fatal = reading[AmbiguityID.A25] == "fatal"
+    fatal = reading.failed_restore_is_fatal
     return fatal and overwritten(reading) and not replicates(reading)
 
 
 def list_unchanged(reading: Reading) -> bool:
     """Whether a failed add leaves the list unchanged (A41)."""
-    return reading[AmbiguityID.A41] == "list-unchanged"
+    return reading.failed_add_changes_nothing
 
 
 @invariant(

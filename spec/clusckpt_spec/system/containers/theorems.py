@@ -2,7 +2,6 @@
 
 from z3 import And, BoolVal, Not, Or
 
-from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.actions.lifecycle import saves_at_once, saves_in_between
@@ -13,7 +12,7 @@ from clusckpt_spec.system.terms import Term
 
 def unwatched(reading: Reading) -> bool:
     """Whether containers are not monitored for changes (A39)."""
-    return reading[AmbiguityID.A39] == "not-monitored"
+    return reading.ignores_container_changes
 
 
 @step_theorem(

@@ -2,7 +2,6 @@
 
 from z3 import And, Not, Or
 
-from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.actions.lifecycle import saves_in_between
@@ -14,7 +13,7 @@ from clusckpt_spec.system.terms import Term
 
 def add_needs_the_key(reading: Reading) -> bool:
     """Whether adding a checkpoint fails if the root does not exist (A6)."""
-    return reading[AmbiguityID.A6] == "fails"
+    return reading.add_requires_existing_key
 
 
 @invariant(RuleID.TREE_REPLACED, n="node", j="key", k="key")

@@ -13,7 +13,6 @@ from collections.abc import Callable
 
 from z3 import And, BoolVal, Exists, If, Not, Or
 
-from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.clause import Step, action
@@ -35,17 +34,17 @@ Named = Callable[[Term], Term]
 
 def common_namespace(reading: Reading) -> bool:
     """Whether a path can be listed only once across all registry views (A10)."""
-    return reading[AmbiguityID.A10] == "common-namespace"
+    return reading.views_share_one_list
 
 
 def since_2008(reading: Reading) -> bool:
     """Whether the 32-bit and 64-bit control codes exist (A43)."""
-    return reading[AmbiguityID.A43] != "before-2008"
+    return not reading.is_before_2008
 
 
 def deletes_every_kind(reading: Reading) -> bool:
     """Whether the delete code removes entries made by any of the three add codes (A11)."""
-    return reading[AmbiguityID.A11] == "all-three-kinds"
+    return reading.deletes_in_every_view
 
 
 @action(RuleID.ADD_REGISTRY, RuleID.NAMES_CASELESS, resource="resource", path="key")
@@ -99,7 +98,7 @@ def list_root_32bit(s: ListState, resource: Term, path: Term) -> Step:
         entry_plain=lambda r, p: Or(s.entry_plain(r, p), And(here(r, p), Not(two))),
     )
     guard = _free(s, resource, path, alternate=True)
-    if s.reading[AmbiguityID.A14] == "refused":
+    if s.reading.refuses_32bit_code_on_x86:
         guard = And(guard, two)
     return Step(guard=guard, after=after)
 
@@ -149,7 +148,7 @@ def list_roots(s: ListState, resource: Term) -> Step:
 
     The result is modelled as a set, without its order (A15) or encoding.
     """
-    union = s.reading[AmbiguityID.A12] == "union-of-kinds"
+    union = s.reading.lists_every_view
 
     def shown(r: Term, p: Term) -> Term:
         return registry_entry(s, r, p) if union else s.entry_plain(r, p)

@@ -10,7 +10,6 @@ from dataclasses import dataclass
 
 from z3 import And, Exists, Or
 
-from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.system.symbols import Role, Symbol, Symbols, bound, symbol
 from clusckpt_spec.system.terms import Term
 
@@ -103,12 +102,12 @@ def registry_entry(s: ListState, r: Term, p: Term) -> Term:
 
 def alike(s: ListState, p: Term, q: Term) -> Term:
     """Two paths compare equal (A9)."""
-    return s.caseless(p, q) if s.reading[AmbiguityID.A9] == "case-insensitive" else p == q
+    return s.caseless(p, q) if s.reading.ignores_path_case else p == q
 
 
 def alike_containers(s: ListState, p: Term, q: Term) -> Term:
     """Two container names compare equal, as strings or by the container they refer to (A20)."""
-    return alike(s, p, q) if s.reading[AmbiguityID.A20] == "distinct" else s.one_container(p, q)
+    return alike(s, p, q) if s.reading.default_provider_is_distinct else s.one_container(p, q)
 
 
 def equals_listed_root(s: ListState, r: Term, p: Term) -> Term:

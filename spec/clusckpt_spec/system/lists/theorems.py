@@ -2,7 +2,6 @@
 
 from z3 import And, If, Not
 
-from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.clause import Claim, theorem
 from clusckpt_spec.system.lists.codes import (
@@ -37,7 +36,7 @@ def deletion_goes_by_equal_paths(
 def answer_is_what_stands(s: ListState, t: ListState, resource: Term, r: Term, p: Term) -> Claim:
     """The list code returns exactly the paths that were added and not since deleted (A12)."""
     stands = s.standing(resource, p)
-    if s.reading[AmbiguityID.A12] != "union-of-kinds":
+    if not s.reading.lists_every_view:
         stands = And(stands, s.entry_plain(resource, p))
     answered = t.answered(r, p) == If(r == resource, stands, s.answered(r, p))
     return Claim({}, And(s.present(resource), answered))

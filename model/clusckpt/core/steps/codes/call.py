@@ -83,7 +83,7 @@ def container_text(rules: Rulebook, data: bytes) -> str | None:
     True
     """
     text = accepted_text(read_string(data), rules.reading[AmbiguityID.A8])
-    with_backslash = rules.chooses(AmbiguityID.A21, "first-two-separators")
+    with_backslash = rules.reading.allows_backslash_in_container
     try:
         parse_container(text or "", key_with_backslash=with_backslash)
     except InvalidContainer:
@@ -103,7 +103,7 @@ def roots_named(rules: Rulebook, resource: Resource, path: str) -> list[Checkpoi
 
 def containers_named(rules: Rulebook, resource: Resource, given: str) -> list[Checkpoint]:
     """The crypto checkpoints of a container: by its string, or by what it denotes (A20)."""
-    distinct = rules.chooses(AmbiguityID.A20, "distinct")
+    distinct = rules.reading.default_provider_is_distinct
     form = rules.comparison if distinct else container_id
     entries = _of_kind(resource, CheckpointKind.CRYPTO)
     return [entry for entry in entries if form(entry.given) == form(given)]
@@ -145,7 +145,7 @@ def registry_path(rules: Rulebook, data: bytes) -> RegistryPath | None:
     """
     text = accepted_text(read_string(data), rules.reading[AmbiguityID.A8])
     if text is not None and text.startswith(SEPARATOR):
-        stripped = rules.chooses(AmbiguityID.A7, "stripped")
+        stripped = rules.reading.strips_leading_backslash
         text = text.removeprefix(SEPARATOR) if stripped else None
     if not text:
         return None
@@ -158,10 +158,13 @@ def _well_formed(found: RegistryPath, rules: Rulebook) -> RegistryPath | None:
     normal = _normalised(found.path)
     if normal == found.path:
         return found
-    choice = rules.reading[AmbiguityID.A8]
-    if choice == "stored-as-given":
+    if rules.reading.keeps_malformed_paths:
         return replace(found, is_checked=False)
-    return RegistryPath(join_path(normal), normal) if choice == "normalised" and normal else None
+    return (
+        RegistryPath(join_path(normal), normal)
+        if rules.reading.normalises_malformed_paths and normal
+        else None
+    )
 
 
 def _normalised(path: Path) -> Path:

@@ -15,7 +15,6 @@ from clusckpt.core.steps.codes.call import (
     roots_named,
 )
 from clusckpt.core.steps.outcome import Outcome, refused
-from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.cluster import View
 from clusckpt_spec.register.record import RuleID
@@ -34,7 +33,7 @@ def add_registry(rules: Rulebook, state: ClusterState, call: CodeCall) -> frozen
     A caller that is not known can have either. The first copy is taken at once (A4).
     """
     possible: tuple[View, ...] = ("native",)
-    if rules.chooses(AmbiguityID.A13, "caller-view"):
+    if rules.reading.adds_in_caller_view:
         possible = _VIEWS_OF_CALLERS[call.event.caller]
     every = [_add_root(rules, state, call, names=view, kind="native") for view in possible]
     return frozenset[Outcome]().union(*every)
@@ -73,14 +72,14 @@ def _add_root(
     root = canonical(path.path, names, platform=state.platform)
     checkpoint = Checkpoint(identity, path.text, root, kind, _place(rules, resource))
     there = find(state.nodes[call.executor].registry, root) is not None
-    if path.is_checked and not there and rules.chooses(AmbiguityID.A6, "fails"):
+    if path.is_checked and not there and rules.reading.add_requires_existing_key:
         return _failed(rules, state, call, checkpoint, Status.UNSPECIFIED_FAILURE)
     return _added(rules, state, call, checkpoint)
 
 
 def _identity(rules: Rulebook, state: ClusterState, text: str, view: View) -> CheckpointName:
     """What identifies a root: its path, and the registry it is in where that counts (A10)."""
-    apart = rules.chooses(AmbiguityID.A10, "native-first-only")
+    apart = rules.reading.allows_path_in_both_views
     alternate = apart and view == "32" and state.platform == "x64"
     return CheckpointName(CheckpointKind.REGISTRY, rules.comparison(text), alternate)
 
@@ -117,7 +116,7 @@ def add_crypto(rules: Rulebook, state: ClusterState, call: CodeCall) -> frozense
 
 
 def _duplicate_container(rules: Rulebook) -> Status:
-    like_registry = rules.chooses(AmbiguityID.A19, "registry-codes")
+    like_registry = rules.reading.containers_use_registry_errors
     return Status.ERROR_ALREADY_EXISTS if like_registry else Status.UNSPECIFIED_FAILURE
 
 
@@ -135,14 +134,14 @@ def _failed(
     rules: Rulebook, state: ClusterState, call: CodeCall, checkpoint: Checkpoint, status: Status
 ) -> frozenset[Outcome]:
     """The add finds nothing that it can copy; the list is as before, or has the entry (A41)."""
-    if rules.chooses(AmbiguityID.A41, "listed-without-copy"):
+    if rules.reading.failed_add_stays_listed:
         return listed_without_copy(state, call.name, checkpoint, status, call.code.rule)
     return refused(status, state, call.code.rule)
 
 
 def _place(rules: Rulebook, resource: Resource) -> int:
     """The place of the next entry, where lists are in order (A15)."""
-    if rules.chooses(AmbiguityID.A15, "unordered"):
+    if rules.reading.lists_in_any_order:
         return 0
     return 1 + max((entry.place for entry in resource.checkpoints.values()), default=0)
 
@@ -175,7 +174,7 @@ def _any_removed(
 
 def _can_be_deleted(rules: Rulebook, view: str) -> bool:
     """Whether the one delete code covers an entry of that kind."""
-    return view == "native" or rules.chooses(AmbiguityID.A11, "all-three-kinds")
+    return view == "native" or rules.reading.deletes_in_every_view
 
 
 @clause(RuleID.DELETE_CRYPTO)
@@ -187,6 +186,6 @@ def delete_crypto(rules: Rulebook, state: ClusterState, call: CodeCall) -> froze
     listed = containers_named(rules, state.resources[call.name], text)
     if listed:
         return _any_removed(rules, state, call, listed)
-    like_registry = rules.chooses(AmbiguityID.A19, "registry-codes")
+    like_registry = rules.reading.containers_use_registry_errors
     unknown = Status.ERROR_FILE_NOT_FOUND if like_registry else Status.UNSPECIFIED_FAILURE
     return refused(unknown, state, RuleID.DELETE_CRYPTO)

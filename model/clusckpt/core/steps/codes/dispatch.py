@@ -28,7 +28,6 @@ from clusckpt.core.steps.codes.changes import (
     delete_registry,
 )
 from clusckpt.core.steps.outcome import Outcome, outcome, refused, unanswered
-from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import ClusterResourceControl
@@ -55,7 +54,7 @@ Gate = Callable[[Rulebook, ClusterState, CodeCall], Verdict]
 
 def code_exists(rules: Rulebook, _: ClusterState, call: CodeCall) -> Verdict:
     """Before Windows Server 2008 there were only the plain codes and those for containers (A43)."""
-    early = rules.chooses(AmbiguityID.A43, "before-2008")
+    early = rules.reading.is_before_2008
     later = (*_SINCE_2008, *_SINCE_2012_R2)
     return Verdict.MUST_REFUSE if early and call.code in later else Verdict.PASSES
 
@@ -63,7 +62,7 @@ def code_exists(rules: Rulebook, _: ClusterState, call: CodeCall) -> Verdict:
 def view_exists(rules: Rulebook, state: ClusterState, call: CodeCall) -> Verdict:
     """On a 32-bit Windows there is no second view; the code for it may then be refused (A14)."""
     narrow = call.code is ControlCode.ADD_REGISTRY_CHECKPOINT_32BIT
-    refuses = rules.chooses(AmbiguityID.A14, "refused")
+    refuses = rules.reading.refuses_32bit_code_on_x86
     missing = narrow and state.platform == "x86"
     return Verdict.MUST_REFUSE if missing and refuses else Verdict.PASSES
 
@@ -72,7 +71,7 @@ def access_suffices(rules: Rulebook, _: ClusterState, call: CodeCall) -> Verdict
     """A code that modifies needs a handle with All access ([MS-CMRP] 3.1.4.2.74, A37)."""
     if call.event.access == "All" or not call.code.needs_all_access:
         return Verdict.PASSES
-    waived = rules.chooses(AmbiguityID.A37, "all-may-be-waived")
+    waived = rules.reading.may_waive_access_check
     return Verdict.MAY_REFUSE if waived else Verdict.MUST_REFUSE
 
 
@@ -80,7 +79,7 @@ def server_accepts(rules: Rulebook, _: ClusterState, call: CodeCall) -> Verdict:
     """A server in the read-only state SHOULD accept a list; of changes nothing is said (A38)."""
     if call.event.server == "read/write":
         return Verdict.PASSES
-    refuses = rules.chooses(AmbiguityID.A38, "must-refuse")
+    refuses = rules.reading.refuses_when_read_only
     changes = call.code.needs_all_access
     return Verdict.MUST_REFUSE if changes and refuses else Verdict.MAY_REFUSE
 
@@ -105,7 +104,7 @@ def verdict(rules: Rulebook, state: ClusterState, call: CodeCall) -> Verdict:
 @clause(RuleID.GET_REGISTRY)
 def get_registry(rules: Rulebook, state: ClusterState, call: CodeCall) -> frozenset[Outcome]:
     """The roots as they were added: of all three add codes, or of the plain one only (A12)."""
-    every = rules.chooses(AmbiguityID.A12, "union-of-kinds")
+    every = rules.reading.lists_every_view
     entries = _entries(state, call, CheckpointKind.REGISTRY)
     listed = [entry for entry in entries if every or entry.view == "native"]
     return _listed(rules, state, call, listed)
