@@ -9,8 +9,8 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner
 
-from clusckpt.cli.apart import WRITTEN
 from clusckpt.cli.app import SUMMARIES, app
+from clusckpt.cli.arguments import WRITTEN
 from clusckpt.files.errors import UnusableInput
 
 DATA = Path(str(resources.files("clusckpt").joinpath("data")))

@@ -16,9 +16,9 @@ import typer
 from jsonschema import Draft202012Validator
 from typer.testing import CliRunner, Result
 
-from clusckpt.cli import fleet as module
+from clusckpt.cli import review_fleet as module
 from clusckpt.cli.app import app
-from clusckpt.cli.review_options import require_fitting
+from clusckpt.cli.review import require_fitting
 from clusckpt.design.fleet.results import FILE_NAME
 from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.formats.schemas import committed_schema

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt.cli.answers import PlainConsole, write_exactly
 from clusckpt.cli.app import SUMMARIES, TASKS
+from clusckpt.cli.output import PlainConsole, write_exactly
 from tests.commands import run
 
 DATA = Path(str(resources.files("clusckpt").joinpath("data")))

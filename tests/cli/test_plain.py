@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from rich.console import Console
 
-from clusckpt.cli.answers import write_exactly, write_json
+from clusckpt.cli.output import write_exactly, write_json
 from tests.commands import run
 
 HOSTILE = '[red]x[/red] \x9b31m\u202e<b>&amp;|`"'

@@ -7,7 +7,7 @@ import pytest
 from typer.testing import CliRunner
 
 from clusckpt.cli.app import app
-from clusckpt.cli.review_options import ReviewFormat
+from clusckpt.cli.options import ReviewFormat
 from clusckpt_spec.readings import READINGS
 
 DESIGN = files("clusckpt").joinpath("data", "clusters", "sql-key-management.yaml")

@@ -8,7 +8,7 @@ import pytest
 from z3 import Z3Exception
 
 from clusckpt.cli import check, main
-from clusckpt.cli.unforeseen import TRACEBACK
+from clusckpt.cli.errors import TRACEBACK
 from tests.commands import run
 
 

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt.cli.wildcards import expanded
+from clusckpt.cli.arguments import expanded
 
 
 def test_a_shell_of_windows_leaves_patterns_to_the_program(

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner
 
-from clusckpt.cli import explaining
+from clusckpt.cli import explain as explaining
 from clusckpt.cli.app import app
 from clusckpt.design.review.inputs import design_of
 from clusckpt.explain.answer import explain

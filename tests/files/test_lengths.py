@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 from typer import BadParameter
 
-from clusckpt.cli.explaining import checked_key
+from clusckpt.cli.explain import checked_key
 from clusckpt.files.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.reading_file import load_reading

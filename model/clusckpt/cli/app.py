@@ -11,13 +11,21 @@ import typer
 from typer.core import TyperCommand, TyperGroup
 from typer.main import get_command
 
-from clusckpt.cli.apart import require_apart
+from clusckpt.cli.arguments import expanded, require_apart
+from clusckpt.cli.errors import (
+    INTERRUPTED,
+    READER_GONE,
+    UNDECIDED,
+    UNUSABLE,
+    is_out_of_memory,
+    tell,
+    unforeseen,
+)
 from clusckpt.cli.help import unpadded_stdout, with_metavar
-from clusckpt.cli.interrupts import INTERRUPTED, interruptible
+from clusckpt.cli.interrupts import interruptible
 from clusckpt.cli.streams import ReaderGone, standard_streams
-from clusckpt.cli.wildcards import expanded
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import escaped, printable
+from clusckpt.files.messages import printable
 from clusckpt_spec.register import UnknownRule
 
 TASKS: Final = {
@@ -126,14 +134,6 @@ def _loaded(name: str) -> Any:  # noqa: ANN401 - as above
     return command
 
 
-_OUT_OF_MEMORY: Final = ("out of memory", "can't start new thread", "failed to map segment")
-"""How Z3, `threading` and the dynamic loader report it."""
-
-UNUSABLE = 2
-UNDECIDED = 3
-READER_GONE = 141
-"""As shells have it for a program whose reader has seen enough, such as `head`."""
-
 app = typer.Typer(
     name="clusckpt",
     cls=Commands,
@@ -191,16 +191,9 @@ def _status() -> str | int | None:
     except UnknownRule as error:
         tell(str(error))
     except Exception as error:  # noqa: BLE001 - whatever it is
-        # Checked first: the import below needs memory too.
-        if isinstance(error, MemoryError) or any(text in str(error) for text in _OUT_OF_MEMORY):
+        # Checked first: describing an internal error imports modules, which needs memory too.
+        if is_out_of_memory(error):
             tell("out of memory; free some memory or use a smaller --jobs")
             return UNDECIDED
-        from clusckpt.cli.unforeseen import unforeseen  # noqa: PLC0415 - slow, and seldom needed
-
         tell(unforeseen(error))
     return UNUSABLE
-
-
-def tell(*lines: str) -> None:
-    """Print an error message to standard error."""
-    print("clusckpt:", "\n".join(map(escaped, lines)), file=sys.stderr)  # noqa: T201 - the command line's message

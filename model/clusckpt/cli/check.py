@@ -1,31 +1,37 @@
 """`clusckpt check`: does a trace follow the rules?"""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from enum import StrEnum
 from itertools import islice, starmap
+from os.path import normcase
 from pathlib import Path
 from typing import Annotated, Final
 
 import typer
 from rich.console import Console
 
-from clusckpt.cli.answers import opened, write_exactly, write_json
-from clusckpt.cli.app import UNUSABLE
-from clusckpt.cli.judged import described, show_all
-from clusckpt.cli.options import OutputOption, chosen_reading
-from clusckpt.cli.slices import SliceFolder, require_no_trace, with_slice, write_slices
-from clusckpt.cli.stand_ins import StandInsOption, chosen_stand_ins, keep
-from clusckpt.cli.unreadable import (
+from clusckpt.cli.check_report import (
+    described,
     described_unreadable,
-    read_trace,
+    show_all,
     show_unreadable,
     warn_of_unreadable,
     with_errors,
 )
+from clusckpt.cli.errors import UNUSABLE
+from clusckpt.cli.options import (
+    OutputOption,
+    StandInsOption,
+    chosen_reading,
+    chosen_stand_ins,
+    keep,
+)
+from clusckpt.cli.output import notes, opened, write_exactly, write_json
 from clusckpt.core.rules import rulebook
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.trace_file import TraceFile
+from clusckpt.files.messages import typed
+from clusckpt.files.trace_file import TraceFile, trace_file
 from clusckpt.oracle import (
     WINDOWS_READINGS,
     Judgement,
@@ -43,7 +49,7 @@ from clusckpt.pages.junit import junit
 from clusckpt.pages.results import Judged, Weighed
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.events import RegDeleteTree
-from clusckpt_spec.formats.trace import Trace
+from clusckpt_spec.formats.trace import TRACE_FORMAT, Trace
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED, Reading
 
 STATUS = {
@@ -53,6 +59,22 @@ STATUS = {
     JudgementKind.UNSPECIFIED: 3,
     JudgementKind.UNDECIDED: 3,
 }
+
+
+BROKEN: Final = (JudgementKind.VIOLATES, JudgementKind.UNSPECIFIED)
+"""The judgements on traces that no shipped reading explains."""
+
+SMALL_TRACE: Final = 20
+"""With more lines or checkpoints, other readings judge only the minimized trace."""
+
+MOST_FAILURES: Final = 3
+"""No more resources are named that have failed."""
+
+QUICK: Final = 3_000
+"""So much is tried, in lines times states, if the slice is not to be written."""
+
+MAX_SNIFFED_BYTES: Final = 1 << 20
+"""How much of a file is read to recognize its format."""
 
 
 class CheckFormat(StrEnum):
@@ -93,6 +115,18 @@ WithEvidence = Annotated[
     bool,
     typer.Option(
         "--evidence", help="Show which choices for ambiguous rules each trace supports or refutes."
+    ),
+]
+
+
+SliceFolder = Annotated[
+    Path | None,
+    typer.Option(
+        "--slice",
+        metavar="FOLDER",
+        help="For each trace that violates a rule, write a minimized trace (slice) and a test "
+        "vector to FOLDER.",
+        show_default=False,
     ),
 ]
 
@@ -160,6 +194,44 @@ def check(
     raise typer.Exit(UNUSABLE if unreadable else exit_status(judged))
 
 
+def read_trace(path: Path) -> TraceFile:
+    """Open a trace; for a design, an export or a log, the error suggests `review`.
+
+    Raises:
+        UnusableInput: if the file has no valid trace header.
+    """
+    try:
+        return trace_file(path)
+    except UnusableInput as error:
+        if not _is_review_input(path):
+            raise
+        problem = "a cluster design, export or log instead of a trace"
+        advice = (
+            f"run {typed(('clusckpt', 'review', str(path)))}; "
+            "to convert a log to a trace, run clusckpt export DESIGN LOG --to trace"
+        )
+        raise UnusableInput(str(path), None, problem, f"a {TRACE_FORMAT} file", advice) from error
+
+
+def _is_review_input(path: Path) -> bool:
+    from clusckpt.importers.detection import EVERY_READER  # noqa: PLC0415 - as above
+    from clusckpt.importers.reader import Contents  # noqa: PLC0415 - slow, and for errors only
+
+    try:
+        if not path.is_file():  # A pipe cannot be read twice.
+            return False
+        with path.open("rb") as file:
+            contents = Contents(str(path), file.read(MAX_SNIFFED_BYTES))
+        if any(reader.recognises(contents) for reader in EVERY_READER if reader.binary):
+            return True
+        # A damaged trace keeps its own error.
+        if "clusckpt-trace" in contents.text or '"call"' in contents.text:
+            return False
+        return any(reader.recognises(contents) for reader in EVERY_READER)
+    except (OSError, ValueError, UnusableInput):
+        return False
+
+
 def _write(
     console: Console,
     form: CheckFormat,
@@ -173,7 +245,7 @@ def _write(
         case CheckFormat.JUNIT:
             write_exactly(console, with_errors(junit(judged), unreadable))
         case CheckFormat.HTML:
-            from clusckpt.cli.judged_page import judged_page  # noqa: PLC0415 - see there
+            from clusckpt.cli.check_html import judged_page  # noqa: PLC0415 - Jinja is slow to import
 
             write_exactly(console, judged_page(judged, chosen))
         case CheckFormat.TEXT:
@@ -242,10 +314,6 @@ def checked(
     return replace(judged, judgement=judgement)
 
 
-SMALL_TRACE: Final = 20
-"""With more lines or checkpoints, other readings judge only the minimized trace."""
-
-
 def _with_other_readings(judged: Judged) -> Judged:
     """A violation with what the other readings about Windows make of it."""
     judgement = judged.judgement
@@ -263,10 +331,6 @@ def _with_other_readings(judged: Judged) -> Judged:
             return replace(judged, advice=(note, *judged.advice))
     reports = judge(judged.header, judged.lines, others, goes_on=False).reports
     return replace(judged, judgement=replace(judgement, reports={**reports, **judgement.reports}))
-
-
-MOST_FAILURES: Final = 3
-"""No more resources are named that have failed."""
 
 
 def _own_failure(resource: str, line: int) -> str:
@@ -311,3 +375,96 @@ def _explaining(readings: Sequence[Reading], consistent: Sequence[str]) -> Readi
     by_name = {reading.name: reading for reading in readings}
     preferred = [WINDOWS_OBSERVED.name, MSCS_PAGE.name, *consistent]
     return next((by_name[name] for name in preferred if name in consistent), None)
+
+
+def with_slice(judged: Judged, chosen: Reading | None, *, is_written: bool) -> Judged:
+    """The judged trace with the slice that explains its first violation, if it has one.
+
+    Args:
+        judged: the trace with its judgement.
+        chosen: the one reading that judged, if it was chosen.
+        is_written: whether the slice is to be written, and may take longer to be the shortest.
+    """
+    violation = judged.judgement.deciding_report.violation
+    if judged.judgement.kind not in BROKEN or violation is None:
+        return judged
+    from clusckpt.oracle.minimization import NotViolated, sliced  # noqa: PLC0415 - only where a rule is broken
+    from clusckpt.oracle.minimization.trials import MOST_WORK  # noqa: PLC0415 - as above
+
+    rules = rulebook(chosen or READINGS[judged.judgement.deciding_report.reading])
+    with notes().status("minimizing") as status:
+        try:
+            found = sliced(
+                judged.header,
+                judged.lines,
+                rules,
+                violation,
+                most_work=MOST_WORK if is_written else QUICK,
+                progress=lambda trial, left: status.update(
+                    f"minimizing: {left} lines, run {trial}"
+                ),
+            )
+        except NotViolated:
+            # It depends on what is assumed, or on lines in no known order.
+            return judged
+    return replace(judged, slice=found)
+
+
+def write_slices(judged: Sequence[Judged], folder: Path, chosen: Reading | None) -> None:
+    """Write the slices, and on standard error where they are and how to see the violation again.
+
+    Args:
+        judged: the traces with their slices.
+        folder: where to write.
+        chosen: the one reading that judged, if it was chosen.
+
+    Raises:
+        UnusableInput: if the folder cannot be written to.
+    """
+    from clusckpt.testkit.regression_files import write_slice  # noqa: PLC0415 - slow to import
+
+    console = notes()
+    for one, name in zip(judged, _names([one.path for one in judged]), strict=True):
+        if one.judgement.kind not in BROKEN:
+            continue
+        if one.slice is None:
+            console.print(
+                f"{one.path}: no slice: the violation depends on unlogged events or timing"
+            )
+            continue
+        rules = rulebook(chosen or READINGS[one.judgement.deciding_report.reading])
+        written = write_slice(folder, name, one.slice, rules)
+        console.print(f"{one.path}:{one.slice.lines[-1]} minimized to {len(one.slice.lines)} lines")
+        console.print(f"   slice    {written.trace}")
+        console.print(f"   vector   {written.vector or written.why_no_vector}")
+        reading = one.reading or one.judgement.deciding_report.reading
+        again = replace(one, path=str(written.trace), reading=reading).again
+        console.print(f"   rerun    {again}")
+
+
+def require_no_trace(traces: Sequence[Path], folder: Path) -> None:
+    """Make sure that no slice takes the place of one of the traces.
+
+    Raises:
+        UnusableInput: one would.
+    """
+    from clusckpt.testkit.regression_files import names_of_files  # noqa: PLC0415 - slow to import
+
+    written = [folder / file for name in _names(traces) for file in names_of_files(name)]
+    for path in (one for one in written if one.exists()):
+        if any(one.exists() and one.samefile(path) for one in traces):
+            came, allowed = "an input trace that a slice would overwrite", "a separate folder"
+            raise UnusableInput(str(path), None, came, allowed, "choose another folder for --slice")
+
+
+def _names(traces: Sequence[str | Path]) -> Iterator[str]:
+    """The name of each file without its ending, with a number if another one has it too."""
+    taken: set[str] = set()
+    for one in traces:
+        stem, number = Path(one).stem, 1
+        name = stem
+        while normcase(name) in taken:
+            number += 1
+            name = f"{stem}-{number}"
+        taken.add(normcase(name))
+        yield name

@@ -3,23 +3,14 @@
 The implementation is in `conforming`, which is imported lazily to keep start-up fast.
 """
 
-from dataclasses import dataclass
 from enum import StrEnum
 from pathlib import Path
 from typing import Annotated
 
 import typer
 
-from clusckpt.cli.options import OutputOption
+from clusckpt.cli.options import OutputOption, ReportFormat
 from clusckpt_spec.readings import READINGS
-
-
-class ReportFormat(StrEnum):
-    """How the report is written."""
-
-    TEXT = "text"
-    JSON = "json"
-    JUNIT = "junit"
 
 
 class Suite(StrEnum):
@@ -208,31 +199,6 @@ DiffOption = Annotated[
 FormatOption = Annotated[ReportFormat, typer.Option("--format", help="Report format.")]
 
 
-@dataclass(frozen=True, slots=True)
-class Asked:
-    """What a run was asked for: the implementation (one of the first three), and how to test it."""
-
-    command: tuple[str, ...]
-    model: str | None
-    console: Path | None
-    readings: tuple[str, ...]
-    rules: tuple[str, ...]
-    budgets: tuple[str, ...]
-    seed: int
-    timeout: float
-    database: Path | None
-    artifacts: Path | None
-    form: ReportFormat
-    output: Path | None
-    keep_going: bool
-    suite: Suite
-    allow: frozenset[Disruption]
-    shrink: bool
-    key_prefix: str | None
-    dry_run: bool
-    required: tuple[str, ...]
-
-
 def conform(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them by name
     command: Command = None,
     model: ModelOption = None,
@@ -275,7 +241,7 @@ def conform(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
 
     Compare two reports: clusckpt conform --diff old.json new.json
     """
-    from clusckpt.cli.conforming import compared, conformance
+    from clusckpt.cli.conform_runner import Asked, compared, conformance
 
     if diff is not None:
         raise typer.Exit(compared(*diff, output))
@@ -293,7 +259,7 @@ def conform(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
         form=form,
         output=output,
         keep_going=keep_going,
-        suite=suite,
+        quick=suite is Suite.QUICK,
         allow=frozenset(allow or ()),
         shrink=shrink,
         key_prefix=key_prefix,

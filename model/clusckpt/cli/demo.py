@@ -9,9 +9,10 @@ import typer
 from rich.console import Console
 
 from clusckpt.cli import check, prove
-from clusckpt.cli.answers import opened
-from clusckpt.cli.judged import show_verdict
+from clusckpt.cli.check_report import show_verdict
 from clusckpt.cli.options import OutputOption
+from clusckpt.cli.output import opened
+from clusckpt.cli.prove_report import show_totals
 from clusckpt.design.review import document_of, read_design, review_design, show_review
 from clusckpt.files.trace_file import trace_file
 from clusckpt_spec.readings import WINDOWS_OBSERVED
@@ -69,5 +70,5 @@ def _prove(console: Console) -> bool:
     console.rule("3. clusckpt prove: prove the invariants with Z3 for any cluster size")
     started = perf_counter()
     verdicts = list(prove.progressing([WINDOWS_OBSERVED], None))
-    prove.show_totals(console, verdicts, perf_counter() - started)
+    show_totals(console, verdicts, perf_counter() - started)
     return prove.exit_status(verdicts) == 0

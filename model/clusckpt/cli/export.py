@@ -10,9 +10,8 @@ import typer
 from msgspec.structs import replace
 from rich.console import Console
 
-from clusckpt.cli.answers import notes, opened, write_exactly, write_json_text
-from clusckpt.cli.options import OutputOption
-from clusckpt.cli.stand_ins import StandInsOption, chosen_stand_ins, keep
+from clusckpt.cli.options import OutputOption, StandInsOption, chosen_stand_ins, keep
+from clusckpt.cli.output import notes, opened, write_exactly, write_json_text
 from clusckpt.design.review import ReviewInput, read_design
 from clusckpt.files.cluster_file import dump_cluster
 from clusckpt.files.errors import UnusableInput

@@ -6,8 +6,8 @@ from typing import Annotated
 
 import typer
 
-from clusckpt.cli.answers import opened, write_json_text
 from clusckpt.cli.options import Format, FormatOption, OutputOption
+from clusckpt.cli.output import opened, write_json_text
 from clusckpt.cli.progress import progress
 from clusckpt.files.messages import did_you_mean, quoted
 from clusckpt.testkit.conformance.search import BadBudget, Budget, budget

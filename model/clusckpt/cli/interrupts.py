@@ -7,9 +7,6 @@ from contextlib import contextmanager
 from types import FrameType
 from typing import Final
 
-INTERRUPTED: Final = 130
-"""The exit status after Ctrl-C, as shells have it."""
-
 _AGAIN_AFTER_S: Final = 0.01
 
 

@@ -6,7 +6,9 @@ from typing import Annotated
 
 import typer
 
+from clusckpt.files.atomic_write import write_file
 from clusckpt.files.messages import quoted
+from clusckpt.files.pseudonyms import StandIns, dump_stand_ins, load_stand_ins
 from clusckpt.files.reading_file import load_reading
 from clusckpt_spec.formats.reading import READING_FORMAT
 from clusckpt_spec.readings import READINGS, Reading
@@ -21,6 +23,29 @@ class Format(StrEnum):
     JSON = "json"
 
 
+class ReportFormat(StrEnum):
+    """How the report is written."""
+
+    TEXT = "text"
+    JSON = "json"
+    JUNIT = "junit"
+
+
+class ReviewFormat(StrEnum):
+    """How the review is written."""
+
+    TEXT = "text"
+    JSON = "json"
+    HTML = "html"
+    MARKDOWN = "markdown"
+    SARIF = "sarif"
+    SVG = "svg"
+    DOT = "dot"
+    GRAPHML = "graphml"
+    DIFF = "diff"
+    POWERSHELL = "powershell"
+
+
 FormatOption = Annotated[Format, typer.Option("--format", help="Output format.")]
 OutputOption = Annotated[
     Path | None,
@@ -32,6 +57,17 @@ ReadingOption = Annotated[
         "--reading",
         help=f"The reading (interpretation of the rules) to use: {', '.join(READINGS)}, "
         "or a TOML file.",
+    ),
+]
+
+
+StandInsOption = Annotated[
+    Path | None,
+    typer.Option(
+        "--stand-ins",
+        metavar="FILE",
+        help="Replace node, domain, group, resource and key names with pseudonyms. FILE stores "
+        "the pseudonym mapping and is reused on later runs. Keep it private.",
     ),
 ]
 
@@ -61,3 +97,22 @@ def names_a_file(chosen: str) -> bool:
     [False, True, True, True]
     """
     return chosen.lower().endswith(READING_SUFFIX) or "/" in chosen or "\\" in chosen
+
+
+def chosen_stand_ins(path: Path | None) -> StandIns | None:
+    """Those of a file, to go on with; None if nobody asked for stand-ins.
+
+    Raises:
+        UnusableInput: the file is there, and has no stand-ins.
+    """
+    return None if path is None else load_stand_ins(path)
+
+
+def keep(stand_ins: StandIns | None, path: Path | None) -> None:
+    """Write the list of names, before anything is written that needs it.
+
+    Raises:
+        UnusableInput: it cannot be written.
+    """
+    if stand_ins is not None and path is not None:
+        write_file(path, dump_stand_ins(stand_ins).encode(), "--stand-ins")

@@ -9,7 +9,7 @@ from typing import Final
 from rich.console import Console
 from rich.progress import Progress
 
-from clusckpt.cli.answers import notes
+from clusckpt.cli.output import notes
 
 LOG_INTERVAL: Final = 10.0
 """Seconds between two lines."""
@@ -32,3 +32,16 @@ def progress(unit: str, total: int | None) -> Iterator[Callable[[int], None]]:
             notes().print(f"{done}{f' of {total}' if total else ''} {unit}, {last - began:.0f} s")
 
     yield log
+
+
+@contextmanager
+def transient_bar(label: str, total: int | None = None) -> Iterator[Callable[[int, int], None]]:
+    """Show a bar on a terminal only, and remove it afterwards.
+
+    Yields:
+        A function that takes the number of newly finished units and the total.
+    """
+    terminal = Console(stderr=True)
+    with Progress(console=terminal, transient=True, disable=not terminal.is_terminal) as bar:
+        task = bar.add_task(label, total=total)
+        yield lambda finished, total: bar.update(task, advance=finished, total=total)

@@ -2,50 +2,37 @@
 
 import difflib
 import os
-from collections import Counter
-from collections.abc import Callable, Iterable, Iterator, Sequence
-from contextlib import contextmanager
+import re
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import asdict
+from itertools import count, product
 from pathlib import Path
 from time import perf_counter
-from typing import Annotated, Any, Protocol
+from typing import Annotated
 
 import typer
 from rich.console import Console
-from rich.progress import Progress
 
-from clusckpt.cli.answers import notes, opened, write_json
+from clusckpt.cli.errors import UNDECIDED
 from clusckpt.cli.options import Format, FormatOption, OutputOption, chosen_reading
-from clusckpt.cli.proof_output import show_explanation, write_counterexamples
-from clusckpt.cli.queries import check_file
-from clusckpt.files.messages import quoted
+from clusckpt.cli.output import notes, opened, write_json
+from clusckpt.cli.progress import transient_bar
+from clusckpt.cli.prove_report import (
+    Verdict,
+    described,
+    show,
+    show_explanation,
+    show_totals,
+    write_counterexamples,
+)
+from clusckpt.files.atomic_write import make_folder, write_file
+from clusckpt.files.messages import escaped, quoted, typed
+from clusckpt.files.trace_file import dump_trace
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID, rule
 
-UNFINISHED = 3
-"""The exit status where nothing is shown: a solver gave up, or a worker process crashed."""
-
 _LONGEST_NAME = 200
 """How much of an unknown name is compared."""
-
-_COLOURS = {"holds": "green", "fails": "red", "unknown": "yellow"}
-
-
-class Verdict(Protocol):
-    """What the proofs say of an obligation: `clusckpt_proofs.Verdict`, which is imported late."""
-
-    @property
-    def name(self) -> str: ...  # noqa: D102 - as there
-    @property
-    def kind(self) -> str: ...  # noqa: D102 - as there
-    @property
-    def rules(self) -> tuple[RuleID, ...]: ...  # noqa: D102 - as there
-    @property
-    def result(self) -> str: ...  # noqa: D102 - as there
-    @property
-    def seconds(self) -> float: ...  # noqa: D102 - as there
-    @property
-    def story(self) -> tuple[str, ...]: ...  # noqa: D102 - as there
 
 
 _RESULTS = "Explanations and evidence"
@@ -241,7 +228,7 @@ def progressing(
     _require_covered(readings)
     processes = jobs or os.cpu_count() or 1
     try:
-        with _bar() as done:
+        with transient_bar("proving") as done:
             if certificates is None:
                 yield from prove(readings, only, jobs=processes, done=done)
             else:
@@ -260,15 +247,7 @@ class ProofsUnfinished(typer.Exit):
     def __init__(self, message: str) -> None:
         """Say why on the standard error stream."""
         notes().print(f"clusckpt: {message}")
-        super().__init__(UNFINISHED)
-
-
-@contextmanager
-def _bar() -> Iterator[Callable[[int, int], None]]:
-    terminal = Console(stderr=True)
-    with Progress(console=terminal, transient=True, disable=not terminal.is_terminal) as progress:
-        task = progress.add_task("proving", total=None)
-        yield lambda number, total: progress.update(task, advance=number, total=total)
+        super().__init__(UNDECIDED)
 
 
 def _require_covered(readings: Sequence[Reading]) -> None:
@@ -308,49 +287,66 @@ def explaining(console: Console, readings: Sequence[Reading], name: str, form: F
         write_json(console, asdict(explanation))
     else:
         show_explanation(console, explanation)
-    return {"holds": 0, "fails": 1}.get(str(explanation.result), UNFINISHED)
-
-
-def show(console: Console, verdict: Verdict) -> None:
-    """Write one line for people, and the story of what does not hold."""
-    colour = _COLOURS[str(verdict.result)]
-    first = verdict.rules[0].value if verdict.rules else ""
-    console.print(
-        f"[{colour}]{verdict.result!s:7}[/{colour}] {verdict.seconds:7.3f} s  "
-        f"{first:29} {verdict.name}"
-    )
-    if str(verdict.result) != "holds":
-        for line in verdict.story:
-            console.print(f"        {line}", markup=False)
-
-
-def show_totals(
-    console: Console, verdicts: Sequence[Verdict], elapsed: float | None = None
-) -> None:
-    """Write how many obligations of each kind hold, fail or are unknown.
-
-    The time is what passed, or, where that is not given, what all of them took together.
-    """
-    counted = Counter((str(verdict.kind), str(verdict.result)) for verdict in verdicts)
-    for (kind, result), number in sorted(counted.items()):
-        console.print(f"{number:5} {kind:8} [{_COLOURS[result]}]{result}[/{_COLOURS[result]}]")
-    seconds = sum(verdict.seconds for verdict in verdicts) if elapsed is None else elapsed
-    console.print(f"{len(verdicts):5} obligations in {seconds:.1f} s")
-
-
-def described(verdict: Verdict) -> dict[str, Any]:
-    """A verdict for programs."""
-    return {
-        "name": verdict.name,
-        "kind": str(verdict.kind),
-        "rules": [entry.value for entry in verdict.rules],
-        "result": str(verdict.result),
-        "seconds": round(verdict.seconds, 4),
-        "story": list(verdict.story),
-    }
+    return {"holds": 0, "fails": 1}.get(str(explanation.result), UNDECIDED)
 
 
 def _default_readings() -> list[str]:
     from clusckpt_proofs import PROVED_READINGS
 
     return [entry.name for entry in PROVED_READINGS if entry.name in READINGS]
+
+
+def check_file(
+    console: Console,
+    path: Path,
+    readings: Sequence[Reading],
+    limits: tuple[int, int, int, int],
+    timeout: float,
+    folder: Path,
+    form: Format,
+) -> int:
+    """Print the result of each query under each reading, and return the exit status."""
+    from clusckpt_proofs.queries import Bounds, check_invariant, load_queries
+
+    try:
+        bounds = Bounds(*limits)
+    except ValueError as error:
+        raise typer.BadParameter(str(error), param_hint="--scope") from error
+    queries = load_queries(path)
+    records, statuses = [], set()
+    for query, reading in product(queries, readings):
+        lemmas = [other for other in queries if other is not query and not other.asks_reachable]
+        result = check_invariant(query, reading, lemmas=lemmas, bounds=bounds, timeout=timeout)
+        trace = (
+            _saved(folder, f"{reading.name}-{query.name}", dump_trace(result.trace).encode())
+            if result.trace
+            else None
+        )
+        statuses.add(result.status)
+        records.append({**vars(result), "trace": trace})
+        if form is Format.TEXT:
+            command = (
+                [f"  trace: {typed(['clusckpt', 'check', '--reading', reading.name, trace])}"]
+                if trace
+                else []
+            )
+            console.out(
+                "\n".join(map(escaped, [*str(result).splitlines(), *command, ""])), highlight=False
+            )
+    if form is Format.JSON:
+        write_json(console, records)
+    return 1 if 1 in statuses else max(statuses)
+
+
+def _saved(folder: Path, name: str, content: bytes) -> str:
+    """Write a trace without replacing a different file, and return its path."""
+    make_folder(folder, "--counterexamples")
+    stem = re.sub(r"[^\w-]", "_", name)[:100]
+    paths = (folder / f"{stem}{f'-{number}' * (number > 1)}.jsonl" for number in count(1))
+    path = next(
+        path
+        for path in paths
+        if not path.exists() or (path.is_file() and path.read_bytes() == content)
+    )
+    write_file(path, content, "--counterexamples")
+    return str(path)

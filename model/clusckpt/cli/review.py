@@ -1,42 +1,188 @@
 """`clusckpt review`: which resources of a design can overwrite each other's data?"""
 
+from collections.abc import Callable, Mapping
 from datetime import UTC, datetime
+from pathlib import Path
+from typing import Annotated
 
 import msgspec
 import typer
 
-from clusckpt.cli.answers import opened, write_exactly, write_json
-from clusckpt.cli.options import OutputOption, ReadingOption, chosen_reading
-from clusckpt.cli.review_options import (
-    LONGEST_REVIEW_S,
-    BaselineOption,
-    FailOnOption,
-    FailOption,
-    Files,
-    FleetOption,
-    FormatOption,
-    GlobOption,
-    JobsOption,
-    ParquetOption,
-    RepairOption,
+from clusckpt.cli.options import (
+    OutputOption,
+    ReadingOption,
     ReviewFormat,
-    SchedulerOption,
-    SinceOption,
-    TimeoutOption,
-    WitnessOption,
-    require_fitting,
+    StandInsOption,
+    chosen_reading,
+    chosen_stand_ins,
+    keep,
 )
-from clusckpt.cli.stand_ins import StandInsOption, chosen_stand_ins, keep
+from clusckpt.cli.output import opened, write_exactly, write_json
 from clusckpt.core.rules import rulebook
 from clusckpt.design.fleet.discovery import EVERY_ENTRY
 from clusckpt.design.repairs import Means
-from clusckpt.design.review import Terms, document_of, read_design, review_design, show_review
+from clusckpt.design.review import (
+    Review,
+    Terms,
+    document_of,
+    read_design,
+    review_design,
+    show_review,
+)
 from clusckpt.design.review.baseline import accepted_on, notes_on
 from clusckpt.design.review.comparison import compared
 from clusckpt.design.review.options import FailOn
 from clusckpt.design.review.pseudonyms import with_stand_ins
 from clusckpt.files.baseline_file import load_baseline
+from clusckpt_spec.formats.review import ReviewDocument
 from clusckpt_spec.readings import MSCS_PAGE
+
+ANALYSIS = "Analysis"
+GATING = "Baseline and exit status"
+
+Files = Annotated[
+    list[Path] | None,
+    typer.Argument(
+        metavar="FILE",
+        help="Exports of one cluster in any supported format, or folders of exports. "
+        "All files are merged.",
+        show_default=False,
+    ),
+]
+WitnessOption = Annotated[
+    bool,
+    typer.Option(
+        "--witness",
+        help="Show a run on the reference model that loses data, for each finding.",
+        rich_help_panel=ANALYSIS,
+    ),
+]
+FailOption = Annotated[
+    list[str],
+    typer.Option(
+        "--fail",
+        metavar="NODE",
+        help="Simulate the failure of this node. Repeat for nodes that fail together.",
+        show_default=False,
+        rich_help_panel=ANALYSIS,
+    ),
+]
+RepairOption = Annotated[
+    Means,
+    typer.Option(
+        "--repair",
+        help="The kind of repair to try first: rename keys or restrict possible owners.",
+        rich_help_panel=ANALYSIS,
+    ),
+]
+FailOnOption = Annotated[
+    FailOn,
+    typer.Option(
+        "--fail-on",
+        metavar="SEVERITY",
+        help=f"The lowest severity that gives exit status 1: {', '.join(FailOn)}.",
+        rich_help_panel=GATING,
+    ),
+]
+BaselineOption = Annotated[
+    Path | None,
+    typer.Option(
+        "--baseline",
+        metavar="FILE",
+        help="Accept the known findings in this clusckpt-baseline/1 file.",
+        rich_help_panel=GATING,
+    ),
+]
+SinceOption = Annotated[
+    Path | None,
+    typer.Option(
+        "--since",
+        metavar="FILE",
+        help="Compare with an earlier review (--format json) or export of this cluster, and list "
+        "new, resolved and remaining findings.",
+        rich_help_panel=GATING,
+    ),
+]
+FormatOption = Annotated[
+    ReviewFormat,
+    typer.Option(
+        "--format",
+        metavar="FORMAT",
+        help=(
+            f"Output format: {', '.join(ReviewFormat)}. html is a self-contained report. "
+            "powershell is a script that repairs the cluster. diff is a patch for the design file: "
+            "apply it with patch -p0 in the current folder, or with patch FILE DIFF."
+        ),
+    ),
+]
+
+
+PANEL = "Fleet (many clusters)"
+
+LONGEST_REVIEW_S = 300.0
+"""How long the review of one cluster may take, in seconds, unless the user says otherwise."""
+
+OF_ONE_CLUSTER = frozenset({"files", "witness", "fail", "reading", "since", "stand_ins"})
+OF_A_FLEET = frozenset({"glob", "jobs", "timeout", "scheduler", "parquet"})
+"""The arguments that go with one cluster, and with a fleet; the others go with both."""
+
+FleetOption = Annotated[
+    Path | None,
+    typer.Option(
+        "--fleet",
+        metavar="FOLDER",
+        help=(
+            "Review each file and each subfolder of FOLDER as one cluster. --output then names a "
+            "folder for the tables and the HTML report; a later run resumes from it."
+        ),
+        rich_help_panel=PANEL,
+    ),
+]
+GlobOption = Annotated[
+    str,
+    typer.Option(
+        "--glob",
+        metavar="PATTERN",
+        help=(
+            "Select the entries of the fleet folder, as in --glob=*.json or --glob=*/*. "
+            "Use the = form so that the pattern is not expanded on Windows."
+        ),
+        rich_help_panel=PANEL,
+    ),
+]
+JobsOption = Annotated[
+    int | None,
+    typer.Option(
+        "--jobs",
+        min=1,
+        metavar="N",
+        help="Number of worker processes.",
+        show_default="all cores",
+        rich_help_panel=PANEL,
+    ),
+]
+TimeoutOption = Annotated[
+    float,
+    typer.Option(
+        "--timeout",
+        min=1,
+        metavar="SECONDS",
+        help="Time limit for each cluster.",
+        rich_help_panel=PANEL,
+    ),
+]
+SchedulerOption = Annotated[
+    str | None,
+    typer.Option(
+        "--scheduler",
+        metavar="ADDRESS",
+        help="Run the reviews on this Dask scheduler, such as tcp://127.0.0.1:8786.",
+        rich_help_panel=PANEL,
+    ),
+]
+ParquetOption = Annotated[
+    bool, typer.Option("--parquet", help="Also write the tables as Parquet.", rich_help_panel=PANEL)
+]
 
 
 def review(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them by name
@@ -80,8 +226,8 @@ def review(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them
     known = load_baseline(baseline) if baseline else None
     accepted = accepted_on(known, datetime.now(UTC).date()) if known else {}
     if fleet is not None:
-        from clusckpt.cli.fleet import FleetOptions, fleet_status  # noqa: PLC0415 - only fleets
-        from clusckpt.design.fleet.task import Task  # noqa: PLC0415 - as above
+        from clusckpt.cli.review_fleet import FleetOptions, fleet_status
+        from clusckpt.design.fleet.task import Task
 
         asked = FleetOptions(fleet, glob, jobs, timeout, scheduler, parquet, form, output)
         raise typer.Exit(fleet_status(asked, Task(repair, fail_on, accepted)))
@@ -110,7 +256,61 @@ def review(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them
         elif form is ReviewFormat.TEXT:
             show_review(console, document)
         else:
-            from clusckpt.cli.review_forms import FORMS  # noqa: PLC0415 - most runs need none
-
-            write_exactly(console, FORMS[form](document, reviewed))
+            write_exactly(console, _render(form, document, reviewed))
     raise typer.Exit(document.status)
+
+
+def require_fitting(context: typer.Context) -> None:
+    """Make sure that the arguments are about one cluster or about a fleet, and not about both.
+
+    Raises:
+        typer.BadParameter: they are about both, or about neither.
+    """
+    sources = {one: context.get_parameter_source(one) for one in context.params}
+    given = {one for one, source in sources.items() if source and source.name == "COMMANDLINE"}
+    if not context.params["files"]:
+        given.discard("files")  # some releases of click name the command line as their source
+    fleet = "fleet" in given
+    wrong = sorted(given & (OF_ONE_CLUSTER if fleet else OF_A_FLEET))
+    if wrong:
+        told = " and ".join(
+            "FILE" if one == "files" else f"--{one.replace('_', '-')}" for one in wrong
+        )
+        message = f"{told} {'cannot be used' if fleet else 'can only be used'} with --fleet"
+        raise typer.BadParameter(message)
+    compared = sorted(given & {"baseline", "since"})
+    if compared and "stand_ins" in given:
+        message = (
+            f"--{compared[0]} cannot be used with --stand-ins, because earlier findings use the "
+            "real names; run the review once with each option"
+        )
+        raise typer.BadParameter(message)
+    if not fleet and "files" not in given:
+        message = "no input: pass the files of one cluster, or a folder of clusters with --fleet"
+        raise typer.BadParameter(message)
+
+
+def _render(form: ReviewFormat, document: ReviewDocument, reviewed: Review) -> str:
+    """Return the review in a format other than text and JSON."""
+    # Imported here because most runs need none of them.
+    from clusckpt.design.review.formats.diff import diff
+    from clusckpt.design.review.formats.graphs import dot, graphml
+    from clusckpt.design.review.formats.markdown import markdown
+    from clusckpt.design.review.formats.page import page
+    from clusckpt.design.review.formats.powershell import powershell
+    from clusckpt.design.review.formats.sarif import sarif
+    from clusckpt.design.review.formats.svg import svg
+    from clusckpt.design.review.origins import find_origins
+
+    given = reviewed.given
+    renderers: Mapping[ReviewFormat, Callable[[], str]] = {
+        ReviewFormat.HTML: lambda: page(document, given.cluster, reviewed.terms.rules),
+        ReviewFormat.MARKDOWN: lambda: markdown(document),
+        ReviewFormat.SARIF: lambda: sarif(document, find_origins(given)),
+        ReviewFormat.SVG: lambda: svg(document, given.cluster),
+        ReviewFormat.DOT: lambda: dot(document, given.cluster),
+        ReviewFormat.GRAPHML: lambda: graphml(document, given.cluster),
+        ReviewFormat.DIFF: lambda: diff(document, given.files),
+        ReviewFormat.POWERSHELL: lambda: powershell(document, given.cluster),
+    }
+    return renderers[form]()

@@ -9,8 +9,8 @@ import typer
 from rich.console import Console, Group, RenderableType
 from rich.markup import escape
 
-from clusckpt.cli.answers import opened, write_json
 from clusckpt.cli.options import Format, FormatOption, OutputOption
+from clusckpt.cli.output import opened, write_json
 from clusckpt.design.advice import EVERY_ADVICE, Advice, places_of_advice
 from clusckpt.design.review.text_layout import indented, plain
 from clusckpt.files.messages import quoted

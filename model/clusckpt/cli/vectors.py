@@ -8,7 +8,7 @@ import typer
 from rich.console import Console
 from rich.markup import escape
 
-from clusckpt.cli.answers import opened
+from clusckpt.cli.output import opened
 from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.testkit.vectors.bundled import (
     LEDGER_NAME,

@@ -10,9 +10,9 @@ import typer
 from rich.console import Console
 from rich.progress import Progress
 
-from clusckpt.cli.answers import opened, write_json
 from clusckpt.cli.app import Command
 from clusckpt.cli.options import Format, FormatOption, OutputOption
+from clusckpt.cli.output import opened, write_json
 from clusckpt.files.errors import UnusableInput
 from clusckpt_proofs.mutation.report import document, show
 from clusckpt_proofs.mutation.score import Told, scored

@@ -13,10 +13,11 @@ from typing import Final
 import msgspec
 import typer
 from rich.console import Console
-from rich.progress import Progress
 
-from clusckpt.cli.answers import notes, opened, write_exactly, write_json
-from clusckpt.cli.review_options import ReviewFormat
+from clusckpt.cli.errors import INTERRUPTED
+from clusckpt.cli.options import ReviewFormat
+from clusckpt.cli.output import notes, opened, write_exactly, write_json
+from clusckpt.cli.progress import transient_bar
 from clusckpt.design.fleet.discovery import clusters_in
 from clusckpt.design.fleet.page import fleet_page
 from clusckpt.design.fleet.processes import review_in_processes
@@ -27,9 +28,6 @@ from clusckpt.design.fleet.task import Task
 from clusckpt.files.atomic_write import write_file
 from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.formats.fleet import FleetSummary
-
-INTERRUPTED = 130
-"""The exit status after Ctrl-C, as shells expect it."""
 
 FORMS: Final[Mapping[str, Callable[[Console, FleetSummary], None]]] = {
     ReviewFormat.TEXT: lambda console, told: console.print(fleet_text(told), soft_wrap=False),
@@ -83,7 +81,8 @@ def _summary(asked: FleetOptions, task: Task) -> FleetSummary:
     write_tables = _tables(parquet=asked.parquet)
     clusters = clusters_in(asked.folder, asked.pattern, asked.output)
     with _results_folder(asked.output) as folder, open_results(folder) as results:
-        with _progress(len(clusters)) as done:
+        with transient_bar("reviewing", len(clusters)) as advance:
+            done = partial(advance, 1, len(clusters))
             review_fleet(asked.folder, clusters, task, results, reviewers, done)
         summary = summarised(str(asked.folder), results)
         if asked.output is not None:
@@ -134,12 +133,3 @@ def _results_folder(output: Path | None) -> Iterator[Path]:
         return
     with TemporaryDirectory(prefix="clusckpt-") as folder:
         yield Path(folder)
-
-
-@contextmanager
-def _progress(clusters: int) -> Iterator[Callable[[], None]]:
-    """A progress bar on a terminal."""
-    terminal = Console(stderr=True)
-    with Progress(console=terminal, transient=True, disable=not terminal.is_terminal) as progress:
-        bar = progress.add_task("reviewing", total=clusters)
-        yield lambda: progress.advance(bar)

@@ -3,11 +3,14 @@
 from collections.abc import Sequence
 from dataclasses import asdict
 from typing import Any, Final
+from xml.etree import ElementTree as ET
 
 import msgspec
 from rich.console import Console
 from rich.markup import escape
 
+from clusckpt.cli.errors import tell
+from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import typed
 from clusckpt.oracle import (
     Assumption,
@@ -26,10 +29,14 @@ from clusckpt.pages.descriptions import (
     explaining,
     resting_on,
 )
+from clusckpt.pages.junit import DECLARATION, clean
 from clusckpt.pages.results import Judged, Weighed, together
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.formats.check import CHECK_FORMAT
 from clusckpt_spec.register import rule
+
+MAX_LINES: Final = 100
+"""If a trace has no slice, only this many lines are searched for a lost setting."""
 
 
 def show_all(console: Console, judged: Sequence[Judged]) -> None:
@@ -53,10 +60,6 @@ def show_all(console: Console, judged: Sequence[Judged]) -> None:
         console.print(f"all {len(judged)} traces together are consistent with {escape(names)}")
         for one, report in found.against.values():
             console.print(escape(f"{_against(report)}, {one.path}"))
-
-
-MAX_LINES: Final = 100
-"""If a trace has no slice, only this many lines are searched for a lost setting."""
 
 
 def _show_help(console: Console, judged: Judged, *, in_full: bool) -> None:
@@ -268,3 +271,39 @@ def _weighed(found: Evidence) -> dict[str, Any]:
         "supported": sorted(found.supported),
         "refuted": sorted(found.refuted),
     }
+
+
+def show_unreadable(console: Console, unreadable: Sequence[UnusableInput]) -> None:
+    """Write why each of them cannot be read."""
+    for reason in unreadable:
+        console.print(f"[red]unreadable[/red] {escape(reason.message)}")
+
+
+def described_unreadable(unreadable: Sequence[UnusableInput]) -> dict[str, Any]:
+    """The same as a field of a report, if there are any."""
+    told = [
+        {"trace": one.path, "got": one.came, "allowed": one.allowed, "next": one.advice}
+        | ({} if one.line is None else {"line": one.line})
+        for one in unreadable
+    ]
+    return {"unreadable": told} if told else {}
+
+
+def with_errors(suite: str, unreadable: Sequence[UnusableInput]) -> str:
+    """A JUnit suite with one case more, an error, for each of them."""
+    if not unreadable:
+        return suite
+    whole = ET.fromstring(suite)  # noqa: S314 - our own document
+    for count in ("tests", "errors"):
+        whole.set(count, str(int(whole.get(count, "0")) + len(unreadable)))
+    for one in unreadable:
+        case = ET.SubElement(whole, "testcase", classname="clusckpt check", name=clean(one.path))
+        ET.SubElement(case, "error", type="unreadable", message=clean(one.message))
+    ET.indent(whole)
+    return f"{DECLARATION}\n{ET.tostring(whole, encoding='unicode')}\n"
+
+
+def warn_of_unreadable(unreadable: Sequence[UnusableInput]) -> None:
+    """Tell them on standard error, as any input that cannot be used."""
+    for reason in unreadable:
+        tell(*reason.lines)

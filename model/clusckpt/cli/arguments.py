@@ -1,7 +1,9 @@
 """What a command writes is nothing that it reads: found out before it does either."""
 
 import os
-from collections.abc import Iterator, Mapping
+import sys
+from collections.abc import Iterator, Mapping, Sequence
+from glob import glob
 from pathlib import Path
 from typing import Final
 
@@ -82,3 +84,32 @@ def _refuse(path: Path, name: str, used: Path, other: str) -> None:
     problem = f"a path for {option} that conflicts with {conflict}{alias}"
     allowed = "a path that is neither an input nor another output"
     raise UnusableInput(str(path), None, problem, allowed, f"choose another path for {option}")
+
+
+def expanded(arguments: Sequence[str]) -> list[str]:
+    """The arguments, on Windows with the files that a pattern stands for; all else is as typed."""
+    is_windows = sys.platform == "win32"
+    if not is_windows:
+        return list(arguments)
+    if list(arguments[:1]) == ["explain"]:
+        return list(_file_options(arguments))
+    return [file for argument in arguments for file in _matching_files(argument)]
+
+
+def _file_options(arguments: Sequence[str]) -> Iterator[str]:
+    """Expand only the values of --file, and repeat the option, which takes one file at a time."""
+    rest = iter(arguments)
+    for argument in rest:
+        option, equals, value = argument.partition("=")
+        if option == "--file" and (value := value if equals else next(rest, "")):
+            for file in _matching_files(value):
+                yield from (option, file)
+        else:
+            yield argument
+
+
+def _matching_files(argument: str) -> Iterator[str]:
+    """The files of a pattern, or the argument itself; a bracket stands for itself there."""
+    is_pattern = not argument.startswith("-") and ("*" in argument or "?" in argument)
+    pattern = argument.replace("[", "[[]")
+    yield from (sorted(glob(pattern)) if is_pattern else ()) or [argument]  # noqa: PTH207 - any path

@@ -1,8 +1,9 @@
 """What `clusckpt prove` writes beside the verdicts: runs as tables, and as traces."""
 
+from collections import Counter
 from collections.abc import Sequence
 from pathlib import Path
-from typing import Protocol
+from typing import Any, Protocol
 
 import typer
 from rich.console import Console
@@ -12,6 +13,26 @@ from rich.table import Table
 from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.trace_file import dump_trace
 from clusckpt_spec.readings import Reading
+from clusckpt_spec.register import RuleID
+
+_COLOURS = {"holds": "green", "fails": "red", "unknown": "yellow"}
+
+
+class Verdict(Protocol):
+    """What the proofs say of an obligation: `clusckpt_proofs.Verdict`, which is imported late."""
+
+    @property
+    def name(self) -> str: ...  # noqa: D102 - as there
+    @property
+    def kind(self) -> str: ...  # noqa: D102 - as there
+    @property
+    def rules(self) -> tuple[RuleID, ...]: ...  # noqa: D102 - as there
+    @property
+    def result(self) -> str: ...  # noqa: D102 - as there
+    @property
+    def seconds(self) -> float: ...  # noqa: D102 - as there
+    @property
+    def story(self) -> tuple[str, ...]: ...  # noqa: D102 - as there
 
 
 class Row(Protocol):
@@ -38,6 +59,45 @@ class Explanation(Protocol):
     def rows(self) -> Sequence[Row]: ...  # noqa: D102 - as there
     @property
     def ending(self) -> str: ...  # noqa: D102 - as there
+
+
+def show(console: Console, verdict: Verdict) -> None:
+    """Write one line for people, and the story of what does not hold."""
+    colour = _COLOURS[str(verdict.result)]
+    first = verdict.rules[0].value if verdict.rules else ""
+    console.print(
+        f"[{colour}]{verdict.result!s:7}[/{colour}] {verdict.seconds:7.3f} s  "
+        f"{first:29} {verdict.name}"
+    )
+    if str(verdict.result) != "holds":
+        for line in verdict.story:
+            console.print(f"        {line}", markup=False)
+
+
+def show_totals(
+    console: Console, verdicts: Sequence[Verdict], elapsed: float | None = None
+) -> None:
+    """Write how many obligations of each kind hold, fail or are unknown.
+
+    The time is what passed, or, where that is not given, what all of them took together.
+    """
+    counted = Counter((str(verdict.kind), str(verdict.result)) for verdict in verdicts)
+    for (kind, result), number in sorted(counted.items()):
+        console.print(f"{number:5} {kind:8} [{_COLOURS[result]}]{result}[/{_COLOURS[result]}]")
+    seconds = sum(verdict.seconds for verdict in verdicts) if elapsed is None else elapsed
+    console.print(f"{len(verdicts):5} obligations in {seconds:.1f} s")
+
+
+def described(verdict: Verdict) -> dict[str, Any]:
+    """A verdict for programs."""
+    return {
+        "name": verdict.name,
+        "kind": str(verdict.kind),
+        "rules": [entry.value for entry in verdict.rules],
+        "result": str(verdict.result),
+        "seconds": round(verdict.seconds, 4),
+        "story": list(verdict.story),
+    }
 
 
 def show_explanation(console: Console, explanation: Explanation) -> None:
@@ -70,7 +130,7 @@ def write_counterexamples(console: Console, readings: Sequence[Reading], folder:
     for reading in readings:
         for found, trace in told_as_traces(reading):
             path = folder / f"{reading.name}-{found.invariant.name}.jsonl"
-            _write(path, dump_trace(trace))
+            _write_new(path, dump_trace(trace))
             table.add_row(reading.name, found.invariant.name, found.cause, path.name)
     console.print(table)
     console.print(f"Output folder: {escape(str(folder))}")
@@ -79,7 +139,7 @@ def write_counterexamples(console: Console, readings: Sequence[Reading], folder:
     console.print("Omit --reading to see which readings allow a trace.")
 
 
-def _write(path: Path, text: str) -> None:
+def _write_new(path: Path, text: str) -> None:
     if path.exists():
         message = f"{path}: file already exists; choose another folder"
         raise typer.BadParameter(message, param_hint="--counterexamples")

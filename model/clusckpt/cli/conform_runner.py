@@ -5,6 +5,7 @@ import tempfile
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
+from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 from typing import Final
@@ -12,9 +13,9 @@ from typing import Final
 import typer
 from hypothesis.configuration import set_hypothesis_home_dir
 
-from clusckpt.cli.answers import notes, opened, write_exactly, write_json_text
-from clusckpt.cli.conform import Asked, ReportFormat, Suite
-from clusckpt.cli.options import chosen_reading
+from clusckpt.cli.errors import INTERRUPTED
+from clusckpt.cli.options import ReportFormat, chosen_reading
+from clusckpt.cli.output import notes, opened, write_exactly, write_json_text
 from clusckpt.cli.progress import progress
 from clusckpt.core.rules import rulebook
 from clusckpt.files.errors import UnusableInput
@@ -39,40 +40,47 @@ from clusckpt_spec.formats.adapter import Capabilities
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import rule
 
-
-def write_vectors(result: Result, directory: Path) -> None:
-    """Write `RULE.slice.jsonl` and `RULE.vector.json` for each finding; say where there is none.
-
-    Raises:
-        UnusableInput: if the directory cannot be written to.
-    """
-    console = notes()
-    readings = {reading.name: reading for reading in result.plan.readings}
-    for stem, finding in named(result):
-        reason = _written(finding, readings[finding.readings[0]], directory, stem)
-        if reason:
-            console.print(f"no test vector written for {stem}: {reason}")
-
-
-def _written(finding: Finding, reading: Reading, directory: Path, stem: str) -> str:
-    """Why there is no vector; empty if there is one."""
-    rules, trace = rulebook(reading), finding.execution.trace
-    violation = replay(trace.header, trace.lines, rules).violation
-    if violation is None:
-        return f"the trace alone does not violate {reading.name}"
-    found = sliced(trace.header, trace.lines, rules, violation)
-    return write_slice(directory, stem, found, rules).why_no_vector
-
-
 STATUS: Final = {VerdictKind.CONFORMS: 0, VerdictKind.VIOLATES: 1, VerdictKind.UNDECIDED: 3}
 NEWLY_BROKEN: Final = 1
-INTERRUPTED: Final = 130
-"""As a shell has it after Ctrl-C."""
 
 QUICK_FOLDER: Final = Path("clusckpt-quick")
 
 BY_HAND: Final = Budget(programs=12)
 """What a person is asked for at most; each program tests something that the others do not."""
+
+
+_DISRUPTIVE: Final = {
+    "FailClusterResource": "fails a test resource",
+    "NodeCrash": "stops a node, with all groups on it",
+    "QuorumChange": "fills the quorum, or disconnects it, which stops every node",
+    "RestoreClusterDatabase": "replaces the cluster database and stops the other nodes",
+    "LoseStoredCopy": "deletes a test checkpoint's file from the quorum",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Asked:
+    """What a run was asked for: the implementation (one of the first three), and how to test it."""
+
+    command: tuple[str, ...]
+    model: str | None
+    console: Path | None
+    readings: tuple[str, ...]
+    rules: tuple[str, ...]
+    budgets: tuple[str, ...]
+    seed: int
+    timeout: float
+    database: Path | None
+    artifacts: Path | None
+    form: ReportFormat
+    output: Path | None
+    keep_going: bool
+    quick: bool
+    allow: frozenset[str]
+    shrink: bool
+    key_prefix: str | None
+    dry_run: bool
+    required: tuple[str, ...]
 
 
 def conformance(asked: Asked) -> int:
@@ -125,27 +133,18 @@ def _check_one(*systems: object) -> None:
 def _check_suite(asked: Asked) -> None:
     """Reject options that the chosen suite would ignore."""
     ignored: dict[str, object] = {"--allow": asked.allow, "--shrink": asked.shrink}
-    if asked.suite is Suite.QUICK:
+    if asked.quick:
         ignored = {"--budget": asked.budgets, "--rules": asked.rules, "--database": asked.database}
     for option, value in ignored.items():
         if value:
-            message = f"cannot be used with --suite {asked.suite}"
+            message = f"cannot be used with --suite {'quick' if asked.quick else 'random'}"
             raise typer.BadParameter(message, param_hint=option)
-
-
-_DISRUPTIVE: Final = {
-    "FailClusterResource": "fails a test resource",
-    "NodeCrash": "stops a node, with all groups on it",
-    "QuorumChange": "fills the quorum, or disconnects it, which stops every node",
-    "RestoreClusterDatabase": "replaces the cluster database and stops the other nodes",
-    "LoseStoredCopy": "deletes a test checkpoint's file from the quorum",
-}
 
 
 def _dry_run(asked: Asked, plan: Plan) -> Iterator[str]:
     keys, containers, disruptive = plan.sandbox.keys, TEST_CONTAINERS, list(_DISRUPTIVE)
     yield "Dry run: nothing was changed. A real run sends only calls that the adapter declares."
-    if asked.suite is Suite.QUICK:
+    if asked.quick:
         cases = [case for case in CASES if case.disruption in {"", *asked.allow}]
         calls = Counter(type(event).__name__ for case in cases for event in case.events)
         disruptive = [name for name in disruptive if calls[name]]
@@ -202,7 +201,7 @@ def _tested(system: SystemUnderTest, plan: Plan, asked: Asked) -> Result:
         capabilities = _initialized(system)
         with _files_of_hypothesis(), ExitStack() as stack:
             work = partial(run, system, capabilities, plan)
-            if asked.suite is Suite.QUICK:
+            if asked.quick:
                 options = QuickOptions(asked.allow, asked.artifacts or QUICK_FOLDER, asked.shrink)
                 notes().print(f"traces and progress are saved in {options.folder}")
                 work = partial(run_quick, system, capabilities, plan, options, notes().print)
@@ -251,3 +250,27 @@ def _write(result: Result, form: ReportFormat, output: Path | None) -> None:
             case ReportFormat.TEXT:
                 for line in text(document):
                     console.out(line, highlight=False)
+
+
+def write_vectors(result: Result, directory: Path) -> None:
+    """Write `RULE.slice.jsonl` and `RULE.vector.json` for each finding; say where there is none.
+
+    Raises:
+        UnusableInput: if the directory cannot be written to.
+    """
+    console = notes()
+    readings = {reading.name: reading for reading in result.plan.readings}
+    for stem, finding in named(result):
+        reason = _written(finding, readings[finding.readings[0]], directory, stem)
+        if reason:
+            console.print(f"no test vector written for {stem}: {reason}")
+
+
+def _written(finding: Finding, reading: Reading, directory: Path, stem: str) -> str:
+    """Why there is no vector; empty if there is one."""
+    rules, trace = rulebook(reading), finding.execution.trace
+    violation = replay(trace.header, trace.lines, rules).violation
+    if violation is None:
+        return f"the trace alone does not violate {reading.name}"
+    found = sliced(trace.header, trace.lines, rules, violation)
+    return write_slice(directory, stem, found, rules).why_no_vector

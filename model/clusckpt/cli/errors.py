@@ -1,0 +1,63 @@
+"""Errors that nobody has foreseen: one line that says what to report."""
+
+import os
+import sys
+from types import TracebackType
+from typing import Final
+
+from clusckpt.files.messages import cut, escaped
+
+UNUSABLE: Final = 2
+"""The exit status for invalid input or usage, and for an internal error."""
+
+UNDECIDED: Final = 3
+"""The exit status when there is no result, for example because a solver gave up."""
+
+INTERRUPTED: Final = 130
+"""The exit status after Ctrl-C, as in POSIX shells."""
+
+READER_GONE: Final = 141
+"""The exit status after a broken pipe, as in POSIX shells."""
+
+TRACEBACK: Final = "CLUSCKPT_TRACEBACK"
+"""The environment variable that asks for the traceback as well."""
+
+
+_OUT_OF_MEMORY: Final = ("out of memory", "can't start new thread", "failed to map segment")
+"""How Z3, `threading` and the dynamic loader report it."""
+
+
+def tell(*lines: str) -> None:
+    """Print an error message to standard error."""
+    print("clusckpt:", "\n".join(map(escaped, lines)), file=sys.stderr)  # noqa: T201 - the command line's message
+
+
+def is_out_of_memory(error: Exception) -> bool:
+    """Return whether an exception means that the process ran out of memory."""
+    return isinstance(error, MemoryError) or any(text in str(error) for text in _OUT_OF_MEMORY)
+
+
+def unforeseen(error: Exception) -> str:
+    """What to tell of an error; its traceback goes to standard error if it was asked for."""
+    import traceback  # noqa: PLC0415 - slow to import, and rarely needed
+    from importlib import metadata  # noqa: PLC0415 - as above
+
+    if os.environ.get(TRACEBACK):
+        traceback.print_exception(error)
+    said = f" ({cut(str(error))})" if str(error) else ""
+    return (
+        f"internal error: {type(error).__name__}{said} at "
+        f"{_place(error.__traceback__)}, version {metadata.version('clusckpt')}; "
+        f"please report this message, and set {TRACEBACK}=1 for a traceback"
+    )
+
+
+def _place(trace: TracebackType | None) -> str:
+    """The last line of ours on the way to an error."""
+    place = "an unknown location"
+    while trace is not None:
+        module = trace.tb_frame.f_globals.get("__name__", "")
+        if module.startswith("clusckpt"):
+            place = f"{module}:{trace.tb_lineno}"
+        trace = trace.tb_next
+    return place
