@@ -1,6 +1,7 @@
 """Random small clusters whose resources share keys and containers in every way there is."""
 
 from hypothesis import strategies as st
+from msgspec.structs import replace
 
 from clusckpt.core.containers import DEFAULT_PROVIDERS
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource, View
@@ -48,3 +49,30 @@ def clusters(draw: st.DrawFn, *, known: bool = False) -> Cluster:
         )
     groups = [Group(name, draw(owner)) for name in GROUPS]
     return Cluster("clusckpt-cluster/1", nodes, tuple(groups), tuple(resources))
+
+
+@st.composite
+def colliding_clusters(draw, *, known=False):
+    """A random cluster with two more resources that are certain to collide.
+
+    Few clusters from `clusters` have a collision. The two groups start on different nodes, and may
+    have only a third node in common.
+    """
+    cluster = replace(draw(clusters(known=known)), nodes=(*NODES, "N4"))
+    first, second, common, spare = draw(st.permutations(cluster.nodes))
+    groups, resources = [], []
+    for name, owner, other in (("E", first, second), ("F", second, first)):
+        more = draw(st.sampled_from([(), (spare,), (other,)]))
+        checkpoint = RegistryCheckpoint(draw(st.sampled_from(KEYS[:2])))
+        groups.append(Group(f"Group of {name}", owner))
+        resources.append(
+            Resource(
+                name,
+                groups[-1].name,
+                possible_owners=(owner, common, *more),
+                registry_checkpoints=(checkpoint,),
+            )
+        )
+    return replace(
+        cluster, groups=(*cluster.groups, *groups), resources=(*cluster.resources, *resources)
+    )

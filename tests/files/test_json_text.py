@@ -141,7 +141,26 @@ LEXEMES = st.sampled_from(
 )
 
 
-@given(st.lists(LEXEMES, max_size=12).map("".join))
+DOCUMENTS = st.recursive(
+    st.none() | st.booleans() | st.integers(-99, 99) | st.text(max_size=3),
+    lambda inner: (
+        st.lists(inner, max_size=3) | st.dictionaries(st.text(max_size=2), inner, max_size=3)
+    ),
+    max_leaves=4,
+)
+
+
+@st.composite
+def nearly_json(draw):
+    """A JSON document with at most one lexeme inserted."""
+    text = json.dumps(draw(DOCUMENTS), ensure_ascii=draw(st.booleans()))
+    for lexeme in draw(st.lists(LEXEMES, max_size=1)):
+        position = draw(st.integers(0, len(text)))
+        text = text[:position] + lexeme + text[position:]
+    return text
+
+
+@given(nearly_json() | st.lists(LEXEMES, max_size=12).map("".join))
 @settings(max_examples=1000)
 def test_nothing_but_json_is_read(text: str) -> None:
     """Whatever is read is JSON for the standard library as well, and says the same."""

@@ -1,6 +1,7 @@
 """MULTI_SZ: lists to bytes and back, and bytes that are no list."""
 
 import random
+from contextlib import suppress
 
 import pytest
 from hypothesis import given
@@ -26,13 +27,34 @@ def test_an_encoded_list_is_decoded(listed: list[str], ending: Ending) -> None:
     assert list(decoded(encoded(listed, ending), ending)) == whole(listed)
 
 
-@given(st.binary(max_size=24), endings)
-def test_decoded_bytes_are_encoded(data: bytes, ending: Ending) -> None:
-    """Bytes either are no list, or are those of the list that they hold, or an empty list's."""
-    try:
-        listed = decoded(data, ending)
-    except MalformedList:
-        return
+@st.composite
+def buffers(draw):
+    """A well-formed buffer of arbitrary 16-bit units, built without the encoder, and its ending."""
+    ending = draw(endings)
+    units = st.lists(st.integers(1, 0xFFFF), min_size=1, max_size=4)
+    entries = draw(st.lists(units, max_size=3))
+    words = [unit for entry in entries for unit in (*entry, 0)] + [0] * (ending is Ending.DOUBLE)
+    return b"".join(word.to_bytes(2, "little") for word in words), ending
+
+
+@given(buffers(), st.data())
+def test_damaged_bytes_are_rejected_or_decoded_exactly(buffer, data):
+    """Replacing any part of a buffer never gives a list that the bytes do not contain."""
+    raw, ending = buffer
+    start = data.draw(st.integers(0, len(raw)))
+    end = data.draw(st.integers(start, len(raw)))
+    raw = raw[:start] + data.draw(st.binary(max_size=4) | st.just(b"\0\0")) + raw[end:]
+    with suppress(MalformedList):
+        listed = decoded(raw, ending)
+
+        assert encoded(listed, ending) == raw or (not listed and set(raw) <= {0})
+
+
+@given(buffers())
+def test_decoded_bytes_are_encoded(buffer):
+    """Encoding a decoded list returns its bytes, except that an empty list has several forms."""
+    data, ending = buffer
+    listed = decoded(data, ending)
 
     assert encoded(listed, ending) == data or (not listed and set(data) <= {0})
 

@@ -6,7 +6,7 @@ from clusckpt.design.collisions import Conflict, find_conflicts
 from clusckpt.design.collisions.failures import Failover, Failures, failures_until_live
 from clusckpt.design.collisions.hosts import owners_of_groups
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
-from tests.designs import clusters
+from tests.designs import colliding_clusters
 
 NODES = ("N1", "N2", "N3")
 
@@ -51,7 +51,7 @@ def test_nowhere_to_go() -> None:
     assert found.live == ()
 
 
-@given(clusters(known=True))
+@given(colliding_clusters(known=True))
 @settings(max_examples=60)
 def test_the_count_is_right(cluster: Cluster) -> None:
     """As many nodes as are counted suffice for a conflict to be live, and fewer never do."""

@@ -15,7 +15,7 @@ from clusckpt.oracle import VerdictKind, replay
 from clusckpt_spec.formats.cluster import Cluster, Group
 from clusckpt_spec.formats.events import CaptureDelayPasses
 from clusckpt_spec.readings import KB174070, MS_CMRP, MSCS_PAGE, WINDOWS_OBSERVED, Reading
-from tests.designs import clusters
+from tests.designs import clusters, colliding_clusters
 
 Names = tuple[str, str]
 
@@ -115,7 +115,7 @@ def test_each_resource_is_something(cluster: Cluster) -> None:
 @pytest.mark.parametrize(
     "reading", [MSCS_PAGE, KB174070, MS_CMRP, WINDOWS_OBSERVED], ids=lambda one: one.name
 )
-@given(cluster=clusters(known=True) | clusters())
+@given(cluster=colliding_clusters(known=True) | colliding_clusters())
 @settings(max_examples=25)
 def test_every_conflict_has_a_witness(cluster: Cluster, reading: Reading) -> None:
     """The witness of every conflict runs, is short, and is explained by the oracle."""

@@ -17,7 +17,7 @@ from clusckpt.design.repairs import (
 from clusckpt.design.repairs.repair import NO_OWNERS, OWNERS_NOT_KNOWN
 from clusckpt.files.cluster_checks import cluster_faults
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource, View
-from tests.designs import clusters
+from tests.designs import colliding_clusters
 
 KEY = r"Software\X"
 NODES = ("N1", "N2", "N3")
@@ -326,7 +326,7 @@ def test_owners_never_part_one_group() -> None:
 
 @pytest.mark.rule("CKPT-INSTANCES")
 @pytest.mark.parametrize("means", Means)
-@given(cluster=clusters())
+@given(cluster=colliding_clusters())
 @settings(max_examples=30)
 def test_every_repair_holds(means: Means, cluster: Cluster) -> None:
     """Each repair, made alone or with the others, ends its cause, and its witness loses nothing."""

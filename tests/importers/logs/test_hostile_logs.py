@@ -9,6 +9,7 @@ from hypothesis import strategies as st
 
 from clusckpt.core.rules import WINDOWS_OBSERVED_RULES
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.source_text import encoding_of
 from clusckpt.importers.facts import Facts
 from clusckpt.importers.logs import READERS
 from clusckpt.importers.logs.cluster_log import CLUSTER_LOG
@@ -35,9 +36,11 @@ PIECES = [
 
 
 @st.composite
-def damaged(draw: st.DrawFn) -> bytes:
-    """Pieces of real logs, cut anywhere and put together, with bytes between them."""
-    raw = b""
+def damaged(draw: st.DrawFn, reader: Reader) -> bytes:
+    """The start of a log in the reader's format, then pieces of any logs with bytes between."""
+    own = draw(st.sampled_from([log for log in REAL if reader.recognises(Contents("a", log))]))
+    own = own.decode(encoding_of(own), errors="ignore").encode()
+    raw = own[: len(own) - draw(st.integers(0, len(own)))]
     for _ in range(draw(st.integers(1, 4))):
         log = draw(st.sampled_from(REAL))
         begin, end = sorted(draw(st.tuples(*[st.integers(0, len(log))] * 2)))
@@ -47,9 +50,10 @@ def damaged(draw: st.DrawFn) -> bytes:
 
 @pytest.mark.parametrize("reader", READERS, ids=lambda reader: reader.name)
 @settings(max_examples=40)
-@given(raw=damaged())
-def test_damaged_logs_are_read_or_refused(reader: Reader, raw: bytes) -> None:
+@given(data=st.data())
+def test_damaged_logs_are_read_or_refused(reader: Reader, data: st.DataObject) -> None:
     """A reader gives facts or `UnusableInput`, and what it saw can be retold and judged."""
+    raw = data.draw(damaged(reader))
     assert reader.stream is not None
     reader.recognises(Contents("a", raw))
     try:
