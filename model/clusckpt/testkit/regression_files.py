@@ -1,4 +1,4 @@
-"""Slices written to a folder: `NAME.slice.jsonl` for the oracle, `NAME.vector.json` as a test."""
+"""Write a slice as a trace (`NAME.slice.jsonl`) and as a test vector (`NAME.vector.json`)."""
 
 from dataclasses import dataclass
 from pathlib import Path
@@ -14,7 +14,7 @@ from clusckpt.testkit.vectors.from_trace import NoVector, regression_vector
 
 @dataclass(frozen=True, slots=True)
 class WrittenSlice:
-    """Where a slice was written; `why_no_vector` says why there is no `vector`."""
+    """The files written for a slice. If `vector` is None, `why_no_vector` gives the reason."""
 
     trace: Path
     vector: Path | None = None
@@ -22,16 +22,16 @@ class WrittenSlice:
 
 
 def names_of_files(name: str) -> tuple[str, str]:
-    """The names of the two files of a slice that is called so."""
+    """Return the file names of a slice's trace and test vector."""
     return f"{name}.slice.jsonl", f"{name}.vector.json"
 
 
 def write_slice(folder: Path, name: str, found: Slice, rules: Rulebook) -> WrittenSlice:
-    """Write a slice, and the regression vector that is made from it.
+    """Write a slice and the regression vector derived from it.
 
     Args:
-        folder: made if it is not there.
-        name: what the files are called.
+        folder: created if it does not exist.
+        name: the base name of the files.
         found: the slice.
         rules: the rulebook of the reading that finds its violation.
 

@@ -1,7 +1,8 @@
-"""What tests each rule: the links to wherever each is declared, and the table by reading.
+"""Traceability from each rule to what specifies, implements and tests it (`clusckpt rules`).
 
-A cell has the properties that random runs of the model are checked for, the published traces that
-the reading explains and that test the rule, and the planted bugs that are judged under the reading.
+`links` lists those targets for each rule. `table` has one cell per rule and reading, with the
+properties checked on random runs of the model, the incident traces that conform and test the rule,
+and the planted bugs that are tested under the reading.
 """
 
 import json
@@ -31,7 +32,7 @@ from clusckpt_spec.system.lists import LISTS
 
 
 class Column(StrEnum):
-    """What a cell has of a rule under a reading."""
+    """A kind of test in the coverage table."""
 
     PROPERTIES = "properties"
     INCIDENTS = "incidents"
@@ -40,10 +41,10 @@ class Column(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Cell:
-    """What tests one rule under one reading.
+    """The tests of one rule under one reading.
 
-    `against` are traces that the reading does not explain because of this rule: evidence against
-    the reading, or of a product that broke the rule. `reasons` says why a column is empty.
+    `against` lists the traces that violate this rule under the reading. They are evidence against
+    the reading, or of a product that broke the rule. `reasons` explains each empty column.
     """
 
     rule: RuleID
@@ -61,18 +62,18 @@ class Cell:
 
 
 AGREEMENT: Final = "clusckpt_proofs.agreement.compare"
-"""What holds each step of the reference model against the transition system."""
+"""The function that compares each step of the reference model with the transition system."""
 
 
 def properties() -> Iterator[tuple[str, tuple[RuleID, ...]]]:
-    """What checks the runs of the model, with the rules: monitors, and the transition system."""
+    """Yield each check on model runs with its rules: the monitors and the agreement check."""
     yield from monitors()
     yield AGREEMENT, tuple({rule for action in CHECKPOINTS.actions for rule in action.rules})
 
 
 @cache
 def table() -> tuple[Cell, ...]:
-    """Every cell, rule by rule."""
+    """Return all cells, ordered by rule."""
     return tuple(_cell(rule, reading) for rule in RuleID for reading in READINGS.values())
 
 
@@ -95,7 +96,7 @@ def _cell(rule: RuleID, reading: Reading) -> Cell:
 
 
 def why_without(rule: RuleID, reading: Reading) -> str | None:
-    """Why a reading does not have a rule; None if it has it.
+    """Return the reason why a rule does not apply under a reading, or None if it applies.
 
     >>> from clusckpt_spec.readings import KB174070, MSCS_PAGE
     >>> why_without(RuleID.KB_SAVE_AT_OFFLINE, MSCS_PAGE)
@@ -137,9 +138,9 @@ def _explained(rule: RuleID, reading: Reading) -> tuple[str, ...]:
 
 
 def is_tested_by(rule: RuleID, prediction: Prediction) -> bool:
-    """Whether a trace tests a rule: found by the oracle, or said by the incident's record.
+    """Return whether a trace tests a rule, according to the oracle or the incident record.
 
-    Where two documents say the same, the oracle names the rule of the page for both.
+    If two documents state the same rule, the oracle reports the ID from the "Checkpointing" page.
     """
     record = INCIDENTS.get(prediction.incident or "")
     declared = () if record is None else record.rules
@@ -151,7 +152,7 @@ def _bugs(rule: RuleID, reading: Reading) -> tuple[str, ...]:
 
 
 def _reason(column: Column, rule: RuleID) -> str | None:
-    """Why a column is empty although the reading has the rule; None if there is no good reason."""
+    """Return why a column is empty although the rule applies, or None if there is no reason."""
     if column is Column.PLANTED_BUGS:
         judged = sorted({bug.judged_by.name for bug in GALLERY if bug.rule is rule})
         return f"the rule's planted bugs are tested under {', '.join(judged)}" if judged else None
@@ -171,7 +172,7 @@ TESTS_FILE = "rule-tests.json"
 
 @dataclass(frozen=True, slots=True)
 class Fault:
-    """A rule without a required link, or a pending entry whose link is there."""
+    """A required link that is missing, or a link that exists but is still listed as pending."""
 
     rule: RuleID
     kind: LinkKind
@@ -180,7 +181,7 @@ class Fault:
 
 @cache
 def links() -> Links:
-    """Every link of every rule."""
+    """Return the links of every rule."""
     found: defaultdict[RuleID, defaultdict[LinkKind, list[str]]]
     found = defaultdict(lambda: defaultdict(list))
     for rule, kind, target in _declared():
@@ -191,7 +192,7 @@ def links() -> Links:
 
 
 def faults() -> Iterator[Fault]:
-    """Every orphan that is not pending, and every pending entry that is stale."""
+    """Yield every missing link that is not listed as pending, and every stale pending entry."""
     for rule, targets in links().items():
         for kind in LinkKind:
             pending = (rule, kind) in PENDING
@@ -235,6 +236,6 @@ def _specified() -> Iterator[tuple[RuleID, LinkKind, str]]:
 
 
 def marked_tests() -> Mapping[RuleID, list[str]]:
-    """The tests that are marked with each rule."""
+    """Return the tests that are marked with each rule."""
     text = resources.files("clusckpt").joinpath("data", TESTS_FILE).read_text(encoding="utf-8")
     return {RuleID(rule): tests for rule, tests in json.loads(text).items()}

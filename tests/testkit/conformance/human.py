@@ -1,4 +1,4 @@
-"""A person at a console who does what the reference model does: reads questions, types answers."""
+"""A simulated console user who answers each question from the reference model."""
 
 import io
 import json

@@ -1,4 +1,4 @@
-"""A whole run of `clusckpt conform --console` with a person who does what the model does."""
+"""End-to-end tests of `clusckpt conform --console` with a simulated user."""
 
 import json
 import sys

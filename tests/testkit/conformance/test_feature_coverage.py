@@ -1,4 +1,4 @@
-"""What a run says of itself: what it tried, how it ended, and what was promised and not there."""
+"""Test how a run reports its coverage, interruptions and capabilities that were never provided."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""The kit on adapters that are no Python of ours, and on a small cluster of real processes."""
+"""Run the kit on adapters in other languages and on the multi-process example cluster."""
 
 import shutil
 import subprocess

@@ -1,4 +1,4 @@
-"""What a person is asked for: few programs that each test something, and little to look at."""
+"""Manual runs use few programs, each of which tests a new rule and needs few observations."""
 
 import pytest
 

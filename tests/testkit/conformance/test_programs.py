@@ -1,4 +1,4 @@
-"""Programs name only what there is, and have only calls that the implementation has."""
+"""Generated programs use only names that exist and calls that the implementation supports."""
 
 from hypothesis import given, settings
 from hypothesis import strategies as st

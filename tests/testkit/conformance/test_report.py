@@ -1,4 +1,4 @@
-"""The report: JSON and back, JUnit, story, script, artifacts, differences, coverage."""
+"""Test conformance reports: JSON, JUnit, counterexamples, artifacts, comparison and coverage."""
 
 import json
 import subprocess

@@ -1,4 +1,4 @@
-"""The run: planted bugs are caught for their rule, and what follows the rules is not accused."""
+"""A conformance run reports the right rule for planted bugs, and passes correct implementations."""
 
 import sys
 from collections.abc import Callable

@@ -1,4 +1,4 @@
-"""What a run covers, and what it says about that."""
+"""Test what a conformance run covers, and how its report states that scope."""
 
 import pytest
 from msgspec.structs import replace

@@ -1,4 +1,4 @@
-"""The cluster of these tests: two nodes, one group, one resource with one root."""
+"""The cluster for these tests: two nodes, one group and one resource with one root."""
 
 from clusckpt.oracle import judge
 from clusckpt_spec.formats.adapter import ObserveParams, ResetParams

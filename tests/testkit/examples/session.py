@@ -1,4 +1,4 @@
-"""A session with an adapter: calls with time limits, written down as a trace."""
+"""A test client for adapters, which makes calls with timeouts and records them as a trace."""
 
 import contextlib
 import json

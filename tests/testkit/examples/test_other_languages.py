@@ -1,4 +1,4 @@
-"""Adapters in other languages: small clusters that follow the page to the letter."""
+"""Test the example adapters in other languages, which implement the `mscs-page` reading."""
 
 import subprocess
 from collections.abc import Iterator

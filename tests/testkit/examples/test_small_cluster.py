@@ -1,4 +1,4 @@
-"""The small cluster is a cluster: what its rules promise is seen from outside, and no more."""
+"""Black-box tests of the example cluster's checkpoint behavior."""
 
 import ast
 import os

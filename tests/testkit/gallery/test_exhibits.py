@@ -1,4 +1,4 @@
-"""The exhibits: enough of each kind, for every rule, each with a reviewed list of rules."""
+"""The gallery has enough cases of each kind, covers every rule and lists the expected rules."""
 
 import importlib.util
 import sys

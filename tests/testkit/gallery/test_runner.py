@@ -1,4 +1,4 @@
-"""Showings: bugs are caught for a right rule, oddities are not accused, and both can go wrong."""
+"""The gallery runner detects bugs, passes valid variants and reports unexpected results."""
 
 import json
 from dataclasses import replace

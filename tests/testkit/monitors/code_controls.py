@@ -1,4 +1,4 @@
-"""Controls for the monitors of control codes: a step that each must accuse, for each rule."""
+"""Negative controls for the control code monitors: one violating step for each monitor and rule."""
 
 from dataclasses import replace
 

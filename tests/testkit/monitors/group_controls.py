@@ -1,4 +1,4 @@
-"""Controls for the monitors of groups: a step that each must accuse, for each rule."""
+"""Negative controls for the group monitors: one violating step for each monitor and rule."""
 
 from clusckpt.core.names import fold
 from clusckpt.testkit.monitors import groups

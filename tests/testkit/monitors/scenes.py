@@ -1,4 +1,4 @@
-"""Scenes for the monitors: a run up to a point, and the next step with its outcome doctored."""
+"""Fixtures for monitor tests: a run, followed by a step whose outcome is deliberately altered."""
 
 from collections.abc import Callable
 from dataclasses import dataclass, replace

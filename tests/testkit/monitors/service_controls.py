@@ -1,4 +1,4 @@
-"""Controls for the monitors of restores and of the quorum: a step that each must accuse."""
+"""Negative controls for the restore and quorum monitors: a violating step for each."""
 
 from dataclasses import replace
 

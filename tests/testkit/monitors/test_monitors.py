@@ -1,4 +1,4 @@
-"""Every monitor accuses a step that breaks its rule, and not the step that the model takes."""
+"""Each monitor rejects a step that violates its rule, and accepts the model's own step."""
 
 import pytest
 

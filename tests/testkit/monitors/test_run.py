@@ -1,4 +1,4 @@
-"""A program that breaks a rule is shortened to the events that it needs, and reads as a list."""
+"""A violating program shrinks to the events that it needs, and prints as a numbered list."""
 
 from dataclasses import replace
 

@@ -1,4 +1,4 @@
-"""The gallery exhibits single bugs, and oddities that do what the documents permit."""
+"""Test the definitions of the planted bugs and the valid variants."""
 
 from dataclasses import fields
 

@@ -1,4 +1,4 @@
-"""The committed tables are what the oracle says, and they can be read."""
+"""The committed prediction and evidence tables can be loaded, and match the oracle's results."""
 
 from typing import Any
 

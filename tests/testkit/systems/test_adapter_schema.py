@@ -1,4 +1,4 @@
-"""The schema of the protocol, its description and its structures say the same."""
+"""The adapter protocol's JSON Schema, documentation and Python types agree."""
 
 import json
 import re

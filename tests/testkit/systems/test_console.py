@@ -1,4 +1,4 @@
-"""A person at a console is told what to do, asked again when need be, and can come back later."""
+"""The console prints instructions, repeats a question after an invalid answer, and can resume."""
 
 import json
 from io import StringIO

@@ -1,4 +1,4 @@
-"""A command that does not start is explained: what it names, and how to write it."""
+"""An adapter command that fails to start gets an error with the cause and a hint."""
 
 import os
 import shlex

@@ -1,4 +1,4 @@
-"""The model as a system keeps to its own rules, by seed, in process and behind the protocol."""
+"""`ModelSystem` conforms to its reading and is deterministic, both in process and as an adapter."""
 
 import sys
 from itertools import chain

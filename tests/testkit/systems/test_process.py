@@ -1,4 +1,4 @@
-"""A hostile adapter is reported as what it is, ended with all that it started, and started anew."""
+"""A faulty adapter gets the right diagnosis, is terminated with its children, and can restart."""
 
 import os
 import sys

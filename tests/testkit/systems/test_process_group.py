@@ -1,4 +1,4 @@
-"""What an adapter has started is ended, on systems with process groups and without."""
+"""An adapter's child processes are terminated, on platforms with and without process groups."""
 
 import subprocess
 import sys

@@ -1,4 +1,4 @@
-"""The page of the protocol says what every call answers, as the reference model does it."""
+"""The responses documented in the adapter protocol reference match the reference model."""
 
 import json
 import re

@@ -1,4 +1,4 @@
-"""The served protocol answers every line, and tells what is wrong with it by number and words."""
+"""The JSON-RPC server answers every request, and an invalid one with an error code and message."""
 
 import json
 import subprocess

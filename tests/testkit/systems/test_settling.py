@@ -1,4 +1,4 @@
-"""What a call sets going comes to its end; what waits for a timer or for nobody waits."""
+"""After a call, `ModelSystem` completes pending steps but not timer captures or optional ones."""
 
 from clusckpt.testkit.systems.model import ModelSystem, canonical_text
 from clusckpt_spec.formats.adapter import ObserveParams, ResetParams

@@ -1,4 +1,4 @@
-"""The adapter in PowerShell, which nothing here can run, has the structure that it must have."""
+"""Static checks on the structure of the PowerShell adapter."""
 
 import re
 from importlib.resources import files

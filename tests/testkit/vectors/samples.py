@@ -1,4 +1,4 @@
-"""What the tests of vectors share: a sample of the committed cases, and their traces."""
+"""Shared fixtures for vector tests: a sample of the committed cases, and their traces."""
 
 from itertools import chain
 

@@ -1,7 +1,7 @@
-"""The model with a planted bug, or without one, behind a protocol.
+"""Serve the model, optionally with a planted bug, for testing the vector runners.
 
-`python served.py READING BUG` speaks clusckpt-adapter/1; with `plain` in front, it answers the
-function calls of `adapter.c` line by line.
+`python served.py READING BUG` speaks clusckpt-adapter/1. With `plain` as the first argument, it
+answers the function calls of `adapter.c` line by line.
 """
 
 import json

@@ -1,4 +1,4 @@
-"""The committed vectors together reach everything that the model can do under a shipped reading."""
+"""The committed vectors cover everything that the model can do under a built-in reading."""
 
 from typing import get_args
 

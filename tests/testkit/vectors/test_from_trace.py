@@ -1,4 +1,4 @@
-"""A vector made from a slice has all that is allowed, and what was seen as a near miss."""
+"""A vector derived from a slice has every allowed result, and the violation as a near miss."""
 
 from importlib import resources
 

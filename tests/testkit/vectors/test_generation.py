@@ -1,4 +1,4 @@
-"""The committed files are what is generated, whatever the order in which Python hashes."""
+"""The committed vector files match the generator's output, regardless of the hash seed."""
 
 import subprocess
 import sys

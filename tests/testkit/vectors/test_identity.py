@@ -1,4 +1,4 @@
-"""The ID of a case follows from what it says, and no ID is lost."""
+"""Vector IDs depend only on the contents of a case, and the ledger accounts for every ID."""
 
 from hashlib import sha256
 

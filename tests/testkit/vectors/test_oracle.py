@@ -1,4 +1,4 @@
-"""The oracle, which follows traces on its own, agrees with the vectors."""
+"""The oracle, which checks traces independently, agrees with the test vectors."""
 
 import pytest
 

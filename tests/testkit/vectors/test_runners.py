@@ -1,6 +1,6 @@
-"""The runners for projects without Python pass the model, and fail a planted bug where they must.
+"""The C and JavaScript vector runners pass the model, and fail planted bugs as expected.
 
-They need Node.js and a C compiler, as the projects do that use them.
+These tests need Node.js and a C compiler.
 """
 
 import shlex

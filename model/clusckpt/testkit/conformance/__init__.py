@@ -1,6 +1,8 @@
-"""The conformance run: programs made by Hypothesis, executed on a system, judged by the oracle.
+"""Conformance testing: generate programs, run them on a system and check them with the oracle.
 
-Start by reading `run`; `execution` makes and judges the calls of one program.
+Start with `run`, which drives the search. `programs` (Hypothesis) and `swarm` generate programs,
+`quick` runs a fixed suite, `execution` runs one program, and `report` and `text` present the
+result. `__all__` lists the package API.
 
 >>> from clusckpt.testkit.systems.model import ModelSystem
 >>> from clusckpt_spec.readings import MSCS_PAGE

@@ -1,4 +1,4 @@
-"""Artifacts: the program of each violation as a trace, and as a script that stands alone."""
+"""Write each violating program as a trace and as a standalone replay script (`--artifacts`)."""
 
 from collections import Counter
 from pathlib import Path
@@ -62,11 +62,11 @@ main(sys.argv[1:])
 
 
 def script(program: Program, capabilities: Capabilities, rule: str, name: str) -> str:
-    """The text of a script that replays a program.
+    """Return the source of a Python script that replays a program.
 
     Args:
-        program: what to replay.
-        capabilities: those of the implementation that it was found with.
+        program: the program to replay.
+        capabilities: the capabilities of the implementation that failed.
         rule: the rule that the program breaks.
         name: the file name of the script, for its usage line.
     """
@@ -85,12 +85,12 @@ def script(program: Program, capabilities: Capabilities, rule: str, name: str) -
 
 
 def _ascii(value: object) -> str:
-    """JSON in a raw string: quotes that would end the string are written as escapes."""
+    """Encode JSON for embedding in a raw string, escaping quotes that would end the string."""
     return msgspec.json.encode(value).decode().replace('"""', '"\\u0022"')
 
 
 def write_artifacts(result: Result, directory: Path) -> tuple[Path, ...]:
-    """Write `RULE.jsonl` and `RULE.py` for each finding; of single readings with their name.
+    """Write a `.jsonl` trace and a `.py` script for each violation and each refuted reading.
 
     Raises:
         UnusableInput: if the directory cannot be written to.
@@ -105,7 +105,7 @@ def write_artifacts(result: Result, directory: Path) -> tuple[Path, ...]:
 
 
 def named(result: Result) -> list[tuple[str, Finding]]:
-    """The findings with their file names: IDs of rules, and the place of a reading in the run."""
+    """Return each finding with its file stem: `RULE`, or `reading-N-RULE` for a refuted reading."""
     named, counts = [], Counter[str]()
     for finding in result.violations:
         counts[finding.rule] += 1

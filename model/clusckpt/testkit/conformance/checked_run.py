@@ -1,4 +1,4 @@
-"""The run of a program: its trace so far, and what each reading makes of it."""
+"""Check the trace of a program line by line, under several readings, while the program runs."""
 
 from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
@@ -30,18 +30,17 @@ HAPPENINGS = (
     | events.FailClusterResource
     | events.CaptureDelayPasses
 )
-"""What cannot happen in every state, and is left out where it cannot: nobody is asked for it."""
+"""Events that are not requests and so cannot be refused. They are skipped where impossible."""
 
 
 @dataclass(frozen=True, slots=True)
 class Execution:
-    """What a system made of a program: its trace, the judgement on it, or the fault that ended it.
+    """The result of running one program: its trace, its verdicts and any fault that ended it.
 
-    `actions` are those of the transition system by which some outcome of a call is explained,
-    `tested` the rules that another result would have refuted;
-    `skipped` counts calls that were left out because they cannot happen where they stand, and
-    `unsupported` those, by name, of which the system said that it does not support them. Its
-    program is without what the implementation does not support at the start.
+    `program` omits the parts of the initial state that the system does not support. `actions` are
+    the transition system's actions that explain some outcome of a call. `tested` are the rules that
+    a different result would have violated. `skipped` counts calls that were impossible in the state
+    reached, and `unsupported` counts by name those that the system refused as unsupported.
     """
 
     program: Program
@@ -55,13 +54,13 @@ class Execution:
 
     @property
     def violation(self) -> Report | None:
-        """The report that says most, if no reading explains the trace."""
+        """The most informative report if every reading is violated, otherwise None."""
         judgement = self.judgement
         return judgement.deciding_report if judgement.kind is JudgementKind.VIOLATES else None
 
 
 def is_undecided(execution: Execution) -> bool:
-    """Whether no reading is known to explain an execution, and none could be ruled out."""
+    """Return whether some reading is undecided and no reading is known to conform."""
     kinds = {one.kind for one in execution.judgement.reports.values()}
     return VerdictKind.UNDECIDED in kinds and VerdictKind.CONFORMS not in kinds
 
@@ -74,7 +73,7 @@ Reconsider = Callable[[Rulebook, Trace], Rulebook | None]
 
 
 class JudgedRun:
-    """The trace so far, with a follower for each reading."""
+    """A growing trace, with one oracle follower per reading."""
 
     def __init__(
         self,
@@ -84,7 +83,7 @@ class JudgedRun:
         settled: bool = False,
         reconsider: Reconsider | None = None,
     ) -> None:
-        """Begin with the cluster of a program, judged by the rulebooks of some readings.
+        """Start from the initial state of a program, with one rulebook per reading.
 
         `settled` relies on the protocol's promise that no resource is pending after a call.
         """
@@ -101,13 +100,13 @@ class JudgedRun:
 
     @property
     def has_ended(self) -> bool:
-        """Whether every reading has its report."""
+        """Whether every reading has reached its final verdict."""
         return all(follower.has_ended for follower in self.followers.values())
 
     def can_happen(self, event: AnyEvent) -> bool:
-        """Whether a call can be judged in every state that remains, under every reading.
+        """Return whether an event can be checked in every possible state, under every reading.
 
-        A happening has to be possible there, and no document may be silent on what comes of it.
+        Its result must be specified, and one of `ENVIRONMENT_EVENTS` must also be possible there.
         """
         if isinstance(event, events.RegistryWrite | events.CaptureDelayPasses):
             return True
@@ -124,7 +123,7 @@ class JudgedRun:
         )
 
     def follow(self, line: TraceLine) -> None:
-        """Judge one more line."""
+        """Append a line to the trace and check it."""
         self.lines.append(line)
         for follower, rules in self._live()[:1]:
             self._note_actions(follower, rules, line)
@@ -165,7 +164,7 @@ class JudgedRun:
                     self.actions.update(move.action for move in outcome.moves)
 
     def execution(self, fault: Fault | None) -> Execution:
-        """What it came to."""
+        """Return the result of the run so far."""
         reports: Mapping[str, Report] = {
             name: follower.report() for name, follower in self.followers.items()
         }

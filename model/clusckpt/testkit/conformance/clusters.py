@@ -1,4 +1,4 @@
-"""Small clusters to start programs with: names that meet, trees that differ between nodes."""
+"""Hypothesis strategies for initial states: small clusters with overlapping roots."""
 
 from typing import Final
 
@@ -24,7 +24,7 @@ CONTAINERS = ("1\\\\Box", "24\\Provider\\Key")
 
 _SOFTWARE: Final = "Software\\"
 _APPLICATIONS: Final = ("App", "App", "Acme Ltd.\\Payroll 2.1 (x64)", "Größe\\製品", "a.b-c_d\\$1")
-"""Names of applications below `Software`; the likeliest is the plain one."""
+"""Application key names below `Software`. The plain name is the most likely."""
 
 
 def node_names(count: int) -> tuple[str, ...]:
@@ -33,12 +33,12 @@ def node_names(count: int) -> tuple[str, ...]:
 
 
 def names_of(application: str, nodes: int = 2, resources: int = 1, groups: int = 1) -> Names:
-    r"""The names of a program about the settings of an application.
+    r"""Return the names that a program uses for one application's settings.
 
-    The roots are one, one nested in it, the same in another case, and one apart whose key is called
-    like the first, and one that no start has. The keys that are
-    written are these, one that begins like the first, one far below it, the root as the 32-bit
-    view has it, and the first in capitals.
+    The roots are the main key, a subkey of it, the main key in lower case, an unrelated key with
+    the same last component, and a key that is in no initial state. The keys to write are the main
+    key, its subkey, the unrelated key, the main key in the 32-bit view, a sibling whose name starts
+    with the main key's, a deep subkey, and the main key in upper case.
 
     >>> names_of("App").roots[:3]
     ('Software\\App', 'Software\\App\\Sub', 'software\\app')
@@ -58,7 +58,7 @@ def names_of(application: str, nodes: int = 2, resources: int = 1, groups: int =
 
 
 def _first_roots(roots: tuple[str, ...]) -> st.SearchStrategy[tuple[str, ...]]:
-    """The roots that a resource has at the start; the likeliest is the one that others touch."""
+    """Draw the initial roots of a resource, preferring the main key so that resources overlap."""
     one, below, _, apart, later = roots
     return st.sampled_from(
         [(one,), (one,), (one, below), (below,), (apart,), (one, apart), (one, later), ()]
@@ -67,7 +67,7 @@ def _first_roots(roots: tuple[str, ...]) -> st.SearchStrategy[tuple[str, ...]]:
 
 @st.composite
 def _registries(draw: st.DrawFn, names: Names) -> dict[str, WrittenTree]:
-    """One of each on the first node and what is left of it on the others, or whatever is drawn."""
+    """Draw either a sample tree with empty, stale or equal copies elsewhere, or random trees."""
     if draw(st.sampled_from([True, True, False])):
         root, _, apart, _, neighbour, *_ = names.keys
         with_a_lot = draw(st.sampled_from([False] * 5 + [True]))
@@ -80,7 +80,7 @@ def _registries(draw: st.DrawFn, names: Names) -> dict[str, WrittenTree]:
 
 @st.composite
 def _plain_registries(draw: st.DrawFn, names: Names) -> dict[str, WrittenTree]:
-    """Some of the keys, each with the value `v`: little to set up for a person."""
+    """Draw a few keys with one value each, which is quick to set up by hand."""
     keys = names.keys
     held = st.sampled_from([keys[:1], keys[:2], keys[:3], keys[1:2], ()])
     value = st.sampled_from(VALUES)
@@ -91,12 +91,12 @@ def _plain_registries(draw: st.DrawFn, names: Names) -> dict[str, WrittenTree]:
 def starts(
     draw: st.DrawFn, platform: Platform = "x64", *, plain: bool = False, nodes: int | None = None
 ) -> tuple[ResetParams, Names]:
-    """A cluster of two or three nodes and one to three resources, and the names to use on it.
+    """Draw a cluster with two or three nodes and up to three resources, and the names to use.
 
     Args:
-        draw: given by Hypothesis.
-        platform: the Windows of its nodes.
-        plain: whether registries hold as little as possible.
+        draw: supplied by Hypothesis.
+        platform: the processor architecture of the nodes.
+        plain: whether to keep the registries minimal.
         nodes: the number of nodes, if the implementation has a fixed one.
     """
     application = "App" if plain else draw(st.sampled_from(_APPLICATIONS))
@@ -116,9 +116,10 @@ def starts(
 
 
 def _resources(draw: st.DrawFn, names: Names) -> tuple[Resource, ...]:
-    """A resource may depend on the one before it in its group; the first may be bound to a node.
+    """Draw resources. Each may depend on the previous one in its group.
 
-    Only the first group starts on the first node for certain, so only its resources are bound.
+    Only the first resource may be restricted to the first node, because only the first group is
+    certain to start there.
     """
     made: list[Resource] = []
     first_roots = _first_roots(names.roots)

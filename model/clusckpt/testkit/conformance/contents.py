@@ -1,7 +1,7 @@
-r"""Contents: what registries hold. Values of every type, names that people give, trees of keys.
+r"""Test data for registries: values of every type, realistic names and trees of keys.
 
-A product that loses any part of a tree loses settings of somebody, so a program begins with a tree
-that has one of everything, and what is drawn besides comes from the same shelves.
+An implementation that drops any part of a tree loses settings. Programs therefore start with a
+sample tree that has every kind of value, name and key, and draw further data from the same pools.
 """
 
 from collections.abc import Iterable
@@ -19,14 +19,14 @@ from clusckpt_spec.formats.values import (
 )
 
 VALUE_NAMES: Final = ("v", "w")
-"""The names that calls write most."""
+"""The value names that programs write most often."""
 
 VALUES: Final[tuple[WrittenValue, ...]] = (1, 2, "x")
-"""The values that calls write most."""
+"""The values that programs write most often."""
 
 
 def raw(kind: RegistryType, content: bytes) -> RawValue:
-    """A value of any type with its bytes."""
+    """Return a value with the given type and bytes."""
     return RawValue(kind.name, content.hex())
 
 
@@ -35,12 +35,12 @@ def _bytes(content: bytes) -> RawValue:
 
 
 def _texts(*texts: str) -> bytes:
-    """Strings as REG_MULTI_SZ has them, each with its end; without the end of the list."""
+    """Encode NUL-terminated strings for REG_MULTI_SZ, without the final list terminator."""
     return "".join(one + "\0" for one in texts).encode("utf-16-le")
 
 
 def _long(characters: int) -> str:
-    """A text in which no part is like another, so that whatever is cut off shows."""
+    """Return a string with no repeating part, so that any truncation is detected."""
     return "".join(f"{number:05d};" for number in range(characters // 6 + 1))[:characters]
 
 
@@ -86,13 +86,13 @@ _ONE_OF_EACH: Final[dict[str, WrittenKey]] = {
     "\\" + "\\".join(map(str, range(20))): {"v": "deep"},
     "\\Empty": {},
 }
-"""A tree with one of each, by what follows its root."""
+"""The sample tree, by path relative to its root."""
 
 _A_LOT: Final[dict[str, WrittenKey]] = {
     "\\Many": {f"Item {number}": number for number in range(300)},
     "\\Much": {"v": _long(33_000)},
 }
-"""What takes time to look at, so that few programs have it."""
+"""Large keys and values. They are slow to observe, so few programs include them."""
 
 _SHELF: Final[tuple[WrittenValue, ...]] = (
     *VALUES,
@@ -114,7 +114,7 @@ values = st.one_of(
     st.text("aZ09 .,;%\\/\"'<&>=#\t\r\n\x7fÄßéЖ日\u2028𝄞", max_size=40),
     st.binary(max_size=40).map(_bytes),
 )
-"""Any value; the plainest are the likeliest."""
+"""A strategy for any value. Simple values are the most likely."""
 
 value_names = st.one_of(
     st.sampled_from(VALUE_NAMES),
@@ -124,15 +124,15 @@ value_names = st.one_of(
 
 
 def one_of_each(root: str, *, with_a_lot: bool = False) -> WrittenTree:
-    """A tree with one of each kind of value, name and key, and with a lot in it if it is wanted."""
+    """Return the sample tree under a root, optionally with its large keys and values."""
     shelves = _ONE_OF_EACH | _A_LOT if with_a_lot else _ONE_OF_EACH
     return {root + below: dict(held) for below, held in shelves.items()}
 
 
 def stale(tree: WrittenTree) -> WrittenTree:
-    """The tree as a node has it on which the resource has not been for long.
+    """Return an outdated version of a tree, as on a node that has not owned it for a long time.
 
-    Some keys are missing, values are old, and there are some that nobody has any more.
+    Some keys are missing, values are old, and there are values that have since been deleted.
     """
     old: WrittenTree = {}
     for at, (key, held) in enumerate(tree.items()):
@@ -143,13 +143,13 @@ def stale(tree: WrittenTree) -> WrittenTree:
 
 
 def _spelling(named: tuple[str, WrittenValue]) -> str:
-    """Two names that differ in case only are one."""
+    """Return the case-insensitive name of a value, for removing duplicates."""
     return fold(named[0])
 
 
 @st.composite
 def drawn_trees(draw: st.DrawFn, keys: Iterable[str]) -> WrittenTree:
-    """Some of the keys, each with a few values."""
+    """Draw a subset of the keys, each with a few values."""
     tree: WrittenTree = {}
     for key in keys:
         if draw(st.booleans()):

@@ -1,4 +1,4 @@
-"""The execution of one program on an implementation, judged call by call."""
+"""Run one program on a system under test, and check the result of each call."""
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
@@ -35,17 +35,17 @@ def execute(
     reset: bool = True,
     reconsider: Reconsider | None = None,
 ) -> Execution:
-    """Run a program on an implementation, to its end, to a fault, or until no reading explains it.
+    """Run a program until it ends, the system faults, or every reading is violated.
 
     Args:
-        system: what answers the calls; it has answered `initialize` already.
-        capabilities: what it answered.
+        system: the system under test, already initialized.
+        capabilities: its response to `initialize`.
         program: the cluster to set up, and the calls to make.
-        rulebooks: those of the readings to judge by.
-        sparing: look only at what the oracle cannot know without it.
+        rulebooks: one for each reading to check against.
+        sparing: observe only what the oracle cannot predict.
         sandbox: the keys that it may change. Other calls are not sent.
         reset: whether to set the cluster up first; if not, `set_up` must have done so.
-        reconsider: asked for another rulebook when one rejects a line.
+        reconsider: called to get a replacement when a rulebook rejects a line.
 
     Raises:
         UnusableInput: if the initial state is outside the sandbox; nothing is sent.
@@ -83,7 +83,7 @@ def execute(
 
 
 def is_black_box(capabilities: Capabilities) -> bool:
-    """Whether only the protocol, and no observation, shows that a call has finished."""
+    """Return whether resource states are hidden, so only the protocol shows that a call ended."""
     return "states" not in capabilities.observes
 
 
@@ -95,7 +95,7 @@ def set_up(system: SystemUnderTest, start: ResetParams, sandbox: Sandbox) -> boo
 
 
 def _starts(start: ResetParams, capabilities: Capabilities) -> Iterator[ResetParams]:
-    """Yield a start, then simpler ones for a system that refuses it."""
+    """Yield an initial state, then simpler versions for a system that refuses it."""
     replace = msgspec.structs.replace
     if capabilities.nodes not in {None, len(start.cluster.nodes)}:
         return
@@ -123,7 +123,7 @@ def _starts(start: ResetParams, capabilities: Capabilities) -> Iterator[ResetPar
 
 @contextmanager
 def _refusals() -> Iterator[list[Fault]]:
-    """Where an implementation may say that it does not support something: that is not its fault."""
+    """Catch and collect "unsupported" faults, which do not count against the system."""
     refusals: list[Fault] = []
     try:
         yield refusals
@@ -151,7 +151,7 @@ def make_calls(
             with _refusals() as refusals:
                 answered.append((event, system.call(event)))
             run.unsupported[call_name(event)] += len(refusals)
-        # Judging takes time too, so it waits for the end of a burst.
+        # Checking takes time, so it is postponed until a burst of writes has ended.
         if not answered or continues_burst(calls, index):
             continue
         (*burst, (last, answer)), answered = answered, []
@@ -164,13 +164,17 @@ def make_calls(
 
 
 def call_name(event: AnyEvent) -> str:
-    """The name of a call; of a control code, which one."""
+    """Return the name of a call, including the control code if it has one."""
     code = f" {event.code}" if isinstance(event, events.ClusterResourceControl) else ""
     return f"{type(event).__name__}{code}"
 
 
 def _beside(event: AnyEvent, asked: ObserveParams) -> ObserveParams:
-    """What to look at after an event: in a trace, the list beside a list code is its answer."""
+    """Return what to observe after an event.
+
+    In a trace, the checkpoint list observed after a list code is that code's output, so the
+    resource's list is not requested separately.
+    """
     if not isinstance(event, events.ClusterResourceControl):
         return asked
     if control_code(event.code).needs_all_access:
@@ -182,10 +186,10 @@ def _beside(event: AnyEvent, asked: ObserveParams) -> ObserveParams:
 def _checked(
     number: int, event: AnyEvent, answer: Answer, seen: Observation, names: ClusterNames
 ) -> TraceLine:
-    """The line that an answer makes, held to all that a line of a trace file is held to.
+    """Build the trace line for a response, with the same validation as a line in a trace file.
 
     Raises:
-        SystemFault: if the answer names what there is not, or has a status that is none.
+        SystemFault: if the response contains an unknown name or an invalid status.
     """
     observed = msgspec.structs.replace(
         seen, output=answer.output, bytes_returned=answer.bytes_returned

@@ -1,6 +1,7 @@
-"""What was tried: the kinds of data, keys and life cycles that a program puts to the test.
+"""Track which kinds of data, keys and life cycles the executed programs covered.
 
-A verdict is worth what was tried, so a report names each kind, also those that no program had.
+A verdict is only as strong as its coverage, so the report lists every kind, including those that no
+program covered.
 """
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
@@ -22,7 +23,7 @@ Event = type[AnyEvent]
 
 @dataclass(frozen=True, slots=True)
 class Kind:
-    """One kind of thing to try, the group that it stands in, and the calls that it takes."""
+    """One coverage item, with its group in the report and the calls that it requires."""
 
     group: str
     name: str
@@ -30,9 +31,9 @@ class Kind:
 
 
 def kinds_tried(start: ResetParams, called: Sequence[AnyEvent]) -> frozenset[Kind]:
-    """The kinds that calls put to the test, beginning with a cluster.
+    """Return the coverage items that a sequence of calls covers from an initial state.
 
-    Data and keys count where they lie under a root of a resource that was brought online.
+    Data and keys count only if they are under a root and some resource was brought online.
     """
     found = {kind for kind, happened in _LIFE.items() if happened(called)}
     if any(isinstance(one, events.OnlineClusterResource) for one in called):
@@ -47,7 +48,7 @@ _Named = tuple[str, WrittenValue]
 
 @dataclass(frozen=True, slots=True)
 class _Held:
-    """What lies under the roots of a program: values with their names, keys, and the roots."""
+    """The roots of a program, and the keys and values under them."""
 
     values: tuple[_Named, ...]
     keys: dict[FoldedPath, int]
@@ -55,7 +56,7 @@ class _Held:
     roots: tuple[tuple[str, FoldedPath], ...]
     """Each root with its resource."""
     beside: tuple[FoldedPath, ...]
-    """The keys that lie under no root."""
+    """The keys that are not under any root."""
 
     @staticmethod
     def of(program: Program) -> "_Held":
@@ -129,7 +130,7 @@ def _pairs_of_roots(held: _Held) -> Iterator[tuple[FoldedPath, FoldedPath]]:
 
 
 def _begins_alike(held: _Held) -> bool:
-    """Whether a key beside a root has a name that begins with that of the root."""
+    """Return whether the name of a root's sibling key starts with the root's name."""
     return any(
         place[:-1] == root[:-1] and place[-1].startswith(root[-1])
         for place in held.beside
@@ -171,7 +172,7 @@ _Life = Callable[[Sequence[AnyEvent]], bool]
 
 
 def _in_order(*kinds: Event) -> _Life:
-    """Whether events of these kinds come in this order, whatever comes in between."""
+    """Return a predicate that tests whether these event types occur as a subsequence."""
 
     def happened(called: Iterable[AnyEvent]) -> bool:
         left = iter(called)
@@ -243,4 +244,4 @@ _LIFE: Final[dict[Kind, _Life]] = dict(
 )
 
 KINDS: Final[tuple[Kind, ...]] = (*_DATA, *_KEYS, *_LIFE)
-"""Every kind, in the order in which a report has them."""
+"""All coverage items, in report order."""

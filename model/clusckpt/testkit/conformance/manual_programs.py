@@ -1,4 +1,4 @@
-"""Programs for a person: short ones, and only as many as put further rules to the test."""
+"""Select a few short programs for a person to run by hand (`clusckpt conform --console`)."""
 
 from collections.abc import Iterator
 
@@ -17,15 +17,16 @@ from clusckpt_spec.register import RuleID
 def programs_by_hand(
     capabilities: Capabilities, reading: Reading, rules: frozenset[RuleID] = frozenset()
 ) -> Iterator[Program]:
-    """For one rule after the other the shortest program that tests it, if none before it does.
+    """Yield the shortest program for each rule that no earlier program tests.
 
-    The programs are the simplest of each scenario on a 64-bit Windows, which the person has. What
-    they put to the test is tried out on the reference model, looked at as the person will look.
+    The candidates are the simplest programs of the scenarios for 64-bit Windows. The rules that
+    each one tests are found by running it on the reference model, with the observations that the
+    person will make.
 
     Args:
         capabilities: the calls that the person can make, and what the person can see.
-        reading: the one that the model follows.
-        rules: those to look for; none means all.
+        reading: the reading that the model follows.
+        rules: the rules to test; empty means all.
     """
     scenarios = scenarios_for(callable_events(capabilities.calls), rules)
     aims = [Aim(capabilities.calls, one, seed=0) for one in scenarios if one.platform == "x64"]

@@ -1,4 +1,4 @@
-"""What the kit looks at after a call: whatever the program names, or the oracle cannot know."""
+"""Choose what to observe after a call: all that a program names, or only what may differ."""
 
 from collections.abc import Iterable, Iterator
 from typing import Any
@@ -41,11 +41,11 @@ ROOT_ADDS: dict[ControlCode, View] = {
 
 
 def wanted(program: Program, observes: Iterable[Observable]) -> ObserveParams:
-    """Everything that a program names, of the parts that an implementation can observe.
+    """Return a request to observe everything that a program names and the system can report.
 
     Args:
-        program: the whole program; what it names later is looked at from the start.
-        observes: the parts, as in the implementation's capabilities.
+        program: the whole program; names that it uses later are observed from the start.
+        observes: the observable parts, from the system's capabilities.
     """
     able = frozenset(observes)
     cluster = program.start.cluster
@@ -67,12 +67,12 @@ def wanted(program: Program, observes: Iterable[Observable]) -> ObserveParams:
 
 
 def _resources(program: Program) -> tuple[str, ...]:
-    """The resources of the start; one that is created later cannot be asked for before."""
+    """Return the initial resources. Those created later cannot be observed from the start."""
     return tuple(one.name for one in program.start.cluster.resources)
 
 
 Held = dict[FoldedPath, tuple[Path, tuple[str, ...]]]
-"""The keys that are named, by their place, each with the values that may be in it."""
+"""For each folded key path: the path as written, and the value names to observe."""
 
 
 _MAX_STRAY_NAMES = 8
@@ -80,10 +80,10 @@ _MAX_STRAY_NAMES = 8
 
 
 def _held(program: Program) -> Held:
-    """Every key that is named, once, as the native view has it; nothing above a key.
+    """Return each key that a program names, as a path in the native view, without its parents.
 
-    A value is looked for in the keys that have it at the start, and where a call names it: there
-    also those that calls name elsewhere, since that is where it may turn up by mistake.
+    Each key is checked for its own values, and also for a few value names that the program writes
+    elsewhere, in case they end up in the wrong key.
     """
     platform = program.start.cluster.platform
     called = dict.fromkeys(
@@ -118,7 +118,7 @@ def _named_keys(program: Program) -> Iterator[tuple[str, View, Iterable[str]]]:
 
 
 def _added_roots(program: Program) -> Iterator[tuple[str, str, View]]:
-    """The roots that control codes ask for: resource, string, view."""
+    """Yield the resource, input string and view of each control code that adds a root."""
     for event in program.events:
         if isinstance(event, events.ClusterResourceControl) and event.input is not None:
             code = control_code(event.code)
@@ -134,13 +134,13 @@ def _containers(program: Program) -> tuple[str, ...]:
 
 
 def _backups(program: Program) -> tuple[str, ...]:
-    """The paths of the backups that the program makes."""
+    """Return the paths of the backups that a program creates."""
     made = (one.path for one in program.events if isinstance(one, events.BackupClusterDatabase))
     return tuple(dict.fromkeys(made))
 
 
 def _stored(program: Program, held: Held) -> dict[str, dict[str, NamedValues]]:
-    """The copies that may come to be: every root of every resource of the start."""
+    """Return the stored copies to observe: one for each root of each initial resource."""
     asked: dict[str, dict[str, NamedValues]] = {}
     seen: set[tuple[str, str]] = set()
     for resource, given, view in named_roots(program):
@@ -151,7 +151,7 @@ def _stored(program: Program, held: Held) -> dict[str, dict[str, NamedValues]]:
 
 
 def named_roots(program: Program) -> Iterator[tuple[str, str, View]]:
-    """The roots of the resources of the start, also those that calls add: resource, key, view."""
+    """Yield (resource, key, view) for each initial or added root of the initial resources."""
     for resource in program.start.cluster.resources:
         yield from ((resource.name, one.key, one.view) for one in resource.registry_checkpoints)
     at_start = set(_resources(program))
@@ -160,7 +160,7 @@ def named_roots(program: Program) -> Iterator[tuple[str, str, View]]:
 
 
 def _in_copy(given: str, view: View, held: Held) -> NamedValues:
-    """The named keys that lie under a root, spelled as they are below the root's string."""
+    """Return the observed keys under a root, with paths that start with the root as given."""
     path = parse_path(given)
     root = fold_path(canonical(path, view))
     return {
@@ -183,20 +183,21 @@ def _is_path(text: str) -> bool:
 
 
 Plain = Any
-"""A part of an observation, or of what is asked for, as JSON has it."""
+"""Part of an observation or of an observation request, as plain JSON data."""
 
 
 def decisive_parts(run: JudgedRun, line: TraceLine, asked: ObserveParams) -> ObserveParams:
-    """Of all that can be looked at, what a call may have changed, or what is not known.
+    """Reduce an observation request to what a call may have changed or is still unknown.
 
-    What is the same in every state that remains possible, before the call and after it and under
-    every reading, is left out, and so is what was written just now. Resources may not have come
-    along with a group that has moved. Where too many states remain possible, all is looked at.
+    Anything that is equal in all possible states before and after the call, under every reading, is
+    omitted, as is data that the call itself wrote. If an owner may have changed, resource states
+    are kept, because resources may have failed to follow their group. If there are too many
+    possible states, the request is returned unchanged.
 
     Args:
         run: the run up to the call.
         line: the call with its status; it has not been followed yet.
-        asked: all that can be looked at.
+        asked: the full observation request.
     """
     try:
         states = list(_possible(run, line))
@@ -215,7 +216,7 @@ def decisive_parts(run: JudgedRun, line: TraceLine, asked: ObserveParams) -> Obs
 
 
 def _possible(run: JudgedRun, line: TraceLine) -> Iterator[tuple[ClusterState, Reading]]:
-    """The states after a call and, unless somebody wrote it himself, those before it."""
+    """Yield the possible states after a call and, unless it is a direct write, before it."""
     written = isinstance(line.event, RegistryWrite | CryptGenKey)
     for name, follower in run.followers.items():
         if follower.has_ended:
@@ -228,7 +229,7 @@ def _possible(run: JudgedRun, line: TraceLine) -> Iterator[tuple[ClusterState, R
 
 
 def _open(asked: Plain, seen: list[Plain]) -> Plain:
-    """The names, or the entries with names below them, that not every state shows alike."""
+    """Filter a request recursively to the names whose values differ between the observations."""
     if not isinstance(asked, dict):
         return [name for name in asked if _differs(_within(seen, name))]
     if not any(isinstance(below, dict) for below in asked.values()):

@@ -1,4 +1,4 @@
-"""A program: the cluster that it starts with, and the calls that are made one after the other."""
+"""Test programs, and how to shrink a failing one."""
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
@@ -15,14 +15,14 @@ from clusckpt_spec.formats.values import WrittenTree
 
 
 class Program(msgspec.Struct, frozen=True):
-    """What an implementation is asked to do: set up a cluster, then make these calls."""
+    """An initial cluster state and a sequence of calls to make on it."""
 
     start: ResetParams
     events: tuple[AnyEvent, ...]
 
     @property
     def header(self) -> Header:
-        """The first line of the trace that the program leaves."""
+        """The header of the program's trace."""
         start = self.start
         return Header(
             TRACE_FORMAT,
@@ -37,8 +37,8 @@ class Program(msgspec.Struct, frozen=True):
 class Names:
     """The names that the events of a program may use.
 
-    `roots` and `containers` are the names that checkpoints get, and `keys` those and keys under
-    them; `spare` is a resource that is not there at the start and may be created.
+    `roots` and `containers` are used as checkpoints, and `keys` are written to. `spare` is a
+    resource that does not exist initially and may be created.
     """
 
     nodes: tuple[str, ...]
@@ -64,11 +64,11 @@ def first_owner(cluster: Cluster, resource: str) -> str:
 
 
 def shortened(program: Program, still: Callable[[Program], bool]) -> Program:
-    """The program without whatever can be spared.
+    """Shrink a program by removing calls, roots and data, and by simplifying values.
 
     Args:
-        program: a program that does what is looked for.
-        still: whether a smaller one still does it.
+        program: a program that fails.
+        still: returns whether a smaller program still fails in the same way.
 
     >>> from clusckpt_spec.formats.adapter import ResetParams
     >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster
@@ -109,11 +109,11 @@ def _with_roots(start: ResetParams, roots: Sequence[tuple[str, RegistryCheckpoin
 
 
 _Written = tuple[str, str, str | None]
-"""A node, a key, and a value of it; None stands for the key itself."""
+"""A node, a key and a value name. None stands for the key itself."""
 
 
 def _written(start: ResetParams) -> tuple[_Written, ...]:
-    """All that registries hold at the start."""
+    """Return every key and value of the initial registries."""
     return tuple(
         (node, key, name)
         for node, tree in start.registry.items()
@@ -123,7 +123,7 @@ def _written(start: ResetParams) -> tuple[_Written, ...]:
 
 
 def _holding(start: ResetParams, written: Iterable[_Written]) -> ResetParams:
-    """The start with so much of what its registries hold; a value needs its key."""
+    """Return an initial state with only the given keys and values, and the keys of those values."""
     registry: dict[str, WrittenTree] = {}
     for node, key, name in written:
         held = registry.setdefault(node, {}).setdefault(key, {})
@@ -133,7 +133,7 @@ def _holding(start: ResetParams, written: Iterable[_Written]) -> ResetParams:
 
 
 def _with_plain_values(program: Program) -> Iterator[Program]:
-    """The program with a small number in the place of what one of its calls writes."""
+    """Yield variants of a program in which one written value is replaced by a small integer."""
     events = program.events
     for at, event in enumerate(events):
         if isinstance(event, RegSetValueEx) and not isinstance(event.value, int):
@@ -146,7 +146,7 @@ def _with_simpler_start(program: Program) -> Iterator[Program]:
 
 
 def continues_burst(calls: Sequence[AnyEvent], index: int) -> bool:
-    """Whether the next call follows at once: consecutive writes on a node are not observed."""
+    """Return whether a call and the next are writes on one node, with no observation between."""
     pair = [
         call.node
         for call in calls[index : index + 2]

@@ -1,4 +1,4 @@
-"""Strategies for programs: scenarios mixed with single calls, of the calls that a system has."""
+"""Hypothesis strategies for programs that mix scenarios with single calls."""
 
 from collections.abc import Iterable
 from typing import Final, get_args
@@ -16,17 +16,17 @@ from clusckpt_spec.formats.events import AnyEvent, InternalEvent
 from clusckpt_spec.register import RuleID
 
 LONGEST_PROGRAM: Final = 18
-"""So many calls at most before the closing ones: longer programs find little more."""
+"""The maximum number of calls before the closing ones. Longer programs find few more bugs."""
 
 MOST_PIECES: Final = 4
-"""So many scenarios and single calls at most stand before and after the one in focus."""
+"""The maximum number of scenarios and single calls after the focus scenario."""
 
 OWN_CALLS: Final = frozenset(kind.__name__ for kind in get_args(InternalEvent))
-"""Steps of the cluster service itself: nobody calls them, so no program has them."""
+"""Internal steps of the Cluster service. They cannot be called, so programs omit them."""
 
 
 def callable_events(calls: Iterable[str]) -> frozenset[type[AnyEvent]]:
-    """The events that programs may have, of an implementation with these calls.
+    """Return the event types that programs may use on a system that supports these calls.
 
     >>> [kind.__name__ for kind in callable_events(["NodeCrash", "DllOnline", "Unheard"])]
     ['NodeCrash']
@@ -38,7 +38,7 @@ def callable_events(calls: Iterable[str]) -> frozenset[type[AnyEvent]]:
 def scenarios_for(
     kinds: frozenset[type[AnyEvent]], rules: frozenset[RuleID] = frozenset()
 ) -> tuple[Scenario, ...]:
-    """The scenarios that can be played with these events and, if rules are named, are about one."""
+    """Return the scenarios that these event types allow, limited to `rules` if any matches."""
     playable = [one for one in CATALOGUE if one.needs <= kinds]
     about = [one for one in playable if not rules or one.rules & rules]
     return tuple(about or playable)
@@ -54,13 +54,13 @@ def programs(
     nodes: int | None = None,
     platform: Platform | None = None,
 ) -> Program:
-    """A program of calls that an implementation has.
+    """Draw a program that uses only supported calls.
 
     Args:
-        draw: given by Hypothesis.
+        draw: supplied by Hypothesis.
         calls: the names of the calls that the implementation has a method for.
-        focus: a scenario that the program plays, among others and single calls.
-        plain: whether registries hold as little as possible at the start.
+        focus: a scenario to include, alongside other scenarios and single calls.
+        plain: whether to keep the initial registries minimal.
         nodes: the number of nodes that the implementation declares, if any.
         platform: the platform that it declares, if any.
     """
@@ -78,7 +78,7 @@ def programs(
 
 
 def _closing(names: Names) -> list[AnyEvent]:
-    """What shows at the end whether changes are still followed, and a restore of every copy."""
+    """Return final calls that test whether changes are still captured, and restore every copy."""
     return [
         *(events.RegSetValueEx(node, names.roots[0], "v", "at the end") for node in names.nodes),
         events.CaptureDelayPasses(),
@@ -97,7 +97,7 @@ def _pieces(
     kinds: frozenset[type[AnyEvent]],
     playable: tuple[Scenario, ...],
 ) -> list[AnyEvent]:
-    """A scenario, or (half as often) a single call."""
+    """Draw a scenario or, half as often, a single call."""
     if playable and draw(st.sampled_from([False, True, True])):
         return draw(_played(draw(st.sampled_from(playable)), names, kinds))
     possible = [one for one in single_calls(draw(casts(names))) if type(one) in kinds]
@@ -108,7 +108,7 @@ def _pieces(
 def _played(
     draw: st.DrawFn, scenario: Scenario, names: Names, kinds: frozenset[type[AnyEvent]]
 ) -> list[AnyEvent]:
-    """The calls of a scenario, without those that the implementation has not."""
+    """Draw the calls of a scenario, omitting unsupported ones."""
     return [one for one in scenario.pattern(draw(casts(names))) if type(one) in kinds]
 
 

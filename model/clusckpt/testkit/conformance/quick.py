@@ -47,7 +47,7 @@ class QuickOptions:
 
 
 class _Progress(msgspec.Struct):
-    """The finished cases of an interrupted run: each one's trace, and the calls it had refused."""
+    """The saved state of an interrupted run: each finished case's trace and refused calls."""
 
     run: str
     traces: dict[str, str] = {}
@@ -55,7 +55,7 @@ class _Progress(msgspec.Struct):
 
 
 def start_of(cases: Sequence[Case], capabilities: Capabilities) -> ResetParams:
-    """Return the cluster that has all these cases. On more than two nodes it uses N1 and N2."""
+    """Return one initial state for all these cases. Only the nodes N1 and N2 host resources."""
     nodes = node_names(capabilities.nodes or 2)
     owners = nodes[:2] if nodes[2:] else None
     registry: dict[str, WrittenTree] = {}

@@ -94,7 +94,7 @@ class Case:
 
 
 CASES: Final[list[Case]] = []
-"""In the order in which they run."""
+"""All cases, in the order in which they run."""
 
 
 def _case(case: Case) -> Callable[[Callable[[Case], None]], None]:
@@ -184,7 +184,7 @@ def _nested_roots(case: Case) -> None:
 
 
 def _watcher(case: Case, count: int) -> None:
-    """A failure saves nothing, so what is restored after it must have been captured online."""
+    """Test online capture: a failure saves nothing, so what is restored was captured online."""
     resource, group = case.resource(roots := case.keys(count))
     case.do(OnlineClusterResource(resource))
     for node, target in (("N1", "N2"), ("N2", "N1")):

@@ -1,4 +1,4 @@
-"""The report on a conformance run, in `clusckpt-conformance/1`, and the difference between two."""
+"""Build, save, load and compare conformance reports (`clusckpt-conformance/1`)."""
 
 from collections.abc import Iterator
 from datetime import UTC, datetime
@@ -37,7 +37,7 @@ RuleVerdict = Literal["conforms", "violates", "not exercised"]
 
 
 def rule_results(result: Result) -> Iterator[tuple[RuleID, RuleVerdict, int, str]]:
-    """For every rule what it came to, how many executions tested it, and why if none did."""
+    """Yield each rule's verdict, how many executions tested it and, if none did, the reason."""
     broken = {one.rule for one in result.violations}
     for rule in RuleID:
         times = result.tested[rule]
@@ -50,7 +50,7 @@ def rule_results(result: Result) -> Iterator[tuple[RuleID, RuleVerdict, int, str
 
 
 def why_not(rule: RuleID, result: Result) -> str:
-    """Why no execution put a rule to the test."""
+    """Return the reason why no execution tested a rule."""
     kinds = callable_events(result.capabilities.calls)
     about = [one for one in CATALOGUE if rule in one.rules]
     if about and not any(one.needs <= kinds for one in about):
@@ -88,7 +88,7 @@ def _why_not_observed(rule: RuleID, result: Result) -> str:
 
 
 def _has(reading: Reading, rule: RuleID) -> bool:
-    """Whether a reading has the rule: two of them stand for a choice that not all make."""
+    """Return whether a rule applies under a reading. Two rules depend on an ambiguity choice."""
     if rule is RuleID.KB_SAVE_AT_OFFLINE:
         return reading.saves_at_offline
     if rule is RuleID.KB_CAPTURE_AT_ADD:
@@ -96,11 +96,8 @@ def _has(reading: Reading, rule: RuleID) -> bool:
     return True
 
 
-"""A report file has at most so many bytes."""
-
-
 def report(result: Result) -> ConformanceReport:
-    """The report on a run."""
+    """Build the report for the result of a run."""
     against = result.violations
     exercised = [rule for rule in RULES if result.tested[rule]]
     touched = {one for rule in exercised for one in RULES[rule].ambiguities}
@@ -163,7 +160,7 @@ def report(result: Result) -> ConformanceReport:
 
 
 def _tried(kind: Kind, result: Result) -> TriedRecord:
-    """How many programs had a kind, and why none had."""
+    """Return how many programs covered an item and, if none did, the reason."""
     programs = result.tried[kind]
     missing = sorted(
         one.__name__ for one in kind.calls - callable_events(result.capabilities.calls)
@@ -182,7 +179,7 @@ def _tried(kind: Kind, result: Result) -> TriedRecord:
 
 
 def dump_report(document: ConformanceReport) -> str:
-    """The report as JSON, readable and stable."""
+    """Serialize a report as indented JSON with a stable field order."""
     return msgspec.json.format(msgspec.json.encode(document), indent=2).decode() + "\n"
 
 
@@ -239,7 +236,7 @@ def _record(finding: Finding, result: Result) -> FindingRecord:
 
 
 class Difference(msgspec.Struct, frozen=True):
-    """The rules that came out otherwise in the newer report."""
+    """The rules whose results differ between two reports."""
 
     newly_broken: tuple[str, ...] = ()
     mended: tuple[str, ...] = ()
@@ -248,10 +245,10 @@ class Difference(msgspec.Struct, frozen=True):
 
 
 def difference(old: ConformanceReport, new: ConformanceReport) -> Difference:
-    """What has changed from an older report to a newer one.
+    """Compare an older report with a newer one.
 
-    A rule is mended if it was broken and is now put to the test and holds; if nothing tests it
-    any more, it is no longer covered.
+    A violated rule counts as fixed only if the newer run tested it. Otherwise it is reported as no
+    longer covered.
     """
     before: dict[str, str] = {one.rule: one.verdict for one in old.rules}
     after: dict[str, str] = {one.rule: one.verdict for one in new.rules}
@@ -269,7 +266,7 @@ def difference(old: ConformanceReport, new: ConformanceReport) -> Difference:
 
 
 def told(found: Difference) -> tuple[str, ...]:
-    """The difference in lines.
+    """Format a difference as lines of text.
 
     >>> told(Difference(mended=("CKPT-IN-BACKUP",)))
     ('fixed: CKPT-IN-BACKUP',)

@@ -1,4 +1,4 @@
-"""The plan of a conformance run, and its result."""
+"""The settings (`Plan`) and the outcome (`Result`) of a conformance run."""
 
 from collections import Counter
 from collections.abc import Mapping
@@ -26,18 +26,19 @@ from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID
 
 MOST_IN_PART: Final = 0.05
-"""The share of executions that may be judged in part only, if the whole run is to be judged."""
+"""If a larger share of the executions is only partly checked, the run is undecided."""
 
 
 @dataclass(frozen=True, slots=True)
 class Plan:
-    """What a run is to do: the readings to judge by, the budget, the seed, the rules to look for.
+    """The settings of a conformance run.
 
-    No rules means all. `keep_going` looks for further rules after the first that is broken.
-    By the readings of products, an implementation may also choose for itself where no document
-    decides; a reading that somebody names is followed to the letter.
-    `by_hand` spares a person: there are only as many programs as test further rules, none is run
-    twice, and nothing is looked at that the oracle knows.
+    An empty `rules` selects all rules. `keep_going` continues after the first violation. With the
+    default `readings`, the implementation may make its own choice wherever no document decides;
+    readings that the user selects are applied strictly.
+
+    `by_hand` minimizes the work for a person: each program must test a new rule, none is run twice,
+    and nothing is observed that the oracle can predict.
     """
 
     readings: tuple[Reading, ...] = PRODUCT_READINGS
@@ -54,9 +55,9 @@ class Plan:
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """A rule that is broken, the shortest program found that shows it, and under which readings.
+    """A violated rule, the readings concerned, and the shortest execution that shows it.
 
-    `steady` says whether the program showed it again when it was run once more.
+    `steady` is true if the violation was reproduced when the program was run again.
     """
 
     rule: RuleID
@@ -79,14 +80,14 @@ class Finding:
 
 @dataclass(frozen=True, slots=True)
 class Result:
-    """What a run has shown.
+    """The outcome of a conformance run.
 
-    `findings` no reading explains; `refuted` has, for a reading that fails where another one
-    explains, what refutes it, in the order in which that was seen. `programs` were run, and
-    `executions` include those of shrinking. `tried` counts the programs that had a kind of data,
-    key or life cycle. `unsupported` are calls that the implementation does not support, and that
-    were left out. `own_choices` has, by reading, the ambiguities in which the implementation chose
-    otherwise. `interrupted` says that somebody ended the run early.
+    `findings` are violations of every reading. `refuted` maps each reading that failed while
+    another one conformed to its counterexample, in order of discovery. `programs` counts the
+    generated programs that ran, and `executions` also counts reruns during shrinking. `tried`
+    counts the programs for each coverage item. `unsupported` counts the calls that the system
+    refused as unsupported. `own_choices` has, for each reading, the ambiguities in which the
+    implementation chose differently. `interrupted` is true if the user stopped the run.
     """
 
     plan: Plan
@@ -121,10 +122,10 @@ class Result:
 
     @property
     def violations(self) -> tuple[Finding, ...]:
-        """What speaks against the implementation.
+        """The findings that count against the implementation.
 
-        Where a reading explains each program, but none of them the whole run, that is what refuted
-        the reading that lasted longest.
+        If each program conforms to some reading but no reading fits the whole run, this is the
+        counterexample to the reading that was refuted last.
         """
         if self.findings or self.consistent:
             return self.findings
@@ -132,14 +133,14 @@ class Result:
 
     @property
     def consistent(self) -> tuple[str, ...]:
-        """The readings that explain everything that was seen."""
+        """The readings that are consistent with all observations."""
         broken = {name for one in self.findings for name in one.readings} | set(self.refuted)
         names = (reading.name for reading in self.plan.readings)
         return tuple(name for name in names if name not in broken)
 
     @property
     def verdict(self) -> VerdictKind:
-        """Violates if no reading explains everything; undecided if too little could be judged."""
+        """`violates` if no reading is consistent, `undecided` if too little was checked."""
         if not self.consistent:
             return VerdictKind.VIOLATES
         if self.is_unsure or self.interrupted or self.required_not_tested:
@@ -148,10 +149,10 @@ class Result:
 
     @property
     def is_unsure(self) -> bool:
-        """Whether too little could be judged for anything to conform.
+        """Whether too little was checked to report conformance.
 
-        Of an execution whose possible states become too many, the calls before that are judged; a
-        few such executions leave out no more than a smaller budget would.
+        An execution with too many possible states is still checked up to that point. A few such
+        executions lose no more coverage than a smaller budget would.
         """
         in_part = self.undecided > self.executions * MOST_IN_PART
         in_part |= any(case.verdict == "undecided" for case in self.cases)

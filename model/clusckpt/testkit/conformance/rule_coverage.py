@@ -1,7 +1,7 @@
-"""The rules that an accepted line tested: those that another result would have refuted.
+"""Determine which rules a conforming trace tested: those that another result would violate.
 
-A rule counts only if it explains the observation in every run that remains possible, under every
-reading that does. A restore counts only if it changed a value.
+A rule counts only if it explains the observation in every possible run, under every consistent
+reading. A restore counts only if it changed a value.
 """
 
 from collections.abc import Container, Iterator, Sequence
@@ -127,7 +127,7 @@ class Refutable:
                 yield from self._restored(candidate, place)
 
     def _restored(self, candidate: Candidate, place: Mismatch) -> Iterator[RuleID]:
-        """Yield the rules that a restored value shows: the restore, and what made its copy."""
+        """Yield the rules that a restored value tests: the restore, and the capture of its copy."""
         if RuleID.RESTORE_BEFORE_ONLINE not in _latest(
             candidate, place.part, place.subject, place.where
         ):

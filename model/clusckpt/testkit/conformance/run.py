@@ -1,4 +1,4 @@
-"""The conformance run: programs within a budget, and what they show about an implementation."""
+"""The main loop of a conformance run: execute programs within a budget and shrink failures."""
 
 import time
 from collections.abc import Callable
@@ -29,10 +29,10 @@ from clusckpt_spec.formats.adapter import Capabilities
 from clusckpt_spec.register import RuleID
 
 _PORTIONS_PER_SWARM: Final = 100
-"""With a large budget, all pairs of features are covered again after this many portions."""
+"""With a large budget, all pairs of features are covered again after this many batches."""
 
 Progress = Callable[[int], None]
-"""Told the number of programs so far."""
+"""A callback that receives the number of programs run so far."""
 
 
 def run(
@@ -41,15 +41,15 @@ def run(
     plan: Plan,
     progress: Progress = lambda _: None,
 ) -> Result:
-    """Search for programs whose answers no reading explains, within the budget.
+    """Search, within the budget, for programs whose results violate every reading.
 
-    Ctrl-C ends the search; what it has shown so far is the result.
+    Ctrl-C ends the search and returns the results so far.
 
     Args:
-        system: what is tested; it has answered `initialize` already.
-        capabilities: what it answered.
-        plan: what to do.
-        progress: told how far it has come.
+        system: the system under test, already initialized.
+        capabilities: its response to `initialize`.
+        plan: the settings of the run.
+        progress: called with the number of programs run so far.
     """
     session = session_for(system, capabilities, plan)
     conductor = _Conductor(session, plan, progress)
@@ -72,7 +72,7 @@ def run(
 
 
 class _Conductor:
-    """Leads the search, round by round: each round ends with a finding or with the budget."""
+    """Runs batches of programs, and collects and shrinks the violations that they find."""
 
     def __init__(self, session: Session, plan: Plan, progress: Progress) -> None:
         self.session, self.plan, self.progress = session, plan, progress
@@ -91,7 +91,7 @@ class _Conductor:
         self.deadline = None if seconds is None else time.monotonic() + seconds
 
     def search(self) -> None:
-        """Find whatever the budget allows, of different rules, and what refutes single readings."""
+        """Find violations of distinct rules, then counterexamples to individual readings."""
         try:
             if self.plan.by_hand:
                 self._search_by_hand()
@@ -127,7 +127,7 @@ class _Conductor:
             self.swarm.record(self._latest)
 
     def _findings_of_portion(self) -> list[Finding]:
-        """What the last search ended with: one finding or none."""
+        """Shrink, save and return the finding of the last batch, if it had one."""
         if self.shortest is None:
             return []
         rule, execution = self.shortest
@@ -138,19 +138,19 @@ class _Conductor:
         return [finding]
 
     def _findings_of_kept(self) -> list[Finding]:
-        """What the programs that an earlier run has kept still break."""
+        """Rerun the programs that earlier runs saved, and return their findings."""
         programs = () if self.plan.database is None else kept(self.plan.database, self.plan.sandbox)
         return [finding for program in programs for finding in self._findings_of(program)]
 
     def _findings_of(self, program: Program) -> list[Finding]:
-        """What a program breaks that is not known yet."""
+        """Run a program and return its finding, unless that rule is already known to fail."""
         self.shortest = None
         with suppress(Enough):
             self._broken(program)
         return self._findings_of_portion()
 
     def _search_by_hand(self) -> None:
-        """Search with a person, who is told how far the run has come."""
+        """Run the manual programs, and show the person the progress."""
         session, plan = self.session, self.plan
         programs = [*programs_by_hand(session.capabilities, plan.readings[0], plan.rules)]
         programs = programs[: plan.budget.programs]
@@ -162,7 +162,7 @@ class _Conductor:
                 return
 
     def _aim(self, portion: int) -> Aim:
-        """The scenarios take turns to be in focus: first with their simplest program each."""
+        """Return a batch's settings. Scenarios take turns, each with its simplest program first."""
         calls, seed = self.session.capabilities.calls, self.plan.seed + portion
         fixed = self.session.capabilities.nodes, self.session.capabilities.platform
         if not self.scenarios:
@@ -171,14 +171,14 @@ class _Conductor:
         return Aim(calls, self.scenarios[at], seed, PORTION + 1 if turn else 1, *fixed)
 
     def _search_refutations(self) -> None:
-        """For each reading that another one outlived, find the shortest program that refutes it."""
+        """Shrink the counterexample of each reading that failed while another one conformed."""
         for name, execution in self.session.refuted.items():
             rule = broken_rule(execution.judgement.reports[name])
             if rule is not None:
                 self.refuted[name] = self._refutation(name, rule, execution)
 
     def _is_over(self, in_vain: int = 0) -> bool:
-        """Whether nothing is left to do, or no scenario had a new program the last time."""
+        """Return whether the run must stop, or a full round of scenarios gave no new program."""
         if in_vain > len(self.scenarios):
             return True
         programs = self.plan.budget.programs
@@ -191,11 +191,11 @@ class _Conductor:
         return self.deadline is not None and time.monotonic() >= self.deadline
 
     def _broken(self, program: Program) -> RuleID | None:
-        """What a program breaks; also the books on programs and on single readings."""
+        """Run and count a program, and return the rule that it violates if that is new."""
         if self.shortest is None and self._is_over():
             raise Enough
         said = hash(msgspec.json.encode(program))
-        if said in self.made:  # the simplest of a scenario comes in every turn
+        if said in self.made:  # each batch starts with its scenario's simplest program
             return None
         execution = self._executed(program)
         self.made.add(said)
@@ -214,7 +214,7 @@ class _Conductor:
         return rule
 
     def _is_shorter(self, execution: Execution, rule: RuleID) -> bool:
-        """Whether an execution is the first to break a rule, or a shorter one for the same rule."""
+        """Return whether this is the batch's first failure, or a shorter one for its rule."""
         if self.shortest is None:
             return True
         known, shortest = self.shortest
@@ -260,9 +260,9 @@ class _Conductor:
         first: Execution,
         again: Callable[[Program], Execution],
     ) -> Finding:
-        """The finding without whatever can be spared, and whether it comes again.
+        """Shrink a failing execution, and check that the violation is reproducible.
 
-        A person is not asked to do it again, and the time of the budget includes the shortening.
+        Manual runs are never repeated. Shrinking counts against the time budget.
         """
         if self.plan.by_hand:
             return Finding(rule, readings, first, steady=True)
@@ -284,6 +284,6 @@ class _Conductor:
                 steady = self._is_late or still(shorter)
         except SystemLost:
             self.lost, steady = True, False
-        except KeyboardInterrupt:  # what was found so far is to be told
+        except KeyboardInterrupt:  # still report what was found so far
             self.interrupted, steady = True, len(seen) > 1
         return Finding(rule, readings, seen[-1], steady)

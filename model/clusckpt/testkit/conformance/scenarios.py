@@ -1,6 +1,7 @@
-"""Scenarios: short patterns of calls at which implementations go wrong, each with its rules.
+"""Scenarios: short call sequences that target likely bugs, each tagged with the rules it tests.
 
-A scenario draws its names, so that several of them in one program meet on the same keys.
+A scenario takes its names as parameters. They are drawn from a small pool, so that the scenarios in
+one program interact on the same keys.
 """
 
 from collections.abc import Callable
@@ -32,9 +33,9 @@ Pattern = Callable[["Cast"], list[AnyEvent]]
 
 @dataclass(frozen=True, slots=True)
 class Cast:
-    """Who plays in a scenario: names that are drawn once and used throughout it.
+    """The parameters of a scenario: names and a value, drawn once and used throughout it.
 
-    `roots` are those of the program: one, one nested in it, the same in another case, one apart.
+    `roots` are all the roots of the program, in the order that `clusters.names_of` describes.
     """
 
     resource: str
@@ -53,9 +54,9 @@ class Cast:
 
 @dataclass(frozen=True, slots=True)
 class Scenario:
-    """A pattern, the rules that it puts to the test, and the calls that it cannot do without.
+    """A call sequence, the rules that it tests and the calls that it requires.
 
-    `platform` is the Windows of the cluster if the scenario is in the focus of a program.
+    `platform` is the cluster's architecture when this scenario is the focus of a program.
     """
 
     name: str
@@ -68,7 +69,7 @@ class Scenario:
 def scenario(
     needs: AbstractSet[type[AnyEvent]], rules: AbstractSet[RuleID], platform: Platform = "x64"
 ) -> Callable[[Pattern], Scenario]:
-    """Make a scenario of a pattern; it is called like its function.
+    """Decorate a function to make it a scenario, named after the function.
 
     >>> @scenario({events.NodeCrash}, {RuleID.FAILOVER})
     ... def _owner_crashes(cast):
@@ -86,7 +87,7 @@ def scenario(
 
 @st.composite
 def casts(draw: st.DrawFn, names: Names) -> Cast:
-    """Names for a scenario; the first of each kind is the likeliest, so that things meet."""
+    """Draw the parameters of a scenario, preferring the first names so that scenarios interact."""
     resource = draw(_mostly_first(names.resources))
     return Cast(
         resource=resource,
@@ -104,13 +105,13 @@ def casts(draw: st.DrawFn, names: Names) -> Cast:
     )
 
 
-@cache  # Hypothesis validates each new strategy, which takes longer than to draw from it
+@cache  # Hypothesis validates each new strategy, which is slower than drawing from it
 def _mostly_first(items: tuple[str, ...]) -> st.SearchStrategy[str]:
     return st.sampled_from((*items[:1], *items[:1], *items))
 
 
 def write(cast: Cast, node: str | None = None, value: WrittenValue | None = None) -> AnyEvent:
-    """Somebody sets a value, on the first node of the cast unless another is named."""
+    """Return a call that sets the scenario's value, by default on its main node."""
     chosen = cast.value if value is None else value
     return events.RegSetValueEx(node or cast.node, cast.key, cast.name, chosen)
 
@@ -118,9 +119,10 @@ def write(cast: Cast, node: str | None = None, value: WrittenValue | None = None
 def control(
     cast: Cast, code: str, given: str | None, access: Literal["All", "Read"] = "All"
 ) -> AnyEvent:
-    """A control code about the resource of the cast; `code` is the end of its name.
+    """Return a control code call for the scenario's resource.
 
-    A code that lists gets a buffer that every list of a program fits into.
+    `code` is the name without `CLUSCTL_RESOURCE_`. A list code gets a buffer that is large enough
+    for any list in a program.
     """
     size = None if given is not None else LARGE_BUFFER
     name = f"CLUSCTL_RESOURCE_{code}"
@@ -130,6 +132,6 @@ def control(
 
 
 def restart(cast: Cast) -> list[AnyEvent]:
-    """The resource is taken offline and brought online again."""
+    """Return the calls that take the resource offline and bring it online again."""
     name = cast.resource
     return [events.OfflineClusterResource(name), events.OnlineClusterResource(name)]

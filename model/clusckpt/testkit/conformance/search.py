@@ -1,4 +1,4 @@
-"""The search: Hypothesis makes programs within a budget, until one of them breaks a rule."""
+"""Generate batches of programs with Hypothesis, and parse the budget that limits a run."""
 
 import re
 from collections.abc import Callable
@@ -17,22 +17,22 @@ from clusckpt_spec.formats.cluster import Platform
 from clusckpt_spec.register import RuleID
 
 PORTION: Final = 4
-"""So many programs in a row have the same scenario in focus, once each had its simplest one."""
+"""The number of consecutive programs with the same focus scenario, after the first round."""
 
 
 class Enough(BaseException):
-    """The search is over; no `Exception`, which Hypothesis would take for a failure."""
+    """Ends a search. It is not an `Exception`, which Hypothesis would treat as a test failure."""
 
 
 Broken = Callable[[Program], RuleID | None]
-"""Executes a program and says which rule it breaks, if any; ends the search with `Enough`."""
+"""Runs a program and returns the rule that it violates, if any. May raise `Enough`."""
 
 
 @dataclass(frozen=True, slots=True)
 class Aim:
-    """What to search with: the calls there are, the scenario in focus, the seed, how often.
+    """The settings of a batch: supported calls, focus scenario, seed and number of programs.
 
-    The first program is always the simplest one.
+    The first program of a batch is always the simplest one.
     """
 
     calls: tuple[str, ...]
@@ -44,14 +44,14 @@ class Aim:
 
 
 def search(aim: Aim, broken: Broken) -> None:
-    """Make the programs of a portion, up to the first one that breaks a rule.
+    """Generate and run the programs of a batch until one violates a rule.
 
-    It is not shrunk by Hypothesis: `shortening` knows what a program can spare, and gets as far
-    with fewer executions.
+    Hypothesis's shrinker is disabled. The one in `program` knows the structure of programs, and
+    gets the same result with fewer executions.
 
     Args:
-        aim: what to search with.
-        broken: what a program comes to.
+        aim: the settings of the batch.
+        broken: runs a program and returns the rule that it violates, if any.
     """
 
     def is_found(program: Program) -> bool:
@@ -59,18 +59,18 @@ def search(aim: Aim, broken: Broken) -> None:
             raise Enough
         return False
 
-    # No exception is meant for the caller: that nothing was found is no error.
+    # `find` raises if it finds nothing, which is not an error here.
     with suppress(Enough, HypothesisException):
         find(
             programs(aim.calls, aim.focus, nodes=aim.nodes, platform=aim.platform),
             is_found,
             settings=_settings(aim.programs),
-            random=Random(aim.seed),  # noqa: S311 - a search is no secret
+            random=Random(aim.seed),  # noqa: S311 - not used for security
         )
 
 
 def simplest(aim: Aim) -> Program:
-    """The simplest program that plays the scenario in focus, on registries that hold little."""
+    """Return the simplest program for the focus scenario, with minimal registries."""
     program: Program = find(
         programs(aim.calls, aim.focus, plain=True),
         lambda _: True,
@@ -100,12 +100,12 @@ _WRITTEN: Final = re.compile(r"(?P<number>[0-9]{1,9})(?P<unit>s?)")
 
 
 class BadBudget(ValueError):
-    """A text that is no budget; the message says what is one."""
+    """A budget could not be parsed. The message describes the valid forms."""
 
 
 @dataclass(frozen=True, slots=True)
 class Budget:
-    """What a run may use; None: no limit of that kind, and at least one of them is set."""
+    """The limits of a run. None means no limit of that kind; at least one limit must be set."""
 
     programs: int | None = None
     seconds: int | None = None
@@ -122,10 +122,10 @@ DEFAULT_BUDGET: Final = Budget(programs=200)
 
 
 def budget(*texts: str) -> Budget:
-    """The budget that texts such as `200` (programs) and `60s` (seconds) state together.
+    """Parse limits such as `200` (programs) and `60s` (seconds) into one budget.
 
     Raises:
-        BadBudget: if one of them is neither, or out of bounds.
+        BadBudget: if a limit is malformed or out of range.
 
     >>> budget("200", "60s")
     Budget(programs=200, seconds=60)

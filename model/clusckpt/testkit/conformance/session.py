@@ -1,4 +1,4 @@
-"""A session: programs executed on one system one after the other, with those kept from before."""
+"""Run a series of programs on one system, with statistics, fault recovery and saved failures."""
 
 from collections import Counter
 from collections.abc import Iterator, Mapping, Sequence
@@ -31,18 +31,18 @@ from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID
 
 MOST_REFUSED: Final = 10
-"""Of a call that is refused so often and never made, an implementation should not say it has it."""
+"""A declared call that is refused this often, and never accepted, is reported as a fault."""
 
 MOST_FAULTS: Final = 5
-"""After so many faults in a row the run is over: nothing more is to be learnt."""
+"""The run ends after this many consecutive faults."""
 
 
 @runtime_checkable
 class Restartable(Protocol):
-    """An implementation that can be started anew after a fault."""
+    """A system under test that can be restarted after a fault."""
 
     def restart(self) -> object:
-        """Start it anew.
+        """Restart the system.
 
         Raises:
             SystemFault: if it does not start.
@@ -52,7 +52,7 @@ class Restartable(Protocol):
 
 @dataclass(frozen=True, slots=True)
 class FaultSeen:
-    """A fault with the program at which it first came, and how often it came."""
+    """A fault, the program that first caused it, and how often it occurred."""
 
     fault: Fault
     program: Program
@@ -60,13 +60,13 @@ class FaultSeen:
 
 
 class SystemLost(Exception):
-    """The implementation faults at every program, or does not start any more."""
+    """The system under test faults on every program, or can no longer be started."""
 
 
 class Session:
-    """Executes programs and keeps the books.
+    """Executes programs on one system, and accumulates coverage, faults and refuted readings.
 
-    A reading that has been refuted is not asked again, unless no other one explains a trace.
+    A refuted reading is checked again only if a trace violates all the others.
     """
 
     def __init__(
@@ -79,10 +79,10 @@ class Session:
         own_choices: bool = False,
         sandbox: Sandbox = DEFAULT_SANDBOX,
     ) -> None:
-        """Take an implementation that has answered `initialize` with these capabilities.
+        """Start a session on a system that has been initialized and has these capabilities.
 
-        With `sparing`, it is asked only for what the oracle cannot know without it. With
-        `own_choices`, it may choose otherwise than a reading where no document decides.
+        With `sparing`, only what the oracle cannot predict is observed. With `own_choices`, the
+        system may differ from a reading wherever no document decides.
         """
         self._sparing, self._may_choose = sparing, own_choices
         self._sandbox = sandbox
@@ -105,14 +105,14 @@ class Session:
         self._in_a_row = 0
 
     def asked(self) -> list[Reading]:
-        """The readings that are still to be asked: those not refuted, or all if none is left."""
+        """Return the readings that are not refuted, or all of them if none is left."""
         return [one for one in self.readings if one.name not in self.refuted] or [*self.readings]
 
     def executed(self, program: Program, *, reset: bool = True) -> Execution:
-        """Execute a program, judged by every reading that matters, and note what it showed.
+        """Execute a program, check it under the remaining readings and record the result.
 
         Raises:
-            SystemLost: if there is no point in going on.
+            SystemLost: after too many consecutive faults, or if a restart fails.
         """
         asked = self.asked()
         rulebooks = [self.rulebooks[one.name] for one in asked]
@@ -150,7 +150,7 @@ class Session:
         return self._recorded(run.execution(None))
 
     def replay(self, trace: Trace, rules: Rulebook) -> Report:
-        """Judge a trace of this system by a rulebook."""
+        """Check a recorded trace of this system against a rulebook."""
         return FactoredFollower(
             trace.header, rules, settled=is_black_box(self.capabilities)
         ).follow_all(trace.lines)
@@ -179,7 +179,7 @@ class Session:
         return execution
 
     def unkept(self) -> Iterator[FaultSeen]:
-        """What the implementation says that it has, and never had when it was asked for it."""
+        """Yield a fault for each capability that the system declared but never provided."""
         if self._latest is None or self._sparing:
             return
         for call in self.capabilities.calls:
@@ -201,7 +201,7 @@ class Session:
                 yield FaultSeen(_unkept(part, "observes"), self._latest)
 
     def _note_shown(self, execution: Execution) -> None:
-        """Note which parts of an observation were asked for, and whether any was ever there."""
+        """Record which parts of an observation were requested, and which were ever returned."""
         self._latest = execution.program
         seen = [line.observed for line in execution.trace.lines if line.observed is not None]
         asked = wanted(execution.program, self.capabilities.observes)
@@ -211,10 +211,10 @@ class Session:
                 self._shown[part] = self._shown.get(part, False) or shown
 
     def broken_by(self, program: Program, name: str) -> Execution:
-        """Execute a program judged by one reading only; nothing is noted but faults.
+        """Execute a program under one reading, without recording coverage.
 
         Raises:
-            SystemLost: if there is no point in going on.
+            SystemLost: after too many consecutive faults, or if a restart fails.
         """
         execution = self._execute(program, [self.rulebooks[name]])
         self.executions += bool(execution.trace.lines)
@@ -246,7 +246,7 @@ class Session:
         return None
 
     def _with_all(self, execution: Execution) -> Execution:
-        """If no reading that was asked explains a trace, the others are asked as well."""
+        """If a trace violates all remaining readings, check it under the refuted ones too."""
         if execution.violation is None or len(execution.judgement.reports) == len(self.readings):
             return execution
         trace, known = execution.trace, execution.judgement.reports
@@ -254,7 +254,7 @@ class Session:
             name: known.get(name) or self.replay(trace, rules)
             for name, rules in self.rulebooks.items()
         }
-        # What the readings say that have lasted so far tells more than what others say besides.
+        # Reports from the readings that were not refuted earlier are the more informative.
         broken = all(one.kind is VerdictKind.VIOLATES for one in reports.values())
         return replace(execution, judgement=Judgement(reports, tuple(known if broken else reports)))
 
@@ -289,18 +289,18 @@ def _unkept(name: str, where: str) -> Fault:
 
 
 def broken_rule(report: Report | None) -> RuleID | None:
-    """The rule that a report says is broken, if it says so."""
+    """Return the rule that a report shows to be violated, if any."""
     if report is None or report.kind is not VerdictKind.VIOLATES or report.violation is None:
         return None
     return report.violation.rule
 
 
 LARGEST_KEPT: Final = 2**20
-"""A kept program has at most so many bytes."""
+"""The maximum size of a saved program, in bytes."""
 
 
 def keep(directory: Path, rule: RuleID, program: Program) -> None:
-    """Keep the program that breaks a rule, in the place of an earlier one.
+    """Save the program that violates a rule, replacing any earlier one for that rule.
 
     Raises:
         UnusableInput: if the directory cannot be written to.
@@ -310,10 +310,10 @@ def keep(directory: Path, rule: RuleID, program: Program) -> None:
 
 
 def kept(directory: Path, sandbox: Sandbox = DEFAULT_SANDBOX) -> Iterator[Program]:
-    """The programs that are kept in a directory, in the order of the rules.
+    """Yield the programs saved in a directory, in rule order.
 
     Raises:
-        UnusableInput: if one of them is no program.
+        UnusableInput: if a file does not contain a valid program.
     """
     for rule in RuleID:
         path = directory / f"{rule}.json"

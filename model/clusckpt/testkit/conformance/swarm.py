@@ -292,7 +292,7 @@ class _Builder:
         self._online()
 
     def _change(self) -> None:
-        """Change data in every enabled way. Each waits, or a later capture would hide a miss."""
+        """Change data in every enabled way, waiting each time so no later capture hides a miss."""
         features, wait = self._features, events.CaptureDelayPasses()
         key = _ROOT + "\\Sub" * (Feature.NESTED in features)
         if Feature.SUBKEY in features:

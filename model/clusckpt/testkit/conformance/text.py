@@ -1,4 +1,4 @@
-"""A report for people and build servers: the verdict, what speaks against it, what was tried."""
+"""Format a conformance report as plain text or as JUnit XML."""
 
 import textwrap
 from collections.abc import Iterable, Iterator, Mapping
@@ -10,11 +10,11 @@ from clusckpt.pages.junit import clean
 from clusckpt_spec.formats.conformance import ConformanceReport, FindingRecord, RuleResult
 
 SELDOM = 5
-"""What fewer programs had is named, since a larger budget would tell more about it."""
+"""Coverage items with fewer programs than this are listed as rarely tried."""
 
 
 def text(document: ConformanceReport) -> tuple[str, ...]:
-    """The lines of a report, which can be handed on as a statement."""
+    """Return the lines of the plain-text report."""
     return (
         *_verdict(document),
         *_found(document),
@@ -139,7 +139,7 @@ def _faults(document: ConformanceReport) -> Iterator[str]:
 
 
 def _tried(document: ConformanceReport) -> Iterator[str]:
-    """The kinds of data, keys and life cycles, and why some were not tried."""
+    """Yield the coverage of data, keys and life cycles, with the reason for each gap."""
     if not document.tried:
         return
     yield ""
@@ -175,7 +175,7 @@ def _rules(document: ConformanceReport) -> Iterator[str]:
 
 
 def _other_readings(document: ConformanceReport) -> Iterator[str]:
-    """What the readings say that another one outlived: it is no violation."""
+    """Yield the readings that failed while another one conformed, which is not a violation."""
     if not document.refutations:
         return
     yield ""
@@ -191,7 +191,7 @@ def _counted(calls: Mapping[str, int]) -> list[str]:
 
 
 def _listed(title: str, items: Iterable[str]) -> Iterator[str]:
-    """A title with its items behind it, as many lines as they need."""
+    """Yield a title and its comma-separated items, wrapped to the line width."""
     listed = ", ".join(items) or "none"
     yield from wrap(
         f"{title}: {listed}" if title else listed,

@@ -1,4 +1,4 @@
-"""What a conformance run does not demand, because no document does."""
+"""Behavior that a conformance run must tolerate or not test, because no document specifies it."""
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
@@ -40,11 +40,11 @@ OPEN_CHOICES: Final[tuple[tuple[AmbiguityID, str, type | UnionType], ...]] = (
     (AmbiguityID.A31, "eager", events.RegistryWrite | _CODE),
     (AmbiguityID.A43, "since-2008", events.BackupClusterDatabase),
 )
-"""Choices that no document rules out, each with a kind of call without which it cannot matter."""
+"""Choices that no document rules out, each with the event types that can reveal it."""
 
 
 def of_products(reading: Reading) -> Rulebook:
-    """Return the rulebook of a reading, plus what no document forbids a product."""
+    """Return a reading's rulebook, relaxed to allow whatever no document forbids."""
     return replace(rulebook(for_products(reading)), of_product=True)
 
 

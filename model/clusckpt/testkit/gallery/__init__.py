@@ -1,6 +1,7 @@
-"""The gallery: the conformance kit run on implementations with a bug, and on odd ones.
+"""The gallery: test the conformance kit on planted bugs and valid variants (`clusckpt gallery`).
 
-Start by reading `exhibit`; `showing` runs the kit on them.
+Start with `case`, which defines a test case. `model_cases`, `cluster_cases` and `generated` list
+the cases, `runner` runs the kit on them, and `result` builds the report.
 """
 
 from clusckpt.testkit.gallery.case import UNSEEN, Exhibit

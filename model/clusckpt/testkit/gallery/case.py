@@ -1,4 +1,4 @@
-"""Exhibits: implementations that the kit is to catch, or must not accuse, and who is neither."""
+"""The type of a gallery test case, and the bugs and choices that an adapter cannot reveal."""
 
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
@@ -14,18 +14,18 @@ from clusckpt_spec.register import RuleID
 
 @dataclass(frozen=True, slots=True)
 class Exhibit:
-    """An implementation with one bug, or a legal one that only looks odd.
+    """A gallery test case: an implementation with one planted bug, or a valid variant.
 
     Args:
-        name: the name, of which there is no other.
-        kind: a bug, which must be caught, or an oddity, which must not be accused.
-        over: what it is made from: the reference model or the small cluster.
+        name: a unique name.
+        kind: a bug, which must be detected, or a valid variant, which must pass.
+        over: the base implementation: the reference model or the small cluster.
         description: what it does, in a sentence.
-        judged_by: the one reading that the kit judges it by.
-        system: makes the implementation; it has not been initialized.
+        judged_by: the reading that the kit checks it against.
+        system: creates the implementation, not yet initialized.
         rule: the rule that a bug breaks.
-        also_broken: further rules that a verdict may name, each broken along with it.
-        ambiguities: those in which it chooses otherwise than the reading that judges it.
+        also_broken: other rules that the bug also breaks, and that a verdict may name.
+        ambiguities: the ambiguities in which it differs from `judged_by`.
     """
 
     name: str
@@ -40,7 +40,7 @@ class Exhibit:
 
     @property
     def right_rules(self) -> frozenset[RuleID]:
-        """The rules for which it is rightly caught; none for an oddity."""
+        """The rules that a correct verdict may name. Empty for a valid variant."""
         return frozenset(self.also_broken if self.rule is None else (self.rule, *self.also_broken))
 
 
@@ -64,7 +64,7 @@ UNSEEN_BUGS: Final[Mapping[str, str]] = MappingProxyType(
         ),
     }
 )
-"""The planted bugs that do not show; the transition system or a monitor notices them."""
+"""Planted bugs that an adapter cannot reveal. The agreement check or a monitor detects them."""
 
 UNSEEN_CHOICES: Final[Mapping[AmbiguityID, str]] = MappingProxyType(
     {
@@ -76,7 +76,7 @@ UNSEEN_CHOICES: Final[Mapping[AmbiguityID, str]] = MappingProxyType(
         ),
     }
 )
-"""The ambiguities of which no choice shows as wrong."""
+"""Ambiguities for which a conformance run cannot refute any choice."""
 
 UNSEEN: Final[Mapping[str, str]] = MappingProxyType(
     {
@@ -87,4 +87,4 @@ UNSEEN: Final[Mapping[str, str]] = MappingProxyType(
         },
     }
 )
-"""All of it, as the gallery tells it."""
+"""Everything that the gallery cannot test, with the reasons, worded for the report."""

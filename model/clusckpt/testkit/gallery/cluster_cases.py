@@ -1,7 +1,7 @@
-"""Exhibits over the small cluster: real processes, with one function replaced in each of them.
+"""Gallery cases that run the example cluster as real processes, with one function replaced.
 
-The cluster is a program of its own; what can be planted in it stands in its `bugs.py` and
-`oddities.py`, under the names that are used here.
+The example cluster is a separate program. Its `bugs.py` and `oddities.py` define the replacements,
+under the names used here.
 """
 
 import sys
@@ -19,7 +19,7 @@ from clusckpt_spec.register import RuleID
 OVER_CLUSTER: Final = "small_cluster"
 
 DELAY: Final = "0.05"
-"""Of the capture timer, in seconds: long enough that a change is not always captured at once."""
+"""The capture delay in seconds. It is long enough that not every capture appears immediate."""
 
 
 def _system(*arguments: str) -> ProcessSystem:
@@ -42,7 +42,7 @@ def _bug(name: str, description: str, rule: RuleID, *also_broken: RuleID) -> Exh
 
 
 def _combined(name: str, description: str, rule: RuleID, *also_broken: RuleID) -> Exhibit:
-    """A bug that needs several features at once, planted with asynchronous capture."""
+    """Return a case for a bug that needs several features at once, with asynchronous capture."""
     system = partial(_system, "--asynchronous", "--bug", name)
     return replace(_bug(name, description, rule, *also_broken), system=system)
 
@@ -116,7 +116,7 @@ CLUSTER_BUGS: Final = (
         "merges at restore",
         "A restore merges the stored copy into the existing tree and deletes nothing.",
         _R.TREE_REPLACED,
-        _R.RESTORE_BEFORE_ONLINE,  # what is seen is a tree that was not restored as it should be
+        _R.RESTORE_BEFORE_ONLINE,  # the observed tree differs from the stored copy
         _R.OFFLINE_OVERWRITTEN,  # or an offline change that is still there
     ),
     _bug(
@@ -128,7 +128,7 @@ CLUSTER_BUGS: Final = (
         "saves nothing at offline",
         "An orderly offline saves nothing and cancels the capture timer.",
         _R.KB_SAVE_AT_OFFLINE,
-        _R.RESTORE_BEFORE_ONLINE,  # after a move the new node has not what was not saved
+        _R.RESTORE_BEFORE_ONLINE,  # after a move the new node lacks the unsaved changes
     ),
     _bug(
         "copies nothing at add",

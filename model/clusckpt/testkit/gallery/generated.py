@@ -1,7 +1,7 @@
-"""Exhibits by whole kinds: a class of slips each, and one bug for every case of it.
+"""Gallery cases generated from families of bugs, with one case for each parameter value.
 
-The shelves of the classes are not those that programs draw from, so a kind of data that programs
-forget shows here as a row of bugs that nobody catches.
+The bug parameters are independent of the test generators. If the generators omit a kind of data,
+the gallery shows it as undetected bugs.
 """
 
 from collections.abc import Callable, Iterator
@@ -39,7 +39,7 @@ _SHARED: Final = (
 )
 
 Lossy = Callable[[Value], Value | None]
-"""What a restore makes of a value; None: it is lost."""
+"""Maps a value to what a faulty restore writes, or to None if the value is lost."""
 
 
 def _bug(
@@ -51,7 +51,7 @@ def _bug(
 
 
 def _restoring(name: str, what: Callable[[RegistryKey], RegistryKey]) -> Exhibit:
-    """A product whose restores lose something."""
+    """Return a case whose restores apply a lossy function to the stored copy."""
     rules = replace(WINDOWS_OBSERVED_RULES, replacement=lambda _, copy: what(copy))
     return _bug(
         f"restore {name}", f"Restores each tree {name}.", _RESTORES, partial(ModelSystem, rules)
@@ -69,7 +69,7 @@ def _each_value(lossy: Lossy) -> Callable[[RegistryKey], RegistryKey]:
 
 
 def _contents() -> Iterator[Exhibit]:
-    """One type each, and data cut off at one of the lengths at which products cut."""
+    """Yield bugs that drop one value type, or truncate data at a common size limit."""
     for kind in RegistryType:
         if kind not in (RegistryType.REG_FULL_RESOURCE_DESCRIPTOR, RegistryType.REG_LINK):
             lossy = partial(_without_type, kind)
@@ -87,7 +87,7 @@ def _cut(length: int, value: Value) -> Value:
 
 
 def _names() -> Iterator[Exhibit]:
-    """Names with one character each, of values and of keys."""
+    """Yield bugs that drop the values or keys whose names contain a certain character."""
     for character in " .=\\;é日":
         yield _restoring(
             f"without values that have {character!r} in their names",
@@ -119,7 +119,7 @@ def _without_keys(is_lost: Callable[[str, RegistryKey], bool], key: RegistryKey)
 
 
 def _shapes() -> Iterator[Exhibit]:
-    """Trees that are cut at a depth, at a number of values, or where they are empty."""
+    """Yield bugs that limit the depth of a tree or the number of values, or drop empty keys."""
     for levels in (0, 1, 3, 8):
         yield _restoring(f"at most {levels} levels down", partial(_cut_below, levels))
     for most in (1, 8, 64, 255):
@@ -148,7 +148,7 @@ def _with_few_values(most: int, key: RegistryKey) -> RegistryKey:
 
 
 class _DeafAfter(ModelSystem):
-    """The model, which captures and saves nothing any more once an event has happened."""
+    """A model that stops capturing changes after the first event of a given type."""
 
     def __init__(self, event: type[AnyEvent]) -> None:
         super().__init__(WINDOWS_OBSERVED_RULES)
@@ -166,7 +166,7 @@ class _DeafAfter(ModelSystem):
 
 
 def _orders() -> Iterator[Exhibit]:
-    """An event after which changes are not noticed any more."""
+    """Yield bugs that stop capturing changes after a certain type of event."""
     for event in (
         events.OfflineClusterResource,
         events.MoveClusterGroup,
@@ -188,13 +188,13 @@ def _orders() -> Iterator[Exhibit]:
 
 
 Identity = Callable[[Folded, Checkpoint], object]
-"""What a product takes for the identity of a copy, given the resource and the checkpoint."""
+"""Maps a resource and a checkpoint to the name under which a faulty product stores the copy."""
 
 
 def _mixed_up(
     identity: Identity, state: ClusterState, event: AnyEvent, rules: Rulebook
 ) -> frozenset[Outcome]:
-    """The outcomes, in which copies that count as one are the one that was stored last."""
+    """Apply an event so that all copies with the same storage name get the last stored contents."""
     return frozenset(
         replace(one, state=_with_one_copy(identity, state, one.state))
         for one in step(state, event, rules)
@@ -217,7 +217,7 @@ def _with_one_copy(identity: Identity, before: ClusterState, after: ClusterState
 
 
 def _identities() -> Iterator[Exhibit]:
-    """Copies that are taken for one, by what products name files after."""
+    """Yield bugs in which different checkpoints share one stored copy file."""
     identities: dict[str, Identity] = {
         "the key": lambda _, entry: entry.folded_root,
         "the last part of the key": lambda _, entry: entry.folded_root[-1:],
@@ -234,4 +234,4 @@ def _identities() -> Iterator[Exhibit]:
 
 
 GENERATED_BUGS: Final = (*_contents(), *_names(), *_shapes(), *_orders(), *_identities())
-"""Contents, names, shapes, orders of events, identities."""
+"""All generated cases."""

@@ -1,11 +1,11 @@
-"""Exhibits over the reference model: its planted bugs and oddities, and other choices.
+"""Gallery cases based on the reference model: planted bugs, valid variants and other choices.
 
-A product that makes another choice than the reading that judges breaks that reading; the second
-rule of an exhibit is that of the answer by which it shows. Where the reading leaves a choice open,
-a product that makes one is odd at most.
+An implementation that resolves an ambiguity differently from the selected reading violates that
+reading, unless the reading leaves the choice open; then it is a valid variant.
 
-Each line was reviewed by the program that shows it. What is seen from outside is a state, a tree,
-a copy or a list; the oracle names the rule that had put it there last.
+A bug is visible only as a wrong status, state, tree, copy or list, and the oracle names the rule
+that last determined that item. A case therefore lists the other rules that a correct verdict may
+name. Each entry was checked against the program that reveals the bug.
 """
 
 from collections.abc import Mapping
@@ -93,9 +93,9 @@ ALSO_BROKEN: Final[Mapping[str, Mapping[RuleID, str]]] = MappingProxyType(
         },
     }
 )
-"""By the name of the bug: further rules that a verdict may name, each with the reason.
+"""For each bug, the other rules that a verdict may name, with the reasons.
 
-These are the answers that `oracle/blame.py` is tested against; no verdict is made of them.
+These are expected results for testing `oracle/blame.py`. The oracle never reads them.
 """
 
 
@@ -135,7 +135,7 @@ _A = AmbiguityID
 
 
 def _choosing(reading: Reading, choices: Mapping[AmbiguityID, str]) -> Reading:
-    """A reading with other choices."""
+    """Return a reading with some choices replaced."""
     told = ", ".join(f"{one} {choice}" for one, choice in choices.items())
     chosen = {**reading.choices, **choices}
     return replace(reading, name=f"{reading.name}, {told}", choices=chosen)
@@ -205,7 +205,7 @@ CHOICE_BUGS: Final = (
     _wrong_choice(_A.A41, "listed-without-copy", _R.ADD_REGISTRY, _R.GET_REGISTRY),
     _wrong_choice(_A.A43, "before-2008", _R.ADD_REGISTRY_64BIT, _R.ADD_REGISTRY_32BIT),
 )
-"""Each makes one other choice that shows from outside."""
+"""Cases that differ from their reading in one observable choice."""
 
 CHOICE_ODD: Final = (
     replace(
@@ -247,4 +247,4 @@ CHOICE_ODD: Final = (
         {_A.A16: "one-terminator", _A.A17: "more-data"},
     ),
 )
-"""Each makes choices that the page leaves open."""
+"""Cases that make choices which Microsoft's "Checkpointing" page leaves open."""

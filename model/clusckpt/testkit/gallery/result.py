@@ -1,4 +1,4 @@
-"""The report on all exhibits, with both rates: as `clusckpt-gallery/1`, and for people."""
+"""The gallery report, with detection and false-violation rates, as JSON and as text."""
 
 from collections.abc import Iterable, Iterator, Mapping
 from statistics import median
@@ -15,13 +15,13 @@ def gallery_report(
     seed: int,
     unseen: Mapping[str, str] | None = None,
 ) -> GalleryReport:
-    """Count showings; they are put in the order of their kinds, then of their names.
+    """Build a `clusckpt-gallery/1` report, sorted by kind, base implementation and name.
 
     Args:
-        showings: one of each exhibit.
-        budget: what each of them might use.
-        seed: that of every run.
-        unseen: what is not exhibited, with the reasons.
+        showings: the result of each test case.
+        budget: the budget for each test case.
+        seed: the seed of every run.
+        unseen: the behaviors that were not tested, with the reasons.
 
     >>> report = gallery_report([], Budget(programs=1), 0)
     >>> str(report.caught), report.median_calls, report.is_as_it_should_be
@@ -49,12 +49,12 @@ def _median(numbers: list[float] | list[int]) -> float | None:
 
 
 def dump_gallery(document: GalleryReport) -> str:
-    """The report as JSON, readable and stable."""
+    """Serialize a report as indented JSON with a stable field order."""
     return msgspec.json.format(msgspec.json.encode(document), indent=2).decode() + "\n"
 
 
 def text(document: GalleryReport) -> tuple[str, ...]:
-    """The lines of a report."""
+    """Return the lines of the plain-text report."""
     return (*_all(document), *_unseen(document), *_totals(document))
 
 
@@ -75,7 +75,7 @@ def _told(one: Showing) -> str:
 
 
 def _wrong(one: Showing) -> Iterator[str]:
-    """What was expected of a showing that is not as it should be."""
+    """Yield the expected result and a hint if a test case had an unexpected result."""
     if one.is_as_it_should_be:
         return
     if one.kind == Kind.BUG:

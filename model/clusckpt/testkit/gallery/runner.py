@@ -1,4 +1,4 @@
-"""A showing: the conformance kit run on exhibits, several at a time, and what came of it."""
+"""Run the conformance kit on gallery cases, optionally in parallel."""
 
 from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
@@ -17,7 +17,7 @@ from clusckpt_spec.system.workers import in_parallel
 
 
 def shown(exhibit: Exhibit, budget: Budget, seed: int = 0) -> Showing:
-    """Run the kit on an exhibit; the exhibit is closed whatever happens.
+    """Run the kit on one case and return the result. The system is always closed afterwards.
 
     >>> from clusckpt.testkit.gallery import EXHIBITS
     >>> one = shown(EXHIBITS["skip capture"], Budget(programs=4))
@@ -31,7 +31,7 @@ def shown(exhibit: Exhibit, budget: Budget, seed: int = 0) -> Showing:
     except SystemFault as error:
         return _not_shown(exhibit, str(error))
     finally:
-        # What it has to say at its end is no finding.
+        # A fault during shutdown does not affect the result.
         with suppress(SystemFault):
             system.close()
     if result.interrupted:
@@ -82,20 +82,20 @@ EXHIBITS: Final[Mapping[str, Exhibit]] = MappingProxyType(
         )
     }
 )
-"""The bugs, then the oddities."""
+"""All cases by name: the bugs, then the valid variants."""
 
 
 def showings(names: Sequence[str], budget: Budget, seed: int, jobs: int) -> Iterator[Showing]:
-    """Run the kit on exhibits, and give each showing as it comes.
+    """Run the kit on the named cases, and yield each result as it completes.
 
     Args:
-        names: of the exhibits.
-        budget: what each of them may use.
-        seed: that of every run.
-        jobs: so many at a time; one: in this process.
+        names: the names of the cases.
+        budget: the budget for each case.
+        seed: the seed of every run.
+        jobs: the number of worker processes; 1 runs the cases in this process.
 
     Raises:
-        WorkerCrashed: if a process ended before its work.
+        WorkerCrashed: if a worker process exited early.
     """
     work = partial(_shown, budget=budget, seed=seed)
     yield from (showing for _, showing in in_parallel(work, names, jobs))

@@ -1,8 +1,8 @@
-"""Monitors: what the transition system does not know of the rules, said of single steps of runs.
+"""Monitors: runtime checks on single steps of the reference model, used by the property tests.
 
-That is groups, control codes, the quorum, key containers and the event log. All else the agreement
-of model and transition system checks. They are written from the documents, apart from the clauses
-that make the runs. Start by reading `monitor`.
+They cover what the agreement check with the transition system does not: groups, control codes, the
+quorum, key containers and the event log. They are written from the documents, independently of the
+model's implementation. Start with `monitor`; `run` applies them to a sequence of events.
 """
 
 from clusckpt.testkit.monitors import codes, groups, quorum, restores

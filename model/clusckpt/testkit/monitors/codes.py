@@ -1,6 +1,6 @@
-"""Control codes: what an add, a delete and a list answer, and what changes by them.
+"""Monitors for the status, output and effects of the add, delete and list control codes.
 
-The transition system knows neither answers nor names, views and key containers.
+The agreement check does not cover statuses, names, views or key containers.
 """
 
 from collections.abc import Iterator, Mapping
@@ -40,7 +40,7 @@ _FOR_TYPES: Final = {
 _EXTENDED: Final = {ControlCode.ADD_CRYPTO_CHECKPOINT_EX: CheckpointKind.CRYPTO}
 
 _PARTS: Final = 3
-"""The parts of the name of a container."""
+"""The number of components in a key container name."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -57,9 +57,10 @@ class Request:
 def codes_wait_for_no_dll(
     _reading: Reading, before: ClusterState, event: AnyEvent, outcome: Outcome
 ) -> Iterator[Violation]:
-    """A checkpoint code is answered at once, and no resource changes its state by it.
+    """Check that a checkpoint code returns immediately and changes no resource's state.
 
-    The model has no resource DLLs, so that none is called shows in what does not follow from it.
+    The model has no resource DLLs, so the monitor checks for the effects that calling one would
+    have.
     """
     if not isinstance(event, ClusterResourceControl):
         return
@@ -85,7 +86,7 @@ def codes_wait_for_no_dll(
 def list_changes_as_asked(
     reading: Reading, before: ClusterState, event: AnyEvent, outcome: Outcome
 ) -> Iterator[Violation]:
-    """One entry joins or leaves the list, copy and all; or the answer says why nothing changes."""
+    """Check that exactly one entry and its copy are added or removed, or the call is refused."""
     request = _request(event, {**_ADDS, **_DELETES})
     if request is None:
         return
@@ -123,9 +124,9 @@ def list_changes_as_asked(
 def list_is_told(
     _reading: Reading, before: ClusterState, event: AnyEvent, outcome: Outcome
 ) -> Iterator[Violation]:
-    """A list has every string that was added and not deleted, in the case it was given in.
+    """Check that a list code returns every listed string, in its original letter case.
 
-    The size of the buffer is not known, so it may have been too small.
+    The buffer size is unknown, so ERROR_MORE_DATA is also allowed.
     """
     request = _request(event, _LISTS)
     if request is None:
@@ -155,7 +156,7 @@ def list_is_told(
 def types_have_no_list(
     _reading: Reading, before: ClusterState, event: AnyEvent, outcome: Outcome
 ) -> Iterator[Violation]:
-    """The two codes for resource types list nothing and change nothing."""
+    """Check that the two resource type codes list nothing and change nothing."""
     request = _request(event, _FOR_TYPES)
     if request is not None and (outcome.output or outcome.state != before):
         yield violation(
@@ -169,7 +170,7 @@ def types_have_no_list(
 def extended_add_fails_cleanly(
     _reading: Reading, before: ClusterState, event: AnyEvent, outcome: Outcome
 ) -> Iterator[Violation]:
-    """Of the extended code it is known only that it may fail: then nothing joins (A41)."""
+    """Check that a failed extended add changes nothing, which is all that is documented (A41)."""
     failed = Status.UNSPECIFIED_FAILURE.satisfied_by(outcome.status)
     if _request(event, _EXTENDED) is not None and failed and outcome.state != before:
         got = f"{outcome.status.name}, and the cluster changed"
@@ -177,10 +178,10 @@ def extended_add_fails_cleanly(
 
 
 def _request(event: AnyEvent, codes: Mapping[ControlCode, CheckpointKind]) -> Request | None:
-    """The request that an event is, if it is a usual one with one of these codes.
+    """Return the request for an event if it is an ordinary call with one of these codes.
 
-    That is a string, a handle with All access, a server in the read/write state, no node that is
-    asked for, and a buffer that is large enough or unknown.
+    An ordinary call has a string input, a handle with All access, a read/write server, no host
+    node, and a buffer that is large enough or of unknown size.
     """
     if not isinstance(event, ClusterResourceControl):
         return None
@@ -193,21 +194,21 @@ def _request(event: AnyEvent, codes: Mapping[ControlCode, CheckpointKind]) -> Re
 
 
 def _of_kind(state: ClusterState, request: Request) -> list[Checkpoint]:
-    """The entries of the list that a code is about, in order of name."""
+    """Return the list entries of the kind that a request addresses, sorted by name."""
     resource = state.resources.get(request.name)
     entries = () if resource is None else sorted(resource.checkpoints.items())
     return [entry for name, entry in entries if name.kind is request.kind]
 
 
 def _listed(state: ClusterState, request: Request) -> Checkpoint | None:
-    """The entry of the name in a request, without case; one in the same case comes first."""
+    """Return the entry that matches a request case-insensitively, preferring an exact match."""
     entries = _of_kind(state, request)
     alike = [entry for entry in entries if fold(entry.given) == fold(request.given)]
     return min(alike, key=lambda entry: entry.given != request.given, default=None)
 
 
 def _entries(state: ClusterState, name: Folded) -> set[tuple[str, FoldedPath]]:
-    """Every string on the list of a resource, with the root that it stands for."""
+    """Return each string in a resource's checkpoint list, with the root that it denotes."""
     listed = state.resources[name].checkpoints.values()
     return {(entry.given, entry.folded_root) for entry in listed}
 
@@ -215,7 +216,7 @@ def _entries(state: ClusterState, name: Folded) -> set[tuple[str, FoldedPath]]:
 def _refusal(
     reading: Reading, before: ClusterState, request: Request, listed: Checkpoint | None
 ) -> Status | None:
-    """The status with which an add or a delete is refused, or None if it is not."""
+    """Return the status with which an add or delete must fail, or None if it must succeed."""
     unreachable = _unreachable(before, request)
     if unreachable is not None:
         return unreachable
@@ -229,7 +230,7 @@ def _refusal(
 
 
 def _unreachable(before: ClusterState, request: Request) -> Status | None:
-    """What a code is answered whose resource is not there, or whose owner is down; else None."""
+    """Return the failure status if the resource is unknown or its owner is down, else None."""
     if before.is_served and request.name not in before.resources:
         return Status.ERROR_RESOURCE_NOT_FOUND
     if not before.is_served or not before.nodes[before.owner_of(request.name)].up:
@@ -238,7 +239,7 @@ def _unreachable(before: ClusterState, request: Request) -> Status | None:
 
 
 def _refused_delete(reading: Reading, request: Request, listed: Checkpoint | None) -> Status | None:
-    """An unlisted root has a number of its own; a root of another view can be kept (A11)."""
+    """Return the failure status for deleting an unlisted root or one in another view (A11)."""
     if listed is None:
         path = _is_path(request.given) and request.kind is CheckpointKind.REGISTRY
         return Status.ERROR_FILE_NOT_FOUND if path else Status.UNSPECIFIED_FAILURE
@@ -249,7 +250,10 @@ def _refused_delete(reading: Reading, request: Request, listed: Checkpoint | Non
 def _refused_container(
     before: ClusterState, request: Request, listed: Checkpoint | None
 ) -> Status | None:
-    """A container must be there and exportable; how a second add fails is not published (A19)."""
+    """Return the failure status for adding a missing, non-exportable or duplicate container.
+
+    The status for a duplicate is not documented (A19).
+    """
     if listed is not None or not _names_container(request.given):
         return Status.UNSPECIFIED_FAILURE
     containers = before.nodes[before.owner_of(request.name)].containers
@@ -262,7 +266,7 @@ def _refused_container(
 
 
 def _is_usable(reading: Reading, before: ClusterState, request: Request) -> bool:
-    """Whether the input is a path, its root is on the owner (A6, A7, A8), and room is left."""
+    """Return whether the input is a valid, existing key (A6, A7, A8) and there is room for it."""
     if not _is_path(request.given) or before.quorum is not Quorum.ONLINE:
         return False
     most = reading.product.most_checkpoints
@@ -274,7 +278,7 @@ def _is_usable(reading: Reading, before: ClusterState, request: Request) -> bool
 
 
 def _root(state: ClusterState, request: Request) -> FoldedPath:
-    """The root that an input denotes, in the view of its code; a container has none."""
+    """Return the root that an input denotes in the code's view, or () for a key container."""
     if request.kind is CheckpointKind.CRYPTO:
         return ()
     narrow = request.code is ControlCode.ADD_REGISTRY_CHECKPOINT_32BIT
@@ -283,7 +287,7 @@ def _root(state: ClusterState, request: Request) -> FoldedPath:
 
 
 def _is_path(given: str) -> bool:
-    r"""Whether a string is a path relative to HKEY_LOCAL_MACHINE, as the codes ask (A7, A8).
+    r"""Return whether a string is a valid path relative to HKEY_LOCAL_MACHINE (A7, A8).
 
     >>> _is_path("Software\\A"), _is_path("Software\\"), _is_path("HKLM\\Software")
     (True, False, False)
@@ -294,7 +298,7 @@ def _is_path(given: str) -> bool:
 
 
 def _names_container(given: str) -> bool:
-    r"""Whether a string is `Type\Name\Key` with a decimal type and no further backslash (A21).
+    r"""Return whether a string is exactly `Type\Name\Key` with a decimal type (A21).
 
     >>> _names_container("1\\\\K"), _names_container("1\\P\\K\\x"), _names_container("RSA\\\\K")
     (True, False, False)
@@ -305,16 +309,16 @@ def _names_container(given: str) -> bool:
 
 
 def _is_unicode(given: str) -> bool:
-    """Whether a string has neither a NUL nor half a surrogate pair in it."""
+    """Return whether a string contains neither a NUL nor an unpaired surrogate."""
     return not any(one == "\0" or "\ud800" <= one <= "\udfff" for one in given)
 
 
 def _only_list_changed(
     reading: Reading, before: ClusterState, after: ClusterState, name: Folded
 ) -> bool:
-    """Whether nothing changed but the list of a resource and the copies of what joined or left.
+    """Return whether only one resource's list, and the copies of changed entries, differ.
 
-    Where trees are copied to other nodes when they are captured (A31), nodes may change as well.
+    If captures replicate to other nodes (A31), the nodes may differ too.
     """
     was, now = before.resources[name], after.resources[name]
     changed = {*was.checkpoints} ^ {*now.checkpoints}

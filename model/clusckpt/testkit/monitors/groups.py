@@ -1,7 +1,7 @@
-"""Groups: what requests answer, who waits for whom, and where a group may go.
+"""Monitors for resource requests, dependency order, moves and failover.
 
-The transition system knows neither groups, dependencies and preferred owners, nor answers, nor
-what a resource is to be after a move. Source of the order: MsCS "Resource Dependencies".
+The agreement check does not cover groups, dependencies, preferred owners, statuses or persistent
+states. The dependency order is from MsCS "Resource Dependencies".
 """
 
 from collections.abc import Iterator
@@ -38,7 +38,7 @@ _ORDERLY: Final = (
     FailoverClusterGroup,
     FailbackClusterGroup,
 )
-"""The events by which a resource goes offline after its dependents."""
+"""The events that take a resource offline after its dependents."""
 
 _Answer = tuple[Status, ResourceState]
 
@@ -47,9 +47,9 @@ _Answer = tuple[Status, ResourceState]
 def online_answers(
     reading: Reading, before: ClusterState, event: AnyEvent, outcome: Outcome
 ) -> Iterator[Violation]:
-    """From a settled state the request is accepted and remembered; during a change it is refused.
+    """Check that an online request is accepted in a stable state, and refused in a pending one.
 
-    What the resource needs comes online first, so all of that must be able to.
+    An accepted request sets the persistent state. All providers must be able to come online first.
     """
     if not isinstance(event, OnlineClusterResource):
         return
@@ -67,7 +67,7 @@ def online_answers(
 def offline_answers(
     _reading: Reading, before: ClusterState, event: AnyEvent, outcome: Outcome
 ) -> Iterator[Violation]:
-    """An online resource goes offline, one at rest says so, one that is changing refuses."""
+    """Check the status and the resulting state of offline and fail requests."""
     rule = RuleID.OFFLINE_STATES
     if isinstance(event, OfflineClusterResource):
         name = fold(event.resource)
@@ -88,7 +88,7 @@ def offline_answers(
 def deletes_what_nothing_needs(
     _reading: Reading, before: ClusterState, event: AnyEvent, outcome: Outcome
 ) -> Iterator[Violation]:
-    """DeleteClusterResource takes a resource at rest on which no other depends, and no other."""
+    """Check that a deletion succeeds exactly for a stopped resource without dependents."""
     if not isinstance(event, DeleteClusterResource):
         return
     name, rule = fold(event.resource), RuleID.DELETE_STATES
@@ -104,7 +104,7 @@ def deletes_what_nothing_needs(
 def move_answers(
     reading: Reading, before: ClusterState, event: AnyEvent, outcome: Outcome
 ) -> Iterator[Violation]:
-    """A group goes to an active possible owner; its resources return to what they were to be."""
+    """Check that a group moves to an active possible owner and regains its persistent states."""
     if not isinstance(event, MoveClusterGroup):
         return
     group, after, rule = fold(event.group), outcome.state, RuleID.MOVE_GROUP
@@ -125,9 +125,9 @@ def move_answers(
 def failover_has_a_reason(
     _reading: Reading, before: ClusterState, event: AnyEvent, outcome: Outcome
 ) -> Iterator[Violation]:
-    """A group fails over if its owner is down, or a resource of it has failed.
+    """Check that a group fails over only if its owner is down or one of its resources failed.
 
-    It fails back to an active possible owner that is preferred to the present one.
+    A failback must go to an active possible owner that is preferred over the current one.
     """
     if isinstance(event, FailoverClusterGroup | FailbackClusterGroup):
         group = fold(event.group)
@@ -144,7 +144,7 @@ def failover_has_a_reason(
 def online_after_dependencies(
     _reading: Reading, before: ClusterState, _event: AnyEvent, outcome: Outcome
 ) -> Iterator[Violation]:
-    """A resource that comes online finds everything that it depends on online."""
+    """Check that a resource comes online only when all its providers are online."""
     after = outcome.state
     for name, resource in sorted(after.resources.items()):
         stayed = _is_online(before, name) and before.owner_of(name) == after.owner_of(name)
@@ -163,9 +163,9 @@ def online_after_dependencies(
 def offline_after_dependents(
     _reading: Reading, before: ClusterState, event: AnyEvent, outcome: Outcome
 ) -> Iterator[Violation]:
-    """A resource that goes offline in good order leaves nothing running that depends on it.
+    """Check that an orderly offline leaves no dependent running.
 
-    One that fails, or is terminated, does not wait for its dependents.
+    A resource that fails or is terminated does not wait for its dependents.
     """
     after = outcome.state
     if not isinstance(event, _ORDERLY):
@@ -198,12 +198,12 @@ def _told(state: ClusterState, name: Folded) -> str:
 
 
 def _persists(state: ClusterState, name: Folded, *, online: bool) -> bool:
-    """Whether a resource is there and has that persistent state."""
+    """Return whether a resource exists and has the given persistent state."""
     return name in state.resources and state.resources[name].persistent_online is online
 
 
 def _online_answers(before: ClusterState, name: Folded) -> list[_Answer]:
-    """The answers to an online request with the state after each; none if it is refused."""
+    """Return the allowed (status, state) pairs for an online request; none if it is refused."""
     if name not in before.resources or not before.is_served:
         return []
     resource, owner = before.resources[name], before.owner_of(name)
@@ -222,7 +222,7 @@ def _online_answers(before: ClusterState, name: Folded) -> list[_Answer]:
 
 
 def _offline_answers(before: ClusterState, name: Folded) -> list[_Answer]:
-    """The answers to an offline request with the state after each; none if it is refused."""
+    """Return the allowed (status, state) pairs for an offline request; none if it is refused."""
     if name not in before.resources or not before.is_served:
         return []
     state = before.resources[name].state
@@ -244,7 +244,7 @@ def _offline_answers(before: ClusterState, name: Folded) -> list[_Answer]:
 def _wrong_answer(
     rule: RuleID, before: ClusterState, outcome: Outcome, name: Folded, allowed: list[_Answer]
 ) -> Iterator[Violation]:
-    """What is wrong with an answer; no allowed answer means that the request is refused."""
+    """Check an outcome against the allowed pairs. If there are none, it must be a refusal."""
     if not allowed:
         yield from wrong_refusal(rule, before, outcome, _refused_request(before, name))
         return
@@ -269,7 +269,7 @@ def _refused_request(before: ClusterState, name: Folded) -> Status:
 
 
 def _refused_deletion(before: ClusterState, name: Folded) -> Status | None:
-    """The status with which a deletion is refused, or None if it is not."""
+    """Return the status with which a deletion must fail, or None if it must succeed."""
     if not before.is_served:
         return Status.UNSPECIFIED_FAILURE
     if name not in before.resources:
@@ -283,7 +283,7 @@ def _refused_deletion(before: ClusterState, name: Folded) -> Status | None:
 
 
 def _refused_move(before: ClusterState, event: MoveClusterGroup) -> Status | None:
-    """The status with which a move is refused, or None if it is not."""
+    """Return the status of a move that must change nothing, or None if the group must move."""
     group = fold(event.group)
     if not before.is_served:
         return Status.UNSPECIFIED_FAILURE
@@ -296,13 +296,13 @@ def _refused_move(before: ClusterState, event: MoveClusterGroup) -> Status | Non
 
 
 def _new_hosts(before: ClusterState, event: MoveClusterGroup) -> set[Folded]:
-    """The nodes to which a group may be moved."""
+    """Return the nodes to which a group may be moved."""
     hosts = _hosts_of(before, fold(event.group)) - {before.groups[fold(event.group)].owner}
     return hosts if event.node is None else hosts & {fold(event.node)}
 
 
 def _hosts_of(state: ClusterState, group: Folded) -> set[Folded]:
-    """The active nodes that are possible owners of every resource of a group."""
+    """Return the active nodes that are possible owners of every resource in a group."""
     hosts = {name for name, node in state.nodes.items() if node.up}
     for name in state.members(group):
         hosts &= state.resources[name].possible_owners
@@ -312,7 +312,7 @@ def _hosts_of(state: ClusterState, group: Folded) -> set[Folded]:
 def _targets(
     before: ClusterState, event: FailoverClusterGroup | FailbackClusterGroup, group: Folded
 ) -> set[Folded]:
-    """The nodes to which a group can go by itself; none if there is no reason to."""
+    """Return the nodes to which a group may fail over or back; none if it has no reason to."""
     entry, members = before.groups[group], before.members(group)
     hosts, down = _hosts_of(before, group) - {entry.owner}, not before.nodes[entry.owner].up
     if any(_is_in(before, name, *_PENDING) for name in members):
@@ -329,10 +329,10 @@ def _targets(
 def _wrong_return(
     reading: Reading, before: ClusterState, outcome: Outcome, group: Folded
 ) -> Iterator[Violation]:
-    """Resources that are not as their persistent state says, once the move is complete.
+    """Check that each resource is in its persistent state once a move has completed.
 
-    What a wanted resource depends on comes online for its sake. An online can fail (A25, A27), and
-    what depends on that waits.
+    The providers of a resource that should be online also come online. An online may fail (A25,
+    A27), and its dependents then wait.
     """
     after, members = outcome.state, before.members(group)
     persistent = {name for name in members if before.resources[name].persistent_online}
@@ -351,7 +351,7 @@ def _wrong_return(
 
 
 def _is_held_up(reading: Reading, before: ClusterState, after: ClusterState, name: Folded) -> bool:
-    """Whether a resource has a reason not to have come online: its failure, or that of another."""
+    """Return whether its own failure or a provider's explains why a resource is not online."""
     if _is_in(after, name, ResourceState.FAILED):
         return online_may_fail(reading, before, after, name)
     needed = _dependencies(after, name)
@@ -360,7 +360,7 @@ def _is_held_up(reading: Reading, before: ClusterState, after: ClusterState, nam
 
 
 def _dependencies(state: ClusterState, name: Folded) -> set[Folded]:
-    """What a resource depends on within its group, directly or through others."""
+    """Return the direct and indirect providers of a resource within its group."""
     group, found, waiting = state.resources[name].group, set[Folded](), [name]
     while waiting:
         for one in state.resources[waiting.pop()].dependencies - found:
@@ -371,5 +371,5 @@ def _dependencies(state: ClusterState, name: Folded) -> set[Folded]:
 
 
 def _dependents(state: ClusterState, name: Folded) -> set[Folded]:
-    """What depends on a resource within its group, directly or through others."""
+    """Return the direct and indirect dependents of a resource within its group."""
     return {one for one in state.resources if name in _dependencies(state, one)}

@@ -1,4 +1,4 @@
-"""What a monitor is: it judges one step of a run, and says which rules the step breaks."""
+"""The monitor registry. A monitor checks one step of a run and yields the rules it violates."""
 
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass
@@ -13,14 +13,14 @@ from clusckpt_spec.register import RULES, RuleID
 
 @dataclass(frozen=True, slots=True)
 class Violation:
-    """A broken rule; the message has one line each for got, allowed and because."""
+    """A violated rule. The message has three lines: `got`, `allowed` and `because`."""
 
     rule: RuleID
     message: str
 
 
 Monitor = Callable[[Reading, ClusterState, AnyEvent, Outcome], Iterator[Violation]]
-"""What is wrong with a step under a reading: the state before it, the event, what came of it."""
+"""Yields the violations in a step, given the reading, prior state, event and outcome."""
 
 _MONITORS: dict[Monitor, tuple[RuleID, ...]] = {}
 
@@ -36,7 +36,7 @@ def monitor_of(*rules: RuleID) -> Callable[[Monitor], Monitor]:
 
 
 def monitors() -> Iterator[tuple[str, tuple[RuleID, ...]]]:
-    """Every monitor by its full name, with its rules."""
+    """Yield the qualified name and the rules of every monitor."""
     for one, rules in _MONITORS.items():
         yield f"{one.__module__}.{one.__qualname__}", rules
 
@@ -44,13 +44,13 @@ def monitors() -> Iterator[tuple[str, tuple[RuleID, ...]]]:
 def violations(
     reading: Reading, before: ClusterState, event: AnyEvent, outcome: Outcome
 ) -> Iterator[Violation]:
-    """Everything that any monitor finds wrong with a step."""
+    """Yield the violations that all monitors find in a step."""
     for one in _MONITORS:
         yield from one(reading, before, event, outcome)
 
 
 def violation(rule: RuleID, got: str, allowed: str) -> Violation:
-    """The violation of a rule; the register says because of what.
+    """Return a violation of a rule, with the rule's statement as the reason.
 
     >>> print(violation(RuleID.DELETE_STATES, "R1 is gone", "R1 stays").message)
     got: R1 is gone
@@ -64,7 +64,7 @@ depends on it. Otherwise the call fails and changes nothing.
 def wrong_refusal(
     rule: RuleID, before: ClusterState, outcome: Outcome, allowed: Status
 ) -> Iterator[Violation]:
-    """What is wrong with the answer to a call that must be refused with a status."""
+    """Check that a call failed with the required status and changed nothing."""
     if not allowed.satisfied_by(outcome.status):
         yield violation(rule, outcome.status.name, f"{allowed.name}, and nothing changes")
     elif outcome.state != before:

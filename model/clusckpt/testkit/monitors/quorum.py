@@ -1,4 +1,4 @@
-"""The quorum: what is full takes no copy, and without it nothing runs."""
+"""Monitors for the quorum: a full quorum stores no new copy, and a lost one stops the cluster."""
 
 from collections.abc import Iterator
 
@@ -14,7 +14,7 @@ from clusckpt_spec.register import RuleID
 def lost_quorum_stops_everything(
     _reading: Reading, before: ClusterState, event: AnyEvent, outcome: Outcome
 ) -> Iterator[Violation]:
-    """Without a quorum no node takes part and nothing runs; every copy and registry stays."""
+    """Check that nothing runs without a quorum, and that quorum changes keep all data."""
     after, rule = outcome.state, RuleID.FAILOVER
     if after.quorum is Quorum.LOST:
         up = sorted(name for name, node in after.nodes.items() if node.up)
@@ -31,7 +31,7 @@ def lost_quorum_stops_everything(
             == (node.registry, node.containers)
             for name, node in before.nodes.items()
         )
-        if not kept or not after.copies == before.copies:  # noqa: SIM201 - `!=` of rpds is another question
+        if not kept or not after.copies == before.copies:  # noqa: SIM201 - in rpds, `!=` is not the negation of `==`
             yield violation(
                 rule,
                 "a stored copy or a node's data changed",
@@ -43,7 +43,7 @@ def lost_quorum_stops_everything(
 def nothing_is_stored_without_room(
     _reading: Reading, before: ClusterState, event: AnyEvent, outcome: Outcome
 ) -> Iterator[Violation]:
-    """KB251284: on a quorum that is full, or not there, no new copy can be stored."""
+    """Check that no new copy is stored while the quorum is full or lost (KB251284)."""
     after = outcome.state
     writable = Quorum.ONLINE in (before.quorum, after.quorum)
     if writable or isinstance(event, RestoreClusterDatabase) or after.copies is before.copies:

@@ -1,7 +1,7 @@
-"""Restores, as far as the transition system does not know them: key containers, and the event log.
+"""Monitors for key container restores, and for the log entries of failed restores.
 
-Event 1024: "Make sure that no other processes have open handles to registry keys in this registry
-subtree." Whether the resource comes online all the same is A25.
+Event 1024 says: "Make sure that no other processes have open handles to registry keys in this
+registry subtree." Whether the resource still comes online is ambiguity A25.
 """
 
 from collections.abc import Iterator
@@ -19,14 +19,14 @@ from clusckpt_spec.register import RuleID
 
 _REGISTRY_FAILED: Final = 1024
 _CRYPTO_FAILED: Final = 1121
-"""The events in which the cluster service tells of a restore that failed."""
+"""The event IDs that the Cluster service logs for a failed restore."""
 
 
 @monitor_of(RuleID.RESTORE_BEFORE_ONLINE)
 def failed_restore_is_told(
     reading: Reading, before: ClusterState, _event: AnyEvent, outcome: Outcome
 ) -> Iterator[Violation]:
-    """What is blocked is not restored: if the online goes on, an event says so (A25)."""
+    """Check that an event is logged if an online continues after a blocked restore (A25)."""
     after = outcome.state
     for name, entry in _restored(before, after):
         # A product that restores nothing at an online marks a root when it first captures it.
@@ -50,7 +50,7 @@ def failed_restore_is_told(
 def failure_has_a_cause(
     reading: Reading, _before: ClusterState, _event: AnyEvent, outcome: Outcome
 ) -> Iterator[Violation]:
-    """A restore fails because something on the node keeps it from being made."""
+    """Check that a restore fails only if something on the node blocks it."""
     after = outcome.state
     for name, resource in sorted(after.resources.items()) if outcome.logged else ():
         for entry in resource.checkpoints.values():
@@ -67,7 +67,7 @@ def failure_has_a_cause(
 def container_is_copied_at_add(
     reading: Reading, before: ClusterState, event: AnyEvent, outcome: Outcome
 ) -> Iterator[Violation]:
-    """A container that is added has a copy of the keys that the owner has, if A4 and A5 say so."""
+    """Check that adding a container stores the owner's keys, if A4 and A5 require a capture."""
     name = fold(event.resource) if isinstance(event, ClusterResourceControl) else None
     later = not reading.captures_at_add or reading.offline_add_captures_nothing
     if name is None or name not in before.resources or name not in outcome.state.resources or later:
@@ -88,9 +88,9 @@ def container_is_copied_at_add(
 def container_is_restored(
     _reading: Reading, before: ClusterState, _event: AnyEvent, outcome: Outcome
 ) -> Iterator[Violation]:
-    """A container that was restored has the stored keys, and not those that were there.
+    """Check that a restored container has the stored keys instead of its previous ones.
 
-    Resources that share a container may have been restored one after the other.
+    Several resources that share a container may have been restored in succession.
     """
     after = outcome.state
     for name, entry in _restored(before, after):
@@ -111,7 +111,7 @@ def container_is_restored(
 def containers_change_by_restores_only(
     _reading: Reading, before: ClusterState, event: AnyEvent, outcome: Outcome
 ) -> Iterator[Violation]:
-    """Nobody changes a container but who generates keys, and a restore, to what is stored."""
+    """Check that a container changes only through CryptGenKey or a restore of a stored copy."""
     after = outcome.state
     for node, entry in sorted(after.nodes.items()):
         was, now = before.nodes[node].containers, entry.containers
@@ -132,7 +132,7 @@ def containers_change_by_restores_only(
 def online_may_fail(
     reading: Reading, before: ClusterState, after: ClusterState, name: Folded
 ) -> bool:
-    """Whether there is a reason for an online to fail: a blocked restore, or a missing copy."""
+    """Return whether a blocked restore or a missing copy allows an online to fail."""
     if reading.product.restore_when != "before-online" or name not in after.resources:
         return False
     for entry in after.resources[name].checkpoints.values():
@@ -146,7 +146,7 @@ def online_may_fail(
 
 
 def _restored(before: ClusterState, after: ClusterState) -> Iterator[tuple[Folded, Checkpoint]]:
-    """The checkpoints whose restore ended in a step, one way or the other."""
+    """Yield the checkpoints whose restore succeeded or failed during a step."""
     for name, resource in sorted(after.resources.items()):
         was = before.resources.get(name)
         began = was is None or was.state in RESTING or before.owner_of(name) != after.owner_of(name)
@@ -157,14 +157,14 @@ def _restored(before: ClusterState, after: ClusterState) -> Iterator[tuple[Folde
 
 
 def _failure(name: Folded, entry: Checkpoint) -> LogEntry:
-    """What the event log has if the restore of a checkpoint failed."""
+    """Return the log entry for a failed restore of a checkpoint."""
     return LogEntry(_REGISTRY_FAILED if entry.root else _CRYPTO_FAILED, name, entry.given)
 
 
 def _is_blocked(reading: Reading, state: ClusterState, name: Folded, entry: Checkpoint) -> bool:
-    """Whether a checkpoint cannot be restored on the owner: something there is open or barred.
+    """Return whether an open handle or denied access blocks a restore on the owner.
 
-    A forced restore minds no open handles.
+    A forced restore ignores open handles.
     """
     node = state.nodes[state.owner_of(name)]
     if not entry.root:
@@ -174,7 +174,7 @@ def _is_blocked(reading: Reading, state: ClusterState, name: Folded, entry: Chec
 
 
 def _stored(state: ClusterState, container: Folded) -> set[Container]:
-    """The stored keys of a container, of whichever resource."""
+    """Return the stored copies of a key container, across all resources."""
     return {
         copy
         for (name, identity), copy in state.copies.items()

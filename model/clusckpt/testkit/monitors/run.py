@@ -1,4 +1,4 @@
-"""Runs: a model followed step by step, judged by the monitors, and told as a readable program."""
+"""Run the model step by step under the monitors, and shrink a run that violates a rule."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from clusckpt_spec.readings import Reading
 
 @dataclass(frozen=True, slots=True)
 class Happening:
-    """An event that happened: what it answered, and which of its outcomes it had, from 0."""
+    """A recorded event, with its status and the zero-based index of the outcome that occurred."""
 
     event: AnyEvent
     status: Status
@@ -26,14 +26,14 @@ class Happening:
 
 
 Program = tuple[Happening, ...]
-"""What happened, or is to happen, in order."""
+"""A sequence of recorded events."""
 
 
 @dataclass(frozen=True, slots=True)
 class Run:
-    """A run of the model under a rulebook up to a state, judged by a reading.
+    """An immutable run of the model under a rulebook, checked against a reading.
 
-    `program` has what happened, in order.
+    `state` is the current state, and `program` has the events that led to it.
     """
 
     rules: Rulebook
@@ -43,16 +43,16 @@ class Run:
     program: Program = ()
 
     def outcomes(self, event: AnyEvent) -> list[Outcome]:
-        """What may come of an event, by status, and in no order that depends on hashing."""
+        """Return the possible outcomes of an event in a deterministic order, sorted by status."""
         outcomes = list(self.behaviour(self.state, event, self.rules))
         return sorted(outcomes, key=_order) if len(outcomes) > 1 else outcomes
 
     def violations(self, event: AnyEvent, outcome: Outcome) -> Iterator[Violation]:
-        """What is wrong with an outcome of an event."""
+        """Yield the violations in one outcome of an event."""
         return violations(self.reading, self.state, event, outcome)
 
     def then(self, event: AnyEvent, outcome: Outcome, choice: int = 0) -> Run:
-        """The run after an event with this outcome, the choice among its `outcomes`."""
+        """Return the run extended by an event. `choice` is the outcome's index in `outcomes`."""
         happened = Happening(event, outcome.status, choice)
         return replace(self, state=outcome.state, program=(*self.program, happened))
 
@@ -67,7 +67,7 @@ def started(
     reading: Reading | None = None,
     behaviour: Behaviour = step,
 ) -> Run:
-    """A run that starts in a state; the reading judges, by default that of the rulebook.
+    """Start a run in a state. By default it is checked against the rulebook's own reading.
 
     >>> from clusckpt.examples import two_nodes
     >>> from clusckpt.core.rules import MSCS_PAGE_RULES
@@ -81,10 +81,10 @@ def started(
 
 
 def first_violation(begun: Run, program: Program) -> tuple[Run, Violation] | None:
-    """The run of a program up to its first violation; None if it breaks nothing.
+    """Replay a program and return the run up to its first violation, or None if it has none.
 
-    An event that cannot happen is left out, and one that cannot give its answer gives another,
-    so that a program of which a part was taken still runs. The run says what happened.
+    Impossible events are skipped, and an impossible status is replaced by a possible one, so that
+    any subsequence of a program can be replayed. The returned run records what actually happened.
     """
     run = begun
     for happened in program:
@@ -99,13 +99,13 @@ def first_violation(begun: Run, program: Program) -> tuple[Run, Violation] | Non
 
 
 def shortened(begun: Run, program: Program) -> tuple[Run, Violation]:
-    """The run of a program that breaks a rule, of which no event can be spared to break that rule.
+    """Shrink a failing program until no event can be removed, and return its run and violation.
 
-    A part that breaks another rule first tells of something else, so it is not taken.
+    A subsequence that violates a different rule first is rejected, because it shows another bug.
 
     Args:
-        begun: the run before its first event, of the model in question.
-        program: what happened.
+        begun: the run before its first event.
+        program: the recorded events.
 
     Raises:
         ValueError: if the program breaks no rule.
@@ -124,7 +124,7 @@ def shortened(begun: Run, program: Program) -> tuple[Run, Violation]:
 
 
 def _choice(outcomes: list[Outcome], happened: Happening) -> int:
-    """The outcome that comes nearest to what happened: the same one, or one with its answer."""
+    """Return the index of the recorded outcome or, failing that, of one with the same status."""
     if happened.choice < len(outcomes) and outcomes[happened.choice].status is happened.status:
         return happened.choice
     statuses = [one.status for one in outcomes]

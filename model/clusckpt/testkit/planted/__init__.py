@@ -1,6 +1,8 @@
-"""The gallery: models with planted bugs, which must be caught, and odd ones, which must not.
+"""Variants of the reference model: planted bugs that must be detected, and valid variants.
 
-Start by reading `bugs`.
+Start with `definitions` for the two types, then `bugs` and `valid_variants` for the lists.
+`clauses`, `codes`, `delays` and `service_faults` contain the faulty functions. The gallery, the
+test vectors and the property tests all use these models.
 """
 
 from clusckpt.testkit.planted.bugs import GALLERY

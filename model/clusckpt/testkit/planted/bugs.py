@@ -1,4 +1,4 @@
-"""The planted bugs: at least one for every rule, each breaking that rule before any other."""
+"""The list of planted bugs. Every rule has at least one bug that violates it before any other."""
 
 from dataclasses import replace
 
@@ -95,7 +95,7 @@ PAGE_BUGS: tuple[PlantedBug, ...] = (
         replace(_PAGE, restoration=clauses.keeps_containers),
     ),
 )
-"""Bugs against the page and what it stands on."""
+"""Bugs that violate Microsoft's "Checkpointing" page or the rules that it relies on."""
 
 KB174070_BUGS: tuple[PlantedBug, ...] = (
     PlantedBug(
@@ -125,7 +125,7 @@ KB174070_BUGS: tuple[PlantedBug, ...] = (
         KB174070,
     ),
 )
-"""Bugs against KB174070."""
+"""Bugs that violate KB174070."""
 
 CODE_BUGS: tuple[PlantedBug, ...] = (
     PlantedBug(
@@ -215,7 +215,7 @@ CODE_BUGS: tuple[PlantedBug, ...] = (
         behaviour=codes.types_list(ControlCode.TYPE_GET_CRYPTO_CHECKPOINTS, CheckpointKind.CRYPTO),
     ),
 )
-"""Bugs against the contracts of the control codes."""
+"""Bugs that violate the contracts of the control codes."""
 
 LIFE_BUGS: tuple[PlantedBug, ...] = (
     PlantedBug(
@@ -255,7 +255,7 @@ LIFE_BUGS: tuple[PlantedBug, ...] = (
         behaviour=life.lists_restored_alone,
     ),
 )
-"""Bugs against states, moves, failover and the database."""
+"""Bugs in resource states, moves, failover and database restores."""
 
 GALLERY: tuple[PlantedBug, ...] = (
     *PAGE_BUGS,

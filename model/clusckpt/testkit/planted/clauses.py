@@ -1,6 +1,6 @@
-"""Faulty clauses: each stands in for one clause of a rulebook.
+"""Faulty functions for planted bugs, each replacing one clause of a rulebook.
 
-They are not marked as clauses of a rule, because they say none.
+They are not registered as clauses, because they do not implement a rule.
 """
 
 from dataclasses import replace
@@ -25,18 +25,18 @@ from clusckpt.core.state import (
 from clusckpt_spec.api.states import ResourceState
 
 captured = MSCS_PAGE_RULES.capture
-"""The clause that the faulty ones start from: the page's own."""
+"""The correct capture clause of the `mscs-page` reading, which the faulty ones wrap."""
 
 
 def nothing_captured(transition: Transition, _node: Folded, _changed: Changed) -> Transition:
-    """Changes are not copied."""
+    """Ignore all changes."""
     return transition
 
 
 def roots_captured_without_subkeys(
     transition: Transition, node: Folded, changed: Changed
 ) -> Transition:
-    """Only the values of the root itself are copied."""
+    """Capture only the values of the root itself."""
     after = captured(transition, node, changed)
     copies = after.state.copies
     for key, copy in copies.items():
@@ -46,7 +46,7 @@ def roots_captured_without_subkeys(
 
 
 def captured_offline_too(transition: Transition, node: Folded, changed: Changed) -> Transition:
-    """Changed trees are copied whatever the state of the resource."""
+    """Capture changed trees regardless of the resource's state."""
     transition = captured(transition, node, changed)
     copies = transition.state.copies
     for name, resource in transition.state.hosted_on(node):
@@ -60,7 +60,7 @@ def captured_offline_too(transition: Transition, node: Folded, changed: Changed)
 def captured_empty_without_root(
     transition: Transition, node: Folded, changed: Changed
 ) -> Transition:
-    """When the root of an online resource is gone, an empty tree is copied."""
+    """Capture an empty tree if the root of an online resource has been deleted."""
     transition = captured(transition, node, changed)
     copies = transition.state.copies
     for name, resource in transition.state.hosted_on(node):
@@ -72,7 +72,7 @@ def captured_empty_without_root(
 
 
 def captured_by_key_name(transition: Transition, node: Folded, changed: Changed) -> Transition:
-    """Copies are kept by the name of the key, so resources that share it share the copy."""
+    """Store copies by key name, so that resources with the same key share one copy."""
     after = captured(transition, node, changed)
     fresh: dict[CheckpointName, Copy] = {
         name: copy
@@ -86,7 +86,7 @@ def captured_by_key_name(transition: Transition, node: Folded, changed: Changed)
 
 
 def merged(there: RegistryKey | None, copy: RegistryKey) -> RegistryKey:
-    """The copy is written into what is there, and nothing is taken away."""
+    """Merge the stored copy into the existing tree, without deleting anything."""
     if there is None:
         return copy
     tree = there
@@ -100,7 +100,7 @@ def merged(there: RegistryKey | None, copy: RegistryKey) -> RegistryKey:
 
 
 def on_the_first_owner(state: ClusterState, resource: Folded) -> Folded:
-    """The node where the group started: the first that can host it."""
+    """Return the node where the group started: the first one that can host it."""
     hosts = set(state.nodes)
     for name in state.members(state.resources[resource].group):
         hosts &= state.resources[name].possible_owners
@@ -108,30 +108,30 @@ def on_the_first_owner(state: ClusterState, resource: Folded) -> Folded:
 
 
 def on_another_node(state: ClusterState, resource: Folded) -> Folded:
-    """A node that does not host the resource."""
+    """Return a node that does not own the resource."""
     owner = state.owner_of(resource)
     return min(set(state.nodes) - {owner}, default=owner)
 
 
 def waits_for_nothing(_state: ClusterState, _resource: Folded) -> frozenset[CheckpointName]:
-    """The resource is online at once, and its checkpoints are restored afterwards."""
+    """Let a resource come online before its checkpoints are restored."""
     return frozenset()
 
 
 def resource_deleted_alone(state: ClusterState, resource: Folded) -> ClusterState:
-    """The stored copies stay."""
+    """Delete a resource but keep its stored copies."""
     return replace(deleted(state, resource), copies=state.copies)
 
 
 def backed_up_without_copies(state: ClusterState) -> Backup:
-    """The backup has the lists and not the copies."""
+    """Back up the checkpoint lists without the stored copies."""
     return replace(backed_up(state), copies=HashTrieMap())
 
 
 def restores_no_tree(
     transition: Transition, resource: Folded, checkpoint: Checkpoint, by: Restoring
 ) -> Transition:
-    """A root counts as restored, and its tree is left as it was."""
+    """Mark a root as restored without changing its tree."""
     if checkpoint.name.kind is CheckpointKind.CRYPTO:
         return restored(transition, resource, checkpoint, by)
     restored_so_far = transition.state.resources[resource].restored
@@ -141,7 +141,7 @@ def restores_no_tree(
 def keeps_containers(
     transition: Transition, resource: Folded, checkpoint: Checkpoint, by: Restoring
 ) -> Transition:
-    """A restore leaves a key container alone that is there already."""
+    """Restore without overwriting any key container that already exists."""
     after = restored(transition, resource, checkpoint, by)
     node = transition.state.owner_of(resource)
     if checkpoint.name.kind is CheckpointKind.REGISTRY:

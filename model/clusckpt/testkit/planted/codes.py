@@ -1,4 +1,4 @@
-"""Faulty answers of control codes: each takes the place of the step."""
+"""Faulty replacements for `step` that mishandle control codes."""
 
 from dataclasses import replace
 
@@ -17,7 +17,7 @@ Outcomes = frozenset[Outcome]
 
 
 def taken_for(code: ControlCode, other: ControlCode) -> Behaviour:
-    """A behaviour that carries out one code as if it were another."""
+    """Return a step function that executes `code` as if it were `other`."""
 
     def behave(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
         asked = _asked(event, code)
@@ -29,7 +29,7 @@ def taken_for(code: ControlCode, other: ControlCode) -> Behaviour:
 
 
 def backslash_stripped(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """The plain add code takes a path with a leading backslash."""
+    """Accept a path with a leading backslash in the plain add code."""
     asked = _asked(event, ControlCode.ADD_REGISTRY_CHECKPOINT)
     if asked is not None:
         given = (asked.input or "").removeprefix("\\")
@@ -38,7 +38,7 @@ def backslash_stripped(state: ClusterState, event: AnyEvent, rules: Rulebook) ->
 
 
 def unknown_deleted(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """The delete of a root that is not listed succeeds."""
+    """Return success for deleting a root that is not listed."""
     outcomes = step(state, event, rules)
     if _asked(event, ControlCode.DELETE_REGISTRY_CHECKPOINT) is None:
         return outcomes
@@ -48,7 +48,7 @@ def unknown_deleted(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Ou
 
 
 def list_empty_offline(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """Only a resource that is online lists its roots."""
+    """List no roots unless the resource is online."""
     outcomes = step(state, event, rules)
     asked = _asked(event, ControlCode.GET_REGISTRY_CHECKPOINTS)
     if asked is None or _is_online(_resource(state, asked)):
@@ -57,7 +57,7 @@ def list_empty_offline(state: ClusterState, event: AnyEvent, rules: Rulebook) ->
 
 
 def fixed_keys_taken(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """A container is taken although its keys cannot be exported."""
+    """Add a key container even if its keys cannot be exported."""
     if _asked(event, ControlCode.ADD_CRYPTO_CHECKPOINT) is None:
         return step(state, event, rules)
     loose = state
@@ -71,7 +71,7 @@ def fixed_keys_taken(state: ClusterState, event: AnyEvent, rules: Rulebook) -> O
 
 
 def listed_though_it_failed(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """The extended add code fails, and the container is listed all the same."""
+    """Fail the extended add code, but still add the container to the list."""
     asked = _asked(event, ControlCode.ADD_CRYPTO_CHECKPOINT_EX)
     if asked is None:
         return step(state, event, rules)
@@ -81,14 +81,14 @@ def listed_though_it_failed(state: ClusterState, event: AnyEvent, rules: Ruleboo
 
 
 def crypto_copy_left(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """The delete of a crypto checkpoint takes it off the list and leaves its copy."""
+    """Delete a crypto checkpoint from the list, but keep its stored copy."""
     outcomes = step(state, event, rules)
     left = _asked(event, ControlCode.DELETE_CRYPTO_CHECKPOINT) is not None
     return _with_copies_of(state, outcomes) if left else outcomes
 
 
 def crypto_kept_listed(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """The delete of a crypto checkpoint succeeds, and it stays on the list with its copy."""
+    """Return success for deleting a crypto checkpoint, but keep its entry and its copy."""
     outcomes = step(state, event, rules)
     if _asked(event, ControlCode.DELETE_CRYPTO_CHECKPOINT) is None:
         return outcomes
@@ -96,7 +96,7 @@ def crypto_kept_listed(state: ClusterState, event: AnyEvent, rules: Rulebook) ->
 
 
 def types_list(code: ControlCode, kind: CheckpointKind) -> Behaviour:
-    """A behaviour in which a code for resource types lists the checkpoints of a resource."""
+    """Return a step function in which a resource type code lists a resource's checkpoints."""
 
     def behave(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
         outcomes = step(state, event, rules)
@@ -112,7 +112,7 @@ def types_list(code: ControlCode, kind: CheckpointKind) -> Behaviour:
 
 
 def no_copy_at_add(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """An add to a resource that is not online takes no first copy."""
+    """Skip the initial capture when a checkpoint is added to a resource that is not online."""
     outcomes = step(state, event, rules)
     asked = _asked(event, ControlCode.ADD_REGISTRY_CHECKPOINT)
     if asked is None or _is_online(_resource(state, asked)):
@@ -121,7 +121,7 @@ def no_copy_at_add(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Out
 
 
 def passed_to_the_dll(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """A code reaches the DLL of an online resource, which hangs, and the resource is failed."""
+    """Pass control codes to an online resource's DLL, which hangs and fails the resource."""
     outcomes = step(state, event, rules)
     asked = _asked(event, *ControlCode)
     resource = None if asked is None else _resource(state, asked)
@@ -133,7 +133,7 @@ def passed_to_the_dll(state: ClusterState, event: AnyEvent, rules: Rulebook) -> 
 
 
 def _asked(event: AnyEvent, *codes: ControlCode) -> ClusterResourceControl | None:
-    """The event, if it is a control code that is among these."""
+    """Return the event if it is a call with one of these control codes, otherwise None."""
     if isinstance(event, ClusterResourceControl) and control_code(event.code) in codes:
         return event
     return None
@@ -150,7 +150,7 @@ def _is_online(resource: Resource | None) -> bool:
 def _listing(
     one: Outcome, asked: ClusterResourceControl, strings: frozenset[str], rules: Rulebook
 ) -> Outcome:
-    """The outcome with another list for its answer, as far as the output buffer has room."""
+    """Replace the list in an outcome, subject to the size of the output buffer."""
     buffer = OutputBuffer(asked.output_size, asked.output_null)
     answer = next(iter(answers((tuple(sorted(strings)),), buffer, rules.reading)))
     written = answer.listing is not None and answer.listing.is_written

@@ -1,4 +1,4 @@
-"""What the gallery exhibits: implementations with one bug each, and some that only look odd."""
+"""The types that describe a planted bug and a valid variant of the reference model."""
 
 from dataclasses import dataclass
 
@@ -13,10 +13,11 @@ from clusckpt_spec.register.record import RuleID
 
 @dataclass(frozen=True)
 class PlantedBug:
-    """A model that breaks one rule of the reading that judges.
+    """A variant of the model that violates one rule of the reading `judged_by`.
 
-    Most bugs replace one clause of the rulebook. What a rulebook does not decide, such as the
-    answer of a control code, is changed in `behaviour`, a faulty variant of the step.
+    Most bugs replace one clause of the rulebook. Behavior that the rulebook does not control, such
+    as the status of a control code, is changed through `behaviour`, a faulty replacement for
+    `step`.
     """
 
     name: str
@@ -27,13 +28,13 @@ class PlantedBug:
     behaviour: Behaviour = step
 
     def run(self, state: ClusterState) -> Run:
-        """A run of the faulty model from a state."""
+        """Start a monitored run of the faulty model in a state."""
         return started(self.rulebook, state, self.judged_by, self.behaviour)
 
 
 @dataclass(frozen=True)
 class LegalButOdd:
-    """A model that does what few would expect and breaks no rule of the reading that judges."""
+    """An unusual variant of the model that violates no rule of the reading `judged_by`."""
 
     name: str
     description: str

@@ -1,4 +1,4 @@
-"""Faulty captures, early or late: each takes the place of the step."""
+"""Faulty replacements for `step` that mishandle delayed captures and saves."""
 
 from __future__ import annotations
 
@@ -27,7 +27,7 @@ _CAPTURES = (CaptureCheckpoint, StoreSnapshot, CaptureDelayPasses)
 
 
 def kept_what_was_deleted(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """A late capture writes the tree into the old copy, so what was deleted stays in it."""
+    """Merge each delayed capture into the old copy, so that deleted data stays in it."""
     outcomes = step(state, event, rules)
     if not isinstance(event, _CAPTURES):
         return outcomes
@@ -35,16 +35,16 @@ def kept_what_was_deleted(state: ClusterState, event: AnyEvent, rules: Rulebook)
 
 
 def armed_once(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """The watch on a tree fires once, and after that capture no change is noticed any more.
+    """Never renew the change notification of a tree after its first capture.
 
-    That it has fired is noted where an offline notes what it saved.
+    The resource's `saved` field is reused to record that the notification has fired.
     """
     outcomes = step(state, event, rules)
     return frozenset(replace(one, state=_disarmed(state, one.state)) for one in outcomes)
 
 
 def captured_after_offline(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """When the timer has run down, trees of resources that are offline by then are captured."""
+    """Capture the trees of offline resources when the timer expires."""
     outcomes = step(state, event, rules)
     if not isinstance(event, CaptureDelayPasses):
         return outcomes
@@ -55,14 +55,14 @@ def captured_after_offline(state: ClusterState, event: AnyEvent, rules: Rulebook
 
 
 def saved_when_terminated(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """The end of a resource that did not go offline in time saves what it left."""
+    """Save the trees of a resource that is terminated after an offline timeout."""
     if isinstance(event, DllTerminate):
         state = replace(state, copies=_trees(state, ResourceState.OFFLINE_PENDING))
     return step(state, event, rules)
 
 
 def captured_without_room(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """A quorum that is full takes one more copy."""
+    """Store a copy although the quorum is full."""
     if state.quorum is not Quorum.FULL or not isinstance(event, RegistryWrite):
         return step(state, event, rules)
     outcomes = step(replace(state, quorum=Quorum.ONLINE), event, rules)
@@ -70,7 +70,7 @@ def captured_without_room(state: ClusterState, event: AnyEvent, rules: Rulebook)
 
 
 def without(*kinds: type[AnyEvent]) -> Behaviour:
-    """A behaviour in which the service never does some of what it may do by itself."""
+    """Return a step function that never takes the given internal steps."""
 
     def behave(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
         return frozenset() if isinstance(event, kinds) else step(state, event, rules)
@@ -99,7 +99,7 @@ def _disarmed(before: ClusterState, after: ClusterState) -> ClusterState:
 
 
 def _trees(state: ClusterState, wanted: ResourceState) -> Copies:
-    """The copies, with the trees of all resources in a state among them."""
+    """Return the stored copies after capturing every resource that is in a given state."""
     copies = state.copies
     for name, resource in state.resources.items():
         for entry in resource.checkpoints.values() if resource.state is wanted else ():

@@ -1,4 +1,4 @@
-"""Planted bugs of late captures, failing restores, dependencies and the quorum."""
+"""Planted bugs in delayed captures, failed restores, dependencies and quorum handling."""
 
 from dataclasses import replace
 
@@ -22,7 +22,7 @@ _OBSERVED = WINDOWS_OBSERVED_RULES
 
 
 def _choosing(reading: Reading, ambiguity: AmbiguityID, choice: str) -> Reading:
-    """A reading with one other choice."""
+    """Return a reading with one choice replaced."""
     choices = {**reading.choices, ambiguity: choice}
     return replace(reading, name=f"{reading.name} with {ambiguity} {choice}", choices=choices)
 
@@ -80,7 +80,7 @@ DELAY_BUGS: tuple[PlantedBug, ...] = (
         behaviour=delays.captured_without_room,
     ),
 )
-"""Bugs of captures and saves that come late, or should not come."""
+"""Bugs in which a capture or save is late, missing or not allowed."""
 
 FAILURE_BUGS: tuple[PlantedBug, ...] = (
     PlantedBug(
@@ -164,4 +164,4 @@ FAILURE_BUGS: tuple[PlantedBug, ...] = (
         hardship.kept_to_itself,
     ),
 )
-"""Bugs that show when something fails, is missing, or has to wait for something else."""
+"""Bugs that appear only after a failure, with a missing copy, or with dependencies."""

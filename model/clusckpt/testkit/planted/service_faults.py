@@ -1,4 +1,4 @@
-"""Faulty conduct of the cluster service: each function takes the place of the step."""
+"""Faulty replacements for `step` that mishandle restores, resource states, moves and the quorum."""
 
 from __future__ import annotations
 
@@ -33,16 +33,16 @@ from clusckpt_spec.formats.events import (
 Outcomes = frozenset[Outcome]
 
 _NOT_RESTORED = 1024
-"""The event that tells of a tree that was not restored."""
+"""The event ID for a failed registry restore."""
 
 
 def failed_silently(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """A restore that fails is survived, and no event tells of it."""
+    """Continue after a failed restore without logging an event."""
     return frozenset(replace(one, logged=frozenset()) for one in step(state, event, rules))
 
 
 def restored_half_way(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """A restore that meets an open key has replaced the values of the root by then."""
+    """Replace the values of the root before a restore fails on an open key."""
     outcomes = step(state, event, rules)
     return frozenset(replace(one, state=_half_restored(one)) for one in outcomes)
 
@@ -61,7 +61,7 @@ def _half_restored(outcome: Outcome) -> ClusterState:
 
 
 def resurrected(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """A resource that is created gets the checkpoints that one of its name has in a backup."""
+    """Give a new resource the checkpoints that a resource of the same name has in a backup."""
     outcomes = step(state, event, rules)
     if not isinstance(event, CreateClusterResource) or fold(event.resource) in state.resources:
         return outcomes
@@ -79,7 +79,7 @@ def _from_backups(state: ClusterState, event: CreateClusterResource) -> ClusterS
 
 
 def independent(*kinds: type[AnyEvent]) -> Behaviour:
-    """A behaviour in which some requests mind no dependency."""
+    """Return a step function in which the given requests ignore dependencies."""
 
     def behave(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
         if not isinstance(event, kinds):
@@ -94,7 +94,7 @@ def independent(*kinds: type[AnyEvent]) -> Behaviour:
 
 
 def _bound(before: ClusterState, after: ClusterState) -> ClusterState:
-    """The state with the dependencies that there were before."""
+    """Return `after` with the dependencies of `before`."""
     for name, resource in after.resources.items():
         was = before.resources.get(name)
         if was is not None:
@@ -104,7 +104,7 @@ def _bound(before: ClusterState, after: ClusterState) -> ClusterState:
 
 
 def recreated_elsewhere(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """The recovery tool copies what another node has, not what the owner has."""
+    """Recreate stored copies from a node other than the owner."""
     name = fold(event.resource) if isinstance(event, RecreateCheckpoints) else Folded("")
     others = [] if name not in state.resources else sorted({*state.nodes} - {state.owner_of(name)})
     if not others:
@@ -118,7 +118,7 @@ def recreated_elsewhere(state: ClusterState, event: AnyEvent, rules: Rulebook) -
 
 
 def run_on_without_quorum(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """The loss of the quorum is marked_dirty, and everything runs on."""
+    """Record the loss of the quorum, but keep everything running."""
     outcomes = step(state, event, rules)
     if not isinstance(event, QuorumChange):
         return outcomes
@@ -128,13 +128,13 @@ def run_on_without_quorum(state: ClusterState, event: AnyEvent, rules: Rulebook)
 
 
 def kept_to_itself(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """What is captured reaches no other node."""
+    """Never replicate a capture to the other nodes."""
     outcomes = step(state, event, rules)
     return frozenset(replace(one, state=_with_nodes(state, event, one.state)) for one in outcomes)
 
 
 def _with_nodes(before: ClusterState, event: AnyEvent, after: ClusterState) -> ClusterState:
-    """The state in which only the node that an event names has another registry than before."""
+    """Revert the registry changes on every node except the one that the event names."""
     named = fold(getattr(event, "node", None) or "")
     nodes: HashTrieMap[Folded, Node] = after.nodes
     for name, node in after.nodes.items():
@@ -144,9 +144,9 @@ def _with_nodes(before: ClusterState, event: AnyEvent, after: ClusterState) -> C
 
 
 def restarted_as_it_is(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """A failed resource is restarted on its node with the trees that it failed with.
+    """Restart a failed resource on the same node without restoring its trees.
 
-    The node is noted where other products note the one on which a resource was last.
+    The resource's `left` field is reused to record the node on which it failed.
     """
     name = _name(event)
     if _state_of(state, event, FailClusterResource) not in (None, *RESTING):
@@ -162,12 +162,12 @@ def restarted_as_it_is(state: ClusterState, event: AnyEvent, rules: Rulebook) ->
 
 
 def _forgotten(state: ClusterState, name: Folded) -> ClusterState:
-    """The state in which nothing is noted of where a resource failed."""
+    """Clear the record of the node on which a resource failed."""
     return state.with_resource(name, replace(state.resources[name], left=None))
 
 
 def accepted_twice(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """A second request to come online is accepted while the first goes on."""
+    """Accept a second online request while the first is pending."""
     return _answered(
         step(state, event, rules),
         _state_of(state, event, OnlineClusterResource) is ResourceState.ONLINE_PENDING,
@@ -176,7 +176,7 @@ def accepted_twice(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Out
 
 
 def failed_counts_as_offline(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """A request to take a failed resource offline succeeds, and it stays failed."""
+    """Return success for taking a failed resource offline, although it stays failed."""
     return _answered(
         step(state, event, rules),
         _state_of(state, event, OfflineClusterResource) is ResourceState.FAILED,
@@ -185,7 +185,7 @@ def failed_counts_as_offline(state: ClusterState, event: AnyEvent, rules: Rulebo
 
 
 def deleted_while_online(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """A resource is deleted although it is online."""
+    """Delete a resource even if it is online."""
     if _state_of(state, event, DeleteClusterResource) is ResourceState.ONLINE:
         name = _name(event)
         state = state.with_resource(name, _at_rest(state.resources[name]))
@@ -193,7 +193,7 @@ def deleted_while_online(state: ClusterState, event: AnyEvent, rules: Rulebook) 
 
 
 def left_offline_by_a_move(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """A move takes the resources of its group offline and does not bring them back."""
+    """Take a group's resources offline for a move, and do not bring them back online."""
     outcomes = step(state, event, rules)
     if not isinstance(event, MoveClusterGroup):
         return outcomes
@@ -206,7 +206,7 @@ def left_offline_by_a_move(state: ClusterState, event: AnyEvent, rules: Rulebook
 
 
 def online_after_a_crash(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """What ran on a node that went down still counts as running."""
+    """Keep reporting the resources of a crashed node as running."""
     outcomes = step(state, event, rules)
     if not isinstance(event, NodeCrash):
         return outcomes
@@ -216,7 +216,7 @@ def online_after_a_crash(state: ClusterState, event: AnyEvent, rules: Rulebook) 
 
 
 def lists_restored_alone(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """A restored database has the lists of the backup and the copies of today."""
+    """Restore the checkpoint lists from a backup, but keep the current stored copies."""
     outcomes = step(state, event, rules)
     if not isinstance(event, RestoreClusterDatabase):
         return outcomes
@@ -228,7 +228,7 @@ def lists_restored_alone(state: ClusterState, event: AnyEvent, rules: Rulebook) 
 def _state_of(
     state: ClusterState, event: AnyEvent, request: type[AnyEvent]
 ) -> ResourceState | None:
-    """The state of the resource that a request of this kind is about, if the event is one."""
+    """Return the state of the resource that an event addresses, if it is of type `request`."""
     resource = state.resources.get(_name(event)) if isinstance(event, request) else None
     return None if resource is None else resource.state
 
@@ -238,7 +238,7 @@ def _name(event: AnyEvent) -> Folded:
 
 
 def _answered(outcomes: Outcomes, wrongly: bool, status: Status) -> Outcomes:  # noqa: FBT001
-    """The outcomes, with another status if the answer is to be wrong."""
+    """Replace the status of all outcomes if `wrongly` is true."""
     return frozenset(replace(one, status=status) for one in outcomes) if wrongly else outcomes
 
 

@@ -1,6 +1,6 @@
-"""Legal but odd: what the documents permit although few would expect it.
+"""Valid variants: unusual behavior that the documents permit.
 
-A tool that accuses one of these is wrong, however right it is about the planted bugs.
+A checker that reports a violation for one of these is wrong, even if it detects every planted bug.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ Outcomes = frozenset[Outcome]
 
 
 def every_tree_captured(transition: Transition, node: Folded, changed: Changed) -> Transition:
-    """Any change makes every online resource of the node renew every copy of a tree."""
+    """On any change, capture every tree of every online resource on the node."""
     transition = captured(transition, node, changed)
     state = transition.state
     for name, resource in state.hosted_on(node):
@@ -51,9 +51,10 @@ def every_tree_captured(transition: Transition, node: Folded, changed: Changed) 
 def every_waiting_tree_captured(
     transition: Transition, node: Folded, changed: Changed
 ) -> Transition:
-    """Any change makes every online resource of the node store all that waits to be captured.
+    """On any change, complete all pending captures of the node's online resources.
 
-    No other tree: one whose restore failed is not to be captured before it changes.
+    Other trees are left alone, because one whose restore failed must not be captured until it
+    changes.
     """
     transition = captured(transition, node, changed)
     state = transition.state
@@ -64,9 +65,9 @@ def every_waiting_tree_captured(
 
 
 def renewed_at_offline(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
-    """What is online when it is asked to go offline renews its copies of trees first.
+    """Capture the trees of an online resource before taking it offline.
 
-    Where every change was captured at once they are what the copies have already.
+    This has no visible effect if every change was captured immediately.
     """
     name = fold(event.resource) if isinstance(event, OfflineClusterResource) else Folded("")
     resource = state.resources.get(name)
@@ -78,10 +79,10 @@ def renewed_at_offline(state: ClusterState, event: AnyEvent, rules: Rulebook) ->
 def renewed(
     state: ClusterState, name: Folded, checkpoints: Collection[CheckpointName]
 ) -> ClusterState:
-    """The state in which each of these copies of a tree is the tree that the owner has now.
+    """Replace the stored copies of these checkpoints with the owner's current trees.
 
-    A tree that has no copy gets none, because what has not changed while the resource is online
-    is not to be captured. Keys of containers are no registry tree, and are not watched (A39).
+    A tree without a copy gets none, because a tree that did not change while online must not be
+    captured. Key containers are not watched (A39).
     """
     registry, copies = state.nodes[state.owner_of(name)].registry, state.copies
     resource = state.resources[name]
@@ -94,7 +95,7 @@ def renewed(
 
 
 def written_into(there: RegistryKey | None, copy: RegistryKey) -> RegistryKey:
-    """What is there is made equal to the copy, and names keep the case that the node knows."""
+    """Make a tree equal to the stored copy, keeping the letter case of existing names."""
     if there is None:
         return copy
     values, subkeys = copy.values, copy.subkeys
@@ -109,7 +110,7 @@ def written_into(there: RegistryKey | None, copy: RegistryKey) -> RegistryKey:
 
 
 def backed_up_at_rest(state: ClusterState) -> Backup:
-    """The backup says of no resource that it runs, since none does after a restore."""
+    """Back up every resource as offline, which is its state after a database restore."""
     resources = state.resources
     for name, resource in state.resources.items():
         rested = replace(resource, state=ResourceState.OFFLINE, restored=frozenset())
@@ -118,7 +119,7 @@ def backed_up_at_rest(state: ClusterState) -> Backup:
 
 
 def compared_in_lower_case(given: str) -> Folded:
-    """Names are compared in lower case."""
+    """Fold names to lower case."""
     return Folded(given.lower())
 
 
@@ -202,4 +203,4 @@ LEGAL_BUT_ODD: tuple[LegalButOdd, ...] = (
         WINDOWS_OBSERVED,
     ),
 )
-"""What must not be accused."""
+"""All valid variants of the model."""

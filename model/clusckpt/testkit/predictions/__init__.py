@@ -1,7 +1,6 @@
-"""Predictions: what every reading says of every bundled trace, and what the traces say of choices.
+"""Precomputed verdicts for the bundled traces, and the evidence they give on each ambiguity.
 
-Start by reading `verdicts`. The committed tables are written by
-`python -m clusckpt.testkit.predictions`.
+Start with `verdicts`. `python -m clusckpt.testkit.predictions` regenerates the committed tables.
 """
 
 from clusckpt.testkit.predictions.bundled import bundled_names, bundled_trace

@@ -1,4 +1,4 @@
-"""Write the committed tables: `python -m clusckpt.testkit.predictions`."""
+"""Regenerate predictions.json and evidence.json: `python -m clusckpt.testkit.predictions`."""
 
 import json
 from pathlib import Path
@@ -15,7 +15,7 @@ from clusckpt.testkit.predictions.verdicts import (
 
 
 def written(table: dict[str, Any]) -> str:
-    """The committed form of a table."""
+    """Serialize a table in the format of the committed files."""
     return json.dumps(table, indent=2, ensure_ascii=False) + "\n"
 
 

@@ -1,4 +1,4 @@
-"""The bundled traces: field incidents, and cases from articles and blogs, by name."""
+"""Load the bundled traces, which record field incidents and cases from articles and blogs."""
 
 from functools import cache
 from importlib import resources
@@ -12,19 +12,19 @@ SUFFIX: Final = ".jsonl"
 
 
 def data_file(name: str) -> Traversable:
-    """A file or folder of the package's data."""
+    """Return a file or folder in the package's data directory."""
     return resources.files("clusckpt").joinpath("data", name)
 
 
 def bundled_names() -> list[str]:
-    """The names of the bundled traces, in order."""
+    """Return the sorted names of the bundled traces."""
     files = data_file("incidents").iterdir()
     return sorted(file.name.removesuffix(SUFFIX) for file in files if file.name.endswith(SUFFIX))
 
 
 @cache
 def bundled_trace(name: str) -> Trace:
-    """A bundled trace.
+    """Load a bundled trace by name.
 
     >>> bundled_trace("rc03-optimizer-edits-lost").header.incident
     'RC03'

@@ -1,8 +1,8 @@
-"""What the shipped readings say of every bundled trace, and the traces of open choices.
+"""Compute each reading's verdict on each bundled trace, and the evidence for ambiguity choices.
 
-A trace is held against one reading at a time, with one choice changed: it supports the choices
-that still explain it and refutes the others. What was inferred and not reported is no evidence,
-and is marked as such.
+To weigh a choice, a trace is checked against a reading with only that choice changed. The trace
+supports the choices under which it conforms, and refutes the others. An outcome that was inferred
+rather than reported is not evidence, and is marked as such.
 """
 
 import json
@@ -27,10 +27,10 @@ PREDICTIONS_FILE: Final = "predictions.json"
 
 @dataclass(frozen=True, slots=True)
 class Prediction:
-    """What one reading says of one bundled trace.
+    """The verdict of one reading on one bundled trace.
 
-    `tests` are the rules that would be blamed, had something come out otherwise; `line` and
-    `violated` say where and against which rule, if the reading does not explain the trace.
+    `tests` are the rules that a different result would have violated. If the trace violates the
+    reading, `line` and `violated` give the line number and the rule.
     """
 
     trace: str
@@ -43,13 +43,13 @@ class Prediction:
 
 
 def predicted() -> dict[str, Any]:
-    """The table as the committed file has it, made anew by following every trace."""
+    """Compute the contents of predictions.json by checking every trace."""
     return {name: _row(bundled_trace(name)) for name in bundled_names()}
 
 
 @cache
 def predictions() -> tuple[Prediction, ...]:
-    """The committed table."""
+    """Load the committed predictions."""
     document = json.loads(data_file(PREDICTIONS_FILE).read_text(encoding="utf-8"))
     return tuple(_read(document))
 
@@ -93,19 +93,19 @@ def _read(document: Mapping[str, Any]) -> Iterator[Prediction]:
 EVIDENCE_FILE: Final = "evidence.json"
 
 NEXT_TO: Final = (WINDOWS_OBSERVED, MSCS_PAGE)
-"""The readings next to which choices are tried."""
+"""The base readings in which single choices are varied."""
 
 Spoken = dict[str, dict[str, list[dict[str, Any]]]]
-"""By choice, what supports and what refutes it."""
+"""For each choice, the traces that support it and those that refute it."""
 
 
 def weighed() -> dict[str, Any]:
-    """The table as the committed file has it, made anew by trying every choice on every trace."""
+    """Compute the contents of evidence.json by trying every choice on every trace."""
     return table({name: bundled_trace(name) for name in bundled_names()}, NEXT_TO)
 
 
 def table(traces: Mapping[str, Trace], next_to: Sequence[Reading]) -> dict[str, Any]:
-    """What traces say about each ambiguity, and the ambiguities about which they say nothing."""
+    """Return the evidence for each ambiguity, and list the ambiguities that have none."""
     spoken: dict[AmbiguityID, Spoken] = {}
     for name, trace in traces.items():
         for reading in next_to:
@@ -131,7 +131,7 @@ def _unweighed(ambiguity: AmbiguityID) -> Spoken:
 
 
 def _note(entries: list[dict[str, Any]], name: str, trace: Trace, reading: Reading) -> None:
-    """Note a trace once, with every reading next to which it says the same."""
+    """Record a trace once, with every base reading under which it gives the same result."""
     if entries and entries[-1]["trace"] == name:
         entries[-1]["next_to"].append(reading.name)
         return

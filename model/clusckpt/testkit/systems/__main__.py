@@ -1,4 +1,4 @@
-"""`python -m clusckpt.testkit.systems`: the reference model as an adapter."""
+"""Serve the reference model as an adapter: `python -m clusckpt.testkit.systems`."""
 
 import argparse
 import sys

@@ -1,7 +1,7 @@
-"""The process of an adapter: started, and spoken to over pipes in bounded time and memory.
+"""Start an adapter process, and exchange lines with it within limits on time and memory.
 
-A thread reads, because a pipe cannot be waited for with a time limit on every system. It stops
-reading while a line waits to be taken, so an adapter that writes without end is held up.
+A thread reads the output, because not every platform can wait on a pipe with a timeout. The thread
+pauses until each line has been consumed, so an adapter that floods its output is blocked.
 """
 
 import contextlib
@@ -24,16 +24,16 @@ CHUNK = 64 * 1024
 
 
 class End(Enum):
-    """What can come instead of a line."""
+    """The reason why no more lines can be read."""
 
     CLOSED = auto()
     """There is no more output."""
     TOO_LONG = auto()
-    """A line is longer than is allowed; nothing more is read."""
+    """A line exceeded the length limit, and reading has stopped."""
 
 
 class BoundedLines:
-    r"""The lines of a stream, which must be taken one by one.
+    r"""Reads lines from a pipe in a background thread, buffering one line at a time.
 
     >>> ends = os.pipe()
     >>> lines = BoundedLines(ends[0], longest=100)
@@ -47,11 +47,11 @@ class BoundedLines:
     """
 
     def __init__(self, descriptor: int, longest: int) -> None:
-        """Begin to read a file descriptor, which `stop` closes.
+        """Start reading a file descriptor. `stop` closes it.
 
         Args:
-            descriptor: the end of a pipe that is read.
-            longest: the most bytes of one line.
+            descriptor: the read end of a pipe.
+            longest: the maximum line length in bytes.
         """
         self._descriptor = descriptor
         self._longest = longest
@@ -61,14 +61,14 @@ class BoundedLines:
         self._thread.start()
 
     def take(self, wait_s: float) -> bytes | End | None:
-        """The next line without its end, what came instead, or None if nothing comes in time."""
+        """Return the next line without its terminator, an `End`, or None on timeout."""
         try:
             return self._taken.get(timeout=max(wait_s, 0.001))
         except queue.Empty:
             return None
 
     def stop(self, wait_s: float = 1.0) -> None:
-        """Read no more; what was not taken is lost. All writers must have been ended before."""
+        """Stop reading and discard unread lines. All writers must have exited first."""
         self._stopped.set()
         self._thread.join(wait_s)
         if not self._thread.is_alive():
@@ -112,7 +112,7 @@ class AdapterProcess:
     """A running adapter.
 
     Args:
-        command: the program and its arguments; no shell reads them.
+        command: the program and its arguments; no shell is involved.
         grace_s: the seconds between SIGTERM and SIGKILL when it is ended.
 
     Raises:
@@ -120,7 +120,7 @@ class AdapterProcess:
     """
 
     def __init__(self, command: Sequence[str], grace_s: float) -> None:
-        """Start it."""
+        """Start the process in its own process group."""
         mark = uuid4().hex
         self._grace_s = grace_s
         group: dict[str, Any] = dict(own_group())
@@ -141,14 +141,14 @@ class AdapterProcess:
         self._writer.start()
 
     def send(self, line: bytes) -> None:
-        """Write a line when the adapter reads; returns at once."""
+        """Queue a line for the adapter's standard input, without blocking."""
         self._requests.put(line)
 
     def take(self, deadline: float) -> bytes | End | None:
-        """The next line of its standard output, what came instead, or None after the deadline.
+        """Return the next line of standard output, an `End`, or None after the deadline.
 
         Args:
-            deadline: a moment of `time.monotonic()`.
+            deadline: a value of `time.monotonic()`.
         """
         while (left := deadline - time.monotonic()) > 0:
             ended = self._process.poll() is not None
@@ -160,26 +160,26 @@ class AdapterProcess:
         return None
 
     def exit_status(self, wait_s: float) -> int | None:
-        """The status that it ended with, or None if it still runs after so many seconds."""
+        """Wait for the adapter to exit and return its status, or None on timeout."""
         with contextlib.suppress(subprocess.TimeoutExpired):
             return self._process.wait(wait_s)
         return None
 
     def close_input(self) -> None:
-        """Let it read the end of its standard input, after what was sent."""
+        """Close the adapter's standard input after all queued lines have been written."""
         self._requests.put(None)
 
     def left_behind(self, wait_s: float) -> list[Survivor]:
-        """The processes that it started and that still run after so many seconds."""
+        """Return the processes of the adapter that are still running after `wait_s` seconds."""
         return self.group.left_after(wait_s)
 
     def last_errors(self) -> str:
-        """The last lines of its standard error, for a message; empty if there are none."""
+        """Return the last lines of standard error, joined for use in a message."""
         lines = self._errors.text().splitlines()[-_KEPT_LINES:]
         return " / ".join(cut(line) for line in lines)
 
     def end(self) -> None:
-        """End it and all that it has started, and let go of its pipes."""
+        """Terminate the adapter and all its child processes, and close the pipes."""
         self.close_input()
         self.group.end(self._grace_s)
         with contextlib.suppress(OSError):
@@ -201,7 +201,7 @@ class AdapterProcess:
 
 
 class _Tail:
-    """The end of a stream, read as it comes; the rest is forgotten."""
+    """Drains a stream in a background thread, keeping only its last bytes."""
 
     def __init__(self, descriptor: int) -> None:
         self._descriptor = descriptor
@@ -224,7 +224,7 @@ class _Tail:
 
 
 def _detached(stream: IO[bytes] | None) -> int:
-    """The descriptor of a stream of `Popen`, which from now on its reader closes."""
+    """Close a `Popen` stream and return a duplicate descriptor, which the caller must close."""
     if stream is None:
         message = "the adapter's standard streams must be pipes"
         raise ValueError(message)

@@ -1,9 +1,10 @@
-r"""What a person types for a call of a trace: documented cmdlets and tools, or words.
+r"""Translate events into PowerShell commands or instructions for a person to carry out.
 
-Sources: Microsoft Learn, the module FailoverClusters (Start-ClusterResource and its neighbours,
-Test-ClusterResourceFailure, Add-ClusterCheckpoint), `reg.exe`, `icacls`, and .NET for handles.
-Nothing is executed here. Names stand in single quotes, so PowerShell takes them literally; a cmdlet
-that may take them for wildcards gets the object instead.
+Sources: Microsoft Learn on the FailoverClusters module (Start-ClusterResource and related cmdlets,
+Test-ClusterResourceFailure, Add-ClusterCheckpoint), `reg.exe`, `icacls`, and .NET for key handles.
+
+Nothing is executed here. Names are single-quoted, so that PowerShell takes them literally. If a
+cmdlet could treat a name as a wildcard, the object is piped to it instead.
 """
 
 import re
@@ -63,7 +64,7 @@ _STEPS: Final[dict[type[events.Event], str]] = {
     events.RecreateCheckpoints: "recreate the checkpoints of {resource} with the recovery tool",
     events.CaptureDelayPasses: "wait one minute without changing anything",
 }
-"""What to do for each event; steps of the cluster service itself are nothing to do."""
+"""The instruction template for each event. Internal steps of the Cluster service have none."""
 
 _CODES: Final = {
     "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT": (
@@ -80,7 +81,7 @@ _CODES: Final = {
         "Add-ClusterCheckpoint -ResourceName {resource} {crypto}"
     ),
     "CLUSCTL_RESOURCE_DELETE_CRYPTO_CHECKPOINT": (
-        # It knows a key container by its provider only, and would remove all that share it.
+        # The cmdlet identifies a container by provider only, and would remove all that match.
         "$alike = @(Get-ClusterCheckpoint -ResourceName {resource} -CryptoCheckpoint | "
         "Where-Object Name -EQ {provider}); "
         "if ($alike.Count -eq 1 -and $alike[0].Key -eq {key}) {{ "
@@ -100,20 +101,20 @@ _CHOOSING: Final = re.compile(
     r"\b(?!Add-ClusterResource)(?P<cmdlet>\w+-Cluster\w+) "
     r"-(?:Resource)?Name \{(?P<what>group|resource)\}"
 )
-"""A cmdlet that chooses a group or a resource by its name."""
+"""Matches a cmdlet that selects a group or a resource by name."""
 
 _ROOMY: Final = 4096
-"""A buffer of so many bytes is as good as that of a cmdlet, which takes any list."""
+"""A buffer of this many bytes is treated like a cmdlet's, which fits any list."""
 
 DOABLE: Final = (*(one.__name__ for one in _STEPS), "RegSetValueEx", "ClusterResourceControl")
-"""The calls that a person can make."""
+"""The names of the calls that a person can make."""
 
 
 def command_line(event: AnyEvent) -> str:
-    """What to do for an event that a person can make happen, on one line.
+    """Return the one-line command or instruction for an event.
 
     Raises:
-        KeyError: for a step of the cluster service itself.
+        KeyError: for an internal step of the Cluster service.
 
     >>> command_line(events.OnlineClusterResource("Bob's"))
     "Start-ClusterResource -Name 'Bob''s'"
@@ -129,7 +130,7 @@ def command_line(event: AnyEvent) -> str:
 
 
 def literally(template: str, names: Sequence[str]) -> str:
-    """The template of a command, changed if it could take one of these names for a wildcard.
+    """Rewrite a command template so that none of these names is treated as a wildcard.
 
     >>> literally("Start-ClusterResource -Name {resource}", ["SQL"])
     'Start-ClusterResource -Name {resource}'
@@ -148,7 +149,7 @@ def literally(template: str, names: Sequence[str]) -> str:
 
 
 def _fields(event: AnyEvent) -> dict[str, str]:
-    """The fields of an event as they stand in the steps, and what follows from them."""
+    """Return the template arguments for an event: its quoted fields and derived values."""
     given: dict[str, Any] = {
         name: value
         for name in event.__struct_fields__
@@ -169,9 +170,9 @@ def _fields(event: AnyEvent) -> dict[str, str]:
 
 
 def _setting(event: RegSetValueEx) -> str:
-    """The step that sets a value; what reg.exe cannot be told is imported, byte by byte.
+    """Return the template that sets a value, using a .reg file if `reg add` cannot express it.
 
-    Windows PowerShell leaves out an empty argument, and ends one at a double quote inside.
+    Windows PowerShell drops an empty argument, and ends an argument at an embedded double quote.
     """
     start = "on {node}: reg add {path}{view} {value_name}"
     value = event.value
@@ -191,13 +192,13 @@ def _setting(event: RegSetValueEx) -> str:
 
 
 def _imported(value: RawValue) -> str:
-    """A value as a .reg file writes it: its type number and its bytes."""
+    """Format a value in .reg file syntax, as its type number and bytes."""
     pairs = [value.hex[at : at + 2] for at in range(0, len(value.hex), 2)]
     return f"hex({RegistryType[value.type].value:x}):{','.join(pairs)}"
 
 
 def _sending(event: ClusterResourceControl) -> str:
-    """The cmdlet that sends a control code; a program, if the event says more than a cmdlet can."""
+    """Return the cmdlet for a control code, or an instruction if no cmdlet can express the call."""
     try:
         name = control_code(event.code).published_name
     except UnknownControlCode:
@@ -212,7 +213,7 @@ def _sending(event: ClusterResourceControl) -> str:
 
 
 def _can_be_said(code: str, given: str) -> bool:
-    """Whether the cmdlet of a control code can be told what is meant, and nothing else."""
+    """Return whether the cmdlet for a control code can address exactly this input."""
     if "_GET_" in code:
         return True
     if "_CRYPTO_" in code:
@@ -227,7 +228,7 @@ def _can_be_said(code: str, given: str) -> bool:
 
 
 def _crypto(given: str) -> dict[str, str]:
-    r"""The parts of a key container `Type\Name\Key`, and the parameters that name it."""
+    r"""Return the template arguments for a key container name, `Type\Name\Key`."""
     try:
         name = parse_container(given)
     except InvalidContainer:

@@ -1,4 +1,4 @@
-"""A human at a cluster as an implementation: told what to do, asked what came of it."""
+"""Manual testing: prompt a person to make each call on a real cluster and enter the results."""
 
 from collections.abc import Callable, Iterator
 from importlib.metadata import version
@@ -44,7 +44,7 @@ _WITHOUT_STATUS = (
     | events.NodeJoin
     | events.CaptureDelayPasses
 )
-"""What a person does without asking the cluster service for it."""
+"""Events that are not requests to the Cluster service, so no status is asked for."""
 
 
 _HINTS = (
@@ -55,10 +55,10 @@ _HINTS = (
 
 
 class ConsoleSystem:
-    r"""A person who makes the calls on a cluster by hand, and reads off what came of them.
+    r"""A system under test that is operated by a person at a console.
 
-    A person sees neither the stored copies on the quorum nor the bytes of output buffers. What is
-    only to be done is told with the next question, and needs no answer.
+    A person cannot observe stored copies or the bytes of output buffers. Instructions that need no
+    answer are printed together with the next question.
 
     >>> from io import StringIO
     >>> from clusckpt_spec.formats.events import OnlineClusterResource
@@ -71,7 +71,7 @@ class ConsoleSystem:
     """
 
     def __init__(self, dialogue: Dialogue) -> None:
-        """Speak with the person through a dialogue."""
+        """Use a dialogue to communicate with the person."""
         self._dialogue = dialogue
         self._calls = self._most_calls = 0
         self._nodes: tuple[str, ...] = ()
@@ -80,18 +80,18 @@ class ConsoleSystem:
         self._is_told = False
 
     def initialize(self) -> Capabilities:
-        """Every call that is not a step of the cluster service itself."""
+        """Declare every call except the internal steps of the Cluster service."""
         implementation = Implementation("a person at a console", version("clusckpt"))
         return Capabilities(ADAPTER_PROTOCOL, implementation, DOABLE, _OBSERVES)
 
     def begins(self, number: int, of: int, calls: int) -> None:
-        """Tell the person how far the run has come."""
+        """Show which program is starting."""
         self._most_calls = calls
         self._dialogue.tell("")
         self._dialogue.tell(f"Program {number} of {of}")
 
     def reset(self, start: ResetParams) -> None:
-        """Have the person set the cluster up."""
+        """Print the instructions for setting up the cluster."""
         self._calls = 0
         self._nodes = start.cluster.nodes
         self._down.clear()
@@ -106,7 +106,7 @@ class ConsoleSystem:
                 self._dialogue.tell(line)
 
     def call(self, event: AnyEvent) -> Answer:
-        """Have the person make a call, wait for what it sets going, and tell what it returned."""
+        """Print the instruction for a call, and ask for its status if it has one."""
         method = type(event).__name__
         if method not in DOABLE:
             detail = "this is an internal step of the cluster service and cannot be called"
@@ -127,14 +127,14 @@ class ConsoleSystem:
         return Answer(None if answer == _NONE else _status(answer))
 
     def _note_nodes(self, event: AnyEvent) -> None:
-        """Note which nodes the person has switched off: nobody can look at them."""
+        """Track which nodes are powered off, because they cannot be observed."""
         if isinstance(event, events.NodeCrash):
             self._down.add(fold(event.node))
         if isinstance(event, events.NodeJoin):
             self._down.discard(fold(event.node))
 
     def observe(self, wanted: ObserveParams) -> Observation:
-        """Have the person look at all that is wanted."""
+        """Ask the person for each requested observation."""
 
         def ask(question: str, check: Check) -> str:
             return self._ask("observe", question, check)
@@ -150,9 +150,9 @@ class ConsoleSystem:
                     raise
 
     def with_all_taken_back(self, work: Callable[[], T]) -> T:
-        """Do all work with this person, and again whenever an answer is taken back.
+        """Run `work`, and restart it whenever the person undoes an answer.
 
-        What was answered before that one is not asked again.
+        Earlier answers are replayed without asking again.
         """
         while True:
             try:
@@ -165,7 +165,7 @@ class ConsoleSystem:
         return {node: one for node, one in asked.items() if fold(node) not in self._down}
 
     def close(self) -> None:
-        """Thank the person; the cluster stays as it is."""
+        """Do nothing. The cluster is left as it is."""
 
     def _ask(self, method: str, question: str, check: Check) -> str:
         try:
@@ -180,7 +180,7 @@ def _status(answer: str) -> int | str:
 
 
 def _steps(start: ResetParams) -> Iterator[str]:
-    """What has to be so at the start, one thing at a time."""
+    """Yield the setup instructions for an initial state."""
     cluster = start.cluster
     bits = "" if cluster.platform == "x64" else " running 32-bit Windows"
     yield f"a cluster with the nodes {', '.join(cluster.nodes)}{bits}, all of them up"

@@ -1,4 +1,4 @@
-"""What a person is asked to look at, and how the answers, once checked, become an observation."""
+"""Ask a person for observations, validate the answers and convert them to an `Observation`."""
 
 from collections.abc import Callable, Iterable, Sequence
 from functools import partial
@@ -33,7 +33,7 @@ from clusckpt_spec.formats.values import WrittenValue
 
 
 def status_fault(answer: str) -> str | None:
-    """A number of 32 bits, in decimal or with 0x, the name of a status, or `none`.
+    """Validate a status: a 32-bit decimal or 0x number, a status name, or `none`.
 
     >>> [status_fault(one) is None for one in ("183", "0x80090016", "NTE_BAD_KEY", "none", "ok")]
     [True, True, True, True, False]
@@ -48,7 +48,7 @@ def status_fault(answer: str) -> str | None:
 
 
 def one_of(names: Iterable[str]) -> Check:
-    """A check that only takes these names.
+    """Return a validator that accepts only these names.
 
     >>> one_of(["Online", "Offline"])("Up")
     '"Online", "Offline"'
@@ -58,7 +58,7 @@ def one_of(names: Iterable[str]) -> Check:
 
 
 def parted(answer: str) -> tuple[str, ...]:
-    """The parts of an answer with commas in it.
+    """Split a comma-separated answer.
 
     >>> parted("Online, Offline")
     ('Online', 'Offline')
@@ -67,7 +67,7 @@ def parted(answer: str) -> tuple[str, ...]:
 
 
 def several_of(names: Iterable[str], number: int) -> Check:
-    """A check that takes so many of these names, with commas between them.
+    """Return a validator that accepts exactly `number` of these names, separated by commas.
 
     >>> several_of(["Online", "Offline"], 2)("Online")
     '2 of "Online", "Offline"'
@@ -83,7 +83,7 @@ def several_of(names: Iterable[str], number: int) -> Check:
 
 
 def anything(answer: str) -> str | None:
-    """A check that takes every answer but none at all.
+    """Validate that an answer is not empty.
 
     >>> anything(""), anything("x")
     ('a non-empty answer', None)
@@ -92,7 +92,7 @@ def anything(answer: str) -> str | None:
 
 
 Ask = Callable[[str, Check], str]
-"""Asks a question and gives the answer, which the check has passed."""
+"""Asks a question and returns an answer that the validator has accepted."""
 
 _ABSENT, _NO_KEY = "absent", "no key"
 _UNSEEN: Final = "unseen"
@@ -101,7 +101,7 @@ _RESOURCE_STATES = tuple(map(state_label, ResourceState))
 
 
 def seen_by(ask: Ask, wanted: ObserveParams, nodes: tuple[str, ...]) -> Observation:
-    """Ask about each thing that is wanted; what cannot be seen now is left out.
+    """Ask for each requested observation, omitting those that the person cannot see.
 
     >>> seen_by(lambda question, check: "Online", ObserveParams(states=("SQL",)), ("N1",)).states
     {'SQL': 'Online'}
@@ -125,7 +125,7 @@ def seen_by(ask: Ask, wanted: ObserveParams, nodes: tuple[str, ...]) -> Observat
 def _each(
     ask: Ask, names: Sequence[str], question: str, allowed: tuple[str, ...]
 ) -> dict[str, str]:
-    """The answers for all names, in one line; those that cannot be seen are left out."""
+    """Ask one question about several names, and omit those answered with `unseen`."""
     if not names:
         return {}
     listed = ", ".join(map(quoted_for_powershell, names))
@@ -145,9 +145,9 @@ def _tree(ask: Ask, node: str, keys: NamedValues) -> ObservedTree:
 def _key(
     ask: Ask, node: str, key: str, names: tuple[str, ...], printed: dict[Folded, PrintedKey]
 ) -> ObservedKey | Literal["unseen"]:
-    """The values of a key; the first answer also says whether there is a key at all.
+    """Ask for the values of a key. The first answer also shows whether the key exists.
 
-    What `reg query` has printed tells other values and keys as well, and they are not asked for.
+    Pasted `reg query` output may include other values and keys, which are then not asked for.
     """
     path = quoted_for_powershell(f"HKLM\\{key}")
     query = f"on {quoted_for_powershell(node)}: reg query {path}"

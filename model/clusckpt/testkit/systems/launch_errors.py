@@ -1,7 +1,7 @@
-"""Why the command of an adapter does not start, and how to write it so that it does.
+"""Explain why an adapter command failed to start, and suggest a fix.
 
-An operating system says only that something was not found or cannot be executed, each in words of
-its own.
+Operating systems report only that something was not found or is not executable, and their messages
+differ.
 """
 
 import errno
@@ -20,11 +20,11 @@ _NOT_EXECUTABLE: Final = (errno.EACCES, errno.EPERM, errno.ENOEXEC)
 
 
 def not_started(command: Sequence[str], error: Exception) -> Fault:
-    """The fault of a command that could not be started.
+    """Return the fault for a command that could not be started.
 
     Args:
         command: the program and its arguments.
-        error: what starting it raised.
+        error: the exception that starting it raised.
 
     >>> fault = not_started(["adaptr", "--fast"], FileNotFoundError(errno.ENOENT, ""))
     >>> print(fault.detail)
@@ -35,7 +35,7 @@ def not_started(command: Sequence[str], error: Exception) -> Fault:
 
 
 def _explained(command: Sequence[str], error: Exception) -> tuple[str, str]:
-    """What is wrong with a command, and what to do about it."""
+    """Return the cause of the failure and a hint."""
     if not command or not command[0]:
         return "no command was given", f"give a program and its arguments, such as {_EXAMPLE}"
     program, number = command[0], getattr(error, "errno", None)
@@ -54,7 +54,7 @@ def _explained(command: Sequence[str], error: Exception) -> tuple[str, str]:
 
 
 def _spelled_otherwise(command: Sequence[str]) -> str:
-    """What to write if there is a program, and only the command does not name it as it should."""
+    """Return a hint if the program exists but the command is misquoted or lacks its folder."""
     program = command[0]
     for number in range(len(command), 1, -1):
         path = " ".join(command[:number])
@@ -70,8 +70,8 @@ def _spelled_otherwise(command: Sequence[str]) -> str:
 
 
 def _without_interpreter(program: str, there: Path) -> tuple[str, str]:
-    """A file that is there and yet was not found: what it needs to run is not."""
-    if there.suffix != Path(program).suffix:  # a console of Windows adds .cmd, and Windows does not
+    """Explain "not found" for a file that exists: a missing extension, loader or interpreter."""
+    if there.suffix != Path(program).suffix:  # cmd.exe appends .cmd, but CreateProcess does not
         advice = f"use the full file name: {quoted(there.name)}"
         return f"{quoted(program)} is missing its file extension", advice
     with there.open("rb") as file:

@@ -1,10 +1,12 @@
-"""The reference model as a system under test: it does what the rules allow, one way of several.
+"""The reference model as a system under test, choosing pseudorandomly among allowed outcomes.
 
-Captures by a timer wait until the delay passes, and a resource DLL always ends in time: its
-Terminate runs only where nothing else can happen. Groups change hands and resources come online
-unasked only after a failure or a return, not while somebody takes them offline or moves them.
+After each call, internal steps run until nothing is pending. Timer captures wait for
+`CaptureDelayPasses`. A resource DLL always finishes in time, so Terminate runs only if no other
+step is possible. Failover, failback and automatic restarts follow only failures and recoveries,
+never an offline or move request.
 
-The order of a set or a map depends on how strings are hashed, which differs from run to run.
+Outcomes are sorted by `canonical_text`, because the iteration order of sets and maps depends on
+string hashing, which varies between processes.
 """
 
 from collections.abc import Callable, Mapping
@@ -57,7 +59,7 @@ from clusckpt_spec.readings import Reading
 
 
 def canonical_text(value: object) -> str:
-    """Write a value of the model out, with its sets and maps in order.
+    """Serialize a model value deterministically, with its sets and maps sorted.
 
     >>> canonical_text(frozenset({"b", "a"}))
     "{'a' 'b'}"
@@ -78,35 +80,35 @@ def canonical_text(value: object) -> str:
 
 @lru_cache(maxsize=4096)
 def _text_of_record(record: Any) -> str:  # noqa: ANN401 - of any class with fields
-    """Most parts are the same in every state that is written out."""
+    """Serialize a record. The result is cached because successive states share most records."""
     inner = [f"{name}={canonical_text(getattr(record, name))}" for name in record.__match_args__]
     return f"{type(record).__name__}({' '.join(inner)})"
 
 
 Behaviour = Callable[[ClusterState, AnyEvent, Rulebook], frozenset[Outcome]]
-"""What may come of an event: `step`, or a faulty variant of it."""
+"""Returns the possible outcomes of an event: `step`, or a faulty variant of it."""
 
 Choose = Callable[[ClusterState, AnyEvent], Outcome | None]
-"""What comes of an event in a state: one of its outcomes, or None if it cannot happen."""
+"""Selects one outcome of an event in a state, or returns None if the event is impossible."""
 
 _CHANGES_HANDS = (FailoverClusterGroup, FailbackClusterGroup)
 _UNASKED = (*_CHANGES_HANDS, BringOnline)
 _AFTER = (NodeCrash, NodeJoin, FailClusterResource, QuorumChange, RestoreClusterDatabase)
-"""The events after which the cluster service does what nobody asked for."""
+"""The events after which the Cluster service may fail over or restart resources by itself."""
 
 
 def settled(
     outcome: Outcome, event: AnyEvent, rules: Rulebook, choose: Choose
 ) -> tuple[ClusterState, frozenset[LogEntry]]:
-    """The state in which nothing is under way any more, and what was logged since the event.
+    """Run internal steps until none is pending, and return the final state and the log entries.
 
-    Nothing happens twice while its group stays where it is, so what fails is not tried for ever.
+    Each step runs at most once between changes of owner, so a failing step is not retried forever.
 
     Args:
-        outcome: that of the event.
-        event: what was called or happened.
+        outcome: the outcome of the event.
+        event: the event that was just applied.
         rules: the rulebook, which carries the reading.
-        choose: what comes of each step that the cluster service takes.
+        choose: selects the outcome of each internal step.
 
     >>> from clusckpt.examples import two_nodes
     >>> from clusckpt.core.rules import MSCS_PAGE_RULES
@@ -132,7 +134,7 @@ def settled(
 def _next(
     state: ClusterState, rules: Rulebook, done: set[InternalEvent], *, unasked: bool
 ) -> InternalEvent | None:
-    """The next step that the cluster service takes; a group changes hands before all else."""
+    """Return the next internal step, if any. Failover and failback take priority."""
     possible = [
         event
         for event in internal_events(state, rules)
@@ -150,19 +152,19 @@ def _rank(event: InternalEvent) -> int:
 
 
 def _waits(state: ClusterState, event: InternalEvent) -> bool:
-    """Whether an event is a capture by a timer; one on the way to offline is not."""
+    """Return whether an event is a timer capture, as opposed to a save while going offline."""
     if not isinstance(event, CaptureStep):
         return False
     return state.resources[fold(event.resource)].state is not ResourceState.OFFLINE_PENDING
 
 
 class ModelSystem:
-    """The model under a reading; which allowed outcome it has, a seed decides.
+    """The reference model under one reading. A seed selects among the allowed outcomes.
 
     Args:
         rules: a reading, or a rulebook of one, such as that of a planted bug.
         seed: the same seed makes the same choices after every `reset`, in every process.
-        behaviour: what may come of an event; a planted bug can have one of its own.
+        behaviour: the step function, which a planted bug may replace.
 
     >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
     >>> from clusckpt_spec.formats.events import OnlineClusterResource
@@ -178,32 +180,32 @@ class ModelSystem:
     def __init__(
         self, rules: Reading | Rulebook, *, seed: int = 0, behaviour: Behaviour = step
     ) -> None:
-        """Take a reading; there is no cluster before `reset`."""
+        """Store the settings. There is no cluster until `reset` is called."""
         self._rules = rulebook(rules) if isinstance(rules, Reading) else rules
         self._behaviour = behaviour
         self._seed = seed
-        self._random = Random(seed)  # noqa: S311 - a choice among outcomes is no secret
+        self._random = Random(seed)  # noqa: S311 - not used for security
         self._view: StateView | None = None
         self._names: ClusterNames | None = None
 
     def initialize(self) -> Capabilities:
-        """Every call and every observation."""
+        """Declare every call and every observation."""
         name = f"clusckpt reference model, {self._rules.reading.name}"
         implementation = Implementation(name, version("clusckpt"))
         return Capabilities(ADAPTER_PROTOCOL, implementation, tuple(CALLS), get_args(Observable))
 
     def reset(self, start: ResetParams) -> None:
-        """Set the cluster up, and make the same choices from here as after every reset."""
+        """Set up the cluster and reseed the random choices."""
         header = Header(
             TRACE_FORMAT, start.cluster, registry=start.registry, containers=start.containers
         )
         _refuse("reset", next(header_faults(header), None))
-        self._random = Random(self._seed)  # noqa: S311 - a choice among outcomes is no secret
+        self._random = Random(self._seed)  # noqa: S311 - not used for security
         self._names = ClusterNames.of(start.cluster)
         self._view = StateView(initial_state(header))
 
     def call(self, event: AnyEvent) -> Answer:
-        """Have one of the allowed outcomes, and all that it sets going."""
+        """Apply one allowed outcome of an event, then the internal steps that follow it."""
         view, names = self._ready(type(event).__name__)
         _refuse(type(event).__name__, next(event_faults(event, names), None))
         outcome = self._chosen(view.state, event)
@@ -218,12 +220,12 @@ class ModelSystem:
         return _answer(outcome)
 
     def observe(self, wanted: ObserveParams) -> Observation:
-        """Look at the state."""
+        """Return the requested parts of the current state."""
         view, _ = self._ready("observe")
         return observation_of(view, wanted, self._rules.reading)
 
     def close(self) -> None:
-        """Forget the cluster."""
+        """Discard the cluster."""
         self._view = None
 
     def _ready(self, method: str) -> tuple[StateView, ClusterNames]:
@@ -232,7 +234,7 @@ class ModelSystem:
         return self._view, self._names
 
     def _chosen(self, state: ClusterState, event: AnyEvent) -> Outcome | None:
-        """One of the outcomes; None if there is none."""
+        """Return one of the allowed outcomes, or None if there is none."""
         try:
             possible = self._behaviour(state, event, self._rules)
         except UnknownControlCode as error:
@@ -248,7 +250,7 @@ class ModelSystem:
 
 
 def _answer(outcome: Outcome) -> Answer:
-    """The status by its name, and what a list code leaves in its buffer."""
+    """Return the status name of an outcome and, for a list code, the output buffer."""
     listing = outcome.listing
     if listing is None:
         return Answer(outcome.status.name)
@@ -257,7 +259,7 @@ def _answer(outcome: Outcome) -> Answer:
 
 
 def _bytes_returned(listing: Listing) -> int:
-    """The bytes that were written; if none were, those that the list would take."""
+    """Return the number of bytes written or, if none were, the size that the list needs."""
     return len(listing.example) if listing.is_written else max(listing.sizes)
 
 

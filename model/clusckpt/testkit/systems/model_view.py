@@ -1,4 +1,4 @@
-"""A state of the model as somebody sees it who asks: an observation."""
+"""Compute the observation that an adapter would report for a state of the reference model."""
 
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
@@ -21,7 +21,7 @@ from clusckpt_spec.readings import Reading
 
 
 def written_key(key: RegistryKey | None, names: Iterable[str]) -> ObservedKey:
-    """Write the named values of a key; null for one that is not there, or for a missing key.
+    """Return the named values of a key, with None for a missing value or a missing key.
 
     >>> from clusckpt.core.registry.serialization import key_from_written
     >>> written_key(key_from_written({"Port": 80}), ("port", "Name"))
@@ -38,7 +38,7 @@ T = TypeVar("T")
 
 @dataclass(frozen=True, slots=True)
 class StateView:
-    """A state, the last event with its listing, and what was logged since the one before it."""
+    """A state, with the last event, its list output and the log entries that it produced."""
 
     state: ClusterState
     event: AnyEvent | None = None
@@ -47,10 +47,10 @@ class StateView:
 
 
 def observation_of(view: StateView, wanted: ObserveParams, reading: Reading) -> Observation:
-    """What is seen of all that is wanted; what cannot be seen now is left out.
+    """Return the requested parts of a state, omitting those that cannot be observed.
 
-    Without an active node nobody tells about resources and groups, and a node that is down not
-    about itself.
+    Resources and groups cannot be observed without an active node, and a node's data cannot be
+    observed while it is down.
 
     >>> from clusckpt.examples import two_nodes
     >>> from clusckpt_spec.readings import MSCS_PAGE
@@ -130,7 +130,7 @@ def _stored(
 
 
 def _listed(view: StateView, resource: Folded) -> tuple[str, ...]:
-    """What the control code of this very moment answered, or the registry roots in the list."""
+    """Return the output of the list code that was just sent, or else the resource's roots."""
     event = view.event
     asked = isinstance(event, ClusterResourceControl) and fold(event.resource) == resource
     if asked and view.listing is not None:
@@ -145,7 +145,7 @@ def _logged(view: StateView) -> tuple[LoggedEvent, ...]:
 
 
 def _files(state: ClusterState, path: str, reading: Reading) -> tuple[str, ...]:
-    """The files of a backup; where the documents leave characters open, they are 0."""
+    """Return the file names in a backup, with 0 for each character that is unspecified."""
     backup = state.backups.get(fold(path))
     patterns = manifest(backup, reading) if backup is not None else frozenset()
     return tuple(sorted(pattern.replace("?", "0") for pattern in patterns))

@@ -24,7 +24,7 @@ from clusckpt_spec.formats.values import WrittenTree, WrittenValue
 
 
 class CheckpointSystem(Protocol):
-    """The required methods. Each returns when its work is done."""
+    """The methods that an object under test must have. Each returns when its work is done."""
 
     def set_value(self, node: str, key: str, name: str, value: WrittenValue, /) -> object:
         """Set a value, creating the key and its parents if needed."""
@@ -33,10 +33,10 @@ class CheckpointSystem(Protocol):
         """Return the values of a key, or None if it does not exist."""
 
     def online(self, resource: str, /) -> object:
-        """Bring a resource online, unless it is."""
+        """Bring a resource online, unless it is online already."""
 
     def offline(self, resource: str, /) -> object:
-        """Take a resource offline, unless it is."""
+        """Take a resource offline, unless it is offline already."""
 
     def move(self, group: str, node: str, /) -> object:
         """Move a group to a node, unless it is there. Online resources come online again."""
@@ -89,7 +89,7 @@ class ObjectSystem:
         self._roots: set[tuple[str, Folded]] = set()
 
     def has(self, method: str) -> bool:
-        """Whether the object has a method."""
+        """Return whether the object has a method."""
         return callable(getattr(self.target, method, None))
 
     def initialize(self) -> Capabilities:

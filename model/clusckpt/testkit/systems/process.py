@@ -1,4 +1,4 @@
-"""A live process as a system under test: an adapter that speaks `clusckpt-adapter/1`."""
+"""Test an adapter process that speaks `clusckpt-adapter/1`, and diagnose protocol faults."""
 
 import time
 from collections.abc import Iterator, Sequence
@@ -42,14 +42,14 @@ T = TypeVar("T")
 
 
 class WrongResult(ValueError):
-    """The result of a response is not what the result of its method must be."""
+    """The result in a response does not match the schema for its method."""
 
 
 def decoded_result(response: Response, kind: type[T]) -> T:
     """Decode the result of a response.
 
     Raises:
-        WrongResult: if it is not of that kind.
+        WrongResult: if the result does not have the expected type.
 
     >>> from clusckpt.testkit.systems.rpc import decoded_response
     >>> response = decoded_response(b'{"jsonrpc": "2.0", "id": 1, "result": {"returned": 5}}')
@@ -71,7 +71,7 @@ def decoded_result(response: Response, kind: type[T]) -> T:
 
 
 def _misspelt(fields: dict[str, object], result: msgspec.Struct) -> str | None:
-    """Say which field is most likely a misspelt one; others that nobody knows are passed over."""
+    """Describe an unknown field that resembles a known one. Other unknown fields are ignored."""
     known = result.__struct_fields__
     for name in fields.keys() - set(known):
         if meant := closest(name, known):
@@ -80,7 +80,7 @@ def _misspelt(fields: dict[str, object], result: msgspec.Struct) -> str | None:
 
 
 def checked_answer(answer: Answer) -> str | None:
-    """Say what is wrong with an answer: its status is of 32 bits or known, its bytes are whole.
+    """Return an error message if an answer has an invalid status or output, otherwise None.
 
     >>> checked_answer(Answer("ERROR_SUCESS"))
     'unknown status "ERROR_SUCESS" (did you mean "ERROR_SUCCESS"?)'
@@ -97,7 +97,7 @@ def checked_answer(answer: Answer) -> str | None:
 
 
 def checked_observation(observation: Observation, names: ClusterNames) -> str | None:
-    """Say what is wrong with an observation, beyond its structure: names, states, keys, bytes.
+    """Return an error message if an observation has an invalid name, state, key or value.
 
     >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster
     >>> names = ClusterNames.of(Cluster(CLUSTER_FORMAT, ("N1",), (), ()))
@@ -119,22 +119,22 @@ MOST_NOISE_KEPT = 1000
 
 _SETTLE_S = 0.3
 _SILENCE = 0.1
-"""The part of its time that a program may be silent after a log, before its first answer."""
+"""The share of the timeout that may pass in silence after non-protocol output at startup."""
 
 _PROTOCOL_ONLY = "write only protocol messages to standard output, and log to standard error"
 
 
 class Conversation:
-    """The requests to one process, numbered from 1.
+    """The JSON-RPC exchange with one adapter process. Request IDs start at 1.
 
     Args:
         process: the running adapter.
-        noise: takes a fault for each line that is no response and is passed over.
+        noise: receives a fault for each ignored line that is not a response.
         timeout_s: how many seconds each response may take.
     """
 
     def __init__(self, process: AdapterProcess, noise: list[Fault], timeout_s: float) -> None:
-        """Begin with nothing asked."""
+        """Start with no request sent."""
         self.process = process
         self._noise = noise
         self._timeout_s = timeout_s
@@ -142,7 +142,7 @@ class Conversation:
         self._taken_from_log = 0
 
     def response(self, method: str, parameters: Parameters) -> Response | Fault:
-        """Ask, and wait for the response or for the fault that there is none."""
+        """Send a request, and return its response or the fault that prevented one."""
         self._number += 1
         self.process.send(encoded_request(self._number, method, parameters))
         deadline = time.monotonic() + self._timeout_s
@@ -151,7 +151,7 @@ class Conversation:
         while isinstance(line := self.process.take(self._patience(deadline, heard)), bytes):
             response = decoded_response(line)
             if response is not None and response.id == self._taken_from_log:
-                continue  # the log had shown it before it was written
+                continue  # already extracted from a line of log output
             if response is not None:
                 return self._in_order(response, method)
             text, response = self._parted(line)
@@ -166,19 +166,18 @@ class Conversation:
         return self._no_response(method, line, heard)
 
     def _patience(self, deadline: float, heard: list[str]) -> float:
-        """Until when to wait for the next line.
+        """Return the deadline for the next line of output.
 
-        What logs before its first answer and then falls silent is most likely no adapter: a server
-        that waits for connections, a program that waits for a person. Whoever needs a longer start
-        can be given more time. Once the first request has been answered, a log and silence are a
-        slow call, which has all its time.
+        A process that prints text and then goes silent before its first response is probably not an
+        adapter, but a server or an interactive program, so it gets a shorter deadline. A larger
+        timeout allows a slower start. After the first response, every call gets the full timeout.
         """
         if self._number > 1 or not heard:
             return deadline
         return min(deadline, time.monotonic() + self._timeout_s * _SILENCE)
 
     def _parted(self, line: bytes) -> tuple[str, Response | None]:
-        """The text of a line that is no response, and the awaited response if one stands behind."""
+        """Split a non-protocol line into its text and the awaited response, if that follows it."""
         parted = response_behind_text(line)
         if parted is None or parted[1].id != self._number:
             return line[:_SHOWN_BYTES].decode(errors="replace"), None
@@ -186,7 +185,7 @@ class Conversation:
         return parted
 
     def _in_order(self, response: Response, method: str) -> Response | Fault:
-        """The response, if it is that to the last request."""
+        """Return the response if it matches the last request, otherwise a fault."""
         if response.id == self._number or response.refuses_unread:
             return response
         detail = f"the response has id {response.id!r:.40}; expected {self._number}"
@@ -194,7 +193,7 @@ class Conversation:
         return Fault(FaultKind.OUT_OF_ORDER, method, detail, advice)
 
     def _no_response(self, method: str, came: End | None, heard: list[str]) -> Fault:
-        """What came instead of a response: the end of the output, too long a line, or nothing."""
+        """Return the fault for closed output, an overlong line or a timeout."""
         if came is End.TOO_LONG:
             detail = f"an output line is longer than {LONGEST_LINE} bytes"
             return Fault(FaultKind.FLOODS, method, detail, "send shorter responses")
@@ -219,7 +218,7 @@ class Conversation:
         return Fault(FaultKind.CRASHED, method, detail, advice)
 
     def _hear(self, method: str, text: str) -> None:
-        """Note text that is no response."""
+        """Record a line of output that is not a response."""
         if len(self._noise) < MOST_NOISE_KEPT:
             self._noise.append(Fault(FaultKind.GARBAGE, method, cut(text), _PROTOCOL_ONLY))
 
@@ -228,7 +227,7 @@ _SHOWN_BYTES = 400
 
 
 def _told(heard: list[str]) -> str:
-    """The lines that are no response, by their number and the text of the first.
+    """Describe non-protocol output by its number of lines and its first line.
 
     >>> _told(["ready", "waiting"]), _told(["ready"])
     ('2 lines that are not JSON-RPC, starting with "ready"', 'a line that is not JSON-RPC: "ready"')
@@ -252,22 +251,22 @@ _SCHEMA = "make the response match adapter-1.schema.json"
 
 
 class ProcessSystem:
-    """An adapter in a process of its own.
+    """A system under test that runs as a separate adapter process.
 
-    `initialize` starts the process; after a fault the process has been ended, with all that it
-    started, and `restart` (or `initialize`) starts another. `noise` has a fault for each line on
-    standard output that was no answer and was passed over.
+    `initialize` starts the process. A fatal fault terminates it with all its children, and
+    `restart` or `initialize` starts a new one. `noise` collects a fault for each ignored line of
+    standard output that was not a response.
 
     Args:
         command: the program and its arguments.
         timeout_s: how many seconds each answer may take.
-        grace_s: the seconds that it has to end when it is asked to (SIGTERM).
+        grace_s: how many seconds the process has to exit after SIGTERM.
     """
 
     def __init__(
         self, command: Sequence[str], *, timeout_s: float = 60.0, grace_s: float = 2.0
     ) -> None:
-        """Remember how to start it."""
+        """Store the settings without starting the process."""
         self._command = tuple(command)
         self._timeout_s = timeout_s
         self._grace_s = grace_s
@@ -277,7 +276,7 @@ class ProcessSystem:
         self.noise: list[Fault] = []
 
     def initialize(self) -> Capabilities:
-        """Start the process if none runs, and ask who it speaks for and what it has."""
+        """Start the process if necessary, and return its capabilities."""
         if self._running is None:
             self._start()
         asked = InitializeParams(ADAPTER_PROTOCOL, version("clusckpt"))
@@ -286,17 +285,17 @@ class ProcessSystem:
         return msgspec.structs.replace(able, implementation=named)
 
     def restart(self) -> Capabilities:
-        """End whatever runs, start the adapter anew and initialize it; `reset` comes next."""
+        """Terminate the adapter, then start and initialize a new one. Call `reset` next."""
         self._end()
         return self.initialize()
 
     def reset(self, start: ResetParams) -> None:
-        """Have the cluster set up as it is to stand at the start of a program."""
+        """Set up the initial state of a program."""
         self._ask("reset", start, type(None))
         self._names = ClusterNames.of(start.cluster)
 
     def call(self, event: AnyEvent) -> Answer:
-        """Have a call made, and tell what it returned."""
+        """Make a call and return its validated answer."""
         method = type(event).__name__
         answer = self._ask(method, event_parameters(event), Answer)
         self._check(method, checked_answer(answer))
@@ -304,17 +303,16 @@ class ProcessSystem:
         return answer
 
     def observe(self, wanted: ObserveParams) -> Observation:
-        """Have the cluster looked at."""
+        """Request an observation and validate it."""
         observation = self._ask("observe", wanted, Observation)
         self._check("observe", checked_observation(observation, self._names))
         return observation
 
     def close(self) -> None:
-        """Ask it to shut down, and end it with everything that it has started.
+        """Send `shutdown`, then terminate the adapter and all its children.
 
         Raises:
-            SystemFault: when all has ended, if it did not shut down as it should, or left
-                children behind (LEFT_BEHIND).
+            SystemFault: after cleanup, if the shutdown failed or left child processes running.
         """
         if self._running is None:
             return
@@ -379,7 +377,7 @@ class ProcessSystem:
         return self._fatal(Fault(FaultKind.WRONG_ANSWER, method, detail, _SCHEMA))
 
     def _fatal(self, fault: Fault) -> SystemFault:
-        """A fault that ends the process, with the last that it wrote to standard error."""
+        """Terminate the adapter, and return the fault with the end of its standard error."""
         if self._running is not None:
             process = self._running.process
             process.group.end(self._grace_s)
@@ -390,12 +388,12 @@ class ProcessSystem:
 
 
 def _kind_of(code: int) -> FaultKind:
-    """What an error of JSON-RPC says, by its number."""
+    """Map a JSON-RPC error code to a kind of fault."""
     return FaultKind.UNSUPPORTED if code in _NOTHING_HAPPENED else FaultKind.REFUSES
 
 
 def event_parameters(event: AnyEvent) -> dict[str, Any]:
-    """The parameters with which an event is called: its fields, without its name.
+    """Return the JSON-RPC parameters of an event: its fields, without the call name.
 
     >>> from clusckpt_spec.formats.events import NodeCrash
     >>> event_parameters(NodeCrash("N1"))

@@ -1,8 +1,8 @@
-"""Everything that an adapter has started: found, and ended.
+"""Find and terminate all the processes that an adapter has started.
 
-On Linux /proc tells it: the members of the process group, and whoever left the group and still
-has the mark of the adapter in its environment. Elsewhere the group is asked as a whole. Windows
-has no such groups, but knows who started whom as long as the first process runs.
+On Linux, /proc identifies the members of the process group, and processes that left the group but
+still have the adapter's marker in their environment. Other POSIX systems can only signal the group
+as a whole. Windows has no such groups, but tracks the process tree while its root is running.
 """
 
 import os
@@ -15,7 +15,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 MARK = "CLUSCKPT_ADAPTER"
-"""The environment variable by which the processes of one adapter are known."""
+"""The environment variable that marks the processes of one adapter."""
 
 _PROC = Path("/proc")
 _POLL_S = 0.02
@@ -24,7 +24,7 @@ _TASKKILL_S = 30
 
 @dataclass(frozen=True, slots=True)
 class Survivor:
-    """A process that still runs: its id and its command line (cut), if that is known."""
+    """A process that is still running: its ID and, if known, its truncated command line."""
 
     pid: int
     command: str
@@ -32,17 +32,17 @@ class Survivor:
 
 @dataclass(frozen=True, slots=True)
 class ProcessGroup:
-    """The processes that an adapter has started, itself included.
+    """An adapter process and its descendants.
 
-    `leader` is the id of the adapter's process and of its group, `mark` the value of the
-    environment variable `MARK` that it was started with.
+    `leader` is the ID of the adapter's process and of its process group. `mark` is the value of the
+    `MARK` environment variable that it was started with.
     """
 
     leader: int
     mark: str
 
     def survivors(self) -> list[Survivor]:
-        """Every process of it that still runs; those that wait to be reaped do not."""
+        """Return the processes that are still running, excluding zombies."""
         if (_PROC / "self" / "stat").exists():
             return [
                 Survivor(int(entry.name), _command(entry))
@@ -52,17 +52,17 @@ class ProcessGroup:
         return [Survivor(self.leader, "its process group")] if _group_answers(self.leader) else []
 
     def left_after(self, wait_s: float) -> list[Survivor]:
-        """Who still runs after so many seconds; returns at once when nobody does."""
+        """Wait up to `wait_s` seconds for all processes to exit, and return the remaining ones."""
         deadline = time.monotonic() + wait_s
         while (left := self.survivors()) and time.monotonic() < deadline:
             time.sleep(_POLL_S)
         return left
 
     def end(self, grace_s: float) -> None:
-        """Ask every process of it to end (SIGTERM), and after `grace_s` seconds end it (SIGKILL).
+        """Send SIGTERM to every process, then SIGKILL after `grace_s` seconds.
 
-        A process that forks faster than it is ended is tried for five seconds. On Windows none can
-        be asked, and all are ended at once.
+        SIGKILL is repeated for up to five seconds, in case a process keeps forking. Windows has no
+        SIGTERM, so all processes are killed immediately.
         """
         if sys.platform == "win32":
             tree = ["taskkill", "/F", "/T", "/PID", str(self.leader)]
@@ -90,7 +90,7 @@ class ProcessGroup:
 
 
 def _runs(entry: Path, group: ProcessGroup) -> bool:
-    """Whether a process belongs to the group, or has its mark, and has not ended."""
+    """Return whether a process is alive and either belongs to the group or has its marker."""
     try:
         fields = (entry / "stat").read_bytes().rpartition(b")")[2].split()
         state, pgrp = fields[0], int(fields[2])
@@ -119,7 +119,7 @@ def _group_answers(leader: int) -> bool:
 
 
 def own_group() -> dict[str, object]:
-    """The arguments of `Popen` that put a process into a group of its own.
+    """Return the `Popen` arguments that start a process in a new process group.
 
     >>> len(own_group())
     1

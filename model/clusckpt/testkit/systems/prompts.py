@@ -1,10 +1,10 @@
-"""Questions to a person: asked until the answer can be used, and kept in a session file.
+"""Prompt a person until an answer is valid, and save the answers in a session file.
 
-A session that was interrupted is resumed with the same file: what was answered before is not
-asked again. The file holds one JSON object a line, with a question and the answer to it.
+The file has one JSON object per line, with a question and its answer. An interrupted session
+resumes from it without repeating answered questions.
 
-An answer that is taken back may have been used already: whoever asked does it all again, and gets
-the answers before it without a question.
+An answer that is undone may already have been used. The caller therefore restarts its work, and the
+earlier answers are replayed without prompting.
 """
 
 from collections.abc import Callable, Iterator
@@ -23,7 +23,7 @@ MOST_TRIES: Final = 100
 _MOST_SESSION_BYTES: Final = 64 * 1024 * 1024
 
 BACK: Final = "back"
-"""The answer that takes the one before it back."""
+"""The input that undoes the previous answer."""
 
 _REWORDED: Final = {
     "its status, once nothing is pending? 0 if it succeeded, a number": (
@@ -43,37 +43,37 @@ Session files store the text of each question, so rewording a question needs an 
 """
 
 Check = Callable[[str], str | None]
-"""Says what is allowed if an answer cannot be used; None if it can."""
+"""A validator: returns None for a valid answer, otherwise a description of what is expected."""
 
 
 class SessionEnded(Exception):
-    """The person has gone, or gave no answer that can be used however often it was asked."""
+    """The input ended, or the person gave no valid answer within the attempt limit."""
 
 
 class TakenBack(UnusableInput):
-    """The last answer was taken back, and has to be asked for again, by `Dialogue.rewind`."""
+    """The person undid the last answer. Call `Dialogue.rewind` to ask that question again."""
 
     def __init__(self, session: Path | None) -> None:
-        """Say how to go on where nobody asks again."""
+        """Include a hint on how to resume, in case no caller handles the exception."""
         came = f'"{BACK}", which undid the last answer'
         advice = "run the same command again to continue from that question"
         super().__init__(str(session or "the console"), None, came, "another answer", advice)
 
 
 class Answered(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A line of a session file."""
+    """One line of a session file: a question and its answer."""
 
     question: str
     answer: str
 
 
 class Dialogue:
-    r"""A person who reads questions on one stream and answers on another.
+    r"""A resumable series of questions and answers over two text streams.
 
     Args:
-        answers: where the answers come from, one a line.
-        questions: where the questions go.
-        session: the file that keeps the answers, if they are to be kept.
+        answers: the input stream, with one answer per line.
+        questions: the output stream.
+        session: the session file, or None to save nothing.
 
     Raises:
         UnusableInput: if there is a session file that cannot be read.
@@ -88,7 +88,7 @@ class Dialogue:
     """
 
     def __init__(self, answers: IO[str], questions: IO[str], session: Path | None = None) -> None:
-        """Read what was answered before."""
+        """Load the answers from the session file, if it exists."""
         self._answers = answers
         self._questions = questions
         self._session = session
@@ -99,7 +99,7 @@ class Dialogue:
 
     @property
     def way_on(self) -> str:
-        """What to do to go on with a session that has ended."""
+        """The instruction for resuming a session that has ended."""
         if self._session is None:
             return "start again and answer in the form that each question asks for"
         file = escaped(str(self._session))
@@ -107,11 +107,11 @@ class Dialogue:
         return f"run the same command with --console {named}"
 
     def tell(self, text: str) -> None:
-        """Show a line above the next question that has no answer yet: what to do before it."""
+        """Queue an instruction for the next question. It is dropped if that answer is replayed."""
         self._told.append(text)
 
     def rewind(self, asked: int) -> bool:
-        """Go back to where so many questions had been asked, if all of them still have answers."""
+        """Go back to just after `asked` questions. Return False if one of those has no answer."""
         if asked > len(self._known):
             return False
         self.asked = asked
@@ -119,17 +119,16 @@ class Dialogue:
         return True
 
     def ask(self, question: str, check: Check) -> str:
-        """The answer to a question, from the session file if it is there.
+        """Return the saved answer to a question, or prompt for one.
 
         Args:
-            question: what to ask; the same in every session.
-            check: says what is wrong with an answer.
+            question: the text of the question, which must be the same in every session.
+            check: the validator for the answer.
 
         Raises:
-            SessionEnded: if no answer comes that can be used.
-            TakenBack: if the answer before it is taken back.
-            UnusableInput: if the session file has the answer to another question, one that
-                cannot be used, or cannot be written.
+            SessionEnded: if no valid answer is given.
+            TakenBack: if the person undoes the previous answer.
+            UnusableInput: if the saved answer does not fit, or the file cannot be written.
         """
         told, self._told = self._told, []
         if self.asked < len(self._known):
@@ -156,7 +155,7 @@ class Dialogue:
         return self._end(f"no valid answer after {MOST_TRIES} attempts")
 
     def _next(self) -> str:
-        """The next answer: a line, or all that `reg query` prints, up to two empty lines."""
+        """Read one line, or pasted `reg query` output that ends with two empty lines."""
         line = self._line("> ")
         if not line.startswith(FIRST_WORD):
             return line.strip()
@@ -169,9 +168,9 @@ class Dialogue:
         return "\n".join(lines).rstrip("\n")
 
     def _line(self, prompt: str) -> str:
-        """The next line without its end.
+        """Read a line without its terminator.
 
-        Somebody who has gone is asked nothing more: a terminal reads on after its end.
+        After the end of input nothing more is read, because a terminal would accept further input.
         """
         if self._ended:
             raise SessionEnded(self._ended)
@@ -189,7 +188,7 @@ class Dialogue:
         raise SessionEnded(reason)
 
     def _take_back(self) -> None:
-        """Forget the last answer, in the session file as well."""
+        """Remove the last answer, including from the session file."""
         if not self._known:
             self._write("there is no answer to undo")
             return
@@ -232,7 +231,7 @@ def _reworded(question: str) -> str:
 
 
 def _answered(session: Path | None) -> Iterator[Answered]:
-    """What a session file holds; nothing if there is no such file yet."""
+    """Return the entries of a session file, or none if it does not exist yet."""
     if session is None or not session.exists():
         return iter(())
     try:

@@ -1,6 +1,6 @@
-r"""What `reg query` prints, read as an answer: keys below HKEY_LOCAL_MACHINE with their values.
+r"""Parse `reg query` output that a person pastes as an answer.
 
-The format of the lines is in `clusckpt.importers.hives.reg_query`.
+`clusckpt.importers.hives.reg_query` defines the format of the lines.
 """
 
 import re
@@ -20,7 +20,7 @@ from clusckpt.importers.hives.reg_query import (
 from clusckpt_spec.formats.values import RawValue, WrittenValue
 
 FIRST_WORD: Final = "HKEY_"
-"""How the first line of a printed key begins."""
+"""The prefix of the line that starts a key."""
 
 _HIVE: Final = "HKEY_LOCAL_MACHINE\\"
 _INDENT: Final = "    "
@@ -28,17 +28,17 @@ _NO_CONTENT: Final = re.compile(r"\s*|End of search: .*")
 
 
 class NotPrinted(ValueError):
-    """An answer does not say what was asked; the message is what would."""
+    """The pasted output does not answer the question. The message describes what is expected."""
 
 
 @dataclass(frozen=True, slots=True)
 class PrintedKey:
-    """The values of a key, by their folded names."""
+    """The values that `reg query` printed for one key, by case-folded name."""
 
     values: dict[Folded, WrittenValue]
 
     def tells(self, name: str) -> bool:
-        """Whether it says if there is a value: with /v, `reg query` prints no other one.
+        """Return whether the output shows if a value exists. With /v, only one value is printed.
 
         >>> PrintedKey({fold("a"): 1}).tells("b"), PrintedKey({}).tells("b")
         (False, True)
@@ -47,12 +47,12 @@ class PrintedKey:
 
 
 def says_not_found(answer: str) -> bool:
-    """Whether an answer is what `reg query` prints for a key that is not there."""
+    """Return whether an answer is the error that `reg query` prints for a missing key."""
     return answer.casefold() == NOT_FOUND.casefold()
 
 
 def is_printed(answer: str) -> bool:
-    """Whether an answer seems to be what `reg query` prints: keys, or a single value.
+    """Return whether an answer looks like `reg query` output: keys, or a single value line.
 
     >>> is_printed("Mode    REG_DWORD    0x2"), is_printed('"text"')
     (True, False)
@@ -65,15 +65,15 @@ def _is_value(answer: str) -> bool:
 
 
 def printed_keys(answer: str, key: str, name: str | None = None) -> dict[Folded, PrintedKey]:
-    r"""The keys of an answer, by their folded paths below HKEY_LOCAL_MACHINE.
+    r"""Parse an answer into keys, by case-folded path relative to HKEY_LOCAL_MACHINE.
 
     Args:
-        answer: what was printed, or a single value of it.
+        answer: the output, or a single value line from it.
         key: the key that was asked for, which must be among them.
         name: the value that was asked for, if one was; a key that is printed without it has none.
 
     Raises:
-        NotPrinted: if that says nothing about them; with what would.
+        NotPrinted: if the output does not cover the requested key or value.
 
     >>> printed = printed_keys("Mode    REG_DWORD    0x2", "Software\\Acme", "mode")
     >>> printed[fold("Software\\Acme")].values
@@ -110,7 +110,7 @@ def _parsed(text: str) -> dict[Folded, PrintedKey]:
 
 
 def _written(kind: str, data: str, line: str) -> WrittenValue:
-    """A value as the formats write it."""
+    """Convert a printed value to its representation in traces."""
     content = printed_bytes(kind, data)
     if content is not None:
         written: dict[str, WrittenValue] = {

@@ -1,6 +1,6 @@
-"""JSON-RPC 2.0, one object a line, and any system served over it as `clusckpt-adapter/1`.
+"""Line-delimited JSON-RPC 2.0, and a server that exposes a system as `clusckpt-adapter/1`.
 
-The kit writes requests and reads responses; `serve` does the reverse. Ids count up from 1.
+The kit writes requests and reads responses; `serve` does the reverse. Request IDs start at 1.
 """
 
 from collections.abc import Callable
@@ -15,30 +15,30 @@ from clusckpt.testkit.systems.system import FaultKind, SystemFault, SystemUnderT
 from clusckpt_spec.formats.adapter import InitializeParams, ObserveParams, ResetParams
 
 LONGEST_LINE: Final = 16 * 1024 * 1024
-"""The most bytes of one request or response."""
+"""The maximum size of a request or response, in bytes."""
 
 Parameters = msgspec.Struct | dict[str, Any]
 
 
 class ErrorCode(IntEnum):
-    """The errors of JSON-RPC 2.0 that the protocol uses, and one of its own."""
+    """The standard JSON-RPC 2.0 error codes that the protocol uses, and one custom code."""
 
     PARSE_ERROR = -32700
     """The line is not JSON."""
     INVALID_REQUEST = -32600
-    """The line is no request of JSON-RPC 2.0."""
+    """The line is not a JSON-RPC 2.0 request."""
     METHOD_NOT_FOUND = -32601
     """There is no such method."""
     INVALID_PARAMS = -32602
-    """The parameters are not those of the method."""
+    """The parameters are invalid for the method."""
     CANNOT_HAPPEN = -32000
-    """The call cannot happen here, or cannot be made now."""
+    """The call is impossible in this cluster or in its current state."""
 
 
 class Request(msgspec.Struct, frozen=True):
-    """A request; the parameters are decoded by the method that they are for.
+    """A JSON-RPC request. Its parameters are decoded later, according to the method.
 
-    Without an id it is a notification: it is carried out, and nobody waits for an answer.
+    A request without an ID is a notification, which is executed but gets no response.
     """
 
     jsonrpc: Literal["2.0"]
@@ -48,14 +48,14 @@ class Request(msgspec.Struct, frozen=True):
 
 
 class RpcError(msgspec.Struct, frozen=True):
-    """The error of a response: a number, and a sentence for people."""
+    """The error object of a response: a code and a human-readable message."""
 
     code: int
     message: str
 
 
 class Response(msgspec.Struct, frozen=True, omit_defaults=True):
-    """A response; it has a result (which can be null) or an error."""
+    """A JSON-RPC response, with either a result (which may be null) or an error."""
 
     jsonrpc: Literal["2.0"]
     id: int | str | None
@@ -69,7 +69,7 @@ class Response(msgspec.Struct, frozen=True, omit_defaults=True):
 
     @property
     def refuses_unread(self) -> bool:
-        """Whether it is the error of a request whose id could not be read."""
+        """Whether this is the error response to a request whose ID could not be read."""
         return self.id is None and self.error is not None
 
 
@@ -103,7 +103,7 @@ def encoded_error(number: int | str | None, code: ErrorCode, message: str) -> by
 
 
 def decoded_response(line: bytes) -> Response | None:
-    """Decode a line to a response, or None if it is none.
+    """Decode a line as a response, or return None if it is not one.
 
     >>> decoded_response(b'{"jsonrpc": "2.0", "id": 1, "result": null}').id
     1
@@ -121,9 +121,9 @@ _MOST_BRACES: Final = 16
 
 
 def response_behind_text(line: bytes) -> tuple[str, Response] | None:
-    """Part a line into text and the response that ends it; None if no response does.
+    """Split a line into leading text and a trailing response, or return None if it has none.
 
-    A program that logs without an end of line leaves its answer on the line of the log.
+    This occurs when an adapter logs to standard output without a final newline.
 
     >>> text, response = response_behind_text(b'ready {"jsonrpc": "2.0", "id": 1, "result": null}')
     >>> text, response.id
@@ -145,11 +145,11 @@ Method = Callable[[msgspec.Raw], Any]
 
 
 class _WrongParameters(Exception):
-    """The parameters of a request are not those of its method."""
+    """The parameters of a request are invalid for its method."""
 
 
 def serve(system: SystemUnderTest, requests: IO[bytes], responses: IO[bytes]) -> None:
-    r"""Answer requests until `shutdown` or their end; the implementation is closed then.
+    r"""Answer requests until `shutdown` or the end of input, then close the system.
 
     >>> from io import BytesIO
     >>> from clusckpt.testkit.systems.model import ModelSystem
@@ -181,7 +181,7 @@ def _write(responses: IO[bytes], line: bytes) -> None:
 
 
 def _decoded(line: bytes) -> tuple[Request, bytes] | tuple[None, bytes]:
-    """The request of a line, or the response that says why there is none."""
+    """Return the request on a line, or None and the encoded error response."""
     try:
         return msgspec.json.decode(line, type=Request), b""
     except msgspec.ValidationError as error:
@@ -192,7 +192,7 @@ def _decoded(line: bytes) -> tuple[Request, bytes] | tuple[None, bytes]:
 
 
 def _answered(request: Request, methods: dict[str, Method]) -> bytes:
-    """Do what is asked; the response to it, or nothing if it is a notification."""
+    """Execute a request and return the encoded response, which is empty for a notification."""
     number = None if request.id is msgspec.UNSET else request.id
     response = _response(number, request, methods)
     return b"" if request.id is msgspec.UNSET else response

@@ -1,7 +1,7 @@
-"""An implementation: whatever answers calls about a cluster, so that its answers can be judged.
+"""The interface of a system under test, and the faults that it can raise.
 
-A live process behind an adapter, a human at a console, the reference model itself: the
-conformance run sees no difference. (The fourth kind, a log only, is judged by `clusckpt check`.)
+A conformance run treats an adapter process, a Python object, a person at a console and the
+reference model alike. Recorded logs are checked by `clusckpt check` instead.
 """
 
 from dataclasses import dataclass
@@ -15,43 +15,43 @@ from clusckpt_spec.formats.trace import Observation
 
 
 class SystemUnderTest(Protocol):
-    """Answers calls about one cluster, which `reset` sets up anew.
+    """An implementation that executes calls on one cluster at a time, which `reset` recreates.
 
-    Every method raises `SystemFault` if no usable answer comes.
+    Every method raises `SystemFault` if it gets no usable response.
     """
 
     def initialize(self) -> Capabilities:
-        """Who it is, and which calls and observations it has."""
+        """Return the implementation's name, and the calls and observations that it supports."""
         ...
 
     def reset(self, start: ResetParams) -> None:
-        """Set the cluster up as it is to stand at the start of a program."""
+        """Set up the initial state of a program."""
         ...
 
     def call(self, event: AnyEvent) -> Answer:
-        """Make a call, wait for what it sets going, and tell what it returned."""
+        """Make a call, wait for its effects to complete, and return its result."""
         ...
 
     def observe(self, wanted: ObserveParams) -> Observation:
-        """Look at the cluster as it is now."""
+        """Return the requested parts of the current state."""
         ...
 
     def close(self) -> None:
-        """End it, with everything that it has started; may be called twice."""
+        """Stop the system and everything that it started. May be called more than once."""
         ...
 
 
 @runtime_checkable
 class Guided(Protocol):
-    """A system that wants to know how far a run has come: a person who makes the calls by hand."""
+    """A system under test that displays the progress of a run, such as the console."""
 
     def begins(self, number: int, of: int, calls: int) -> None:
-        """Hear that a program begins, and how many calls it has at most."""
+        """Announce that program `number` of `of` is starting, with at most `calls` calls."""
         ...
 
 
 class FaultKind(StrEnum):
-    """What kept an implementation from answering: each is reported as what it is."""
+    """The reason why a system under test gave no usable response."""
 
     NOT_STARTED = "not started"
     HANGS = "hangs"
@@ -60,19 +60,19 @@ class FaultKind(StrEnum):
     OUT_OF_ORDER = "answers out of order"
     GARBAGE = "garbage on standard output"
     REFUSES = "refuses"
-    """It answered with an error of JSON-RPC that does not say what has happened."""
+    """It returned a JSON-RPC error that leaves the effect of the call unknown."""
     UNSUPPORTED = "does not support"
-    """It answered that it cannot make this call, or not here: nothing happened."""
+    """It reported that the call is unsupported or impossible here, and had no effect."""
     WRONG_ANSWER = "wrong answer"
-    """It answered with JSON that is not what the method's result must be."""
+    """It returned JSON that does not match the schema for the method's result."""
     LEFT_BEHIND = "leaves children behind"
 
 
 @dataclass(frozen=True, slots=True)
 class Fault:
-    """One fault: its kind, the method that was asked, what came, and what to do about it.
+    """A failure to get a usable response: its kind, the method called, details and a hint.
 
-    What came is often text of the implementation, which must not steer the terminal it is shown on.
+    `detail` often quotes the implementation's output, so its control characters are escaped.
     """
 
     kind: FaultKind
@@ -81,14 +81,14 @@ class Fault:
     advice: str
 
     def __post_init__(self) -> None:
-        """Keep what came without control characters."""
+        """Escape control characters in the details."""
         object.__setattr__(self, "detail", escaped(self.detail))
 
 
 class SystemFault(Exception):
-    """An implementation gave no usable answer."""
+    """The system under test gave no usable response."""
 
     def __init__(self, fault: Fault) -> None:
-        """Carry the fault."""
+        """Wrap a fault."""
         super().__init__(f"{fault.kind}: {fault.method}: {fault.detail}")
         self.fault = fault

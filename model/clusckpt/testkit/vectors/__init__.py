@@ -1,5 +1,8 @@
-"""Vectors: sequences of events with everything that may come of them, generated and committed.
+"""Generate and load test vectors: event sequences with every result that the rules allow.
 
-Start by reading `script` and `subjects.copies`, then `paths` and `cases`. The one subtle fact:
-nothing that is written depends on the order in which the model finds its outcomes.
+Start with `script` and `topics.copies`, which define the inputs. `exploration` and `paths` compute
+the allowed results, `mutants` the forbidden ones, and `cases` and `files` assemble the output.
+`bundled` reads the committed files.
+
+The output must never depend on the order in which the model returns outcomes.
 """

@@ -1,4 +1,4 @@
-"""The committed files: vectors, their manifest, the ledger of every ID; a case told to a person."""
+"""Load the committed test vectors, their manifest and their ID ledger, and describe a case."""
 
 from collections.abc import Iterator
 from functools import cache
@@ -16,9 +16,9 @@ LEDGER_NAME = "ledger.json"
 
 
 class Ledger(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """Every ID that was ever published; those that are withdrawn with the reason.
+    """Every vector ID that was ever published, with the reason for each withdrawn one.
 
-    An ID follows from what its case says, so it can be withdrawn and never change its meaning.
+    An ID is a hash of its case, so it can be withdrawn but can never change its meaning.
     """
 
     ids: tuple[str, ...]
@@ -26,16 +26,16 @@ class Ledger(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class UnknownCase(LookupError):
-    """No committed case has the ID that was asked for."""
+    """No committed test vector has the requested ID."""
 
 
 def folder() -> Traversable:
-    """Where the committed files are."""
+    """Return the folder of the committed vector files."""
     return resources.files("clusckpt").joinpath("data", "vectors")
 
 
 def shipped() -> dict[str, bytes]:
-    """Every file that a project takes over: vectors, manifest, ledger, and the runners.
+    """Return the files to export to another project: vectors, manifest, ledger and runners.
 
     >>> sorted(name for name in shipped() if not name.endswith(".json"))
     ['runner.c', 'runner.mjs']
@@ -51,7 +51,7 @@ def shipped() -> dict[str, bytes]:
 
 @cache
 def committed_manifest() -> VectorManifest:
-    """The committed manifest.
+    """Load the committed manifest.
 
     >>> committed_manifest().cases >= 2000
     True
@@ -61,7 +61,7 @@ def committed_manifest() -> VectorManifest:
 
 @cache
 def committed() -> dict[str, VectorFile]:
-    """The committed files, by the names that the manifest gives them.
+    """Load the committed vector files, keyed by file name.
 
     >>> committed()["capture.json"].file
     'capture'
@@ -74,7 +74,7 @@ def committed() -> dict[str, VectorFile]:
 
 @cache
 def ledger() -> Ledger:
-    """The committed ledger.
+    """Load the committed ledger.
 
     >>> ledger().withdrawn.keys() <= set(ledger().ids)
     True
@@ -83,10 +83,10 @@ def ledger() -> Ledger:
 
 
 def found(identity: str) -> tuple[VectorFile, Case]:
-    """The committed case of an ID, with its file.
+    """Return the committed case with an ID, and the file that contains it.
 
     Raises:
-        UnknownCase: if there is none; the message says what an ID is like.
+        UnknownCase: if no case has that ID.
 
     >>> found("none")
     Traceback (most recent call last):
@@ -105,13 +105,13 @@ def found(identity: str) -> tuple[VectorFile, Case]:
 
 
 def extended(known: Ledger, ids: set[str]) -> bytes:
-    """The ledger with further IDs, as its file has it."""
+    """Return the contents of the ledger file with these IDs added."""
     every = Ledger(tuple(sorted({*known.ids, *ids})), known.withdrawn)
     return msgspec.json.format(msgspec.json.encode(every), indent=1) + b"\n"
 
 
 def unaccounted(known: Ledger, ids: set[str]) -> list[str]:
-    """What is wrong between the ledger and the cases that there are, in words.
+    """Return a message for each mismatch between the ledger and the generated IDs.
 
     >>> unaccounted(Ledger(("a", "b"), {"b": "wrong"}), {"a", "c"})
     ['c is not in the ledger']
@@ -127,11 +127,11 @@ def unaccounted(known: Ledger, ids: set[str]) -> list[str]:
 
 
 Flat = dict[str, str]
-"""What is seen, each thing by where it is."""
+"""An observation as a mapping from each item's location to its value."""
 
 
 def told(file: VectorFile, case: Case) -> Iterator[str]:
-    """The lines about a case; of each result, what is not as it was before the event."""
+    """Yield a readable description of a case, showing what each result changes."""
     yield f"{case.id}  {case.title} ({file.title})"
     yield f"readings: {', '.join(case.readings)}"
     yield f"rules: {', '.join(case.rules)}"
@@ -168,7 +168,7 @@ def _changes(file: VectorFile, result: Result | NearMiss, before: Flat) -> str:
 
 
 def flat(observation: Observation) -> Flat:
-    """What was seen as lines, each thing by where it is.
+    """Flatten an observation to one entry per observed item.
 
     >>> flat(Observation(states={"A": "Online"}, owners={"G": "N1"}))
     {'states A': 'Online', 'owners G': 'N1'}

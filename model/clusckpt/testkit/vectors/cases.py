@@ -1,4 +1,4 @@
-"""Cases: a script followed under every reading, and held against rivals."""
+"""Build test vectors: run each script under every reading, and compare it with mutants."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -29,12 +29,12 @@ from clusckpt_spec.register import RuleID
 ID_DIGITS = 12
 
 Returned = int | Literal["failing"]
-"""A status as a file has it."""
+"""A status as written in a vector file."""
 
 
 @dataclass(frozen=True, slots=True)
 class Told:
-    """A case before its observations have places in a file."""
+    """A generated test vector, before its observations are replaced by indexes into a file."""
 
     id: str
     script: Script
@@ -50,7 +50,7 @@ class Told:
 
     @property
     def notes(self) -> frozenset[Note]:
-        """The rules and actions at work where the path goes."""
+        """The rules and actions that apply along the chosen path."""
         ways = [
             reached.notes
             for leg in self.legs
@@ -61,13 +61,13 @@ class Told:
 
     @property
     def rules(self) -> tuple[str, ...]:
-        """The rules that determine what comes out, and those that a near miss breaks."""
+        """The rules that determine the results, and those that a near miss violates."""
         broken = {bug.rule for bug, one in self.held if one.misses}
         found = self.notes | broken
         return tuple(rule.value for rule in RuleID if rule in found)
 
     def misses(self, number: int) -> list[Miss]:
-        """The near misses at a leg, each once."""
+        """Return the distinct near misses at a step."""
         known: dict[tuple[Seen, tuple[Status, ...]], Miss] = {}
         for _, one in self.held:
             for miss in one.misses.get(number, ()):
@@ -76,16 +76,16 @@ class Told:
 
 
 class Teller:
-    """Tells the cases of one subject."""
+    """Generates the test vectors of one topic."""
 
     def __init__(self, subject: Subject) -> None:
-        """Take the subject."""
+        """Start with empty caches."""
         self._subject = subject
         self._paths: dict[tuple[str, str], Paths] = {}
         self._rivals: dict[tuple[object, ...], Rival] = {}
 
     def cases(self) -> Iterator[Told]:
-        """Every case, each once, in the order of the scripts and readings."""
+        """Yield each distinct case, in the order of the scripts and readings."""
         known: set[str] = set()
         for script in self._subject.scripts:
             for legs, readings in self._ways(script):
@@ -98,7 +98,7 @@ class Teller:
         return self._subject.starts[script.start]
 
     def _ways(self, script: Script) -> list[tuple[tuple[Leg, ...], tuple[str, ...]]]:
-        """The ways that the program goes, each with the readings under which it goes so."""
+        """Return the distinct paths of a script, each with the readings that produce it."""
         found: dict[bytes, tuple[tuple[Leg, ...], list[str]]] = {}
         for name in READINGS:
             legs = self._along(script, name)
@@ -148,13 +148,13 @@ class Teller:
 
 
 def identified(file: str, start: Start, legs: tuple[Leg, ...]) -> str:
-    """The ID of a case: it follows from what the case says, so it can never come to mean more."""
+    """Return the ID of a case. It is a hash of the contents, so its meaning never changes."""
     said = file.encode() + msgspec.json.encode(start) + content(legs)
     return sha256(said).hexdigest()[:ID_DIGITS]
 
 
 def content(legs: tuple[Leg, ...]) -> bytes:
-    """What a case says of its events and of what is allowed after them, as JSON."""
+    """Serialize the events and allowed results of a path as JSON."""
     return msgspec.json.encode([_said(leg) for leg in legs])
 
 
@@ -167,12 +167,12 @@ def _said(leg: Leg) -> list[Any]:
 
 
 def in_order(leg: Leg) -> list[Seen]:
-    """The sights of a leg, in an order that is the same in every run."""
+    """Return the allowed results of a step in a deterministic order."""
     return sorted(leg.sights, key=lambda one: (one.observed, repr((one.listed, one.sizes))))
 
 
 def statuses(returned: frozenset[Status] | tuple[Status, ...]) -> tuple[Returned, ...]:
-    """Statuses as a file has them.
+    """Convert statuses to their form in a vector file.
 
     >>> statuses((Status.ERROR_SUCCESS, Status.UNSPECIFIED_FAILURE))
     (0, 'failing')

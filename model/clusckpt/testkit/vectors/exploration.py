@@ -1,8 +1,8 @@
-"""Following: every result that an event may have in any of the states that remain possible.
+"""Compute every result that an event can have from a set of possible states.
 
-The cluster service may do things by itself before and after the event, so all of them count.
-Nothing here depends on the order in which outcomes are found. States have numbers, and what comes
-of a state is looked up once, because programs that begin alike meet the same states.
+Internal steps of the Cluster service may occur before and after the event, and all are explored.
+The result does not depend on the order of outcomes. States are numbered and their successors are
+cached, because programs with a common prefix reach the same states.
 """
 
 from collections import defaultdict
@@ -26,24 +26,25 @@ from clusckpt_spec.formats.vectors import Start
 from clusckpt_spec.register import RuleID
 
 MOST_STATES = 600
-"""A program after which more states are possible makes no case."""
+"""A program that reaches more possible states than this produces no test vector."""
 
 Note: TypeAlias = RuleID | str
-"""A rule that determined something, or the name of an action that was taken."""
+"""A rule that determined an outcome, or the name of an action that was taken."""
 
 Notes = frozenset[Note]
 Log = frozenset[LogEntry]
 States = frozenset[int]
-"""Numbers of states."""
+"""A set of state numbers."""
 
 Listed = tuple[tuple[str, ...], ...] | None
 
 
 @dataclass(frozen=True, slots=True)
 class Seen:
-    """What is seen after an event apart from the status; `observed` is an observation as JSON.
+    """The visible result of an event, except for its status.
 
-    `listed` and `sizes` are what a control code lists, and the bytes that this may take.
+    `observed` is an observation encoded as JSON. For a list code, `listed` has the output and
+    `sizes` its allowed sizes in bytes.
     """
 
     observed: bytes
@@ -53,10 +54,10 @@ class Seen:
 
 @dataclass(frozen=True, slots=True)
 class Reached:
-    """Everything that comes to the same sight.
+    """The statuses and states that share one visible result.
 
-    `settled` are the statuses with which nothing more happens by itself than a capture that waits
-    for its timer; `notes` tell what was at work.
+    `settled` are the statuses after which no internal step is pending, except for timer captures.
+    `notes` are the rules and actions that applied.
     """
 
     returned: frozenset[Status]
@@ -69,14 +70,14 @@ Sights = dict[Seen, Reached]
 
 
 class TooManyStates(Exception):
-    """More states are possible than a case can tell."""
+    """The number of possible states exceeds `MOST_STATES`."""
 
 
 @dataclass(frozen=True, slots=True)
 class Model:
-    """The model that is followed: faultless, with a planted bug, or of another reading.
+    """The model to explore: a rulebook and a step function, either of which may be a mutant.
 
-    `is_noted` says whether somebody asks for the rules and actions that were at work.
+    `is_noted` enables recording of the rules and actions that apply.
     """
 
     rules: Rulebook
@@ -86,7 +87,7 @@ class Model:
 
 @dataclass(frozen=True, slots=True)
 class _Way:
-    """A state that can be reached, with what was answered, logged and noted on the way."""
+    """A reachable state, with the response, log entries and notes collected on the way to it."""
 
     state: int
     log: Log = frozenset()
@@ -97,10 +98,10 @@ class _Way:
 
 
 class Follower:
-    """Follows one model from one start."""
+    """Explores one model from one initial state, with caching."""
 
     def __init__(self, model: Model, start: Start) -> None:
-        """Take the model, and how the cluster stands."""
+        """Build and number the initial state."""
         self._model, self._watch = model, start.watch
         self._numbers: dict[ClusterState, int] = {}
         self._states: list[ClusterState] = []
@@ -113,11 +114,11 @@ class Follower:
         self.begun: States = frozenset({self._number(initial_state(header))})
 
     def sights(self, states: States, event: AnyEvent) -> Sights:
-        """Everything that may be seen after an event; nothing if it cannot happen.
+        """Return every possible result of an event, or none if the event is impossible.
 
         Args:
-            states: those that were possible after the event before.
-            event: what happens.
+            states: the possible states before the event.
+            event: the event to apply.
 
         Raises:
             TooManyStates: if more than `MOST_STATES` are possible on the way.
@@ -159,7 +160,7 @@ class Follower:
         return self._seen[known]
 
     def _from(self, state: int) -> list[_Way]:
-        """All that the cluster service may reach from a state by itself, the state included."""
+        """Return the states that internal steps can reach from a state, including itself."""
         if state not in self._reach:
             notes: dict[tuple[int, Log], Notes] = {}
             waiting = {(state, Log()): Notes()}
@@ -177,7 +178,7 @@ class Follower:
         return self._reach[state]
 
     def _internal_steps(self, state: int) -> list[tuple[bool, _Way]]:
-        """What the cluster service may do next, and whether it is a capture that waits."""
+        """Return the possible internal steps, each with a flag for whether it is a capture."""
         if state not in self._moves:
             self._moves[state] = [
                 (isinstance(event, CaptureStep), way)
@@ -206,14 +207,14 @@ class Follower:
 
 
 def _joined(first: _Way, then: _Way, answer: _Way | None = None) -> _Way:
-    """A way and then another one; the answer is that of the second, or the one given."""
+    """Concatenate two paths. The response is that of `answer` if given, otherwise of `then`."""
     told = answer or then
     log, notes = first.log | then.log, first.notes | then.notes
     return _Way(then.state, log, notes, told.status, told.listed, told.sizes)
 
 
 def _listed(outcome: Outcome) -> Listed:
-    """What a list code lists, if it succeeds: in ranks, unless a bug has changed it."""
+    """Return the output of a successful list code, grouped by rank unless a bug changed it."""
     listing, output = outcome.listing, outcome.output
     if output is None or outcome.status is not Status.ERROR_SUCCESS:
         return None

@@ -1,4 +1,4 @@
-"""The files: cases put together by subject, written the same way every time, with a manifest."""
+"""Serialize test vectors deterministically, as one file per topic and a manifest."""
 
 import os
 from collections import Counter
@@ -40,7 +40,7 @@ Counts = dict[str, Counter[str]]
 
 @dataclass(frozen=True, slots=True)
 class Written:
-    """A file: its bytes, and what the manifest says of it."""
+    """A serialized vector file, with its manifest entry and coverage counts."""
 
     name: str
     content: bytes
@@ -49,7 +49,7 @@ class Written:
 
 
 def generated(subjects: Iterable[Subject] = SUBJECTS) -> dict[str, bytes]:
-    """Every file by its name, and the manifest; subjects are worked on side by side."""
+    """Generate the topics in parallel, and return all files and the manifest by name."""
     names = [subject.name for subject in subjects]
     made = dict(in_parallel(file_of, names, os.cpu_count() or 1))
     written = [made[at] for at in range(len(names))]
@@ -58,13 +58,13 @@ def generated(subjects: Iterable[Subject] = SUBJECTS) -> dict[str, bytes]:
 
 
 def file_of(subject: str) -> Written:
-    """The file of one subject, by its name."""
+    """Generate the vector file for the topic with this name."""
     (chosen,) = (one for one in SUBJECTS if one.name == subject)
     return rendered(chosen, list(Teller(chosen).cases()))
 
 
 def rendered(subject: Subject, cases: list[Told]) -> Written:
-    """A file with these cases: compact JSON, one case on a line."""
+    """Serialize cases as compact JSON, with one case per line."""
     places = _Places()
     said = [_case(one, places) for one in cases]
     whole = VectorFile(
@@ -85,14 +85,14 @@ def rendered(subject: Subject, cases: list[Told]) -> Written:
 
 
 def ids_of(files: dict[str, bytes]) -> set[str]:
-    """The IDs of all cases in generated files."""
+    """Return the IDs of all cases in generated files."""
     vectors = [content for name, content in files.items() if name != MANIFEST_NAME]
     decoded = [msgspec.json.decode(content, type=VectorFile) for content in vectors]
     return {case.id for file in decoded for case in file.cases}
 
 
 def manifest(written: list[Written]) -> bytes:
-    """The manifest of the files, for people to read as well."""
+    """Serialize the manifest of the files as indented JSON."""
     parts = {name: Counter[str]() for name in Coverage.__struct_fields__}
     for one in written:
         for name, counts in one.counts.items():
@@ -107,7 +107,7 @@ def manifest(written: list[Written]) -> bytes:
 
 
 def counted(cases: list[Told]) -> Counts:
-    """In how many of the cases each rule, event and so on occurs."""
+    """Count the cases in which each rule, event, action and other item occurs."""
     facts: dict[str, Callable[[Told], Iterable[str]]] = {
         "rules": lambda one: one.rules,
         "events": lambda one: {type(leg.planned.event).__name__ for leg in one.legs},
@@ -123,7 +123,7 @@ def counted(cases: list[Told]) -> Counts:
 
 
 class _Places:
-    """The observations of a file, each at one place."""
+    """Assigns an index to each distinct observation in a file."""
 
     def __init__(self) -> None:
         self.listed: list[bytes] = []

@@ -1,4 +1,4 @@
-"""A regression vector: a file with one case, made from a slice, with what it watches."""
+"""Convert a slice of a violating trace into a vector file with one regression case."""
 
 from collections.abc import Iterator
 from typing import Any, Final
@@ -25,11 +25,11 @@ from clusckpt_spec.formats.vectors import NearMiss, Start, VectorFile
 _KEYS = {"registry", "stored"}
 
 _LEFT_OUT = {"returned", "output", "bytes_returned", "logged", "backup_files"}
-"""What is no state of the cluster, or what a line names in part only."""
+"""The parts of a line that are not cluster state, or that it may record incompletely."""
 
 
 def agrees(line: TraceLine, whole: Observation) -> bool:
-    """Whether the states and contents seen after a line are so in a complete observation.
+    """Return whether a line's observed states and data match a complete observation.
 
     >>> from clusckpt_spec.formats.events import NodeCrash
     >>> line = TraceLine(2, NodeCrash("N1"), observed=Observation({"A": "Failed"}))
@@ -66,7 +66,7 @@ def _value(name: str, written: Any) -> object:  # noqa: ANN401 - any JSON
 
 
 def watched(trace: Trace) -> ObserveParams:
-    """What is looked at after each event: what the slice saw, and every state, owner and root."""
+    """Return what to observe at each step: the slice's items, and all states, owners and roots."""
     cluster = trace.header.cluster
     seen = [line.observed for line in trace.lines if line.observed is not None]
     names = tuple(one.name for one in cluster.resources)
@@ -98,7 +98,7 @@ def watched(trace: Trace) -> ObserveParams:
 
 
 def _named(trace: Trace) -> NamedValues:
-    """The keys that the start or a write has, with their values."""
+    """Return the keys and value names in the initial registries and in the writes."""
     found: dict[str, tuple[str, ...]] = {}
     for tree in trace.header.registry.values():
         found = _with(found, {key: dict(held) for key, held in tree.items()})
@@ -110,7 +110,7 @@ def _named(trace: Trace) -> NamedValues:
 
 
 def _with(known: NamedValues, tree: ObservedTree) -> NamedValues:
-    """The keys and values with further ones."""
+    """Return `known` extended by the keys and value names of a tree."""
     found = dict(known)
     for key, held in tree.items():
         found[key] = tuple(dict.fromkeys((*found.get(key, ()), *(held or {}))))
@@ -123,23 +123,23 @@ def _all(first: tuple[str, ...], further: Iterator[str]) -> tuple[str, ...]:
 
 START: Final = "slice"
 MOST_WAYS: Final = 200
-"""So many ways through a slice are tried."""
+"""The maximum number of paths through a slice to try."""
 
 
 class NoVector(ValueError):
-    """The slice cannot be told as a case; the message says why."""
+    """The slice cannot be expressed as a test vector. The message gives the reason."""
 
 
 def regression_vector(found: Slice, rules: Rulebook, name: str) -> VectorFile:
-    """The file: complete sets of what is allowed, and what was seen last as a near miss.
+    """Return a vector with all allowed results, and the violating result as a near miss.
 
     Args:
         found: the slice.
         rules: the rulebook of the reading that finds its violation.
-        name: what the file is called.
+        name: the name of the vector file.
 
     Raises:
-        NoVector: if the last event cannot happen at all, or too much may have happened.
+        NoVector: if the last event is impossible, or there are too many possible states.
     """
     header = found.trace.header
     start = Start(header.cluster, watched(found.trace), header.registry, header.containers)
@@ -153,7 +153,7 @@ def regression_vector(found: Slice, rules: Rulebook, name: str) -> VectorFile:
 
 
 def _legs(lines: tuple[TraceLine, ...], follower: Follower) -> tuple[Leg, ...]:
-    """The first way through the events on which everything before the last line was seen so."""
+    """Return the first path that matches every observation before the last line."""
     ways = _ways(lines, follower, follower.begun)
     for _, legs in zip(range(MOST_WAYS), ways, strict=False):
         if legs:
@@ -168,7 +168,7 @@ def _legs(lines: tuple[TraceLine, ...], follower: Follower) -> tuple[Leg, ...]:
 def _ways(
     lines: tuple[TraceLine, ...], follower: Follower, states: States
 ) -> Iterator[tuple[Leg, ...]]:
-    """Ways through the events; an empty one where it goes no further."""
+    """Yield the paths through the events, and an empty tuple for each dead end."""
     line, *rest = lines
     try:
         sights = follower.sights(states, line.event)
@@ -200,7 +200,7 @@ def _order(sight: Seen) -> tuple[bytes, str]:
 
 
 def _with_near_miss(file: VectorFile, found: Slice, leg: Leg) -> VectorFile:
-    """The file with what was seen after the last event, next to all that is as it should be."""
+    """Add the last line's result to the final step of the file, as a forbidden result."""
     case, line = file.cases[0], found.trace.lines[-1]
     step = case.steps[-1]
     right = step.allowed[step.chosen]
@@ -223,7 +223,7 @@ def _with_near_miss(file: VectorFile, found: Slice, leg: Leg) -> VectorFile:
 
 
 def _patched(right: Observation, line: TraceLine) -> Observation:
-    """An allowed observation with everything put in that was seen after a line."""
+    """Return an allowed observation, overwritten with everything that a line observed."""
     whole = msgspec.to_builtins(right)
     seen = {} if line.observed is None else msgspec.to_builtins(line.observed)
     for part in parts(line):

@@ -1,4 +1,4 @@
-"""Rivals: planted bugs and other choices, held against what is allowed along a path."""
+"""Replay a vector's path on mutants of the model: planted bugs and other ambiguity choices."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
@@ -23,12 +23,12 @@ from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID
 
 MOST_MISSES = 2
-"""How many near misses of one bug are told after one event."""
+"""The maximum number of near misses to record per bug and event."""
 
 
 @dataclass(frozen=True, slots=True)
 class Miss:
-    """What a planted bug shows and the rules do not allow."""
+    """A near miss: a result that a planted bug produces and the rules forbid."""
 
     bug: PlantedBug
     sight: Seen
@@ -37,9 +37,9 @@ class Miss:
 
 @dataclass(frozen=True, slots=True)
 class Held:
-    """A planted bug held against a path: its misses by the number of the leg.
+    """The result of replaying a path on a planted bug, with its near misses by step number.
 
-    `killed` says that it fails however it chooses between what it may do.
+    `killed` is true if the bug fails the vector whichever nondeterministic choices it makes.
     """
 
     misses: dict[int, tuple[Miss, ...]]
@@ -47,15 +47,15 @@ class Held:
 
 
 class Rival:
-    """A model beside the right one, followed along its paths from one start."""
+    """A mutant model that replays paths of the correct model from one initial state."""
 
     def __init__(self, model: Model, start: Start) -> None:
-        """Take what is followed, and from where."""
+        """Start with an empty cache."""
         self._follower = Follower(model, start)
         self._known: dict[Program, Sights | None] = {}
 
     def sights(self, legs: tuple[Leg, ...]) -> Iterator[Sights | None]:
-        """What it shows after each leg, if the path has gone that way; None where it cannot."""
+        """Yield the mutant's possible results at each step, or None where it cannot follow."""
         states = self._follower.begun
         for number, leg in enumerate(legs, start=1):
             prefix = tuple(one.planned for one in legs[:number])
@@ -75,7 +75,7 @@ class Rival:
 
 
 def differs(rival: Rival, legs: tuple[Leg, ...]) -> bool:
-    """Whether another reading allows something else somewhere along a path."""
+    """Return whether a mutant allows different results at any step of a path."""
     for leg, found in zip(legs, rival.sights(legs), strict=False):
         if found is None or _told(found) != _told(leg.sights):
             return True
@@ -83,7 +83,7 @@ def differs(rival: Rival, legs: tuple[Leg, ...]) -> bool:
 
 
 def held(bug: PlantedBug, rival: Rival, legs: tuple[Leg, ...]) -> Held:
-    """What a planted bug shows along a path that is not allowed."""
+    """Replay a path on a planted bug and collect its forbidden results."""
     misses: dict[int, tuple[Miss, ...]] = {}
     certain = True
     for number, (leg, found) in enumerate(zip(legs, rival.sights(legs), strict=False)):
@@ -101,7 +101,7 @@ def held(bug: PlantedBug, rival: Rival, legs: tuple[Leg, ...]) -> Held:
 
 @cache
 def other_choices(reading: Reading, ambiguity: AmbiguityID) -> tuple[Rulebook, ...]:
-    """The rulebooks that choose otherwise in one ambiguity."""
+    """Return one rulebook for each alternative choice in an ambiguity."""
     others = [one.name for one in AMBIGUITIES[ambiguity].choices if one.name != reading[ambiguity]]
     return tuple(
         rulebook(replace(reading, choices={**reading.choices, ambiguity: other}))
@@ -110,14 +110,14 @@ def other_choices(reading: Reading, ambiguity: AmbiguityID) -> tuple[Rulebook, .
 
 
 def bugs_against(rules: frozenset[RuleID], readings: frozenset[str]) -> list[PlantedBug]:
-    """The planted bugs that break one of these rules, judged by one of these readings."""
+    """Return the planted bugs that violate one of these rules under one of these readings."""
     return [bug for bug in GALLERY if bug.rule in rules and bug.judged_by.name in readings]
 
 
 def _missed(
     bug: PlantedBug, leg: Leg, found: Sights, ends: dict[Seen, tuple[Status, ...]]
 ) -> Iterator[Miss]:
-    """What is not allowed: at the end of all that is set going, and then on the way there."""
+    """Yield the forbidden results: first those of settled states, then intermediate ones."""
     ways = {one: tuple(sorted(reached.returned)) for one, reached in found.items()}
     for returned in (ends, {one: ways[one] for one in ways if one not in ends}):
         for sight, statuses in sorted(returned.items(), key=_order):
@@ -127,7 +127,7 @@ def _missed(
 
 
 def _ends(found: Sights) -> dict[Seen, tuple[Status, ...]]:
-    """The sights at which everything has come to an end; all, if nothing ever does."""
+    """Return the results with nothing pending, or all results if none settles."""
     settled = {one: tuple(sorted(reached.settled)) for one, reached in found.items()}
     ends = {one: returned for one, returned in settled.items() if returned}
     return ends or {one: tuple(sorted(reached.returned)) for one, reached in found.items()}

@@ -1,7 +1,7 @@
-"""Paths: programs followed under a reading, what they have in common followed once.
+"""Run programs under a reading, choosing one allowed observation after each event.
 
-After each event the path goes on from one of the observations that are allowed. Which one depends
-on nothing but the events so far, so that every program that begins alike goes the same way.
+The choice depends only on the events so far. Programs with a common prefix therefore follow the
+same path, which is computed once.
 """
 
 from dataclasses import dataclass
@@ -25,7 +25,7 @@ from clusckpt_spec.formats.vectors import Start
 
 @dataclass(frozen=True, slots=True)
 class Leg:
-    """One event of a path: what may be seen after it, and the sight from which it goes on."""
+    """One step of a path: an event, its allowed results, and the result to continue from."""
 
     planned: Planned
     sights: Sights
@@ -33,20 +33,20 @@ class Leg:
 
     @property
     def observed(self) -> bytes:
-        """The observation from which it goes on."""
+        """The observation that the path continues from."""
         return self.chosen.observed
 
 
 class Paths:
-    """The paths of one model from one start."""
+    """Computes and caches the paths of one model from one initial state."""
 
     def __init__(self, model: Model, start: Start) -> None:
-        """Take the model, and how the cluster stands."""
+        """Start with an empty cache."""
         self._follower = Follower(model, start)
         self._known: dict[Program, tuple[Leg, States] | None] = {}
 
     def along(self, program: Program) -> tuple[Leg, ...]:
-        """The legs of a program, up to the first event that cannot happen or has too many ends."""
+        """Return the path of a program, up to an impossible event or too many possible states."""
         legs: list[Leg] = []
         states = self._follower.begun
         for number in range(1, len(program) + 1):
@@ -72,13 +72,13 @@ class Paths:
 
 
 def seen_as(found: Sights, observed: bytes) -> States:
-    """The states that show one observation, whatever was answered."""
+    """Return the states that produce an observation, whatever the status."""
     fitting = [one.states for sight, one in found.items() if sight.observed == observed]
     return frozenset().union(*fitting)
 
 
 def _chosen(found: Sights, prefix: Program) -> Seen:
-    """The sight from which a path goes on: of those that fit, one that is drawn by the events."""
+    """Choose one suitable result to continue from, by a hash of the events so far."""
     wanted = prefix[-1].state
     fitting = [one for one, reached in found.items() if _fits(one, reached, wanted)]
     ordered = sorted(fitting or found, key=_order)

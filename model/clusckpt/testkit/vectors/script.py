@@ -1,4 +1,4 @@
-"""Scripts: what a case is made from, before it is known what may come of it."""
+"""The inputs of vector generation: event sequences without results, grouped into topics."""
 
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -12,11 +12,11 @@ from clusckpt_spec.register import RuleID
 
 @dataclass(frozen=True, slots=True)
 class Planned:
-    """An event, and which of the allowed results the sequence goes on from, if it matters.
+    """An event, with an optional preference for the result to continue from.
 
-    `state` is a state that some resource is to be seen in, such as `OnlinePending`; without one,
-    everything that the event sets going has come to an end. Of several results that fit, one is
-    drawn; another `draw` draws another.
+    `state` selects a result in which some resource has that state, such as `OnlinePending`. By
+    default, a result with nothing pending is selected. If several results qualify, one is chosen by
+    a hash, and a different `draw` varies the choice.
     """
 
     event: AnyEvent
@@ -29,7 +29,7 @@ Program: TypeAlias = tuple[Planned, ...]
 
 @dataclass(frozen=True, slots=True)
 class Script:
-    """A program from a start of its subject."""
+    """A titled program, with the name of one of its topic's initial states."""
 
     title: str
     start: str
@@ -38,10 +38,10 @@ class Script:
 
 @dataclass(frozen=True, slots=True)
 class Subject:
-    """What a file of vectors is about.
+    """The definition of one vector file: its initial states and scripts.
 
-    The planned scripts are held against the planted bugs that break `rules`, and against readings
-    that choose otherwise for `ambiguities`.
+    The scripts are also replayed on the planted bugs that violate `rules`, and on readings with
+    other choices for `ambiguities`.
     """
 
     name: str
@@ -53,7 +53,7 @@ class Subject:
 
 
 def program(*parts: AnyEvent | Planned | Iterable[AnyEvent | Planned]) -> Program:
-    """Events one after the other.
+    """Flatten events and nested sequences of events into a program.
 
     >>> from clusckpt_spec.formats.events import NodeCrash, NodeJoin
     >>> [one.event for one in program(NodeCrash("N1"), [NodeJoin("N1")])]

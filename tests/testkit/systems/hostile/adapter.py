@@ -1,7 +1,7 @@
-"""An adapter that misbehaves in the way that is named: `adapter.py MISBEHAVIOUR [MARKER]`.
+"""An adapter with a selectable fault: `adapter.py MISBEHAVIOUR [MARKER]`.
 
-With the path of a marker it misbehaves once: it leaves the file there, and behaves when it finds
-it. Apart from that it answers every request with what is asked for in the simplest case.
+If a marker path is given, the fault occurs only once: the adapter creates that file, and behaves
+correctly if the file exists. Otherwise it gives the simplest valid response to each request.
 """
 
 import json

@@ -1,5 +1,6 @@
-"""A small real cluster: a process for each node, a quorum directory, checkpoints by a timer.
+"""An example cluster: one process per node, a quorum directory and timer-driven captures.
 
-It is written from the published rules of checkpoints and knows nothing of the checker: only the
-standard library is imported. Start with `rules.py`, which has the rules, one function each.
+It is written from the published checkpoint rules, independently of clusckpt, and imports only the
+standard library. Start with `rules.py`, which has one function per rule. `service.py` is the
+adapter.
 """

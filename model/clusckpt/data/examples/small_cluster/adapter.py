@@ -1,6 +1,6 @@
-"""The adapter as a program: `clusckpt conform -- python small_cluster/adapter.py --delay 0.3`.
+"""The adapter's entry point: `clusckpt conform -- python small_cluster/adapter.py --delay 0.3`.
 
-It puts the folder above on the path, so that it runs from wherever the folder was copied to.
+It puts the parent folder on `sys.path`, so that the package runs wherever it is copied.
 """
 
 import runpy

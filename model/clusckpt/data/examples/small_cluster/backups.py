@@ -1,4 +1,4 @@
-"""BackupClusterDatabase and RestoreClusterDatabase: the quorum directory is copied and put back."""
+"""BackupClusterDatabase and RestoreClusterDatabase, implemented by copying the quorum directory."""
 
 import re
 
@@ -12,7 +12,7 @@ _FILES = re.compile(r"(chk.*\.tmp|quolog\.log|clusbackup\.dat|.*\.cp[tr])", re.I
 
 
 def names_a_file(path: str) -> bool:
-    r"""Whether a path ends with the name of a file of a backup.
+    r"""Return whether a path ends with the name of a file that a backup contains.
 
     >>> names_a_file("D:\\Backup\\quolog.log"), names_a_file("D:\\Backup")
     (True, False)
@@ -21,7 +21,7 @@ def names_a_file(path: str) -> bool:
 
 
 def back_up(members: Membership, parameters: Parameters) -> int:
-    """BackupClusterDatabase: the database with every stored copy."""
+    """Handle BackupClusterDatabase: copy the database and every stored copy."""
     served(members)
     if names_a_file(parameters["path"]):
         return status.DIRECTORY
@@ -30,9 +30,9 @@ def back_up(members: Membership, parameters: Parameters) -> int:
 
 
 def restore_backup(members: Membership, parameters: Parameters) -> int:
-    """RestoreClusterDatabase: the service starts anew on one node, which forms the cluster.
+    """Handle RestoreClusterDatabase: restart the service on one node, which forms the cluster.
 
-    The others leave; who owns which group is no part of a backup.
+    The other nodes leave the cluster. Group owners are not part of a backup.
     """
     node, path = fold(parameters["node"]), parameters["path"]
     if set(members.up) - {node} and not parameters.get("force", False):

@@ -1,6 +1,6 @@
-"""Bugs to plant, by name: each takes the place of one function and breaks one rule.
+"""Planted bugs, each of which replaces one function and violates one rule.
 
-Nothing of this runs unless the cluster is started with `--bug NAME`.
+A bug is active only if the cluster is started with `--bug NAME`.
 """
 
 import hashlib
@@ -22,12 +22,12 @@ _delete_by_rule = control_codes.delete
 
 
 def captures_nothing(host: Host) -> None:
-    """The timer runs, and what has changed is forgotten."""
+    """Discard the pending changes when the timer expires."""
     host.timer.expired()
 
 
 def watches_only_the_root(host: Host, key: str, *, is_whole: bool) -> None:
-    """A change below the root of a checkpoint is not noticed."""
+    """Ignore changes in the subkeys of a root."""
     for name, resource in rules.online_here(host, host.quorum.database()):
         for entry in resource["checkpoints"]:
             if is_whole or fold(entry["root"]) == fold(key):
@@ -35,7 +35,7 @@ def watches_only_the_root(host: Host, key: str, *, is_whole: bool) -> None:
 
 
 def captures_offline_too(host: Host, key: str, *, is_whole: bool) -> None:
-    """A change is copied at once, whatever the state of the resource."""
+    """Capture each change immediately, regardless of the resource's state."""
     del is_whole
     for resource in host.quorum.database()["resources"].values():
         for entry in resource["checkpoints"]:
@@ -45,7 +45,7 @@ def captures_offline_too(host: Host, key: str, *, is_whole: bool) -> None:
 
 
 def merges(registry: Registry, root: str, tree: Keys) -> None:
-    """What is under the root stays, and the copy is written over it."""
+    """Merge the stored copy into the existing tree instead of replacing it."""
     kept = registry.tree(root) or {}
     for below, key in tree.items():
         there = kept.get(below, key)
@@ -56,42 +56,42 @@ def merges(registry: Registry, root: str, tree: Keys) -> None:
 
 
 def restores_the_first_only(host: Host, resource: Resource) -> None:
-    """Of all checkpoints only the first is restored."""
+    """Restore only the first checkpoint of a resource."""
     for entry in resource["checkpoints"][:1]:
         rules.restore(host, resource, entry)
 
 
 def saves_nothing_at_offline(_: Host, __: Resource) -> None:
-    """An orderly offline saves nothing."""
+    """Skip the save at an orderly offline."""
 
 
 def copies_nothing_at_add(host: Host, _: Resource, entry: Entry) -> bool:
-    """A root that is added is listed, and its tree is not copied."""
+    """Add a root to the list without capturing its tree."""
     return host.registry.tree(entry["root"]) is not None
 
 
 def one_file_for_a_key(quorum: Quorum, _: Resource, entry: Entry) -> Path:
-    """The file of a copy is named after the key: resources with the same key share it."""
+    """Name a copy's file after its key, so that resources with the same key share it."""
     name = hashlib.sha256(fold(entry["given"]).encode("utf-8", "surrogatepass")).hexdigest()
     return quorum.directory / "shared" / f"{name}.cpt"
 
 
 def backs_up_no_copies(quorum: Quorum, path: str) -> None:
-    """A backup has the database, and none of the stored copies."""
+    """Back up the database without the stored copies."""
     backup = quorum.backup(path)
     shutil.rmtree(backup, ignore_errors=True)
     shutil.copytree(quorum.directory, backup, ignore=shutil.ignore_patterns("*.new", "*.cpt"))
 
 
 def compared_with_case(listed: str, given: str) -> bool:
-    """Two spellings of a root are two roots."""
+    """Compare roots case-sensitively."""
     return listed == given
 
 
 def deletes_what_is_not_listed(
     members: Membership, database: Database, name: str, parameters: Parameters
 ) -> int:
-    """The delete of a root that is not listed succeeds."""
+    """Return success for deleting a root that is not listed."""
     answer = _delete_by_rule(members, database, name, parameters)
     return status.SUCCESS if answer == status.FILE_NOT_FOUND else answer
 

@@ -1,7 +1,7 @@
-r"""ClusterResourceControl: the codes that add, delete and list registry checkpoints.
+r"""ClusterResourceControl: the control codes that add, delete and list registry checkpoints.
 
-The cluster service answers them itself; no resource DLL sees them. There are no key containers
-here, so the codes for containers find none.
+The Cluster service handles them without calling a resource DLL. This example has no key containers,
+so the crypto codes never find one.
 """
 
 from typing import Any, Final
@@ -25,14 +25,14 @@ CODES: Final = {
     "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT_64BIT": 0x014000BE,
     "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT_32BIT": 0x014000C2,
 }
-"""The published numbers."""
+"""The documented numbers of the control codes."""
 
 _MODIFIES: Final = 0x00400000
 ADDED_VIEWS: Final = {0x014000A2: "native", 0x014000BE: "64", 0x014000C2: "32"}
 
 
 def control_resource(members: Membership, parameters: Parameters) -> Answer:
-    """Carry a control code out on the node that owns the resource."""
+    """Execute a control code on the node that owns the resource."""
     name = fold(parameters["resource"])
     database = known(members, name)
     named: int | str = parameters["code"]
@@ -57,7 +57,7 @@ def control_resource(members: Membership, parameters: Parameters) -> Answer:
 def _check_handle(
     members: Membership, database: Database, name: str, parameters: Parameters, code: int
 ) -> None:
-    """The owner is up and is the node that was asked, and the handle has the access it needs."""
+    """Refuse the call unless the owner is up, is the requested host, and access is sufficient."""
     node = owner(database, name)
     if node not in members.up:
         raise Refusal(status.HOST_NODE_NOT_AVAILABLE)
@@ -70,7 +70,7 @@ def _check_handle(
 def add(
     members: Membership, database: Database, name: str, parameters: Parameters, view: str
 ) -> int:
-    """A root joins the list; the namespace of both registries is one ([MS-CMRP] 3.1.1.1.1.1)."""
+    """Add a root to the list. Both views share one namespace ([MS-CMRP] 3.1.1.1.1.1)."""
     given = root_given(parameters)
     if any(is_same_root(one["given"], given) for one in _listed(database, name)):
         return status.ALREADY_EXISTS
@@ -80,18 +80,18 @@ def add(
 
 
 def is_same_root(listed: str, given: str) -> bool:
-    """Whether a root that is to be added is listed already: names have no case."""
+    """Return whether two roots are equal, ignoring letter case."""
     return fold(listed) == fold(given)
 
 
 def delete(members: Membership, database: Database, name: str, parameters: Parameters) -> int:
-    """A root of whatever kind leaves the list."""
+    """Remove a root from the list, whichever view it was added in."""
     folded = fold(root_given(parameters))
     return int(members.up[owner(database, name)].ask("remove", resource=name, folded=folded))
 
 
 def answered(strings: list[str], parameters: Parameters) -> Answer:
-    """A list as a MULTI_SZ in the output buffer, or the size that it needs.
+    """Return a list as a MULTI_SZ in the output buffer, or the buffer size that it needs.
 
     >>> answered(["A"], {"output_size": 6})
     {'returned': 0, 'output': '410000000000', 'bytes_returned': 6}
@@ -111,7 +111,7 @@ def answered(strings: list[str], parameters: Parameters) -> Answer:
 
 
 def input_text(parameters: Parameters) -> str | None:
-    r"""The string in the input buffer, or None if it holds no string that ends with a NUL.
+    r"""Return the string in the input buffer, or None if it has no NUL-terminated string.
 
     >>> input_text({"input": "A"}), input_text({"input_bytes": "41000000"})
     ('A', 'A')
@@ -129,10 +129,10 @@ def input_text(parameters: Parameters) -> str | None:
 
 
 def root_given(parameters: Parameters) -> str:
-    """The root that a code adds or deletes.
+    """Return the root that a control code adds or deletes.
 
     Raises:
-        Refusal: the input is no root.
+        Refusal: the input is not a valid root.
     """
     text = input_text(parameters)
     if text is None or not is_root(text):

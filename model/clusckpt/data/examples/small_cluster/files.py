@@ -1,4 +1,4 @@
-"""JSON in files: whoever reads one finds it whole, even if its writer was killed."""
+"""Read and atomically write JSON files, so that killing a writer never leaves a partial file."""
 
 import json
 from pathlib import Path
@@ -6,7 +6,7 @@ from typing import Any
 
 
 def read(path: Path) -> Any:  # noqa: ANN401 - what JSON holds is known to the caller alone
-    """What a file holds.
+    """Return the JSON value in a file.
 
     Raises:
         OSError: it is not there or cannot be read.
@@ -16,7 +16,7 @@ def read(path: Path) -> Any:  # noqa: ANN401 - what JSON holds is known to the c
 
 
 def write(path: Path, content: object) -> None:
-    """Let a file hold this, in one step."""
+    """Replace a file atomically with a JSON value."""
     beside = path.with_suffix(".new")
     beside.write_text(json.dumps(content), encoding="ascii")
     beside.replace(path)

@@ -1,4 +1,4 @@
-"""Groups and their owners: moves, crashes of nodes, failover, and nodes that join again."""
+"""Group ownership: moves, node crashes, failover and nodes that rejoin."""
 
 from contextlib import suppress
 
@@ -11,7 +11,7 @@ from .resources import Parameters, bring_online, in_order, served, take_offline
 
 
 def move_group(members: Membership, parameters: Parameters) -> int:
-    """MoveClusterGroup: to a node, or without one to the best that can host it."""
+    """Handle MoveClusterGroup: move to the given node, or else to the most preferred host."""
     group, database = fold(parameters["group"]), served(members)
     if group not in database["groups"]:
         return status.GROUP_NOT_FOUND
@@ -29,7 +29,7 @@ def move_group(members: Membership, parameters: Parameters) -> int:
 
 
 def hosts_of(members: Membership, database: Database, group: str) -> list[str]:
-    """The nodes that are up and can host a whole group, preferred ones first."""
+    """Return the active nodes that can host a whole group, preferred ones first."""
     resources = [one for one in database["resources"].values() if one["group"] == group]
     order = [*database["groups"][group]["preferred"], *database["nodes"]]
     return [
@@ -40,7 +40,7 @@ def hosts_of(members: Membership, database: Database, group: str) -> list[str]:
 
 
 def give(members: Membership, group: str, node: str) -> None:
-    """A group goes offline, changes hands, and returns to its persistent state."""
+    """Take a group offline, change its owner, and return it to its persistent state."""
     database = members.quorum.database()
     take_offline(members, database, reversed(in_order(database, group)))
     database = members.quorum.database()
@@ -50,7 +50,7 @@ def give(members: Membership, group: str, node: str) -> None:
 
 
 def return_to_persistent_state(members: Membership, group: str) -> None:
-    """What is to be online comes online, where the owner can host it."""
+    """Bring online each resource that should be online and that the owner can host."""
     database = members.quorum.database()
     for name in in_order(database, group):
         if database["resources"][name]["wanted"]:
@@ -59,7 +59,7 @@ def return_to_persistent_state(members: Membership, group: str) -> None:
 
 
 def crash_node(members: Membership, parameters: Parameters) -> None:
-    """NodeCrash: its process is killed, and its groups fail over.
+    """Handle NodeCrash: kill the node's process and fail its groups over.
 
     Raises:
         ValueError: the node is down already, or unknown.
@@ -79,7 +79,7 @@ def crash_node(members: Membership, parameters: Parameters) -> None:
 
 
 def join_node(members: Membership, parameters: Parameters) -> None:
-    """NodeJoin: it takes part again; groups that waited for a node come online.
+    """Handle NodeJoin: restart the node and bring up the groups that were waiting for one.
 
     Raises:
         ValueError: the node is up already, or unknown.
@@ -94,7 +94,7 @@ def join_node(members: Membership, parameters: Parameters) -> None:
 
 
 def take_part(members: Membership, node: str) -> None:
-    """A node that has just joined brings its groups back, and gets those that have no host."""
+    """Restart the groups of a node that has just joined, and fail over groups without a host."""
     for group, entry in members.quorum.database()["groups"].items():
         if entry["owner"] == node:
             return_to_persistent_state(members, group)
@@ -102,7 +102,7 @@ def take_part(members: Membership, node: str) -> None:
 
 
 def fail_over(members: Membership) -> None:
-    """Groups whose owner is down go to a node that can host them, if there is one."""
+    """Move each group whose owner is down to a node that can host it, if there is one."""
     database = members.quorum.database()
     for group, entry in database["groups"].items():
         hosts = hosts_of(members, database, group)

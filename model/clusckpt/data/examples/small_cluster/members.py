@@ -1,4 +1,4 @@
-"""The nodes as processes: started, asked, killed, and used again for the next cluster."""
+"""Start, call and kill node processes, and reuse them from one cluster to the next."""
 
 import json
 import subprocess
@@ -11,14 +11,14 @@ _FOLDER = Path(__file__).resolve().parent
 
 
 class NodeEnded(RuntimeError):
-    """The process of a node has ended although nobody killed it."""
+    """A node process exited unexpectedly."""
 
 
 class NodeProcess:
-    """The process of one node, which rests until it is started."""
+    """The process of one node. It is idle until it receives a `start` request."""
 
     def __init__(self, arguments: Sequence[str] = ()) -> None:
-        """Start the process; it is ready when it answers its first request."""
+        """Start the process. It is ready when it responds to its first request."""
         command = [sys.executable, "-S", "-m", f"{_FOLDER.name}.node", *arguments]
         self._process = subprocess.Popen(  # noqa: S603 - the command is this package's own module
             command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, cwd=_FOLDER.parent
@@ -26,7 +26,7 @@ class NodeProcess:
 
     @property
     def pid(self) -> int:
-        """The number of the process."""
+        """The process ID."""
         return self._process.pid
 
     def ask(self, ask: str, **request: object) -> Any:  # noqa: ANN401 - each request has its own
@@ -50,7 +50,7 @@ class NodeProcess:
         return json.loads(line)
 
     def kill(self) -> None:
-        """End the process with SIGKILL, and with it what its timer was about to do."""
+        """Kill the process, losing any pending captures."""
         self._process.kill()
         self._process.wait()
         for stream in (self._process.stdin, self._process.stdout):
@@ -59,26 +59,26 @@ class NodeProcess:
 
 
 class Pool:
-    """Node processes that rest; one more than is in use is kept, so that none is waited for."""
+    """Idle node processes. One spare is always started in advance, to avoid waiting for it."""
 
     def __init__(self, arguments: Sequence[str] = ()) -> None:
-        """Begin with one; each process is started with these arguments."""
+        """Start the first process. Every process gets these arguments."""
         self._arguments = tuple(arguments)
         self._resting = [NodeProcess(arguments)]
 
     def take(self) -> NodeProcess:
-        """A process that rests; the next one is started meanwhile."""
+        """Return an idle process, and start a spare if it was the last one."""
         taken = self._resting.pop(0)
         if not self._resting:
             self._resting.append(NodeProcess(self._arguments))
         return taken
 
     def give_back(self, process: NodeProcess) -> None:
-        """A process that is not needed any more rests until it is taken."""
+        """Make a process idle and return it to the pool."""
         process.ask("rest")
         self._resting.insert(0, process)
 
     def close(self) -> None:
-        """End them all."""
+        """Kill all idle processes."""
         while self._resting:
             self._resting.pop().kill()

@@ -1,4 +1,4 @@
-"""Who takes part: the nodes that are up, their processes, and the directories of one cluster."""
+"""Cluster membership: the nodes that are up, their processes and the cluster's directories."""
 
 import shutil
 import time
@@ -15,7 +15,7 @@ from .timer import Timer
 
 
 class Membership:
-    """The nodes of one cluster, by folded name; a node that is down has its registry on disk."""
+    """The nodes of one cluster, by folded name. A node's registry persists while it is down."""
 
     def __init__(
         self, directory: Path, parameters: dict[str, Any], pool: Pool, delay: float
@@ -37,34 +37,34 @@ class Membership:
         start.first_copies(database, self.quorum, files)
 
     def join(self, node: str) -> None:
-        """A node that was down begins again, with the registry that it has."""
+        """Restart a node that was down, with its existing registry."""
         self._begin(node, None)
 
     def kill(self, node: str) -> None:
-        """The process of a node is ended with SIGKILL."""
+        """Kill the process of a node."""
         self.up.pop(node).kill()
 
     def leave(self) -> None:
-        """The cluster ends: its processes rest, its directory is removed."""
+        """Return the processes to the pool and delete the cluster's directory."""
         while self.up:
             self._pool.give_back(self.up.popitem()[1])
         shutil.rmtree(self.directory)
 
     def change_registry(self, node: str, request: dict[str, Any]) -> int:
-        """A registry call on a node; while its service is down, nobody watches."""
+        """Make a registry call on a node. If its service is down, the change is not captured."""
         if node in self.up:
             return int(self.up[node].ask("write", **request))
         return requests.change_registry(self._unattended(node), request)
 
     def look(self, node: str, keys: dict[str, list[str]]) -> dict[str, Any]:
-        """What the registry of a node has for keys and values; its service need not be up."""
+        """Read keys and values from a node's registry, even if its service is down."""
         if node in self.up:
             seen: dict[str, Any] = self.up[node].ask("look", keys=keys)
             return seen
         return requests.look(self._unattended(node), {"keys": keys})
 
     def wait_for_timers(self) -> None:
-        """Wait until every timer that is started has run once, and has stored what it read."""
+        """Wait until every running timer has expired once and has stored what it read."""
         for process in self.up.values():
             before = now = process.ask("timer")
             while now["seconds"] is not None and (

@@ -1,7 +1,7 @@
-r"""Names and paths: compared without case; a path is relative to HKEY_LOCAL_MACHINE.
+r"""Case-insensitive names, and registry paths relative to HKEY_LOCAL_MACHINE.
 
-Not here: the keys that the 32-bit view shares with the native one, and the link
-`System\CurrentControlSet`.
+Keys that the 32-bit view shares with the native view, and the `System\CurrentControlSet` link, are
+not implemented.
 """
 
 from typing import Final
@@ -13,7 +13,7 @@ _HIVES: Final = ("HKLM", "HKEY_LOCAL_MACHINE")
 
 
 def fold(name: str) -> str:
-    """The form in which a name is compared: upper case, character by character.
+    """Return the form in which a name is compared: upper case, character by character.
 
     >>> fold("Software"), fold("straße")
     ('SOFTWARE', 'STRAßE')
@@ -24,7 +24,7 @@ def fold(name: str) -> str:
 
 
 def length(name: str) -> int:
-    """The length of a name in the characters that Windows counts, two bytes each.
+    """Return the length of a name in UTF-16 code units, as Windows counts it.
 
     >>> length("Acme"), length("😀")
     (4, 2)
@@ -33,7 +33,7 @@ def length(name: str) -> int:
 
 
 def is_key(text: str) -> bool:
-    r"""Whether a text can name a registry key.
+    r"""Return whether a string is a valid registry key path.
 
     >>> is_key("Software\\Acme"), is_key("\\Software"), is_key("Software\\\\Acme")
     (True, False, False)
@@ -44,7 +44,7 @@ def is_key(text: str) -> bool:
 
 
 def is_root(text: str) -> bool:
-    r"""Whether a text can name the root of a checkpoint: a key, without its hive before it.
+    r"""Return whether a string is a valid checkpoint root: a key path without a hive prefix.
 
     >>> is_root("Software\\Acme"), is_root("HKLM\\Software\\Acme")
     (True, False)
@@ -53,7 +53,7 @@ def is_root(text: str) -> bool:
 
 
 def located(key: str, view: str, platform: str) -> str:
-    r"""Where a key lies that is named in a view: on x64, the 32-bit one has a place of its own.
+    r"""Resolve a key in a view. On x64, the 32-bit view of Software is under Wow6432Node.
 
     >>> located("Software\\Acme", "32", "x64")
     'Software\\Wow6432Node\\Acme'
@@ -69,7 +69,7 @@ def located(key: str, view: str, platform: str) -> str:
 
 
 def lies_under(root: str, key: str) -> bool:
-    r"""Whether a folded key is a root itself or lies below it.
+    r"""Return whether a folded key is equal to a root or is one of its subkeys.
 
     >>> lies_under("A", "A\\B"), lies_under("A", "AB")
     (True, False)
@@ -78,7 +78,7 @@ def lies_under(root: str, key: str) -> bool:
 
 
 def overlap(one: str, other: str) -> bool:
-    r"""Whether two trees, by their folded roots, have a key in common.
+    r"""Return whether the trees under two folded roots have a key in common.
 
     >>> overlap("A\\B", "A"), overlap("A\\B", "A\\C")
     (True, False)

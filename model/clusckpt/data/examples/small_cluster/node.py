@@ -1,7 +1,7 @@
-"""The process of one node: requests come in on standard input, and a timer runs beside them.
+"""A node process: it serves requests from standard input and runs the capture timer.
 
-Run as `python -m small_cluster.node`. One line is one request in JSON, and so is the answer. It
-ends with its standard input, so that no node outlives the cluster.
+Run it as `python -m small_cluster.node`. Each request and each response is one line of JSON. The
+process exits at the end of its input, so that no node outlives the cluster.
 """
 
 import argparse
@@ -24,7 +24,7 @@ from .timer import Timer
 
 
 def started(request: dict[str, Any]) -> Host:
-    """The node of a request `start`; with `registry` it begins anew with these keys."""
+    """Create the node for a `start` request. A non-null `registry` replaces its registry."""
     file = Path(request["registry_file"])
     if request["registry"] is not None:
         files.write(file, written(request["registry"]))
@@ -34,7 +34,7 @@ def started(request: dict[str, Any]) -> Host:
 
 
 def answered(host: Host | None, request: dict[str, Any]) -> tuple[Host | None, object]:
-    """The node after a request, and the answer; a node that rests takes only `start`."""
+    """Handle a request; return the node and the response. An idle node accepts only `start`."""
     match request["ask"]:
         case "start":
             return started(request), None
@@ -48,7 +48,7 @@ def answered(host: Host | None, request: dict[str, Any]) -> tuple[Host | None, o
 
 
 def serve(requests: BinaryIO, answers: BinaryIO) -> None:
-    """Answer until the requests end; the timer runs in between."""
+    """Handle requests until the input ends, and run the timer between them."""
     # A thread reads, because a pipe cannot be waited for with a time limit on every system.
     lines: SimpleQueue[bytes] = SimpleQueue()
     Thread(target=_read, args=(requests, lines), daemon=True).start()
@@ -69,7 +69,7 @@ def serve(requests: BinaryIO, answers: BinaryIO) -> None:
 
 
 def _read(requests: BinaryIO, lines: SimpleQueue[bytes]) -> None:
-    """Pass every line on, and an empty one at the end."""
+    """Queue each input line, then an empty line at the end of input."""
     line = requests.readline()
     while line:
         lines.put(line)

@@ -1,4 +1,4 @@
-"""The observations: what somebody sees who looks at the cluster now."""
+"""The adapter's `observe` method: report states, owners, checkpoints, registries and copies."""
 
 from typing import Any
 
@@ -8,11 +8,11 @@ from .quorum import Database, Resource
 from .registry import Seen, seen
 
 Names = dict[str, list[str]]
-"""Keys, each with the names of the values to look for."""
+"""For each key, the names of the values to read."""
 
 
 def observed(members: Membership, wanted: dict[str, Any]) -> dict[str, Any]:
-    """What was asked for; without a node that is up, nobody tells of states, owners and lists."""
+    """Return the requested data. States, owners and lists are omitted if no node is up."""
     database = members.quorum.database()
     found: dict[str, Any] = {
         "registry": {
@@ -46,20 +46,20 @@ def observed(members: Membership, wanted: dict[str, Any]) -> dict[str, Any]:
 
 
 def owner(members: Membership, database: Database, group: str) -> str:
-    """The node that owns a group, as the cluster spells it."""
+    """Return the owner of a group, in its original letter case."""
     node = database["groups"][fold(group)]["owner"]
     return members.nodes[node]
 
 
 def given(resource: Resource) -> list[str]:
-    """The list of a resource, as GET answers it."""
+    """Return a resource's checkpoint list as the GET control code reports it."""
     return [entry["given"] for entry in resource["checkpoints"]]
 
 
 def copy(
     members: Membership, database: Database, name: str, root: str, keys: Names
 ) -> dict[str, Seen] | None:
-    """What the stored copy of a root has, or None if there is no copy."""
+    """Read keys from the stored copy of a root, or return None if there is no copy."""
     resource = database["resources"].get(fold(name))
     entries = [] if resource is None else resource["checkpoints"]
     entry = next((one for one in entries if fold(one["given"]) == fold(root)), None)

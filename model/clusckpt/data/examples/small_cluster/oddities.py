@@ -1,6 +1,6 @@
-"""Oddities to plant, by name: what few would expect, and no rule forbids.
+"""Valid variants: unusual behaviors that no rule forbids, each replacing one function.
 
-Nothing of this runs unless the cluster is started with `--odd NAME`.
+A variant is active only if the cluster is started with `--odd NAME`.
 """
 
 from typing import Any, Final
@@ -25,7 +25,7 @@ _INVALID_DATA: Final = 13
 
 
 def captures_at_once(host: Host, key: str, *, is_whole: bool) -> None:
-    """A change is captured before the call that made it returns; no rule asks for the delay."""
+    """Capture a change before its call returns. No rule requires a delay."""
     delay, host.timer.delay = host.timer.delay, 0.0
     _noticed_by_rule(host, key, is_whole=is_whole)
     host.timer.delay = delay
@@ -33,7 +33,7 @@ def captures_at_once(host: Host, key: str, *, is_whole: bool) -> None:
 
 
 def captures_every_tree(host: Host, _: str, *, is_whole: bool) -> None:
-    """At any change every tree is captured, changed or not; no rule forbids a capture."""
+    """Capture every tree on any change. No rule forbids an extra capture."""
     del is_whole
     for name, resource in rules.online_here(host, host.quorum.database()):
         for entry in resource["checkpoints"]:
@@ -41,27 +41,27 @@ def captures_every_tree(host: Host, _: str, *, is_whole: bool) -> None:
 
 
 def captures_at_online(host: Host, resource: Resource) -> None:
-    """Every tree is captured right after its restore, also one that had no copy."""
+    """Capture every tree immediately after its restore, even one that had no copy."""
     _restored_by_rule(host, resource)
     for entry in resource["checkpoints"]:
         rules.capture(host, resource, entry)
 
 
 def restores_the_last_root_first(host: Host, resource: Resource) -> None:
-    """The roots of a resource are restored in reverse order; none is published."""
+    """Restore the roots of a resource in reverse order. No order is documented."""
     for entry in reversed(resource["checkpoints"]):
         rules.restore(host, resource, entry)
 
 
 def notices_what_a_restore_changed(host: Host, resource: Resource) -> None:
-    """A restore is a change like any other for a resource that is online and has the same key."""
+    """Treat a restore as a change for each online resource with the same key."""
     _restored_by_rule(host, resource)
     for entry in resource["checkpoints"]:
         _noticed_by_rule(host, entry["root"], is_whole=True)
 
 
 def saves_what_has_failed(host: Host, name: str, state: str) -> None:
-    """What changed before a failure is still captured; a capture may come at any moment."""
+    """Capture pending changes when a resource fails. A capture may happen at any time."""
     database = host.quorum.database()
     resource = database["resources"][name]
     for entry in resource["checkpoints"] if state == "Failed" else ():
@@ -71,12 +71,12 @@ def saves_what_has_failed(host: Host, name: str, state: str) -> None:
 
 
 def prefers_the_last_node(members: Membership, database: Database, group: str) -> list[str]:
-    """A group without a given node goes to the last one that can host it; the choice is free."""
+    """Prefer the last possible owner if no node is given. The choice is unspecified."""
     return _hosts_by_rule(members, database, group)[::-1]
 
 
 def refuses_otherwise(parameters: Parameters) -> str:
-    """What is no root is refused as invalid data; the page only says that the call fails."""
+    """Reject an invalid root with ERROR_INVALID_DATA. The documents require only a failure."""
     try:
         return _read_by_rule(parameters)
     except Refusal as refusal:
@@ -84,18 +84,18 @@ def refuses_otherwise(parameters: Parameters) -> str:
 
 
 def starts_anew_at_each_change(timer: Timer, changed: Due) -> None:
-    """Each change puts the capture off, so that one copy has many changes."""
+    """Restart the timer at each change, so that one capture covers many changes."""
     timer.due.add(changed)
     timer.at = timer.clock() + timer.delay
 
 
 def lists_backwards(strings: list[str], parameters: Parameters) -> dict[str, Any]:
-    """A list has the latest checkpoint first; its order is not published."""
+    """List the newest checkpoint first. No order is documented."""
     return _answered_by_rule(strings[::-1], parameters)
 
 
 def ends_an_empty_list_twice(strings: list[str], parameters: Parameters) -> dict[str, Any]:
-    """An empty list has two terminators; how one looks is not published."""
+    """End an empty list with two terminators. Its format is not documented."""
     size = parameters.get("output_size")
     fits = size is None or size >= len(_TWO_TERMINATORS)
     if strings or parameters.get("output_null") or not fits:

@@ -1,7 +1,6 @@
-"""What can be planted in this cluster: one function of it replaced by another.
+"""Replace one function of the cluster at run time, in order to test a checker.
 
-With it the cluster tries out a checker: one that is told `--bug NAME` is to be caught, and one
-that is told `--odd NAME` is not to be accused.
+The checker must report a violation for `--bug NAME`, and must not report one for `--odd NAME`.
 """
 
 from collections.abc import Mapping
@@ -10,7 +9,7 @@ from dataclasses import dataclass
 
 @dataclass(frozen=True, slots=True)
 class Planted:
-    """A replacement for what a module or a class calls by this name."""
+    """A replacement for the attribute `name` of the module or class `where`."""
 
     where: object
     name: str
@@ -18,7 +17,7 @@ class Planted:
 
 
 def plant(kept: Mapping[str, Planted], name: str) -> None:
-    """Put a replacement in its place, for as long as this process runs.
+    """Install the named replacement for the lifetime of this process.
 
     Raises:
         KeyError: there is none of that name.

@@ -1,4 +1,4 @@
-"""The options that plant a bug or an oddity, for the service and for the process of each node."""
+"""The command-line options that enable a planted bug or a valid variant in every process."""
 
 import argparse
 
@@ -9,7 +9,7 @@ from .planted import plant
 
 
 def add_arguments(parser: argparse.ArgumentParser) -> None:
-    """Let a command line name what is to be planted: one thing, or nothing."""
+    """Add `--asynchronous` and the mutually exclusive options `--bug` and `--odd`."""
     parser.add_argument(
         "--asynchronous",
         action="store_true",
@@ -21,7 +21,7 @@ def add_arguments(parser: argparse.ArgumentParser) -> None:
 
 
 def plant_chosen(chosen: argparse.Namespace) -> None:
-    """Plant in this process what the command line names."""
+    """Install the replacements that the command line selects in this process."""
     if chosen.asynchronous:
         rules.capture_by_timer = rules.capture_asynchronously
     if chosen.bug is not None:
@@ -31,7 +31,7 @@ def plant_chosen(chosen: argparse.Namespace) -> None:
 
 
 def arguments_of(chosen: argparse.Namespace) -> list[str]:
-    """The arguments by which another process plants the same.
+    """Return the arguments that select the same replacements in another process.
 
     >>> arguments_of(argparse.Namespace(bug="captures nothing", odd=None, asynchronous=False))
     ['--bug', 'captures nothing']

@@ -1,7 +1,7 @@
-r"""The quorum: a directory that every node reaches, with the database and the stored copies.
+r"""The quorum: a directory shared by all nodes, with the cluster database and the stored copies.
 
-`cluster.json` is the cluster database. Each resource has a folder, and in it a numbered file for
-each checkpoint, as KB278464 and the ClusRec help describe. A backup is a copy of it all.
+`cluster.json` is the cluster database. Each resource has a folder with one numbered file per
+checkpoint, as KB278464 and the ClusRec help describe. A backup is a copy of the whole directory.
 """
 
 import hashlib
@@ -15,7 +15,7 @@ from .registry import Keys
 
 
 class Entry(TypedDict):
-    """A checkpoint on the list of a resource: the path as given, where it lies, and its file."""
+    """A checkpoint list entry: the path as given, the resolved root and the copy's file name."""
 
     given: str
     root: str
@@ -23,7 +23,7 @@ class Entry(TypedDict):
 
 
 class Group(TypedDict):
-    """A group, with the node that owns it; names of nodes are folded."""
+    """A group and its owner. Node names are case-folded."""
 
     name: str
     owner: str
@@ -31,7 +31,7 @@ class Group(TypedDict):
 
 
 class Resource(TypedDict):
-    """A resource; `wanted` is the persistent state: whether it is to be online."""
+    """A resource. `wanted` is its persistent state: whether it should be online."""
 
     name: str
     group: str
@@ -45,7 +45,7 @@ class Resource(TypedDict):
 
 
 class Database(TypedDict):
-    """The cluster database; everything is by its folded name."""
+    """The cluster database. Groups and resources are keyed by case-folded name."""
 
     platform: str
     nodes: list[str]
@@ -55,30 +55,30 @@ class Database(TypedDict):
 
 
 class Quorum:
-    """The quorum directory."""
+    """Reads and writes the database, the stored copies and the backups of one quorum directory."""
 
     def __init__(self, directory: Path) -> None:
-        """Reach a quorum that is there, or is about to be written."""
+        """Use a quorum directory, which may still be empty."""
         self.directory = directory
         self._backups = directory.with_name("backups")
 
     def database(self) -> Database:
-        """The database as it is now."""
+        """Read the cluster database."""
         found: Database = files.read(self.directory / "cluster.json")
         return found
 
     def keep(self, database: Database) -> None:
-        """The database is this from now on."""
+        """Write the cluster database."""
         files.write(self.directory / "cluster.json", database)
 
     def store(self, resource: Resource, entry: Entry, tree: Keys) -> None:
-        """The stored copy of a checkpoint is this tree from now on."""
+        """Write the stored copy of a checkpoint."""
         file = self.file(resource, entry)
         file.parent.mkdir(exist_ok=True)
         files.write(file, tree)
 
     def stored(self, resource: Resource, entry: Entry) -> Keys | None:
-        """The stored copy of a checkpoint, or None if there is no file.
+        """Read the stored copy of a checkpoint, or return None if it has no file.
 
         Raises:
             ValueError: the file is damaged.
@@ -91,34 +91,34 @@ class Quorum:
         return tree
 
     def drop(self, resource: Resource, entry: Entry) -> None:
-        """The file of a checkpoint is deleted."""
+        """Delete the stored copy of a checkpoint."""
         self.file(resource, entry).unlink(missing_ok=True)
 
     def drop_all(self, resource: Resource) -> None:
-        """The folder of a resource is deleted, with every file in it."""
+        """Delete the folder of a resource, with all its stored copies."""
         shutil.rmtree(self.directory / resource["folder"], ignore_errors=True)
 
     def back_up(self, path: str) -> None:
-        """Copy everything to a backup, in the place of one of the same path."""
+        """Copy the quorum to a backup, replacing any backup with the same path."""
         backup = self.backup(path)
         shutil.rmtree(backup, ignore_errors=True)
         half_written = shutil.ignore_patterns("*.new")
         shutil.copytree(self.directory, backup, ignore=half_written)
 
     def has_backup(self, path: str) -> bool:
-        """Whether there is a backup of that path."""
+        """Return whether a backup with this path exists."""
         return self.backup(path).is_dir()
 
     def bring_back(self, path: str) -> None:
-        """A backup takes the place of everything."""
+        """Replace the whole quorum with a backup."""
         shutil.rmtree(self.directory)
         shutil.copytree(self.backup(path), self.directory)
 
     def file(self, resource: Resource, entry: Entry) -> Path:
-        """The file of the copy of a checkpoint."""
+        """Return the path of a checkpoint's stored copy."""
         return self.directory / resource["folder"] / entry["file"]
 
     def backup(self, path: str) -> Path:
-        """The folder of a backup: what a caller wrote names no file of this machine."""
+        """Return a backup's folder. The path is hashed, so it cannot name a real local file."""
         name = fold(path).encode("utf-8", "surrogatepass")
         return self._backups / hashlib.sha256(name).hexdigest()

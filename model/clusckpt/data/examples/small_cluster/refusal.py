@@ -1,8 +1,8 @@
-"""A request that the cluster refuses, with the status that the caller gets."""
+"""The exception that makes a request fail with a Win32 status."""
 
 
 class Refusal(Exception):
-    """The request is not carried out; `status` is its answer."""
+    """The cluster refuses a request, and returns `status` to the caller."""
 
     def __init__(self, status: int) -> None:
         """Refuse with a status."""

@@ -1,7 +1,7 @@
-r"""The registry of one node: the keys below HKEY_LOCAL_MACHINE, with their values, in a file.
+r"""The registry of one node: the keys and values below HKEY_LOCAL_MACHINE, stored in a file.
 
-The keys are kept by their whole folded path, so a tree is every key that lies under its root. A
-tree that is taken out keeps only what follows its root: "" is the root itself, `\SUB` a subkey.
+Keys are indexed by their full case-folded path, so a tree consists of all keys with its root as a
+prefix. An extracted tree uses relative paths: "" is the root itself, and `\SUB` is a subkey.
 """
 
 from collections.abc import Iterable, Iterator
@@ -15,18 +15,18 @@ MOST_LEVELS_AT_ONCE: Final = 32
 LONGEST_VALUE_NAME: Final = 16_383
 
 Content = str | int | dict[str, str]
-"""What a value holds: text, a whole number, or bytes in hexadecimal with their type."""
+"""The data of a value: a string, an integer, or hexadecimal bytes with their type."""
 
 
 class Value(TypedDict):
-    """A value, with its name as it was written."""
+    """A registry value, with its name in the original letter case."""
 
     name: str
     content: Content
 
 
 class Key(TypedDict):
-    """A key, with its name as it was written and its values by folded name."""
+    """A registry key, with its name in the original letter case and its values by folded name."""
 
     name: str
     values: dict[str, Value]
@@ -34,11 +34,11 @@ class Key(TypedDict):
 
 Keys = dict[str, Key]
 Seen = dict[str, Content | None] | None
-"""The values of a key that were asked for (null: no such value), or null: no such key."""
+"""The requested values of a key (None for a missing value), or None for a missing key."""
 
 
 def written(tree: dict[str, dict[str, Content]]) -> Keys:
-    r"""The keys of a tree as the protocol writes it, with the keys above them.
+    r"""Convert a tree from the protocol's format, adding the parents of its keys.
 
     >>> sorted(written({"Software\\Acme": {"v": "1"}}))
     ['SOFTWARE', 'SOFTWARE\\ACME']
@@ -52,7 +52,7 @@ def written(tree: dict[str, dict[str, Content]]) -> Keys:
 
 
 def levels(key: str) -> Iterator[str]:
-    r"""A key and those above it, the highest first.
+    r"""Yield a key's ancestors, top first, and then the key.
 
     >>> list(levels("A\\B"))
     ['A', 'A\\B']
@@ -62,7 +62,7 @@ def levels(key: str) -> Iterator[str]:
 
 
 def create(keys: Keys, key: str) -> int:
-    r"""Create a key and those above it; how many were missing.
+    r"""Create a key and its parents, and return how many were missing.
 
     >>> keys: Keys = {}
     >>> create(keys, "A\\B"), create(keys, "a\\C")
@@ -75,7 +75,7 @@ def create(keys: Keys, key: str) -> int:
 
 
 def seen(key: Key | None, names: Iterable[str]) -> Seen:
-    """What an observer finds who looks for values of a key by their names.
+    """Return the named values of a key as an observation.
 
     >>> seen(Key(name="A", values={}), ["v"]), seen(None, ["v"])
     ({'v': None}, None)
@@ -87,7 +87,7 @@ def seen(key: Key | None, names: Iterable[str]) -> Seen:
 
 
 class Registry:
-    """The registry in a file; every change is there before the call answers, and is counted.
+    """A file-backed registry. Each change is counted and saved before the call returns.
 
     >>> from tempfile import TemporaryDirectory
     >>> with TemporaryDirectory() as folder:
@@ -105,7 +105,7 @@ class Registry:
         self.changes = 0
 
     def create_key(self, key: str) -> int:
-        """RegCreateKeyEx."""
+        """Handle RegCreateKeyEx."""
         missing = [one for one in levels(key) if fold(one) not in self.keys]
         if not is_key(key) or len(missing) > MOST_LEVELS_AT_ONCE:
             return status.INVALID_PARAMETER
@@ -113,7 +113,7 @@ class Registry:
         return self._kept() if missing else status.SUCCESS
 
     def set_value(self, key: str, name: str, content: Content) -> int:
-        """RegSetValueEx, which creates a missing key; a value that is there changes nothing."""
+        """Handle RegSetValueEx, creating the key if needed. An identical value is no change."""
         if not is_key(key) or length(name) > LONGEST_VALUE_NAME:
             return status.INVALID_PARAMETER
         missing = create(self.keys, key)
@@ -124,28 +124,28 @@ class Registry:
         return self._kept()
 
     def delete_value(self, key: str, name: str) -> int:
-        """RegDeleteValue."""
+        """Handle RegDeleteValue."""
         there = self.keys.get(fold(key))
         if there is None or there["values"].pop(fold(name), None) is None:
             return status.FILE_NOT_FOUND
         return self._kept()
 
     def delete_tree(self, key: str) -> int:
-        """RegDeleteTree: the key goes with everything under it."""
+        """Handle RegDeleteTree: delete a key and all its subkeys."""
         if fold(key) not in self.keys:
             return status.FILE_NOT_FOUND
         self._drop(fold(key))
         return self._kept()
 
     def tree(self, root: str) -> Keys | None:
-        """The tree under a root, or None if there is no such key."""
+        """Return the tree under a root, or None if the key does not exist."""
         above = fold(root)
         if above not in self.keys:
             return None
         return {key[len(above) :]: self.keys[key] for key in self.keys if lies_under(above, key)}
 
     def replace_tree(self, root: str, tree: Keys) -> None:
-        """Put a tree in the place of whatever is under a root; it is not merged."""
+        """Replace the whole tree under a root, without merging."""
         self._drop(fold(root))
         create(self.keys, root)
         self.keys.update({fold(root) + below: key for below, key in tree.items()})

@@ -1,4 +1,4 @@
-"""The registry functions, as a program on a node calls them."""
+"""Validate registry API calls, resolve their view and forward them to a node."""
 
 from . import status
 from .membership import Membership
@@ -7,7 +7,7 @@ from .resources import Parameters
 
 
 def registry_call(members: Membership, parameters: Parameters) -> int:
-    """RegCreateKeyEx, RegSetValueEx, RegDeleteValue or RegDeleteTree; `call` says which.
+    """Handle RegCreateKeyEx, RegSetValueEx, RegDeleteValue or RegDeleteTree, as `call` selects.
 
     Raises:
         ValueError: there is no such node.

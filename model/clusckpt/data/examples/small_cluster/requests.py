@@ -1,4 +1,4 @@
-"""What a node is asked to do, by the word in `ask`; the answer is what JSON can write."""
+"""The handlers for requests to a node, selected by the `ask` field. Results are JSON values."""
 
 from collections.abc import Callable
 from typing import Any
@@ -10,11 +10,11 @@ from .registry import seen
 from .rules import Host
 
 Request = dict[str, Any]
-"""A request, as JSON has it; the sender is the cluster and has checked it."""
+"""A decoded JSON request. It comes from the service, which has validated it."""
 
 
 def write(host: Host, request: Request) -> int:
-    """A registry call; a change is noticed, and its capture comes later."""
+    """Make a registry call and, if it changes anything, schedule a capture."""
     key, before = request["key"], host.registry.changes
     answer = change_registry(host, request)
     if host.registry.changes != before:
@@ -23,7 +23,7 @@ def write(host: Host, request: Request) -> int:
 
 
 def change_registry(host: Host, request: Request) -> int:
-    """A registry call, without anybody who watches."""
+    """Make a registry call without scheduling a capture."""
     key, registry = request["key"], host.registry
     match request["call"]:
         case "RegCreateKeyEx":
@@ -37,13 +37,13 @@ def change_registry(host: Host, request: Request) -> int:
 
 
 def look(host: Host, request: Request) -> dict[str, Any]:
-    """What the registry has for keys, each with the names of the values to look for."""
+    """Read the requested keys and values from the registry."""
     keys = host.registry.keys
     return {key: seen(keys.get(fold(key)), names) for key, names in request["keys"].items()}
 
 
 def bring_online(host: Host, request: Request) -> None:
-    """A resource of this node comes online."""
+    """Restore a resource's checkpoints and bring it online."""
     database = host.quorum.database()
     resource = database["resources"][request["resource"]]
     rules.before_a_resource_is_online(host, resource)
@@ -52,7 +52,7 @@ def bring_online(host: Host, request: Request) -> None:
 
 
 def take_offline(host: Host, request: Request) -> None:
-    """A resource of this node goes offline in good order."""
+    """Save a resource's checkpoints and take it offline."""
     database = host.quorum.database()
     resource = database["resources"][request["resource"]]
     rules.when_a_resource_goes_offline(host, resource)
@@ -60,12 +60,12 @@ def take_offline(host: Host, request: Request) -> None:
 
 
 def fail(host: Host, request: Request) -> None:
-    """A resource of this node fails: nothing is saved."""
+    """Fail a resource without saving anything."""
     stop(host, request["resource"], "Failed")
 
 
 def stop(host: Host, name: str, state: str) -> None:
-    """A resource is offline or failed, and nothing of it waits to be captured."""
+    """Set a resource to Offline or Failed, and cancel its pending captures."""
     database = host.quorum.database()
     database["resources"][name]["state"] = state
     host.quorum.keep(database)
@@ -73,7 +73,7 @@ def stop(host: Host, name: str, state: str) -> None:
 
 
 def add(host: Host, request: Request) -> int:
-    """A checkpoint joins the list, if its tree is there to be copied."""
+    """Add a checkpoint and capture it. Fail if its root does not exist."""
     database = host.quorum.database()
     resource = database["resources"][request["resource"]]
     file = f"{resource['next_file']:08d}.cpt"
@@ -87,7 +87,7 @@ def add(host: Host, request: Request) -> int:
 
 
 def remove(host: Host, request: Request) -> int:
-    """A checkpoint leaves the list, and its copy the quorum."""
+    """Remove a checkpoint from the list, and delete its stored copy."""
     database = host.quorum.database()
     resource = database["resources"][request["resource"]]
     named = [one for one in resource["checkpoints"] if fold(one["given"]) == request["folded"]]
@@ -101,7 +101,7 @@ def remove(host: Host, request: Request) -> int:
 
 
 def delete(host: Host, request: Request) -> None:
-    """A resource leaves the database, and its copies the quorum."""
+    """Remove a resource from the database, and delete its stored copies."""
     database = host.quorum.database()
     resource = database["resources"].pop(request["resource"])
     host.quorum.keep(database)
@@ -110,7 +110,7 @@ def delete(host: Host, request: Request) -> None:
 
 
 def timer(host: Host, _: Request) -> dict[str, float | int | None]:
-    """How often the timer has run, and when it will run again."""
+    """Report how often the timer has expired, and when it will expire next."""
     return {
         "runs": host.timer.runs,
         "in_flight": len(host.timer.in_flight),

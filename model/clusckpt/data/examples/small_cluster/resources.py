@@ -1,7 +1,7 @@
-"""Requests about one resource: create, online, offline, fail, delete.
+"""Resource requests: create, online, offline, fail and delete.
 
-The owner's node carries them out. What a resource depends on comes online before it, and what
-depends on it goes offline before it (MsCS/resource-dependencies).
+The owner node executes them. A resource's providers come online before it, and its dependents go
+offline before it (MsCS/resource-dependencies).
 """
 
 from collections.abc import Iterable
@@ -20,7 +20,7 @@ Parameters = dict[str, Any]
 
 
 def served(members: Membership) -> Database:
-    """The database, if a node is up that can answer.
+    """Return the database, provided that some node is up.
 
     Raises:
         Refusal: no node is up.
@@ -31,7 +31,7 @@ def served(members: Membership) -> Database:
 
 
 def known(members: Membership, name: str) -> Database:
-    """The database, if it has a resource of that folded name.
+    """Return the database, provided that it has a resource with this folded name.
 
     Raises:
         Refusal: no node is up, or there is no such resource.
@@ -43,12 +43,12 @@ def known(members: Membership, name: str) -> Database:
 
 
 def owner(database: Database, name: str) -> str:
-    """The node that owns a resource."""
+    """Return the node that owns a resource."""
     return database["groups"][database["resources"][name]["group"]]["owner"]
 
 
 def host(members: Membership, database: Database, name: str) -> NodeProcess:
-    """The process of the owner.
+    """Return the process of a resource's owner.
 
     Raises:
         Refusal: the owner is down, or not a possible one.
@@ -62,7 +62,7 @@ def host(members: Membership, database: Database, name: str) -> NodeProcess:
 
 
 def in_order(database: Database, group: str) -> list[str]:
-    """The resources of a group, each after what it depends on."""
+    """Return the resources of a group, with providers before their dependents."""
     members = {
         name: sorted(resource["dependencies"])
         for name, resource in sorted(database["resources"].items())
@@ -72,7 +72,7 @@ def in_order(database: Database, group: str) -> list[str]:
 
 
 def bring_online(members: Membership, name: str) -> None:
-    """A resource comes online, after all that it depends on.
+    """Bring a resource online, after all its providers.
 
     Raises:
         Refusal: the owner cannot host one of them.
@@ -90,14 +90,14 @@ def bring_online(members: Membership, name: str) -> None:
 
 
 def take_offline(members: Membership, database: Database, names: Iterable[str]) -> None:
-    """Those of the resources that are online go offline, in the given order."""
+    """Take the named resources offline in the given order, skipping those that are not online."""
     for name in names:
         if database["resources"][name]["state"] == "Online":
             members.up[owner(database, name)].ask("offline", resource=name)
 
 
 def create_resource(members: Membership, parameters: Parameters) -> int:
-    """CreateClusterResource: offline, without checkpoints; every node can host it."""
+    """Handle CreateClusterResource. The resource is offline, and every node can host it."""
     name, group, database = fold(parameters["resource"]), fold(parameters["group"]), served(members)
     if group not in database["groups"]:
         return status.GROUP_NOT_FOUND
@@ -114,7 +114,7 @@ def create_resource(members: Membership, parameters: Parameters) -> int:
 
 
 def online_resource(members: Membership, parameters: Parameters) -> int:
-    """OnlineClusterResource: its persistent state is Online, even if this attempt fails."""
+    """Handle OnlineClusterResource. The persistent state becomes Online even if this fails."""
     name = fold(parameters["resource"])
     _persist(members, name, wanted=True)
     bring_online(members, name)
@@ -122,7 +122,7 @@ def online_resource(members: Membership, parameters: Parameters) -> int:
 
 
 def offline_resource(members: Membership, parameters: Parameters) -> int:
-    """OfflineClusterResource: its persistent state is Offline."""
+    """Handle OfflineClusterResource. The persistent state becomes Offline."""
     name = fold(parameters["resource"])
     database = _persist(members, name, wanted=False)
     if database["resources"][name]["state"] == "Failed":
@@ -139,7 +139,7 @@ def offline_resource(members: Membership, parameters: Parameters) -> int:
 
 
 def fail_resource(members: Membership, parameters: Parameters) -> int:
-    """FailClusterResource: only a resource that is online can fail."""
+    """Handle FailClusterResource. Only an online resource can fail."""
     name = fold(parameters["resource"])
     database = known(members, name)
     if database["resources"][name]["state"] != "Online":
@@ -149,7 +149,7 @@ def fail_resource(members: Membership, parameters: Parameters) -> int:
 
 
 def delete_resource(members: Membership, parameters: Parameters) -> int:
-    """DeleteClusterResource: offline or failed, and nothing depends on it."""
+    """Handle DeleteClusterResource. The resource must not be online or have dependents."""
     name = fold(parameters["resource"])
     database = known(members, name)
     if database["resources"][name]["state"] == "Online":

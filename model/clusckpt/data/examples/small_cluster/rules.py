@@ -1,7 +1,7 @@
-"""The rules of checkpoints, as one node follows them: one small function each.
+"""The checkpoint rules as one node implements them, with one small function per rule.
 
-Sources: MsCS/checkpointing (the page), KB174070, KB897666 (captures by a timer), KB188674 (a
-restore that failed is survived). A host is the node with its registry, its timer and the quorum.
+Sources: MsCS/checkpointing (Microsoft's "Checkpointing" page), KB174070, KB897666 (captures use a
+timer) and KB188674 (a resource comes online after a failed restore).
 """
 
 import json
@@ -17,12 +17,12 @@ from .timer import Timer
 
 RESTORE_FAILED = 1024
 SAVE_FAILED = 1080
-"""Numbers of entries in the event log."""
+"""Event IDs for the event log."""
 
 
 @dataclass(slots=True)
 class Host:
-    """What a node has; `name` is folded."""
+    """A node's case-folded name, registry, capture timer and event log, and the shared quorum."""
 
     name: str
     registry: Registry
@@ -31,7 +31,7 @@ class Host:
     event_log: Path
 
     def log(self, number: int, resource: Resource, entry: Entry) -> None:
-        """Make an entry in the event log, one line of JSON."""
+        """Append one line of JSON to the event log."""
         entry_made = json.dumps(
             {"id": number, "resource": resource["name"], "about": entry["given"]}
         )
@@ -40,10 +40,11 @@ class Host:
 
 
 def when_a_tree_changes(host: Host, key: str, *, is_whole: bool) -> None:
-    """The page: "Whenever anything changes ... and the resource is online"; the timer will see.
+    """Mark for capture each online resource's checkpoint that a change affects.
 
-    The call that made the change does not wait for it (KB897666: "due to timer"). A change of a
-    key, or of a whole tree under it, is one of every checkpointed tree that has the key in it.
+    The "Checkpointing" page: "Whenever anything changes ... and the resource is online". The call
+    that made the change does not wait for the capture (KB897666: "due to timer"). With `is_whole`,
+    the change affects the key's whole tree, including any root below it.
     """
     for name, resource in online_here(host, host.quorum.database()):
         for entry in resource["checkpoints"]:
@@ -53,7 +54,7 @@ def when_a_tree_changes(host: Host, key: str, *, is_whole: bool) -> None:
 
 
 def when_the_timer_runs(host: Host) -> None:
-    """Every changed tree of a resource that is online is stored; what fails is tried again."""
+    """Capture every changed tree of an online resource, and retry those that fail."""
     due = host.timer.expired()
     if not due:
         return
@@ -81,7 +82,7 @@ def capture_asynchronously(host: Host, resource: Resource, entry: Entry) -> bool
 
 
 def capture(host: Host, resource: Resource, entry: Entry) -> bool:
-    """Store what the registry has; a root that is gone leaves the good copy (KB897666)."""
+    """Store the current tree. If the root is missing, keep the last good copy (KB897666)."""
     tree = host.registry.tree(entry["root"])
     if tree is None:
         host.log(SAVE_FAILED, resource, entry)
@@ -92,20 +93,20 @@ def capture(host: Host, resource: Resource, entry: Entry) -> bool:
 
 
 def when_a_checkpoint_is_added(host: Host, resource: Resource, entry: Entry) -> bool:
-    """KB174070: "the specified key is checkpointed", whatever the state of the resource."""
+    """Capture in any resource state. KB174070: "the specified key is checkpointed"."""
     return capture(host, resource, entry)
 
 
 def before_a_resource_is_online(host: Host, resource: Resource) -> None:
-    """The page: every tree is restored "before the resource is brought online", on every node."""
+    """Restore every tree, on any node, "before the resource is brought online" (Checkpointing)."""
     for entry in resource["checkpoints"]:
         restore(host, resource, entry)
 
 
 def restore(host: Host, resource: Resource, entry: Entry) -> None:
-    """The stored copy takes the place of the tree; without a copy (KB278464) the tree stays.
+    """Replace a tree with its stored copy. Without a copy, leave it unchanged (KB278464).
 
-    A failure is logged, and the resource comes online all the same (KB188674).
+    A failure is logged, and the resource still comes online (KB188674).
     """
     try:
         tree = host.quorum.stored(resource, entry)
@@ -117,24 +118,24 @@ def restore(host: Host, resource: Resource, entry: Entry) -> None:
 
 
 def when_a_resource_goes_offline(host: Host, resource: Resource) -> None:
-    """KB174070: "all the checkpoints associated with this resource are saved"."""
+    """Capture: "all the checkpoints associated with this resource are saved" (KB174070)."""
     for entry in resource["checkpoints"]:
         capture(host, resource, entry)
 
 
 def when_a_checkpoint_is_deleted(host: Host, resource: Resource, entry: Entry) -> None:
-    """Its copy is deleted; the registry stays."""
+    """Delete the stored copy, and leave the registry unchanged."""
     host.timer.in_flight.pop((fold(resource["name"]), entry["file"]), None)
     host.quorum.drop(resource, entry)
 
 
 def when_a_resource_is_deleted(host: Host, resource: Resource) -> None:
-    """The page: "If the resource is deleted, the checkpoint is deleted"."""
+    """Delete copies: "If the resource is deleted, the checkpoint is deleted" (Checkpointing)."""
     host.quorum.drop_all(resource)
 
 
 def online_here(host: Host, database: Database) -> Iterator[tuple[str, Resource]]:
-    """The resources that this node has online."""
+    """Yield the resources that are online on this node."""
     for name, resource in database["resources"].items():
         owner = database["groups"][resource["group"]]["owner"]
         if owner == host.name and resource["state"] == "Online":

@@ -64,28 +64,28 @@ CAPABILITIES: Final = {
 
 
 class Fault(Exception):
-    """A request that cannot be answered, with its number in JSON-RPC."""
+    """A request failed with a JSON-RPC error code."""
 
     def __init__(self, code: int, message: str) -> None:
-        """Say what is wrong with it."""
+        """Store the error code and message."""
         super().__init__(message)
         self.code = code
 
 
 class _Given(dict[str, Any]):
-    """Parameters of a request: one that is missing is the caller's fault, and no other key is."""
+    """Request parameters. A missing one raises `Fault`, to distinguish it from other KeyErrors."""
 
     def __missing__(self, name: str) -> None:
         raise Fault(INVALID_PARAMS, f"missing parameter {name!r}")
 
 
 class Service:
-    """The methods of the protocol, on one cluster after the other."""
+    """Implements the adapter protocol's methods. Each `reset` replaces the current cluster."""
 
     def __init__(self, directory: Path, delay: float, for_nodes: Sequence[str] = ()) -> None:
-        """Keep every file in a directory; captures are due after a delay in seconds.
+        """Use a directory for all files, and a capture delay in seconds.
 
-        The processes of nodes are started with the arguments `for_nodes`.
+        Node processes are started with the arguments `for_nodes`.
         """
         self._directory, self._delay, self._resets = directory, delay, 0
         self._pool = Pool(for_nodes)
@@ -93,10 +93,10 @@ class Service:
         self.ended = False
 
     def answer(self, method: str, parameters: dict[str, Any]) -> object:
-        """The result of a method.
+        """Execute a method and return its result.
 
         Raises:
-            Fault: there is none.
+            Fault: the request is invalid.
         """
         if method == "initialize":
             return CAPABILITIES
@@ -144,7 +144,7 @@ def _called(members: Membership, method: str, parameters: dict[str, Any]) -> dic
 
 
 def respond(service: Service, line: bytes) -> dict[str, Any]:
-    """The response to one line, whatever it holds."""
+    """Return the JSON-RPC response to a line of input, valid or not."""
     response: dict[str, Any] = {"jsonrpc": "2.0", "id": None}
     try:
         request = _request(line)

@@ -1,4 +1,4 @@
-"""The start of a cluster: from the parameters of `reset` to the database and the first copies."""
+"""Build the initial cluster database and stored copies from the parameters of `reset`."""
 
 from pathlib import Path
 from typing import Any
@@ -8,11 +8,11 @@ from .quorum import Database, Entry, Group, Quorum, Resource
 from .registry import Registry
 
 Written = dict[str, Any]
-"""A part of `clusckpt-cluster/1`, as JSON has it."""
+"""Part of a `clusckpt-cluster/1` document, as decoded JSON."""
 
 
 def database_of(cluster: Written) -> Database:
-    """The database of a cluster in which every resource is offline.
+    """Build the database of a cluster, with every resource offline.
 
     >>> cluster = {"nodes": ["N1"], "groups": [{"name": "g"}], "resources": []}
     >>> database_of(cluster)["groups"]
@@ -35,7 +35,7 @@ def database_of(cluster: Written) -> Database:
 
 
 def new_resource(name: str, group: str, possible_owners: list[str], folder: str) -> Resource:
-    """A resource that is offline and has no checkpoints."""
+    """Return a resource that is offline and has no checkpoints."""
     return Resource(
         name=name,
         group=fold(group),
@@ -66,7 +66,7 @@ def _resource(one: Written, nodes: list[str], platform: str, folder: str) -> Res
 
 
 def _group(one: Written, nodes: list[str], resources: dict[str, Resource]) -> Group:
-    """A group; an owner that is not written is the first node that can host all of it."""
+    """Build a group. The default owner is the first node that can host all its resources."""
     preferred = [fold(node) for node in one.get("preferred_owners", ())]
     members = [each for each in resources.values() if each["group"] == fold(one["name"])]
     fit = [node for node in nodes if all(node in each["possible_owners"] for each in members)]
@@ -75,7 +75,7 @@ def _group(one: Written, nodes: list[str], resources: dict[str, Resource]) -> Gr
 
 
 def first_copies(database: Database, quorum: Quorum, registries: dict[str, Path]) -> None:
-    """The copy of each checkpoint is the tree that the owner has, if it has one."""
+    """Store the owner's tree, if it exists, as the initial copy of each checkpoint."""
     for resource in database["resources"].values():
         owner = database["groups"][resource["group"]]["owner"]
         for entry in resource["checkpoints"]:
@@ -85,7 +85,7 @@ def first_copies(database: Database, quorum: Quorum, registries: dict[str, Path]
 
 
 def prepared(directory: Path, database: Database) -> Quorum:
-    """A new quorum directory with this database."""
+    """Create a quorum directory with this database."""
     directory.mkdir(parents=True)
     quorum = Quorum(directory)
     quorum.keep(database)
@@ -93,7 +93,7 @@ def prepared(directory: Path, database: Database) -> Quorum:
 
 
 def written_registries(registry: Written, nodes: list[str]) -> dict[str, Written]:
-    """The contents of every node by its folded name.
+    """Return the initial registry of every node, by folded node name.
 
     >>> written_registries({"n1": {"A": {}}}, ["N1", "N2"])
     {'N1': {'A': {}}, 'N2': {}}

@@ -1,4 +1,4 @@
-"""The Win32 status numbers that this cluster answers with (win32 system error codes)."""
+"""The Win32 system error codes that this cluster returns."""
 
 from typing import Final
 

@@ -1,4 +1,4 @@
-"""The capture timer of a node: which checkpoints have changed, and when they are captured."""
+"""A node's capture timer: which checkpoints are dirty, and when they will be captured."""
 
 from collections.abc import Callable
 from dataclasses import dataclass, field
@@ -11,7 +11,7 @@ Due = tuple[str, str]
 
 @dataclass(slots=True)
 class Timer:
-    """One run of the timer serves every change since it was started.
+    """A one-shot timer. When it expires, all changes since it was started are captured together.
 
     >>> now = 10.0
     >>> timer = Timer(0.5, lambda: now)
@@ -30,25 +30,25 @@ class Timer:
     due: set[Due] = field(default_factory=set)
     at: float | None = None
     in_flight: dict[Due, Keys] = field(default_factory=dict)
-    """Trees that were read, and are stored at the next run."""
+    """Trees that have been read, and will be stored when the timer next expires."""
 
     def mark(self, changed: Due) -> None:
-        """A checkpoint has changed; the timer is started unless it runs."""
+        """Mark a checkpoint as changed, and start the timer unless it is running."""
         self.due.add(changed)
         if self.at is None:
             self.at = self.clock() + self.delay
 
     def forget(self, resource: str) -> None:
-        """Nothing of a resource is to be captured any more."""
+        """Cancel all pending captures of a resource."""
         self.due = {due for due in self.due if due[0] != resource}
         self.in_flight = {due: tree for due, tree in self.in_flight.items() if due[0] != resource}
 
     def seconds_left(self) -> float | None:
-        """How long until the timer runs, or None if it was not started."""
+        """Return the time until the timer expires, or None if it is not running."""
         return None if self.at is None else max(0.0, self.at - self.clock())
 
     def expired(self) -> list[Due]:
-        """What is to be captured now; the timer stops."""
+        """If the timer has expired, stop it and return the checkpoints to capture."""
         if self.at is None or self.clock() < self.at:
             return []
         due, self.due, self.at = sorted(self.due), set(), None

@@ -1,4 +1,4 @@
-"""The catalogue of scenarios, each with the rules that it puts to the test; a module a subject."""
+"""The catalogue of test scenarios, with one module per topic. See `scenarios` for the types."""
 
 from typing import Final
 
@@ -18,4 +18,4 @@ CATALOGUE: Final[tuple[Scenario, ...]] = (
     *LIFE,
     *FAILURES,
 )
-"""Every scenario, in the order in which they take turns to be in focus."""
+"""All scenarios, in the order in which a run focuses on them."""

@@ -1,4 +1,4 @@
-"""Scenarios of changes: captured while a resource is online, overwritten while it is not."""
+"""Scenarios for registry changes: captured while online, and overwritten while offline."""
 
 from typing import Final
 
@@ -76,7 +76,7 @@ def _one_key_for_two(cast: Cast) -> list[AnyEvent]:
 
 @scenario({OnlineClusterResource, RegSetValueEx, MoveClusterGroup}, CAPTURE_RULES)
 def _moved_before_the_capture(cast: Cast) -> list[AnyEvent]:
-    """What waits to be captured when a group moves, and moves on at once."""
+    """Move a group twice in a row, each time with a capture still pending."""
     return [
         OnlineClusterResource(cast.resource),
         write(cast),
@@ -88,7 +88,7 @@ def _moved_before_the_capture(cast: Cast) -> list[AnyEvent]:
 
 @scenario({OnlineClusterResource, RegDeleteValue, RegDeleteTree, MoveClusterGroup}, CAPTURE_RULES)
 def _less_than_before(cast: Cast) -> list[AnyEvent]:
-    """A value and a key are gone, and must not be back on the next node."""
+    """Delete a value and a key, which must not reappear on the next node."""
     return [
         OnlineClusterResource(cast.resource),
         MoveClusterGroup(cast.group, cast.second),
@@ -101,7 +101,7 @@ def _less_than_before(cast: Cast) -> list[AnyEvent]:
 
 @scenario({OnlineClusterResource, RegDeleteTree, RegSetValueEx}, CAPTURE_RULES)
 def _key_made_anew(cast: Cast) -> list[AnyEvent]:
-    """A key below the root is deleted and created again, and what is in it then is captured."""
+    """Delete and recreate a subkey of the root. Its new contents must be captured."""
     below = f"{cast.root}\\Sub"
     return [
         OnlineClusterResource(cast.resource),
@@ -129,7 +129,7 @@ def _root_made_anew(cast: Cast) -> list[AnyEvent]:
 
 @scenario({OnlineClusterResource, RegDeleteTree}, {RuleID.ROOT_DELETED, *CAPTURE_RULES})
 def _parent_deleted(cast: Cast) -> list[AnyEvent]:
-    """A root is deleted together with its parent, which is a test key too."""
+    """Delete a root together with its parent, which is also a test key."""
     parent, nested, *_ = cast.roots
     return [
         control(cast, "ADD_REGISTRY_CHECKPOINT", nested),
@@ -142,7 +142,7 @@ def _parent_deleted(cast: Cast) -> list[AnyEvent]:
 
 @scenario({OnlineClusterResource, RegSetValueEx}, {RuleID.KB_CAPTURE_AT_ADD, *CAPTURE_RULES})
 def _no_copy_at_first(cast: Cast) -> list[AnyEvent]:
-    """A listed root whose key is made later: it has no copy until something changes."""
+    """Create the key of a listed root later. It has no stored copy until something changes."""
     later = cast.roots[-1]
     return [
         RegSetValueEx(cast.node, later, cast.name, cast.value),

@@ -1,4 +1,4 @@
-"""Scenarios of control codes for registry checkpoints: what they take, refuse and list."""
+"""Scenarios for the control codes that add, delete and list registry checkpoints."""
 
 from typing import Final
 
@@ -22,7 +22,7 @@ from clusckpt_spec.formats.events import (
 from clusckpt_spec.register import RuleID
 
 _VIEWED: Final = "Software\\Viewed"
-"""A key that no start has."""
+"""A key that is in no initial state."""
 
 
 @scenario(
@@ -103,7 +103,7 @@ def _wide_view(cast: Cast) -> list[AnyEvent]:
 
 
 def _of_both_views(cast: Cast) -> list[AnyEvent]:
-    """A key with other contents in each view."""
+    """Write different contents to the same key in each view."""
     return [
         RegSetValueEx(cast.node, _VIEWED, cast.name, "wide", "64"),
         RegSetValueEx(cast.node, _VIEWED, cast.name, "narrow", "32"),
@@ -154,7 +154,7 @@ def _asked_of_a_type(cast: Cast) -> list[AnyEvent]:
 
 @scenario({ClusterResourceControl}, {RuleID.GET_REGISTRY})
 def _listed_in_any_buffer(cast: Cast) -> list[AnyEvent]:
-    """Buffers that hold nothing, a part of the list, and all of it."""
+    """List checkpoints with buffers that fit none, part or all of the list."""
     code = "CLUSCTL_RESOURCE_GET_REGISTRY_CHECKPOINTS"
     return [
         write(cast),

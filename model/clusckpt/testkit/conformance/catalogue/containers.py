@@ -1,4 +1,4 @@
-r"""Scenarios of key containers: their names `Type\Name\Key`, their keys, their copies."""
+r"""Scenarios for crypto checkpoints: container names (`Type\Name\Key`), keys and stored copies."""
 
 from typing import Final
 
@@ -22,10 +22,10 @@ from clusckpt_spec.register import RuleID
 
 _SHORT: Final = "1\\\\Both"
 _LONG: Final = "1\\Microsoft Strong Cryptographic Provider\\Both"
-"""Two names of one container: the default provider of a type may be left out."""
+"""Two names for one container, because the default provider of a type may be omitted."""
 
 _DEEP: Final = "1\\\\Box\\Inner"
-"""Its key would have a backslash in it."""
+"""A container name whose key part contains a backslash."""
 
 
 @scenario(

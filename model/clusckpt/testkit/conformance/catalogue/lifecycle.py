@@ -1,4 +1,4 @@
-"""Scenarios of resources: created, deleted, backed up, failing, and what gets lost with them."""
+"""Scenarios for resource creation, deletion, backups, failures and lost stored copies."""
 
 from typing import Final
 
@@ -117,7 +117,7 @@ def _wrong_moment(cast: Cast) -> list[AnyEvent]:
     {RuleID.ONLINE_STATES, RuleID.OFFLINE_STATES},
 )
 def _left_by_its_dependent(cast: Cast) -> list[AnyEvent]:
-    """The first resource came online for the other one only, so nobody restarts it."""
+    """Fail a resource that came online only as a dependency, so it is not restarted."""
     return [
         OnlineClusterResource(cast.other),
         OfflineClusterResource(cast.other),
@@ -142,7 +142,7 @@ def _owner_lost(cast: Cast) -> list[AnyEvent]:
     {RuleID.KB_CAPTURE_AT_ADD, RuleID.DELETE_REGISTRY, RuleID.OFFLINE_OVERWRITTEN},
 )
 def _removed_edited_added_again(cast: Cast) -> list[AnyEvent]:
-    """What an administrator does whose correction is overwritten again and again."""
+    """Apply the usual workaround for an edit that keeps being overwritten."""
     return [
         RegSetValueEx(cast.node, cast.root, cast.name, "wrong"),
         control(cast, "ADD_REGISTRY_CHECKPOINT", cast.root),
@@ -159,7 +159,7 @@ def _removed_edited_added_again(cast: Cast) -> list[AnyEvent]:
     {RuleID.RESTORE_BEFORE_ONLINE, RuleID.MOVE_GROUP},
 )
 def _node_joins_later(cast: Cast) -> list[AnyEvent]:
-    """A node that was away while settings changed becomes the owner."""
+    """Move a group to a node that was down while the settings changed."""
     return [
         NodeCrash(cast.second),
         OnlineClusterResource(cast.resource),
@@ -186,9 +186,10 @@ def _fails_again_and_again(cast: Cast) -> list[AnyEvent]:
 
 @scenario({BackupClusterDatabase, RestoreClusterDatabase}, {RuleID.RESTORE_DATABASE})
 def _restore_refused(cast: Cast) -> list[AnyEvent]:
-    """While other nodes are up, and nobody says that they may leave.
+    """Restore the database without `force` while other nodes are up.
 
-    Paths with the name of a file are not tried: the path alone does not say what it names.
+    Paths that end in a file name are not tested, because a path alone does not show whether it
+    names a file or a folder.
     """
     return [
         BackupClusterDatabase(BACKUP),

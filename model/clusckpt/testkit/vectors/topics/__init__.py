@@ -1,4 +1,4 @@
-"""The subjects: what each file of vectors is about, and the scripts of its cases."""
+"""The topics of the test vectors. Each defines the scripts of one file; start with `common`."""
 
 from clusckpt.testkit.vectors.script import Subject
 from clusckpt.testkit.vectors.topics.codes import CODES
@@ -21,6 +21,6 @@ SUBJECTS: tuple[Subject, ...] = (
     FAILURES,
     STEPWISE,
 )
-"""Every subject, in the order of the manifest."""
+"""All topics, in manifest order."""
 
 __all__ = ["SUBJECTS"]

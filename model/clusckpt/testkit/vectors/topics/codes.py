@@ -1,4 +1,4 @@
-r"""The control codes for registry checkpoints: what they are given, and what they answer."""
+r"""Vector scripts for the inputs and results of the registry checkpoint control codes."""
 
 from dataclasses import replace
 
@@ -57,7 +57,7 @@ FOLLOWED: dict[str, Part] = {
 
 
 def _calls() -> dict[str, ClusterResourceControl]:
-    """Calls that differ in what surrounds the string."""
+    """Return control code calls that vary the access, caller, node, encoding and output buffer."""
     plain, ask = code(ADD), code(GET, None)
     change = msgspec.structs.replace
     unterminated = ROOT.encode("utf-16-le").hex()

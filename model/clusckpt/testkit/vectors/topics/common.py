@@ -1,6 +1,6 @@
-r"""What the subjects share: tiny clusters, what is watched of them, and short names for events.
+r"""Shared building blocks for vector scripts: small clusters, events and combinators.
 
-Resource A is in group GA on N1, with the root `Software\A`; B is in GB on N2.
+Resource A is in group GA on N1, with the root `Software\A`. Resource B is in GB on N2.
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -50,7 +50,7 @@ FAILED = Planned(FAIL, "Failed")
 """A fails, and is not restarted yet."""
 
 SETTLED: dict[str, Part] = {"offline": (), "online": (ONLINE,), "failed": (ONLINE, FAILED)}
-"""The states in which A can stay, and how it gets there."""
+"""The stable states of A, each with the events that lead to it."""
 
 STATES: dict[str, Part] = {
     "offline": (),
@@ -67,21 +67,21 @@ CRASH, JOIN = NodeCrash("N1"), NodeJoin("N1")
 DROP = RegDeleteTree("N1", ROOT)
 
 SMALL = {ROOT: ("v", "w"), BELOW: ("v",)}
-"""The keys that are watched, with their values."""
+"""The keys and value names that are observed by default."""
 
 
 def write(value: int | str = 2, key: str = ROOT, node: str = "N1") -> RegSetValueEx:
-    """Set the value `v` of a key."""
+    """Return an event that sets the value `v` of a key."""
     return RegSetValueEx(node, key, "v", value)
 
 
 def code(name: str, given: str | None = ROOT, resource: str = "A") -> ClusterResourceControl:
-    """Send a control code, by the last part of its name, with a string."""
+    """Return a control code event, given the code's short name and its input string."""
     return ClusterResourceControl(resource, ControlCode[name].published_name, given)
 
 
 def given(strings: Mapping[str, str | None], *codes: str) -> dict[str, Part]:
-    """Each of some control codes with each of some strings, which have names."""
+    """Return a titled script part for each combination of a control code and an input string."""
     return {
         f"{name.lower()} with {one}": (code(name, text),)
         for name in codes
@@ -92,7 +92,7 @@ def given(strings: Mapping[str, str | None], *codes: str) -> dict[str, Part]:
 def resource(
     name: str, group: str, *roots: str, boxes: Sequence[str] = (), needs: Sequence[str] = ()
 ) -> Resource:
-    """A resource with roots and containers."""
+    """Return a resource with the given roots, key containers and dependencies."""
     return Resource(
         name,
         group,
@@ -112,7 +112,7 @@ def start(
     backups: Sequence[str] = (),
     logged: bool = False,
 ) -> Start:
-    """A start in which N1 has the keys that are watched, each with another `v`, and the boxes."""
+    """Return an initial state in which N1 has the containers, and each key with a distinct `v`."""
     owners = {"GA": "N1", "GB": nodes[-1]}
     named = [one for one in owners if one in {entry.group for entry in resources}]
     groups = tuple(Group(one, owners[one], tuple(preferred)) for one in named)
@@ -134,14 +134,14 @@ def start(
 
 
 def combined(begin: str, *choices: Mapping[str, Part]) -> Iterator[Script]:
-    """Every program that takes one part of each of the choices, in order, with its title."""
+    """Yield a script for each way to take one part from each of the choices, in order."""
     for taken in product(*(one.items() for one in choices)):
         title = ", ".join(name for name, _ in taken if name)
         yield Script(title, begin, program(*(part for _, part in taken)))
 
 
 def some(scripts: Iterable[Script], one_in: int) -> Iterator[Script]:
-    """One in so many of the scripts, drawn by what they say: always the same ones."""
+    """Yield a deterministic sample of about one in `one_in` scripts, chosen by a hash."""
     for script in scripts:
         told = msgspec.json.encode([script.start, script.title])
         if int.from_bytes(sha256(told).digest()[:4], "big") % one_in == 0:
@@ -151,7 +151,7 @@ def some(scripts: Iterable[Script], one_in: int) -> Iterator[Script]:
 def _watched(
     one: Resource, keys: Mapping[str, tuple[str, ...]]
 ) -> dict[str, dict[str, tuple[str, ...]]]:
-    """Of the copy of each root: the keys under it. Without roots, of the first key."""
+    """Return the keys to observe in each root's stored copy. The first key is the default root."""
     roots = [entry.key for entry in one.registry_checkpoints] or list(keys)[:1]
     return {
         root: {key: names for key, names in keys.items() if key.startswith(root)} for root in roots

@@ -1,4 +1,4 @@
-"""Key containers: the codes for crypto checkpoints, and captures and restores of containers."""
+"""Vector scripts for crypto checkpoints: their control codes, captures and restores."""
 
 from clusckpt.testkit.vectors.script import Subject
 from clusckpt.testkit.vectors.topics.common import (

@@ -1,4 +1,4 @@
-"""Changes to a checkpointed tree, what is captured of them, and restores before an online."""
+"""Vector scripts for capturing registry changes, and for restoring them before an online."""
 
 from clusckpt.testkit.vectors.script import Planned, Subject
 from clusckpt.testkit.vectors.topics.common import (

@@ -1,4 +1,4 @@
-"""Backups of the cluster database, and resources that are created and deleted."""
+"""Vector scripts for cluster database backups, and for creating and deleting resources."""
 
 from clusckpt.testkit.vectors.script import Subject
 from clusckpt.testkit.vectors.topics.common import (

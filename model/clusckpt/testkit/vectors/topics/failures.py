@@ -1,4 +1,4 @@
-"""Restores and captures that fail: open and protected keys, lost copies, a full or lost quorum."""
+"""Vector scripts for failed restores and captures: blocked keys, lost copies, quorum failures."""
 
 from clusckpt.testkit.vectors.script import Planned, Subject
 from clusckpt.testkit.vectors.topics.common import (

@@ -1,4 +1,4 @@
-"""States, dependencies, moves, crashes and failovers, and two resources with keys in common."""
+"""Vector scripts for resource states, dependencies, moves, failover and shared keys."""
 
 from clusckpt.testkit.vectors.script import Subject
 from clusckpt.testkit.vectors.topics.common import (

@@ -1,4 +1,4 @@
-"""The steps that the cluster service takes by itself, one at a time, for whoever can see them."""
+"""Vector scripts with explicit internal steps, for implementations that can expose them."""
 
 from clusckpt.testkit.vectors.script import Subject
 from clusckpt.testkit.vectors.topics.common import (
