@@ -1,7 +1,8 @@
-r"""The reference model of cluster checkpointing, and what is built on it.
+r"""The public API: the reference model, trace oracle, design review and conformance kit.
 
-Start with `step`: everything that may come of an event in a state. Each public name is imported
-when it is first asked for: pytest imports this package in every run, for its plugin.
+Start with `step`, which returns every allowed outcome of an event in a state. The names in
+`__all__` are documented in docs/reference/library.md. They are imported lazily, because pytest
+imports this package in every run to load its plugin.
 
 >>> from clusckpt import MSCS_PAGE_RULES, initial_state, replay, step
 >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, RegistryCheckpoint
@@ -13,13 +14,13 @@ when it is first asked for: pytest imports this package in every run, for its pl
 >>> cluster = Cluster(CLUSTER_FORMAT, ("N1", "N2"), (Group("G", owner="N1"),), (resource,))
 >>> header = Header(TRACE_FORMAT, cluster, registry={"N1": {"Software\\Acme": {"Port": 1}}})
 
-Everything that may come of one event, here under the reading that follows the page:
+The outcomes of one event, under the reading that follows Microsoft's "Checkpointing" page:
 
 >>> outcomes = step(initial_state(header), OnlineClusterResource("SQL"), MSCS_PAGE_RULES)
 >>> sorted(outcome.status.name for outcome in outcomes)
 ['ERROR_IO_PENDING', 'ERROR_SUCCESS']
 
-And what the rules say of a log, here of an offline change that a restart did not overwrite:
+The verdict on a trace in which a restart did not overwrite an offline change:
 
 >>> change = RegSetValueEx("N1", "Software\\Acme", "Port", 2)
 >>> seen = Observation(registry={"N1": {"Software\\Acme": {"Port": 2}}})

@@ -38,7 +38,7 @@ class _Loader(InspectLoader):
         return import_module(self._real.name)
 
     def exec_module(self, module: ModuleType) -> None:
-        module.__spec__ = self._real  # importlib has set that of the old name
+        module.__spec__ = self._real  # importlib overwrote it with the alias's spec
 
     def get_code(self, _fullname: str) -> CodeType | None:
         """What `python -m` runs."""

@@ -86,7 +86,7 @@ def read_string(data: bytes) -> InputString:
     r"""What a program finds in a buffer that should hold one string.
 
     Args:
-        data: the bytes of the buffer; none for a NULL pointer or the size 0.
+        data: the bytes of the buffer; empty for a NULL pointer or size 0.
 
     >>> read_string(b"A\0\0\0").text, sorted(flaw.name for flaw in read_string(b"A\0B").flaws)
     ('A', ['NOT_TERMINATED', 'ODD_SIZE'])
@@ -118,7 +118,7 @@ def accepted_text(string: InputString, choice: str) -> str | None:
     pair cannot be mended.
 
     Args:
-        string: what the buffer holds.
+        string: the decoded input buffer.
         choice: the choice of the reading for A8.
 
     >>> unterminated = read_string(b"A\0")
@@ -153,7 +153,7 @@ def encoded(strings: Iterable[str], ending: Ending = Ending.DOUBLE) -> bytes:
     r"""The bytes of a list, in the order given.
 
     Raises:
-        MalformedList: if a string is empty or holds a NUL, which no list can hold.
+        MalformedList: if a string is empty or contains a NUL.
 
     >>> encoded(["A", "B"])
     b'A\x00\x00\x00B\x00\x00\x00\x00\x00'
@@ -171,7 +171,7 @@ def decoded(data: bytes, ending: Ending = Ending.DOUBLE) -> tuple[str, ...]:
     r"""The strings of a list, in the order of the bytes.
 
     Raises:
-        MalformedList: if the bytes are no list with that ending.
+        MalformedList: if the bytes are not a list with the given ending.
 
     >>> decoded(b"A\0\0\0B\0\0\0\0\0"), decoded(b"\0\0")
     (('A', 'B'), ())
@@ -309,7 +309,7 @@ def answers(ranks: Ranks, buffer: OutputBuffer, reading: Reading) -> Iterator[An
 
     Args:
         ranks: the strings to be listed.
-        buffer: the output buffer that the caller gave; of unknown size, it may be too small.
+        buffer: the caller's output buffer. If its size is unknown, it may be too small.
         reading: decides A16, A17 and A18.
 
     >>> from clusckpt_spec.readings import MSCS_PAGE

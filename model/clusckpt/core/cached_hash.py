@@ -14,11 +14,11 @@ class Hashed:
     >>> from dataclasses import dataclass
     >>> @dataclass(frozen=True, slots=True)
     ... class Pair(Hashed):
-    ...     one: int
-    ...     other: int
+    ...     left: int
+    ...     right: int
     ...     __hash__ = Hashed.__hash__
     >>> hash(Pair(1, 2)) == hash(Pair(1, 2)), {Pair(1, 2), Pair(1, 2)}
-    (True, {Pair(one=1, other=2)})
+    (True, {Pair(left=1, right=2)})
     """
 
     __slots__ = ("_hash",)

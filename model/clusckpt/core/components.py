@@ -16,10 +16,10 @@ def connected(ties: Iterable[tuple[T, T]]) -> list[set[T]]:
     [{1, 2, 4}, {3}]
     """
     found: dict[T, set[T]] = {}
-    for one, other in ties:
-        both = found.setdefault(one, {one}), found.setdefault(other, {other})
+    for start, other in ties:
+        both = found.setdefault(start, {start}), found.setdefault(other, {other})
         small, large = sorted(both, key=len)
         if small is not large:
             large |= small
             found.update(dict.fromkeys(small, large))
-    return list({id(one): one for one in found.values()}.values())
+    return list({id(part): part for part in found.values()}.values())

@@ -27,9 +27,9 @@ DEFAULT_PROVIDERS = {
 }
 """The default provider of the types PROV_RSA_FULL, DSS, RSA_SCHANNEL, DSS_DH, DH_SCHANNEL, RSA_AES.
 
-Source: win32 SecCrypto, "Microsoft Cryptographic Service Providers" and the pages of the single
-providers. For type 1 the page of the provider says that it is the default; for 13 Microsoft has
-two providers, and the default of current systems is taken; for the others it has only one.
+Source: win32 SecCrypto, "Microsoft Cryptographic Service Providers" and the page of each provider.
+The default for type 1 is documented there. Type 13 has two Microsoft providers; this table uses
+the default of current systems. Each other type has only one.
 """
 
 
@@ -61,12 +61,11 @@ def parse_container(given: str, *, key_with_backslash: bool = True) -> Container
     r"""Read `Type\Name\Key`.
 
     Args:
-        given: the string, with a decimal type and perhaps without a provider name.
-        key_with_backslash: the choice for A21: only the first two backslashes separate, so that
-            the key can hold more of them; otherwise such a string is refused.
+        given: the string, with a decimal type and an optional provider name.
+        key_with_backslash: whether `Key` may contain backslashes (A21).
 
     Raises:
-        InvalidContainer: for anything else (CKPT-ADD-CRYPTO).
+        InvalidContainer: if the string has any other form (CKPT-ADD-CRYPTO).
 
     >>> parse_container(r"1\\MyKey")
     ContainerName(type=1, provider='', key='MyKey')

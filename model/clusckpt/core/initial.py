@@ -29,12 +29,12 @@ def initial_state(header: Header) -> ClusterState:
     A checkpoint whose root the owner does not have has no copy yet.
 
     Args:
-        header: the first line of a trace; its names must refer to each other as they should,
-            which is checked when a file is read.
+        header: the first line of a trace. Its references to nodes, groups and resources must
+            be valid; the file readers check that.
 
     Raises:
-        InvalidPath: for a key that no path can name.
-        ValueError: for a value that does not fit its type.
+        InvalidPath: if a key path is malformed.
+        ValueError: if a value does not fit its type.
 
     >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
     >>> from clusckpt_spec.formats.trace import TRACE_FORMAT
@@ -47,7 +47,9 @@ def initial_state(header: Header) -> ClusterState:
     everywhere = frozenset(fold(node) for node in cluster.nodes)
     nodes = {fold(node): _node(header, node) for node in cluster.nodes}
     platform = cluster.platform
-    resources = {fold(one.name): _resource(one, everywhere, platform) for one in cluster.resources}
+    resources = {
+        fold(entry.name): _resource(entry, everywhere, platform) for entry in cluster.resources
+    }
     groups = {
         fold(one.name): Group(
             one.name,
@@ -73,7 +75,7 @@ def registry_checkpoint(
     r"""The list entry that a cluster file describes.
 
     Raises:
-        InvalidPath: for a key that no path can name.
+        InvalidPath: if a key path is malformed.
 
     >>> registry_checkpoint(written.RegistryCheckpoint("Software\\Acme", "32")).root
     ('Software', 'Wow6432Node', 'Acme')

@@ -1,21 +1,19 @@
-r"""What products do to registry trees that MSCS does not: leave keys out.
+r"""Exclusion of keys from replication, which some products offer and Windows does not.
 
-These are functions of trees and paths alone; `clusckpt_spec.readings.Product` says which product
-leaves out what. Start with
-`replicated`, which is what is stored, and `with_kept`, which is what a restore makes of it.
+`clusckpt_spec.readings.Product` lists the excluded keys. Start with `replicated_part`, which
+returns what a capture stores, and `merge_excluded`, which returns the result of a restore.
 
-Source: Veritas RegRep agent, attribute ExcludeKeys, with its table of four rows. With the root
-`ROOT` and keys below it:
+Source: Veritas RegRep agent, attribute ExcludeKeys, which documents four cases for a root `ROOT`:
 
-| excluded | what it does |
+| excluded key | effect |
 |---|---|
 | `ROOT\KEY_Y` | leaves out `ROOT\KEY_Y` and everything below it |
-| `ROOT\KEY_Y\KEY_Z` | leaves out `ROOT\KEY_Y` **as well**: the odd row, taken as it is documented |
+| `ROOT\KEY_Y\KEY_Z` | leaves out `ROOT\KEY_Y` **as well**, which is surprising but documented |
 | `ROOT` | is ignored, and an error is logged |
 | a key above `ROOT` | is ignored, and an error is logged |
 
-The table has no deeper key than `ROOT\KEY_Y\KEY_Z`. Here the odd row reaches one key up and no
-further, which is the least that it says.
+Deeper keys are not documented. The model uses the narrowest interpretation of the second row:
+the exclusion extends to the parent key and no further.
 """
 
 from collections.abc import Iterable
@@ -38,8 +36,8 @@ def excluded(
 
     Args:
         roots: The roots of the resource, folded.
-        exclude_keys: The keys that are to be excluded, folded, in any order.
-        key: The key that is asked about, folded.
+        exclude_keys: The configured exclusions, folded, in any order.
+        key: The key to test, folded.
 
     Source: Veritas RegRep agent, ExcludeKeys.
 
@@ -58,7 +56,7 @@ def effective_excludes(
 
     Args:
         roots: The roots of the resource, folded.
-        exclude_keys: The keys that are to be excluded, folded, in any order.
+        exclude_keys: The configured exclusions, folded, in any order.
 
     >>> from clusckpt.core.names import fold_path
     >>> root, branch, leaf = (fold_path(("R", "Y", "Z")[:size]) for size in (1, 2, 3))
@@ -105,13 +103,13 @@ def replicated(
     r"""The part of the tree under a root that the product replicates.
 
     Args:
-        tree: What is there, from the root down.
+        tree: The tree under the root.
         root: The root, folded.
-        roots: All roots of the resource, folded: they decide which excluded keys are ignored.
-        product: What the product leaves out.
+        roots: All roots of the resource, folded. They determine which exclusions are ignored.
+        product: The product's exclusion settings.
 
     Raises:
-        InvalidPath: If a key that the product names is no path below HKEY_LOCAL_MACHINE.
+        InvalidPath: If a path in the product's settings is malformed.
 
     Source: Veritas RegRep agent, ExcludeKeys and IgnoreSubKeys.
 
@@ -139,7 +137,7 @@ def folded(paths: Iterable[str]) -> list[FoldedPath]:
     """The paths that a product names, as they are compared.
 
     Raises:
-        InvalidPath: If one is no path below HKEY_LOCAL_MACHINE.
+        InvalidPath: If a path is malformed.
     """
     return [fold_path(parse_path(path)) for path in paths]
 
@@ -154,18 +152,18 @@ def with_kept(
     r"""The tree after a restore: the copy, and what the product leaves out as it is locally.
 
     Args:
-        copy: The replicated part as it was stored, from the root down.
-        local: What is there before the restore, from the root down.
+        copy: The stored copy, which contains only the replicated part.
+        local: The tree under the root before the restore.
         root: The root, folded.
         roots: All roots of the resource, folded.
-        product: What the product leaves out.
+        product: The product's exclusion settings.
 
     Raises:
-        InvalidPath: If a key that the product names is no path below HKEY_LOCAL_MACHINE.
+        InvalidPath: If a path in the product's settings is malformed.
 
     Source: inferred from "excluded from replication" (Veritas RegRep agent, ExcludeKeys and
-    IgnoreSubKeys). No text says what becomes of such a key when the copy lacks the key above it;
-    here that key is made, so that nothing which was never replicated is lost.
+    IgnoreSubKeys). If the copy lacks the parent of an excluded key, the result is not documented.
+    The model creates the parent, so that the excluded key survives.
 
     >>> from clusckpt.core.registry.tree import put_key, walk
     >>> local = put_key(EMPTY_KEY, ("Cache", "Index"), EMPTY_KEY)

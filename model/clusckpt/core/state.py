@@ -112,9 +112,9 @@ class Quorum(StrEnum):
 
     ONLINE = "online"
     FULL = "full"
-    """It can be read, and nothing more can be stored on it."""
+    """The quorum can be read but not written."""
     LOST = "lost"
-    """The cluster service runs nowhere until it is back."""
+    """The Cluster service is stopped on every node until the quorum returns."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -240,7 +240,7 @@ class ClusterState(Hashed):
     def _with(
         self, nodes: HashTrieMap[Folded, Node], resources: HashTrieMap[Folded, Resource]
     ) -> ClusterState:
-        # Nearly every step comes here, and `replace` is much slower.
+        # Nearly every step calls this, and `dataclasses.replace` is much slower.
         rest = self.copies, self.backups, self.quorum, self.platform
         return ClusterState(nodes, self.groups, resources, *rest)
 

@@ -21,7 +21,7 @@ def value_of(name: str, written: WrittenValue) -> Value:
     r"""The value that a trace writes: text is REG_SZ, a whole number is REG_DWORD.
 
     Raises:
-        ValueError: for a number outside 0..2**32-1, an unknown type or text that is no hex.
+        ValueError: for a number outside 0..2**32-1, an unknown type or invalid hexadecimal.
 
     >>> value_of("Port", 80).content
     b'P\x00\x00\x00'
@@ -41,7 +41,7 @@ def key_from_written(written: WrittenKey) -> RegistryKey:
     """A key without subkeys that holds the written values.
 
     Raises:
-        ValueError: as `value_of`.
+        ValueError: if `value_of` rejects a value.
 
     >>> sorted(key_from_written({"Port": 80, "Name": "web"}).values)
     ['NAME', 'PORT']
@@ -56,8 +56,8 @@ def tree_from_written(written: WrittenTree) -> RegistryKey:
     r"""The tree that has the written keys and the keys above them.
 
     Raises:
-        InvalidPath: for a key that no path can name.
-        ValueError: as `value_of`.
+        InvalidPath: if a key path is malformed.
+        ValueError: if `value_of` rejects a value.
 
     >>> tree = tree_from_written({"Software\\Acme": {"Port": 80}})
     >>> find(tree, ("Software", "Acme")) == key_from_written({"Port": 80})
@@ -113,8 +113,8 @@ def observed_matches(key: RegistryKey | None, seen: ObservedKey) -> bool:
     """Whether a key is as observed: named values as seen, values seen to be absent not there.
 
     Args:
-        key: the key as it is, or None if there is none.
-        seen: the values that were looked at, or None if there was no such key.
+        key: the key in the model, or None if it does not exist.
+        seen: the observed values, or None if the key was observed not to exist.
 
     >>> key = key_from_written({"Port": 80, "Name": "web"})
     >>> observed_matches(key, {"port": 80, "Path": None}), observed_matches(key, {"port": 81})

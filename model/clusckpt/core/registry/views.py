@@ -1,19 +1,19 @@
-r"""Where a key lies: the one path that stands for all the paths under which it can be named.
+r"""Canonical key paths: resolve the 32-bit view and the CurrentControlSet link.
 
-A key can have several names for two reasons. On a 64-bit Windows a 32-bit program sees, under
-`Software`, keys that lie under `Software\Wow6432Node` ([MS-RRP] 3.1.1.4), except those that both
-views share. And `System\CurrentControlSet` is a link to the control set in use.
+A key can have several paths for two reasons. On 64-bit Windows, a 32-bit program's access to
+`Software` is redirected to `Software\Wow6432Node` ([MS-RRP] 3.1.1.4), except for keys that both
+views share. Also, `System\CurrentControlSet` is a link to the control set in use.
 
-Two things are assumed, because checkpoint roots name one key on every node: the first control
-set is the current one, and what `Wow6432Node` itself holds at the place of a shared key is a key
-like any other. A path that leads through `Wow6432Node` is never redirected a second time.
+A root must name the same key on every node, so the model makes two assumptions: control set 1 is
+the current one, and the counterpart of a shared key under `Wow6432Node` is an ordinary key. A path
+that is already under `Wow6432Node` is not redirected again.
 
-The table follows the one that win32 WinProg64/shared-registry-keys publishes for Windows Server
-2008 R2 and later, as far as HKEY_LOCAL_MACHINE is concerned. It was written down without the
-page at hand, so hold an entry against the page before you rest anything on it. A key is like the
-nearest key of the table at or above it: `Software\Classes\.txt` is shared because
-`Software\Classes` is, and `Software\Classes\CLSID\{...}` has a place of its own in either view.
-Whatever lies outside `Software` is shared.
+The tables follow the HKEY_LOCAL_MACHINE entries of win32 WinProg64/shared-registry-keys for Windows
+Server 2008 R2 and later. They were written without access to that page, so verify an entry before
+you rely on it. A key that is not listed inherits the behaviour of its nearest listed ancestor.
+For example, `Software\Classes\.txt` is shared because
+`Software\Classes` is, and `Software\Classes\CLSID\{...}` is redirected.
+All keys outside `Software` are shared.
 """
 
 from functools import cache
@@ -126,9 +126,9 @@ def canonical(
     r"""The path under which the model keeps a key.
 
     Args:
-        path: the key as it is named.
-        view: the view in which it is named.
-        platform: on x86 there is no other view, and every view is the native one.
+        path: the path as the caller wrote it.
+        view: the caller's registry view.
+        platform: the platform of the node. x86 has only the native view.
         current_set: the number of the control set that is in use.
 
     >>> canonical(("Software", "Acme"), "32")

@@ -6,7 +6,6 @@ from typing import Any
 from clusckpt.core.rules import MSCS_PAGE_RULES, Rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import codes, internal, lifecycle, ownership, quorum, registry_writes
-from clusckpt.core.steps import quorum as database
 from clusckpt.core.steps.outcome import Outcome
 from clusckpt.core.steps.side_effects import with_side_effects
 from clusckpt_spec.formats import events
@@ -33,8 +32,8 @@ _HANDLERS: dict[type[events.Event], Handler] = {
     events.MoveClusterGroup: ownership.move_group,
     events.NodeCrash: ownership.crash_node,
     events.NodeJoin: ownership.join_node,
-    events.BackupClusterDatabase: database.back_up,
-    events.RestoreClusterDatabase: database.restore_backup,
+    events.BackupClusterDatabase: quorum.back_up,
+    events.RestoreClusterDatabase: quorum.restore_backup,
     events.QuorumChange: quorum.change_quorum,
     events.LoseStoredCopy: quorum.lose_copy,
     events.RecreateCheckpoints: quorum.recreate_checkpoints,
@@ -60,15 +59,15 @@ def step(
 
     Args:
         state: the cluster before the event.
-        event: what is called or happens; nodes and groups that it names must exist.
+        event: the API call or other event. The nodes and groups that it names must exist.
         rules: the rulebook, which carries the reading.
 
     Raises:
-        InvalidPath: if an event of the registry names a key that no path can name, such as
-            `\Software`. Files are checked when they are read, programs by `oracle.library`.
+        InvalidPath: if a registry event has a malformed path, such as `\Software`. The file
+            readers and `oracle.api` validate paths before they call this function.
         KeyError: if the event names a node or a group that the cluster does not have.
-        TooManyOrders: if more ends of an online are possible than are followed.
-        UnknownControlCode: if a control code has nothing to do with checkpoints.
+        TooManyOrders: if the possible orders of restores give too many different results.
+        UnknownControlCode: if a control code is not a checkpoint control code.
         ValueError: if `input_bytes` is not hexadecimal, or a value does not fit its type.
 
     >>> from clusckpt.examples import two_nodes

@@ -72,7 +72,7 @@ def container_text(rules: Rulebook, data: bytes) -> str | None:
     r"""The container that an input buffer names, as it is written there, or None if the call fails.
 
     Args:
-        rules: decides A21, and A8 about the bytes.
+        rules: decides A8 and A21.
         data: the bytes of the buffer.
 
     >>> from clusckpt.core.buffers import written_string

@@ -35,21 +35,27 @@ def add_registry(rules: Rulebook, state: ClusterState, call: CodeCall) -> frozen
     possible: tuple[View, ...] = ("native",)
     if rules.reading.adds_in_caller_view:
         possible = _VIEWS_OF_CALLERS[call.event.caller]
-    every = [_add_root(rules, state, call, names=view, kind="native") for view in possible]
+    every = [
+        _add_root(rules, state, call, path_view=view, listed_view="native") for view in possible
+    ]
     return frozenset[Outcome]().union(*every)
 
 
 @clause(RuleID.ADD_REGISTRY_64BIT)
 def add_registry_64bit(rules: Rulebook, state: ClusterState, call: CodeCall) -> frozenset[Outcome]:
     """Add a root in the 64-bit view, which [MS-CMRP] calls the default registry."""
-    return _add_root(rules, state, call, names="64", kind="64")
+    return _add_root(rules, state, call, path_view="64", listed_view="64")
 
 
 @clause(RuleID.ADD_REGISTRY_32BIT)
 def add_registry_32bit(rules: Rulebook, state: ClusterState, call: CodeCall) -> frozenset[Outcome]:
     """Add a root in the 32-bit view; without one it is a root like any other (A14)."""
     return _add_root(
-        rules, state, call, names="32", kind="32" if state.platform == "x64" else "native"
+        rules,
+        state,
+        call,
+        path_view="32",
+        listed_view="32" if state.platform == "x64" else "native",
     )
 
 

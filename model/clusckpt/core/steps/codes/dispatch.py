@@ -45,7 +45,7 @@ class Verdict(IntEnum):
 
     PASSES = 0
     MAY_REFUSE = 1
-    """The documents allow both."""
+    """The documents allow the call to be either accepted or refused."""
     MUST_REFUSE = 2
 
 
@@ -161,7 +161,7 @@ def control_resource(
     with checkpointing to resource DLLs". Whatever the resource DLL is doing, the answer is here.
 
     Raises:
-        UnknownControlCode: for a code that has nothing to do with checkpoints.
+        UnknownControlCode: if the code is not a checkpoint control code.
         ValueError: if `input_bytes` is not hexadecimal.
 
     >>> from clusckpt.examples import two_nodes
