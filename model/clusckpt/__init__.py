@@ -73,7 +73,7 @@ __all__ = [
     "step",
 ]
 
-_HOMES = {
+_MODULE_EXPORTS = {
     "core.state": ("ClusterState",),
     "core.steps": ("Outcome",),
     "design.api": ("collision_graph", "review"),
@@ -93,8 +93,10 @@ def __getattr__(name: str) -> object:
     if name not in __all__:
         message = f"module {__name__!r} has no attribute {name!r}"
         raise AttributeError(message)
-    home = next((one for one, names in _HOMES.items() if name in names), "core.rules")
-    return getattr(_import_module(f"{__name__}.{home}"), name)
+    source = next(
+        (module for module, names in _MODULE_EXPORTS.items() if name in names), "core.rules"
+    )
+    return getattr(_import_module(f"{__name__}.{source}"), name)
 
 
 def __dir__() -> list[str]:

@@ -16,19 +16,19 @@ MOVED: Final = {
 """The new name of each, by its old one; what is in a package has moved with it."""
 
 
-class _Finder(MetaPathFinder):
+class _AliasFinder(MetaPathFinder):
     def find_spec(
         self, fullname: str, _path: Sequence[str] | None, _target: ModuleType | None = None
     ) -> ModuleSpec | None:
-        old = next((one for one in MOVED if f"{fullname}.".startswith(f"{one}.")), None)
+        old = next((name for name in MOVED if f"{fullname}.".startswith(f"{name}.")), None)
         real = find_spec(MOVED[old] + fullname.removeprefix(old)) if old else None
         if real is None:
             return None
         is_package = real.submodule_search_locations is not None
-        return ModuleSpec(fullname, _Loader(real), origin=real.origin, is_package=is_package)
+        return ModuleSpec(fullname, _AliasLoader(real), origin=real.origin, is_package=is_package)
 
 
-class _Loader(InspectLoader):
+class _AliasLoader(InspectLoader):
     """Gives the module that stands elsewhere, instead of making another one of its source."""
 
     def __init__(self, real: ModuleSpec) -> None:
@@ -52,5 +52,5 @@ class _Loader(InspectLoader):
 
 def keep_old_names() -> None:
     """Let modules be imported, and run with `python -m`, under their released names as well."""
-    if not any(isinstance(one, _Finder) for one in sys.meta_path):
-        sys.meta_path.insert(0, _Finder())
+    if not any(isinstance(finder, _AliasFinder) for finder in sys.meta_path):
+        sys.meta_path.insert(0, _AliasFinder())

@@ -3,7 +3,7 @@
 import pytest
 
 from clusckpt.core.backups import has_file_name, manifest
-from clusckpt.core.rules.removal import backed_up, backed_up_without_crypto
+from clusckpt.core.rules.removal import backed_up, backup_without_crypto
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.cluster import Resource
 from clusckpt_spec.formats.events import CryptGenKey
@@ -49,7 +49,7 @@ def test_files_of_a_backup(cluster: Driver, choice: str, crypto: str, registry: 
 @pytest.mark.rule("CKPT-IN-BACKUP")
 def test_files_of_a_backup_of_one_kind(cluster: Driver) -> None:
     """A backup without crypto checkpoints has no files for them (A36)."""
-    files = manifest(backed_up_without_crypto(cluster.state), VCS_REGREP)
+    files = manifest(backup_without_crypto(cluster.state), VCS_REGREP)
 
     assert files == OWN | {f"{GUID}\\00000001.CPT", "B\\00000001.CPT"}
 

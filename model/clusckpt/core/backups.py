@@ -17,7 +17,7 @@ _EXTENSIONS = {
 }
 """By the choice of A35, the extension of the files of each kind of checkpoint."""
 
-_OWN_FILES = re.compile(
+_BACKUP_FILE_NAME = re.compile(
     r"chk[^\\/]{0,8}\.tmp|quolog\.log|clusbackup\.dat|[^\\/]+\.cp[tr]", re.IGNORECASE
 )
 
@@ -31,7 +31,7 @@ def has_file_name(path: str) -> bool:
     >>> has_file_name("D:\\Backup\\Clusbackup.dat"), has_file_name("D:\\Backup")
     (True, False)
     """
-    return _OWN_FILES.fullmatch(re.split(r"[\\/]", path)[-1]) is not None
+    return _BACKUP_FILE_NAME.fullmatch(re.split(r"[\\/]", path)[-1]) is not None
 
 
 def manifest(backup: Backup, reading: Reading) -> frozenset[str]:

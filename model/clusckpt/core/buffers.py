@@ -23,29 +23,29 @@ from clusckpt_spec.api.status import Status
 from clusckpt_spec.readings import Reading
 
 __all__ = [
-    "Answer",
     "Ending",
     "Flaw",
     "InputString",
+    "ListResult",
     "Listing",
     "MalformedList",
     "OutputBuffer",
     "accepted_text",
+    "allowed_sizes",
     "answers",
     "decoded",
     "encoded",
     "read_string",
     "size_of",
-    "sizes",
     "written_string",
 ]
 
 
 _ENCODING = "utf-16-le"
-_LONE = "surrogatepass"
+_KEEP_SURROGATES = "surrogatepass"
 """The error handler that keeps half a surrogate pair, which Windows does not mind, as it is."""
 
-_UNIT = 2
+_CHAR_SIZE = 2
 """The bytes of one UTF-16 unit."""
 
 _TERMINATOR = b"\0\0"
@@ -79,7 +79,7 @@ def written_string(text: str) -> bytes:
     >>> written_string("A")
     b'A\x00\x00\x00'
     """
-    return text.encode(_ENCODING, _LONE) + _TERMINATOR
+    return text.encode(_ENCODING, _KEEP_SURROGATES) + _TERMINATOR
 
 
 def read_string(data: bytes) -> InputString:
@@ -91,23 +91,25 @@ def read_string(data: bytes) -> InputString:
     >>> read_string(b"A\0\0\0").text, sorted(flaw.name for flaw in read_string(b"A\0B").flaws)
     ('A', ['NOT_TERMINATED', 'ODD_SIZE'])
     """
-    whole = data[: len(data) - len(data) % _UNIT]
-    end = _terminator_in(whole)
-    text = whole[:end].decode(_ENCODING, _LONE)
-    found = {
+    whole = data[: len(data) - len(data) % _CHAR_SIZE]
+    end = _find_terminator(whole)
+    text = whole[:end].decode(_ENCODING, _KEEP_SURROGATES)
+    checks = {
         Flaw.EMPTY: not text,
         Flaw.ODD_SIZE: len(whole) != len(data),
         Flaw.NOT_TERMINATED: end is None,
-        Flaw.CONTINUED: end is not None and end + _UNIT < len(whole),
-        Flaw.LONE_SURROGATE: any("\ud800" <= one <= "\udfff" for one in text),
+        Flaw.CONTINUED: end is not None and end + _CHAR_SIZE < len(whole),
+        Flaw.LONE_SURROGATE: any("\ud800" <= char <= "\udfff" for char in text),
     }
-    return InputString(text, frozenset(flaw for flaw, is_there in found.items() if is_there))
+    return InputString(text, frozenset(flaw for flaw, present in checks.items() if present))
 
 
-def _terminator_in(data: bytes) -> int | None:
+def _find_terminator(data: bytes) -> int | None:
     """The place of the first NUL character; a zero byte alone is half of another character."""
-    places = range(0, len(data), _UNIT)
-    return next((at for at in places if data[at : at + _UNIT] == _TERMINATOR), None)
+    offsets = range(0, len(data), _CHAR_SIZE)
+    return next(
+        (offset for offset in offsets if data[offset : offset + _CHAR_SIZE] == _TERMINATOR), None
+    )
 
 
 def accepted_text(string: InputString, choice: str) -> str | None:
@@ -134,7 +136,7 @@ def accepted_text(string: InputString, choice: str) -> str | None:
 
 
 _NUL = "\0"
-_MOST_EMPTY = 4
+_MAX_EMPTY_SIZE = 4
 """The bytes of the longest form of an empty list."""
 
 
@@ -159,12 +161,12 @@ def encoded(strings: Iterable[str], ending: Ending = Ending.DOUBLE) -> bytes:
     b'A\x00\x00\x00B\x00\x00\x00\x00\x00'
     """
     text = ""
-    for one in strings:
-        if not one or _NUL in one:
-            message = f"invalid MULTI_SZ item {one!r}: it must not be empty or contain NUL"
+    for string in strings:
+        if not string or _NUL in string:
+            message = f"invalid MULTI_SZ item {string!r}: it must not be empty or contain NUL"
             raise MalformedList(message)
-        text += one + _NUL
-    return (text + _NUL * (ending is Ending.DOUBLE)).encode(_ENCODING, _LONE)
+        text += string + _NUL
+    return (text + _NUL * (ending is Ending.DOUBLE)).encode(_ENCODING, _KEEP_SURROGATES)
 
 
 def decoded(data: bytes, ending: Ending = Ending.DOUBLE) -> tuple[str, ...]:
@@ -176,12 +178,12 @@ def decoded(data: bytes, ending: Ending = Ending.DOUBLE) -> tuple[str, ...]:
     >>> decoded(b"A\0\0\0B\0\0\0\0\0"), decoded(b"\0\0")
     (('A', 'B'), ())
     """
-    if len(data) % _UNIT:
+    if len(data) % _CHAR_SIZE:
         message = f"odd buffer size for UTF-16: {len(data)} bytes"
         raise MalformedList(message)
-    if len(data) <= _MOST_EMPTY and not any(data):
+    if len(data) <= _MAX_EMPTY_SIZE and not any(data):
         return ()
-    text = data.decode(_ENCODING, _LONE)
+    text = data.decode(_ENCODING, _KEEP_SURROGATES)
     expected = _NUL * (2 if ending is Ending.DOUBLE else 1)
     if not text.endswith(expected):
         message = f"the buffer does not end with {len(expected)} NUL terminators"
@@ -218,7 +220,7 @@ _EMPTY_SIZES = {
 class Listing:
     """The lists that an answer admits.
 
-    `sizes` are what lpcbBytesReturned may be, in bytes, and `is_written` whether the list is in
+    `allowed_sizes` are what lpcbBytesReturned may be, in bytes, and `is_written` whether the list is in
     the buffer. An answer that only tells the size leaves the buffer alone.
     """
 
@@ -230,7 +232,7 @@ class Listing:
     @property
     def strings(self) -> tuple[str, ...]:
         """Every string, in one of the orders that are admitted."""
-        return tuple(one for rank in self.ranks for one in rank)
+        return tuple(string for rank in self.ranks for string in rank)
 
     @property
     def example(self) -> bytes:
@@ -241,12 +243,12 @@ class Listing:
 
     def admits(self, strings: tuple[str, ...]) -> bool:
         """Whether a list has these strings, each as often as it should, in an admitted order."""
-        at = 0
+        start = 0
         for rank in self.ranks:
-            if sorted(strings[at : at + len(rank)]) != sorted(rank):
+            if sorted(strings[start : start + len(rank)]) != sorted(rank):
                 return False
-            at += len(rank)
-        return at == len(strings)
+            start += len(rank)
+        return start == len(strings)
 
     def fault(self, data: bytes) -> str | None:
         """What is wrong with the form of the bytes in the buffer, whatever they list; or None."""
@@ -259,14 +261,14 @@ class Listing:
         return None
 
 
-def sizes(ranks: Ranks, reading: Reading) -> frozenset[int]:
+def allowed_sizes(ranks: Ranks, reading: Reading) -> frozenset[int]:
     r"""The bytes that a list may take (A16, A18).
 
     >>> from clusckpt_spec.readings import MSCS_PAGE
-    >>> sorted(sizes((("Software\\Acme",),), MSCS_PAGE)), sorted(sizes((), MSCS_PAGE))
+    >>> sorted(allowed_sizes((("Software\\Acme",),), MSCS_PAGE)), sorted(allowed_sizes((), MSCS_PAGE))
     ([30], [0, 2, 4])
     """
-    strings = [one for rank in ranks for one in rank]
+    strings = [string for rank in ranks for string in rank]
     if not strings:
         return _EMPTY_SIZES[reading[AmbiguityID.A16]]
     return frozenset({size_of(strings, ending_of(reading))})
@@ -297,14 +299,14 @@ class OutputBuffer:
 
 
 @dataclass(frozen=True, slots=True)
-class Answer:
+class ListResult:
     """What a list code may answer, with the listing that goes with it; None if it fails."""
 
     status: Status
     listing: Listing | None
 
 
-def answers(ranks: Ranks, buffer: OutputBuffer, reading: Reading) -> Iterator[Answer]:
+def answers(ranks: Ranks, buffer: OutputBuffer, reading: Reading) -> Iterator[ListResult]:
     r"""Every answer of a list code that has something to list, each status once.
 
     Args:
@@ -320,37 +322,39 @@ def answers(ranks: Ranks, buffer: OutputBuffer, reading: Reading) -> Iterator[An
     ['ERROR_MORE_DATA']
     """
     if buffer.is_null:
-        yield from _without_buffer(ranks, buffer, reading)
+        yield from _null_buffer_results(ranks, buffer, reading)
         return
-    possible = sizes(ranks, reading)
+    possible = allowed_sizes(ranks, reading)
     known = buffer.size
     fitting = {size for size in possible if known is None or size <= known}
     short = {size for size in possible if size and (known is None or size > known)}
     if fitting:
-        yield _answer(Status.ERROR_SUCCESS, ranks, fitting, reading, is_written=True)
+        yield _list_result(Status.ERROR_SUCCESS, ranks, fitting, reading, is_written=True)
     if short:
-        yield _answer(Status.ERROR_MORE_DATA, ranks, short, reading)
+        yield _list_result(Status.ERROR_MORE_DATA, ranks, short, reading)
 
 
-def _without_buffer(ranks: Ranks, buffer: OutputBuffer, reading: Reading) -> Iterator[Answer]:
+def _null_buffer_results(
+    ranks: Ranks, buffer: OutputBuffer, reading: Reading
+) -> Iterator[ListResult]:
     """The answers to a NULL buffer; with a size that is not zero, the call fails.
 
     Success may tell the size that is required, or that nothing was written.
     """
     if buffer.size:
-        yield Answer(Status.UNSPECIFIED_FAILURE, None)
+        yield ListResult(Status.UNSPECIFIED_FAILURE, None)
         return
-    required = {size for size in sizes(ranks, reading) if size}
+    required = {size for size in allowed_sizes(ranks, reading) if size}
     statuses = _STATUSES_WITHOUT_BUFFER[reading[AmbiguityID.A17]]
     if Status.ERROR_SUCCESS in statuses:
-        yield _answer(Status.ERROR_SUCCESS, ranks, {0, *required}, reading)
-    elif 0 in sizes(ranks, reading):
-        yield _answer(Status.ERROR_SUCCESS, ranks, {0}, reading)
+        yield _list_result(Status.ERROR_SUCCESS, ranks, {0, *required}, reading)
+    elif 0 in allowed_sizes(ranks, reading):
+        yield _list_result(Status.ERROR_SUCCESS, ranks, {0}, reading)
     if Status.ERROR_MORE_DATA in statuses and required:
-        yield _answer(Status.ERROR_MORE_DATA, ranks, required, reading)
+        yield _list_result(Status.ERROR_MORE_DATA, ranks, required, reading)
 
 
-def _answer(
+def _list_result(
     status: Status, ranks: Ranks, allowed: set[int], reading: Reading, *, is_written: bool = False
-) -> Answer:
-    return Answer(status, Listing(ranks, frozenset(allowed), ending_of(reading), is_written))
+) -> ListResult:
+    return ListResult(status, Listing(ranks, frozenset(allowed), ending_of(reading), is_written))

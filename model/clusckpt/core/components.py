@@ -9,17 +9,17 @@ from typing import TypeVar
 T = TypeVar("T")
 
 
-def connected(ties: Iterable[tuple[T, T]]) -> list[set[T]]:
+def connected(edges: Iterable[tuple[T, T]]) -> list[set[T]]:
     """The sets of things that ties connect; what is tied to nothing is tied to itself.
 
     >>> connected([(1, 2), (3, 3), (4, 2)])
     [{1, 2, 4}, {3}]
     """
-    found: dict[T, set[T]] = {}
-    for start, other in ties:
-        both = found.setdefault(start, {start}), found.setdefault(other, {other})
+    component_of: dict[T, set[T]] = {}
+    for start, end in edges:
+        both = component_of.setdefault(start, {start}), component_of.setdefault(end, {end})
         small, large = sorted(both, key=len)
         if small is not large:
             large |= small
-            found.update(dict.fromkeys(small, large))
-    return list({id(part): part for part in found.values()}.values())
+            component_of.update(dict.fromkeys(small, large))
+    return list({id(part): part for part in component_of.values()}.values())

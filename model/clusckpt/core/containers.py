@@ -11,7 +11,7 @@ from dataclasses import dataclass
 
 from clusckpt.core.names import SEPARATOR, Folded, fold
 
-MOST_PROVIDER_TYPE = 2**32 - 1
+MAX_PROVIDER_TYPE = 2**32 - 1
 """A provider type is a number of 32 bits."""
 
 TYPE_NOT_SHOWN = 0
@@ -76,7 +76,7 @@ def parse_container(given: str, *, key_with_backslash: bool = True) -> Container
     if not key or "\0" in given or not allowed or not _is_provider_type(number):
         message = (
             f"{given!r} is not a key container: it must be Type\\Name\\Key with a decimal "
-            f"provider type of at most {MOST_PROVIDER_TYPE}; Name may be empty"
+            f"provider type of at most {MAX_PROVIDER_TYPE}; Name may be empty"
         )
         raise InvalidContainer(message)
     return ContainerName(int(number), provider, key)
@@ -101,6 +101,6 @@ def _is_provider_type(number: str) -> bool:
     shortest = number.lstrip("0") or "0"
     return (
         digits
-        and len(shortest) <= len(str(MOST_PROVIDER_TYPE))
-        and int(shortest) <= MOST_PROVIDER_TYPE
+        and len(shortest) <= len(str(MAX_PROVIDER_TYPE))
+        and int(shortest) <= MAX_PROVIDER_TYPE
     )

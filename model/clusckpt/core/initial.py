@@ -44,19 +44,20 @@ def initial_state(header: Header) -> ClusterState:
     (True, 'OFFLINE')
     """
     cluster = header.cluster
-    everywhere = frozenset(fold(node) for node in cluster.nodes)
-    nodes = {fold(node): _node(header, node) for node in cluster.nodes}
+    all_nodes = frozenset(fold(node) for node in cluster.nodes)
+    nodes = {fold(node): _initial_node(header, node) for node in cluster.nodes}
     platform = cluster.platform
     resources = {
-        fold(entry.name): _resource(entry, everywhere, platform) for entry in cluster.resources
+        fold(entry.name): _initial_resource(entry, all_nodes, platform)
+        for entry in cluster.resources
     }
     groups = {
-        fold(one.name): Group(
-            one.name,
-            _owner(one, cluster.nodes, resources),
-            tuple(fold(node) for node in one.preferred_owners),
+        fold(group.name): Group(
+            group.name,
+            _initial_owner(group, cluster.nodes, resources),
+            tuple(fold(node) for node in group.preferred_owners),
         )
-        for one in cluster.groups
+        for group in cluster.groups
     }
     maps = HashTrieMap(nodes), HashTrieMap(groups), HashTrieMap(resources)
     state = ClusterState(*maps, platform=platform)
@@ -94,32 +95,32 @@ def crypto_checkpoint(given: str) -> Checkpoint:
     return Checkpoint(CheckpointName(CheckpointKind.CRYPTO, fold(given)), given)
 
 
-def _node(header: Header, name: str) -> Node:
+def _initial_node(header: Header, name: str) -> Node:
     trees = {fold(node): tree for node, tree in header.registry.items()}
-    kept = {fold(node): entries for node, entries in header.containers.items()}
+    declared = {fold(node): entries for node, entries in header.containers.items()}
     registry = tree_from_written(trees[fold(name)]) if fold(name) in trees else EMPTY_KEY
-    texts = kept.get(fold(name), {})
+    texts = declared.get(fold(name), {})
     containers = {container_id(text): Container(keys) for text, keys in texts.items()}
     return Node(name, up=True, registry=registry, containers=HashTrieMap(containers))
 
 
-def _resource(
-    one: written.Resource, everywhere: frozenset[Folded], platform: written.Platform
+def _initial_resource(
+    declared: written.Resource, all_nodes: frozenset[Folded], platform: written.Platform
 ) -> Resource:
-    checkpoints = [registry_checkpoint(entry, platform) for entry in one.registry_checkpoints]
-    checkpoints += [crypto_checkpoint(given) for given in one.crypto_checkpoints]
-    owners = one.possible_owners
+    checkpoints = [registry_checkpoint(entry, platform) for entry in declared.registry_checkpoints]
+    checkpoints += [crypto_checkpoint(given) for given in declared.crypto_checkpoints]
+    owners = declared.possible_owners
     return Resource(
-        name=one.name,
-        group=fold(one.group),
-        possible_owners=everywhere if owners is None else frozenset(map(fold, owners)),
-        id=one.id,
-        dependencies=frozenset(map(fold, one.dependencies)),
+        name=declared.name,
+        group=fold(declared.group),
+        possible_owners=all_nodes if owners is None else frozenset(map(fold, owners)),
+        id=declared.id,
+        dependencies=frozenset(map(fold, declared.dependencies)),
         checkpoints=HashTrieMap({entry.name: entry for entry in checkpoints}),
     )
 
 
-def _owner(
+def _initial_owner(
     group: written.Group, nodes: tuple[str, ...], resources: Mapping[Folded, Resource]
 ) -> Folded:
     """The owner that is written, or the first node that can host every resource of the group."""
@@ -127,5 +128,5 @@ def _owner(
         return fold(group.owner)
     members = [entry for entry in resources.values() if entry.group == fold(group.name)]
     hosts = [fold(node) for node in nodes]
-    fit = [node for node in hosts if all(node in one.possible_owners for one in members)]
-    return (fit or hosts)[0]
+    eligible = [node for node in hosts if all(node in member.possible_owners for member in members)]
+    return (eligible or hosts)[0]

@@ -22,14 +22,20 @@ from clusckpt.core.names import FoldedPath, fold_path, lies_under, parse_path
 from clusckpt.core.registry.tree import EMPTY_KEY, RegistryKey, delete_key, find
 from clusckpt_spec.readings import Product
 
-__all__ = ["effective_excludes", "excluded", "ignored_excludes", "replicated", "with_kept"]
+__all__ = [
+    "effective_excludes",
+    "ignored_excludes",
+    "is_excluded",
+    "merge_excluded",
+    "replicated_part",
+]
 
 
-DEPTH_OF_ODD_ROW = 2
+PARENT_EXCLUSION_DEPTH = 2
 """How many levels below its root an excluded key must lie for the key above it to go as well."""
 
 
-def excluded(
+def is_excluded(
     roots: Iterable[FoldedPath], exclude_keys: Iterable[FoldedPath], key: FoldedPath
 ) -> bool:
     """Whether a key is left out of what is replicated for these roots.
@@ -43,7 +49,7 @@ def excluded(
 
     >>> from clusckpt.core.names import fold_path
     >>> root, branch, leaf = (fold_path(("R", "Y", "Z")[:size]) for size in (1, 2, 3))
-    >>> [excluded([root], [leaf], key) for key in (root, branch, leaf)]
+    >>> [is_excluded([root], [leaf], key) for key in (root, branch, leaf)]
     [False, True, True]
     """
     return any(lies_under(top, key) for top in effective_excludes(roots, exclude_keys))
@@ -66,8 +72,8 @@ def effective_excludes(
     known = frozenset(roots)
     effective: set[FoldedPath] = set()
     for key in exclude_keys:
-        if not _reaches_a_root(known, key):
-            effective.add(_widened(known, key))
+        if not _contains_root(known, key):
+            effective.add(_excluded_top(known, key))
     return frozenset(effective)
 
 
@@ -82,22 +88,24 @@ def ignored_excludes(
     True
     """
     known = frozenset(roots)
-    return tuple(key for key in exclude_keys if _reaches_a_root(known, key))
+    return tuple(key for key in exclude_keys if _contains_root(known, key))
 
 
-def _widened(roots: frozenset[FoldedPath], key: FoldedPath) -> FoldedPath:
+def _excluded_top(roots: frozenset[FoldedPath], key: FoldedPath) -> FoldedPath:
     """The key that an excluded key takes out: the one above it, unless that is a root or above."""
     above = key[:-1]
-    deep = any(lies_under(root, key) and len(key) - len(root) >= DEPTH_OF_ODD_ROW for root in roots)
-    return above if deep and not _reaches_a_root(roots, above) else key
+    deep = any(
+        lies_under(root, key) and len(key) - len(root) >= PARENT_EXCLUSION_DEPTH for root in roots
+    )
+    return above if deep and not _contains_root(roots, above) else key
 
 
-def _reaches_a_root(roots: frozenset[FoldedPath], key: FoldedPath) -> bool:
+def _contains_root(roots: frozenset[FoldedPath], key: FoldedPath) -> bool:
     """Whether a key is one of the roots or lies above one."""
     return any(lies_under(key, root) for root in roots)
 
 
-def replicated(
+def replicated_part(
     tree: RegistryKey, root: FoldedPath, roots: Iterable[FoldedPath], product: Product
 ) -> RegistryKey:
     r"""The part of the tree under a root that the product replicates.
@@ -116,13 +124,13 @@ def replicated(
     >>> from clusckpt.core.registry.tree import put_key, walk
     >>> tree = put_key(put_key(EMPTY_KEY, ("Kept",), EMPTY_KEY), ("Cache",), EMPTY_KEY)
     >>> root = fold_path(("Acme",))
-    >>> part = replicated(tree, root, [root], Product(exclude_keys=("acme\\cache",)))
+    >>> part = replicated_part(tree, root, [root], Product(exclude_keys=("acme\\cache",)))
     >>> [path for path, _ in walk(part)]
     [(), ('KEPT',)]
     """
     if ignores_subkeys(root, product):
         return RegistryKey(tree.values, EMPTY_KEY.subkeys)
-    for top in effective_excludes(roots, folded(product.exclude_keys)):
+    for top in effective_excludes(roots, fold_paths(product.exclude_keys)):
         if lies_under(root, top):
             tree = delete_key(tree, top[len(root) :])
     return tree
@@ -130,10 +138,10 @@ def replicated(
 
 def ignores_subkeys(root: FoldedPath, product: Product) -> bool:
     """Whether only the values of a root are replicated."""
-    return root in folded(product.ignore_subkeys)
+    return root in fold_paths(product.ignore_subkeys)
 
 
-def folded(paths: Iterable[str]) -> list[FoldedPath]:
+def fold_paths(paths: Iterable[str]) -> list[FoldedPath]:
     """The paths that a product names, as they are compared.
 
     Raises:
@@ -142,7 +150,7 @@ def folded(paths: Iterable[str]) -> list[FoldedPath]:
     return [fold_path(parse_path(path)) for path in paths]
 
 
-def with_kept(
+def merge_excluded(
     copy: RegistryKey,
     local: RegistryKey,
     root: FoldedPath,
@@ -167,26 +175,26 @@ def with_kept(
 
     >>> from clusckpt.core.registry.tree import put_key, walk
     >>> local = put_key(EMPTY_KEY, ("Cache", "Index"), EMPTY_KEY)
-    >>> root = folded(["Acme"])[0]
-    >>> tree = with_kept(EMPTY_KEY, local, root, [root], Product(exclude_keys=("Acme\\Cache",)))
+    >>> root = fold_paths(["Acme"])[0]
+    >>> tree = merge_excluded(EMPTY_KEY, local, root, [root], Product(exclude_keys=("Acme\\Cache",)))
     >>> [path for path, _ in walk(tree)]
     [(), ('CACHE',), ('CACHE', 'INDEX')]
     """
     if ignores_subkeys(root, product):
         return local.with_values_of(copy)
     tree = copy
-    for top in sorted(effective_excludes(roots, folded(product.exclude_keys))):
+    for top in sorted(effective_excludes(roots, fold_paths(product.exclude_keys))):
         path = top[len(root) :]
         if top[: len(root)] == root and find(local, path) is not None:
-            tree = _overlaid(tree, local, path)
+            tree = _graft(tree, local, path)
     return tree
 
 
-def _overlaid(tree: RegistryKey, local: RegistryKey, path: FoldedPath) -> RegistryKey:
+def _graft(tree: RegistryKey, local: RegistryKey, path: FoldedPath) -> RegistryKey:
     """The tree with the local key at a folded path that is there, spelled as it is there."""
     if not path:
         return local
     name, below = local.subkeys[path[0]]
     name, known = tree.subkeys.get(path[0], (name, EMPTY_KEY))
-    changed = _overlaid(known, below, path[1:])
+    changed = _graft(known, below, path[1:])
     return RegistryKey(tree.values, tree.subkeys.insert(path[0], (name, changed)))

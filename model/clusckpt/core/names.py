@@ -37,12 +37,12 @@ def fold(name: str) -> Folded:
     >>> fold("Software") == fold("SOFTWARE"), fold("straße") == fold("STRASSE")
     (True, False)
     """
-    return Folded(name.upper() if name.isascii() else _folded(name))
+    return Folded(name.upper() if name.isascii() else _fold_non_ascii(name))
 
 
-def _folded(name: str) -> str:
+def _fold_non_ascii(name: str) -> str:
     """Letter by letter: what has no single letter in upper case stays as it is."""
-    return "".join(upper if len(upper := one.upper()) == 1 else one for one in name)
+    return "".join(upper if len(upper := char.upper()) == 1 else char for char in name)
 
 
 @lru_cache(maxsize=4096)
@@ -97,11 +97,11 @@ def lies_under(root: FoldedPath, key: FoldedPath) -> bool:
     return key[: len(root)] == root
 
 
-def overlap(one: FoldedPath, other: FoldedPath) -> bool:
+def overlap(first: FoldedPath, second: FoldedPath) -> bool:
     """Whether the trees under two roots share a key: one root then lies under the other.
 
     >>> acme, inner, other = (fold_path(path) for path in (("A",), ("A", "B"), ("AB",)))
     >>> overlap(inner, acme), overlap(acme, other)
     (True, False)
     """
-    return lies_under(one, other) or lies_under(other, one)
+    return lies_under(first, second) or lies_under(second, first)

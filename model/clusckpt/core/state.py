@@ -14,7 +14,7 @@ from typing import TypeAlias
 from msgspec import Struct
 from rpds import HashTrieMap
 
-from clusckpt.core.cached_hash import Hashed
+from clusckpt.core.cached_hash import CachedHash
 from clusckpt.core.names import Folded, FoldedPath, Path, fold, fold_path
 from clusckpt.core.registry import RegistryKey
 from clusckpt.core.registry.serialization import written_tree
@@ -89,7 +89,7 @@ Copy = RegistryKey | Container | NoTree
 
 
 @dataclass(frozen=True, slots=True)
-class Node(Hashed):
+class Node(CachedHash):
     """A node: whether it takes part in the cluster, its registry, its key containers.
 
     `opened` are the keys to which some process holds a handle; `denied` are the keys, and
@@ -104,7 +104,7 @@ class Node(Hashed):
     denied: frozenset[FoldedPath] = frozenset()
     locked: frozenset[Folded] = frozenset()
 
-    __hash__ = Hashed.__hash__
+    __hash__ = CachedHash.__hash__
 
 
 class Quorum(StrEnum):
@@ -127,7 +127,7 @@ class Group:
 
 
 @dataclass(frozen=True, slots=True)
-class Resource(Hashed):
+class Resource(CachedHash):
     """A resource with its checkpoints.
 
     `restored` names the checkpoints restored since it began to come online, `failed` those whose
@@ -158,7 +158,7 @@ class Resource(Hashed):
     left: Folded | None = None
     snapshots: HashTrieMap[CheckpointName, Copy] = field(default_factory=HashTrieMap)
 
-    __hash__ = Hashed.__hash__
+    __hash__ = CachedHash.__hash__
 
 
 Copies: TypeAlias = "HashTrieMap[tuple[Folded, CheckpointName], Copy]"
@@ -174,7 +174,7 @@ class Backup:
 
 
 @dataclass(frozen=True, slots=True)
-class ClusterState(Hashed):
+class ClusterState(CachedHash):
     """The whole cluster at one moment; objects by their folded names."""
 
     nodes: HashTrieMap[Folded, Node]
@@ -185,7 +185,7 @@ class ClusterState(Hashed):
     quorum: Quorum = Quorum.ONLINE
     platform: Platform = "x64"
 
-    __hash__ = Hashed.__hash__
+    __hash__ = CachedHash.__hash__
 
     @property
     def is_served(self) -> bool:

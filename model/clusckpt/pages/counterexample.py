@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from clusckpt.core.registry import described_value
+from clusckpt.core.registry import describe_value
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle import Violation
 from clusckpt.oracle.verdict import status_name
@@ -47,7 +47,7 @@ def set_up(start: ResetParams) -> tuple[str, ...]:
         lines.append(f"{resource.name} in group {group.name} on {owner}{above}: {roots}.")
     for node, tree in start.registry.items():
         values = ", ".join(
-            f"{key}\\{name or '(Default)'} = {described_value(value)}"
+            f"{key}\\{name or '(Default)'} = {describe_value(value)}"
             for key, held in tree.items()
             for name, value in held.items()
         )

@@ -5,7 +5,7 @@ from typing import Any, Final
 
 import msgspec
 
-from clusckpt.core.registry import described_value
+from clusckpt.core.registry import describe_value
 from clusckpt.files.trace_line import status_number
 from clusckpt.importers.logs.findings import KEEP_THE_KEY
 from clusckpt.oracle import WINDOWS_READINGS, Judgement, JudgementKind, Report, Violation
@@ -20,7 +20,7 @@ from clusckpt_spec.register import rule
 _TOLD: Final[dict[type[AnyEvent], Callable[[Any], str]]] = {
     events.RegCreateKeyEx: lambda one: f"On {one.node} a process creates {one.key}",
     events.RegSetValueEx: lambda one: (
-        f"On {one.node} a process writes {one.key}\\{one.name} = {described_value(one.value)}"
+        f"On {one.node} a process writes {one.key}\\{one.name} = {describe_value(one.value)}"
     ),
     events.RegDeleteValue: lambda one: f"On {one.node} a process deletes {one.key}\\{one.name}",
     events.RegDeleteTree: lambda one: f"On {one.node} a process deletes {one.key} and its subkeys",

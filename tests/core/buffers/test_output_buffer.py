@@ -7,7 +7,15 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from clusckpt.core.buffers import Answer, Ending, Listing, OutputBuffer, answers, decoded, sizes
+from clusckpt.core.buffers import (
+    Ending,
+    Listing,
+    ListResult,
+    OutputBuffer,
+    allowed_sizes,
+    answers,
+    decoded,
+)
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.readings import MSCS_PAGE, Reading
@@ -118,7 +126,7 @@ def test_null_with_a_size_fails() -> None:
     """A NULL buffer that is said to have room makes the call fail, with a status not published."""
     buffer = OutputBuffer(8, is_null=True)
 
-    assert list(answers(ACME, buffer, MSCS_PAGE)) == [Answer(Status.UNSPECIFIED_FAILURE, None)]
+    assert list(answers(ACME, buffer, MSCS_PAGE)) == [ListResult(Status.UNSPECIFIED_FAILURE, None)]
 
 
 @pytest.mark.parametrize(
@@ -154,7 +162,7 @@ def test_an_empty_list_can_be_too_long() -> None:
 )
 def test_the_ending_counts(choice: str, size: int) -> None:
     """A list without the last terminator is two bytes shorter (A18)."""
-    assert sizes(ACME, read_as({AmbiguityID.A18: choice})) == {size}
+    assert allowed_sizes(ACME, read_as({AmbiguityID.A18: choice})) == {size}
 
 
 def test_ranks_come_in_order() -> None:

@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from clusckpt.core.key_filters import effective_excludes, excluded, ignored_excludes
+from clusckpt.core.key_filters import effective_excludes, ignored_excludes, is_excluded
 from clusckpt.core.names import FoldedPath, fold_path, lies_under, parse_path
 
 
@@ -20,7 +20,7 @@ several = st.lists(paths, max_size=3)
 
 def left_out(exclude: str, *keys: str) -> list[bool]:
     """Whether each key is left out when one key is excluded."""
-    return [excluded([ROOT], [at(exclude)], at(key)) for key in keys]
+    return [is_excluded([ROOT], [at(exclude)], at(key)) for key in keys]
 
 
 def test_key_below_the_root() -> None:
@@ -60,20 +60,20 @@ def test_odd_row_stops_at_another_root() -> None:
     """The key above an excluded key stays if it is a root itself."""
     roots = [ROOT, at("Software\\Acme\\Y")]
 
-    assert not excluded(roots, [at("Software\\Acme\\Y\\Z")], at("Software\\Acme\\Y"))
-    assert excluded(roots, [at("Software\\Acme\\Y\\Z")], at("Software\\Acme\\Y\\Z"))
+    assert not is_excluded(roots, [at("Software\\Acme\\Y\\Z")], at("Software\\Acme\\Y"))
+    assert is_excluded(roots, [at("Software\\Acme\\Y\\Z")], at("Software\\Acme\\Y\\Z"))
 
 
 def test_nothing_excluded() -> None:
     """Without excluded keys every key is replicated."""
     assert effective_excludes([ROOT], []) == frozenset()
-    assert not excluded([ROOT], [], ROOT)
+    assert not is_excluded([ROOT], [], ROOT)
 
 
 @given(roots=several, excludes=several)
 def test_no_root_is_ever_left_out(roots: list[FoldedPath], excludes: list[FoldedPath]) -> None:
     """Whatever is excluded, every root is replicated."""
-    assert [root for root in roots if excluded(roots, excludes, root)] == []
+    assert [root for root in roots if is_excluded(roots, excludes, root)] == []
 
 
 @given(roots=several, excludes=several)
@@ -83,7 +83,7 @@ def test_every_exclude_works_or_is_reported(
     """A named key is left out exactly if it is not reported as ignored, or another reaches it."""
     ignored = set(ignored_excludes(roots, excludes))
 
-    assert all(excluded(roots, excludes, key) for key in excludes if key not in ignored)
+    assert all(is_excluded(roots, excludes, key) for key in excludes if key not in ignored)
     assert all(any(lies_under(key, root) for root in roots) for key in ignored)
 
 
@@ -94,4 +94,4 @@ def test_what_is_below_goes_as_well(
     """Whatever lies below a key that is left out is left out too, except above a root."""
     below = (*key, *at("C"))
 
-    assert not excluded(roots, excludes, key) or excluded(roots, excludes, below)
+    assert not is_excluded(roots, excludes, key) or is_excluded(roots, excludes, below)

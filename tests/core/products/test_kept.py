@@ -3,7 +3,7 @@
 from hypothesis import given
 from hypothesis import strategies as st
 
-from clusckpt.core.key_filters import replicated, with_kept
+from clusckpt.core.key_filters import merge_excluded, replicated_part
 from clusckpt.core.names import FoldedPath, fold_path, parse_path
 from clusckpt.core.registry import EMPTY_KEY, RegistryKey, find, put_key, value_of
 from clusckpt_spec.readings import MSCS, Product
@@ -31,7 +31,7 @@ def trees(draw: st.DrawFn) -> RegistryKey:
 
 def part(tree: RegistryKey, product: Product) -> RegistryKey:
     """The replicated part of a tree under the one root."""
-    return replicated(tree, ROOT, [ROOT], product)
+    return replicated_part(tree, ROOT, [ROOT], product)
 
 
 def test_excluded_key_stays() -> None:
@@ -39,7 +39,7 @@ def test_excluded_key_stays() -> None:
     local = put_key(EMPTY_KEY, ("Cache",), EMPTY_KEY.with_value(value_of("v", "local")))
     copy = put_key(EMPTY_KEY, ("Ports",), EMPTY_KEY)
     product = Product(exclude_keys=("SOFTWARE\\ACME\\CACHE",))
-    after = with_kept(copy, local, ROOT, [ROOT], product)
+    after = merge_excluded(copy, local, ROOT, [ROOT], product)
 
     assert after == put_key(local, ("Ports",), EMPTY_KEY)
     assert after.subkeys[fold_path(("Cache",))[0]][0] == "Cache"
@@ -49,7 +49,7 @@ def test_without_exclusion_nothing_stays() -> None:
     """A product that replicates everything leaves nothing of the local tree."""
     local = put_key(EMPTY_KEY, ("Cache",), EMPTY_KEY)
 
-    assert with_kept(EMPTY_KEY, local, ROOT, [ROOT], MSCS) == EMPTY_KEY
+    assert merge_excluded(EMPTY_KEY, local, ROOT, [ROOT], MSCS) == EMPTY_KEY
 
 
 def test_missing_key_above_is_made() -> None:
@@ -57,7 +57,7 @@ def test_missing_key_above_is_made() -> None:
     roots = [ROOT]
     local = put_key(EMPTY_KEY, ("A", "B", "C"), EMPTY_KEY)
     product = Product(exclude_keys=("Software\\Acme\\A\\B\\C",))
-    after = with_kept(EMPTY_KEY, local, ROOT, roots, product)
+    after = merge_excluded(EMPTY_KEY, local, ROOT, roots, product)
 
     assert find(after, ("A", "B", "C")) == EMPTY_KEY
 
@@ -66,16 +66,16 @@ def test_missing_key_above_is_made() -> None:
 def test_restore_makes_the_copy(local: RegistryKey, stored: RegistryKey, product: Product) -> None:
     """After a restore the replicated part is the copy, and what is not replicated is unchanged."""
     copy = part(stored, product)
-    after = with_kept(copy, local, ROOT, [ROOT], product)
+    after = merge_excluded(copy, local, ROOT, [ROOT], product)
 
     assert part(after, product) == copy
-    assert with_kept(part(local, product), after, ROOT, [ROOT], product) == local
+    assert merge_excluded(part(local, product), after, ROOT, [ROOT], product) == local
 
 
 @given(local=trees(), product=st.sampled_from(PRODUCTS), other=st.sampled_from(KEYS))
 def test_restore_of_the_own_copy(local: RegistryKey, product: Product, other: FoldedPath) -> None:
     """Restoring what was just stored changes nothing, whatever else is a root."""
     roots = [ROOT, fold_path(("Other", *other))]
-    copy = replicated(local, ROOT, roots, product)
+    copy = replicated_part(local, ROOT, roots, product)
 
-    assert with_kept(copy, local, ROOT, roots, product) == local
+    assert merge_excluded(copy, local, ROOT, roots, product) == local

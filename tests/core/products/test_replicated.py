@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.core.key_filters import replicated
+from clusckpt.core.key_filters import replicated_part
 from clusckpt.core.names import InvalidPath, fold_path, parse_path
 from clusckpt.core.registry import EMPTY_KEY, RegistryKey, put_key, value_of, walk
 from clusckpt_spec.readings import MSCS, VCS_REGREP, Product
@@ -21,7 +21,7 @@ def names(tree: RegistryKey) -> list[str]:
 @pytest.mark.parametrize("product", [MSCS, VCS_REGREP.product], ids=["mscs", "vcs-regrep"])
 def test_everything_is_replicated(product: Product) -> None:
     """A product that leaves nothing out replicates the whole tree."""
-    assert replicated(TREE, ROOT, [ROOT], product) == TREE
+    assert replicated_part(TREE, ROOT, [ROOT], product) == TREE
 
 
 @pytest.mark.parametrize(
@@ -37,7 +37,7 @@ def test_everything_is_replicated(product: Product) -> None:
 )
 def test_excluded_keys_are_left_out(exclude: str, kept: list[str]) -> None:
     """What is excluded is not in the part; values of the root always are."""
-    part = replicated(TREE, ROOT, [ROOT], Product(exclude_keys=(exclude,)))
+    part = replicated_part(TREE, ROOT, [ROOT], Product(exclude_keys=(exclude,)))
 
     assert names(part) == kept
     assert part.values == TREE.values
@@ -48,13 +48,13 @@ def test_subkeys_are_ignored() -> None:
     product = Product(ignore_subkeys=("SOFTWARE\\ACME",))
     other = fold_path(parse_path("Software\\Other"))
 
-    assert replicated(TREE, ROOT, [ROOT, other], product) == EMPTY_KEY.with_value(
+    assert replicated_part(TREE, ROOT, [ROOT, other], product) == EMPTY_KEY.with_value(
         value_of("top", 1)
     )
-    assert replicated(TREE, other, [ROOT, other], product) == TREE
+    assert replicated_part(TREE, other, [ROOT, other], product) == TREE
 
 
 def test_wrong_path_is_refused() -> None:
     """A product that names something that is no path is refused, and not silently ignored."""
     with pytest.raises(InvalidPath, match="not a path relative to HKEY_LOCAL_MACHINE"):
-        replicated(TREE, ROOT, [ROOT], Product(exclude_keys=("\\Software",)))
+        replicated_part(TREE, ROOT, [ROOT], Product(exclude_keys=("\\Software",)))

@@ -4,24 +4,24 @@ import pytest
 
 from clusckpt.core.names import fold
 from clusckpt.core.rules.choices import (
-    backup_of,
-    between_of,
-    capture_of,
-    comparison_of,
-    deletion_of,
-    recapture_of,
-    waits_of,
+    select_backup,
+    select_capture,
+    select_comparison,
+    select_deletion,
+    select_pending_change,
+    select_recapture,
+    select_required_restores,
 )
 from clusckpt.core.rules.removal import (
     backed_up,
-    backed_up_without_crypto,
+    backup_without_crypto,
+    case_insensitive,
     compared_with_case,
-    compared_without_case,
+    delete_leaving_copies,
+    delete_with_trees,
     deleted,
-    deleted_with_trees,
-    resource_deleted_first,
 )
-from clusckpt.core.rules.restore import every_checkpoint, every_stored_copy, nothing
+from clusckpt.core.rules.restore import every_checkpoint, every_stored_copy, no_restores
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
@@ -192,12 +192,14 @@ def test_what_is_waited_for() -> None:
     """Every copy is waited for, or every checkpoint (A27); where trees are live, nothing is."""
     fatal = rules_with({AmbiguityID.A27: "fatal"}).reading
 
-    assert waits_of(MSCS_PAGE) is every_stored_copy
-    assert waits_of(fatal) is every_checkpoint
-    assert waits_of(LIVE_PAIR) is nothing
-    assert waits_of(rules_with({}, product=Product(restore_same_node=False)).reading) not in (
+    assert select_required_restores(MSCS_PAGE) is every_stored_copy
+    assert select_required_restores(fatal) is every_checkpoint
+    assert select_required_restores(LIVE_PAIR) is no_restores
+    assert select_required_restores(
+        rules_with({}, product=Product(restore_same_node=False)).reading
+    ) not in (
         every_stored_copy,
-        nothing,
+        no_restores,
     )
 
 
@@ -206,15 +208,15 @@ def test_what_is_waited_for() -> None:
     ("tree", "copies", "clause"),
     [
         ("registry-untouched", "one-step", deleted),
-        ("registry-untouched", "two-steps", resource_deleted_first),
-        ("registry-removed", "one-step", deleted_with_trees),
+        ("registry-untouched", "two-steps", delete_leaving_copies),
+        ("registry-removed", "one-step", delete_with_trees),
     ],
 )
 def test_what_a_deletion_takes(tree: str, copies: str, clause: object) -> None:
     """A32 and A42 say what goes with a resource, and when."""
     choices = {AmbiguityID.A32: tree, AmbiguityID.A42: copies}
 
-    assert deletion_of(rules_with(choices).reading) is clause
+    assert select_deletion(rules_with(choices).reading) is clause
 
 
 @pytest.mark.rule("CKPT-IN-BACKUP", "CKPT-NAMES-CASELESS")
@@ -222,9 +224,9 @@ def test_backups_and_names() -> None:
     """A36 says what a backup has, and A9 how names are compared."""
     other = rules_with({AmbiguityID.A36: "registry-only", AmbiguityID.A9: "case-sensitive"}).reading
 
-    assert (backup_of(MSCS_PAGE), backup_of(other)) == (backed_up, backed_up_without_crypto)
-    assert comparison_of(MSCS_PAGE) is compared_without_case
-    assert comparison_of(other) is compared_with_case
+    assert (select_backup(MSCS_PAGE), select_backup(other)) == (backed_up, backup_without_crypto)
+    assert select_comparison(MSCS_PAGE) is case_insensitive
+    assert select_comparison(other) is compared_with_case
 
 
 @pytest.mark.parametrize("reading", READINGS.values(), ids=lambda one: one.name)
@@ -232,4 +234,7 @@ def test_every_reading_has_a_clause_for_every_decision(reading: object) -> None:
     """Each decision about a change has a clause under each shipped reading."""
     known = next(one for one in READINGS.values() if one is reading)
 
-    assert all(callable(decide(known)) for decide in (capture_of, between_of, recapture_of))
+    assert all(
+        callable(decide(known))
+        for decide in (select_capture, select_pending_change, select_recapture)
+    )

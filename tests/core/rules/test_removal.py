@@ -5,9 +5,9 @@ import pytest
 from clusckpt.core.names import fold
 from clusckpt.core.rules.removal import (
     backed_up,
-    backed_up_without_crypto,
+    backup_without_crypto,
+    case_insensitive,
     compared_with_case,
-    compared_without_case,
     without_copies,
 )
 from clusckpt.core.state import Container
@@ -232,7 +232,7 @@ def test_a_root_added_again_is_a_new_checkpoint() -> None:
 def test_backups_have_both_kinds_or_one() -> None:
     """A backup has every list, and every copy or those of registry checkpoints alone (A36)."""
     cluster = cluster_with()
-    whole, part = backed_up(cluster.state), backed_up_without_crypto(cluster.state)
+    whole, part = backed_up(cluster.state), backup_without_crypto(cluster.state)
 
     assert whole.resources == part.resources == cluster.state.resources
     assert whole.copies == cluster.state.copies
@@ -243,5 +243,5 @@ def test_backups_have_both_kinds_or_one() -> None:
 @pytest.mark.rule("CKPT-NAMES-CASELESS")
 def test_comparisons() -> None:
     """Two spellings are one name, or two (A9)."""
-    assert compared_without_case("Software") == compared_without_case("SOFTWARE")
+    assert case_insensitive("Software") == case_insensitive("SOFTWARE")
     assert compared_with_case("Software") != compared_with_case("SOFTWARE")

@@ -10,12 +10,12 @@ from clusckpt.core.rules import Transition
 from clusckpt.core.rules.restore import (
     every_checkpoint,
     every_stored_copy,
-    hindrance,
-    nothing,
-    on_another_node,
-    on_the_owner,
-    put_back,
-    replaced,
+    find_blocker,
+    no_restores,
+    owner_node,
+    replace_tree,
+    unless_same_node,
+    write_stored_copy,
 )
 from clusckpt.core.state import Checkpoint, Container, NoTree
 from clusckpt_spec.ambiguities import AmbiguityID
@@ -60,16 +60,16 @@ def test_the_copy_replaces_the_tree() -> None:
     """What the copy lacks is gone, whatever was there."""
     there, copy = (EMPTY_KEY.with_value(value_of("v", text)) for text in ("local", "stored"))
 
-    assert replaced(there, copy) == copy
-    assert replaced(None, copy) == copy
+    assert replace_tree(there, copy) == copy
+    assert replace_tree(None, copy) == copy
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE", "CKPT-CRYPTO-CONTAINERS")
 def test_a_copy_is_put_back(cluster: Driver) -> None:
     """A tree goes back under its root, and keys into the container of the same name."""
     box, root = listed(cluster)
-    transition = put_back(Transition(cluster.state), N2, A, root)
-    transition = put_back(transition, N2, A, box)
+    transition = write_stored_copy(Transition(cluster.state), N2, A, root)
+    transition = write_stored_copy(transition, N2, A, box)
     node = transition.state.nodes[N2]
 
     assert find(node.registry, root.root) == cluster.copy("A", KEY)
@@ -82,7 +82,9 @@ def test_a_copy_of_no_tree_removes_the_root(cluster: Driver) -> None:
     """The copy of a tree that was not there takes the root away again (A6)."""
     _, root = listed(cluster)
     nothing_there = cluster.state.copies.insert((A, root.name), NoTree())
-    transition = put_back(Transition(replace(cluster.state, copies=nothing_there)), N1, A, root)
+    transition = write_stored_copy(
+        Transition(replace(cluster.state, copies=nothing_there)), N1, A, root
+    )
 
     assert find(transition.state.nodes[N1].registry, root.root) is None
 
@@ -92,10 +94,10 @@ def test_only_the_owner_is_restored_to(cluster: Driver) -> None:
     """Restores go to the owner of the group, also after a move; other nodes stay stale (A31)."""
     cluster.do(OnlineClusterResource("A"))
 
-    assert on_the_owner(cluster.state, A) == N1
+    assert owner_node(cluster.state, A) == N1
     assert cluster.value("N2", KEY) is None
     cluster.do(MoveClusterGroup("GA", "N2"))
-    assert on_the_owner(cluster.state, A) == N2
+    assert owner_node(cluster.state, A) == N2
     assert cluster.value("N2", KEY) == "first"
 
 
@@ -107,7 +109,7 @@ def test_what_must_have_been_restored(cluster: Driver) -> None:
 
     assert every_stored_copy(cluster.state, A) == {box.name}
     assert every_checkpoint(cluster.state, A) == {box.name, root.name}
-    assert nothing(cluster.state, A) == frozenset()
+    assert no_restores(cluster.state, A) == frozenset()
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
@@ -118,25 +120,25 @@ def test_the_node_of_the_last_offline_may_be_spared(cluster: Driver) -> None:
     here = cluster.state.with_resource(A, replace(resource, left=N1))
     there = cluster.state.with_resource(A, replace(resource, left=N2))
 
-    assert on_another_node(every_stored_copy, here, A) == frozenset()
-    assert on_another_node(every_stored_copy, there, A) == {box.name, root.name}
+    assert unless_same_node(every_stored_copy, here, A) == frozenset()
+    assert unless_same_node(every_stored_copy, there, A) == {box.name, root.name}
 
 
 @pytest.mark.rule("CKPT-RESTORE-BEFORE-ONLINE")
 def test_hindrances(cluster: Driver) -> None:
     """An open or denied key hinders the restore of its tree, a lock that of its container."""
     box, root = listed(cluster)
-    assert hindrance(cluster.state, A, N1, root) is None
-    assert hindrance(cluster.state, A, N1, box) is None
+    assert find_blocker(cluster.state, A, N1, root) is None
+    assert find_blocker(cluster.state, A, N1, box) is None
     cluster.write("N1", KEY + "\\Sub", "open")
     cluster.do(RegOpenKeyEx("N1", KEY + "\\Sub"))
     cluster.do(CryptSetProvParam("N1", BOX, writable=False))
 
-    assert hindrance(cluster.state, A, N1, root) == (("SOFTWARE", "ACME", "SUB"),)
-    assert hindrance(cluster.state, A, N1, box) == ()
+    assert find_blocker(cluster.state, A, N1, root) == (("SOFTWARE", "ACME", "SUB"),)
+    assert find_blocker(cluster.state, A, N1, box) == ()
     cluster.do(RegSetKeySecurity("N1", KEY, writable=False))
-    assert hindrance(cluster.state, A, N1, root) == (("SOFTWARE", "ACME"),)
-    assert hindrance(cluster.state, A, N2, root) is None
+    assert find_blocker(cluster.state, A, N1, root) == (("SOFTWARE", "ACME"),)
+    assert find_blocker(cluster.state, A, N2, root) is None
 
 
 @pytest.mark.rule("CKPT-INSTANCES", "CKPT-CRYPTO-CONTAINERS")

@@ -7,7 +7,7 @@ from clusckpt.core.rules import Transition, rulebook
 from clusckpt.core.steps import restore as completion
 from clusckpt.core.steps import step
 from clusckpt.core.steps.elementary import begin_online
-from clusckpt.core.steps.restore import TooManyOrders, completed
+from clusckpt.core.steps.restore import TooManyOrders, finish_online
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.events import OfflineClusterResource, OnlineClusterResource
@@ -32,7 +32,7 @@ def _nested(levels: int) -> Driver:
 def test_copies_that_agree_need_one_order() -> None:
     """Twenty nested roots whose copies agree come to one end, at once."""
     cluster = _nested(20)
-    ends = completed(RULES, begin_online(Transition(cluster.state), fold("A")), fold("A"))
+    ends = finish_online(RULES, begin_online(Transition(cluster.state), fold("A")), fold("A"))
 
     assert len(ends) == 1
     assert next(iter(ends)).state.resources[fold("A")].state is ResourceState.ONLINE
@@ -45,7 +45,7 @@ def test_copies_that_disagree_have_every_end() -> None:
     cluster.write("N1", "Software\\L0\\Inner", "edited offline")
     cluster.control("A", ADD, "Software\\L0\\Inner")
     ends = set()
-    for end in completed(RULES, begin_online(Transition(cluster.state), fold("A")), fold("A")):
+    for end in finish_online(RULES, begin_online(Transition(cluster.state), fold("A")), fold("A")):
         cluster.state = end.state
         ends.add(cluster.value("N1", "Software\\L0\\Inner"))
 
@@ -82,7 +82,7 @@ def test_a_copy_of_no_tree_disagrees_with_a_tree() -> None:
     cluster.write("N1", "Software\\Outer\\Inner", "made later")
     cluster.control("A", ADD, "Software\\Outer\\Inner")
     ends = set()
-    for end in completed(
+    for end in finish_online(
         cluster.rules, begin_online(Transition(cluster.state), fold("A")), fold("A")
     ):
         cluster.state = end.state

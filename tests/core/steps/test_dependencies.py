@@ -4,7 +4,12 @@ import pytest
 
 from clusckpt.core.names import fold
 from clusckpt.core.rules import MSCS_PAGE_RULES
-from clusckpt.core.steps.dependencies import dependents, in_dependency_order, needed, wanted
+from clusckpt.core.steps.dependencies import (
+    in_dependency_order,
+    resources_to_start,
+    running_dependents,
+    should_auto_start,
+)
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.cluster import Resource
@@ -61,7 +66,7 @@ def test_online_brings_what_it_needs(cluster: Driver) -> None:
 def test_online_needs_only_what_is_not_there(cluster: Driver) -> None:
     """What is online already does not come online again."""
     cluster.do(OnlineClusterResource("Name"))
-    assert needed(cluster.state, APP) == [APP]
+    assert resources_to_start(cluster.state, APP) == [APP]
     outcome = cluster.do(OnlineClusterResource("App"))
 
     assert started(outcome.moves, "begin_online") == [APP]
@@ -72,7 +77,7 @@ def test_offline_takes_the_dependents_first(cluster: Driver) -> None:
     """What depends on a resource goes offline before it; what it depends on stays."""
     cluster.do(OnlineClusterResource("App"))
     cluster.do(OnlineClusterResource("Loner"))
-    assert dependents(cluster.state, DISK) == [APP, NAME]
+    assert running_dependents(cluster.state, DISK) == [APP, NAME]
     outcome = cluster.do(OfflineClusterResource("Name"))
 
     assert started(outcome.moves, "complete_offline") == [APP, NAME]
@@ -135,12 +140,12 @@ def test_what_is_wanted_next(cluster: Driver) -> None:
     for name in ("App", "Name", "Disk"):
         cluster.do(FailClusterResource(name))
 
-    assert not wanted(cluster.state, APP)
-    assert not wanted(cluster.state, LONER)
+    assert not should_auto_start(cluster.state, APP)
+    assert not should_auto_start(cluster.state, LONER)
     assert not cluster.can(BringOnline("App"))
     for name in ("Disk", "Name", "App"):
         cluster.do(BringOnline(name))
-        assert not wanted(cluster.state, fold(name))
+        assert not should_auto_start(cluster.state, fold(name))
     for name in ("Disk", "Name", "App"):
         cluster.do(DllOnline(name))
     assert states(cluster) == [ONLINE, ONLINE, ONLINE]
@@ -161,4 +166,6 @@ def test_what_two_resources_need_comes_first_once() -> None:
     sides = [Resource(name, group="GA", dependencies=("Base",)) for name in ("Left", "Right")]
     cluster = Driver(MSCS_PAGE_RULES, top, *sides, Resource("Base", group="GA"))
 
-    assert needed(cluster.state, fold("Top")) == [fold(n) for n in ("Base", "Left", "Right", "Top")]
+    assert resources_to_start(cluster.state, fold("Top")) == [
+        fold(n) for n in ("Base", "Left", "Right", "Top")
+    ]

@@ -5,7 +5,6 @@ import pytest
 from clusckpt.core.names import fold
 from clusckpt.core.rules import MSCS_PAGE_RULES, Transition
 from clusckpt.core.steps.elementary import (
-    at_rest,
     begin_online,
     can_host,
     complete_online,
@@ -16,11 +15,12 @@ from clusckpt.core.steps.elementary import (
     join,
     may_begin_online,
     may_complete_online,
-    persist,
     rested,
+    set_persistent_state,
+    stop_resource,
     terminate,
 )
-from clusckpt.core.steps.restore import attempted
+from clusckpt.core.steps.restore import try_restore
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.cluster import Resource
@@ -68,7 +68,7 @@ def test_online_after_every_restore(cluster: Driver) -> None:
     assert not may_complete_online(PAGE, cluster.state, A)
     for entry in in_order(cluster.state.resources[A]):
         assert not may_complete_online(PAGE, transition.state, A)
-        transition = attempted(PAGE, transition, A, entry)
+        transition = try_restore(PAGE, transition, A, entry)
 
     assert may_complete_online(PAGE, transition.state, A)
     transition = complete_online(PAGE, transition, A)
@@ -97,13 +97,13 @@ def test_nothing_is_under_way_at_rest(cluster: Driver) -> None:
     """A resource that failed, was terminated or lost its node has nothing restored any more."""
     transition = begin_online(Transition(cluster.state), A)
     (_, root) = in_order(cluster.state.resources[A])
-    transition = attempted(PAGE, transition, A, root)
+    transition = try_restore(PAGE, transition, A, root)
     for end in (fail(transition, A), terminate(transition, A), crash(transition, N1)):
         resource = end.state.resources[A]
 
         assert resource == rested(resource, resource.state)
         assert end.state.copies == cluster.state.copies
-    assert at_rest(transition.state, A, ResourceState.FAILED) == fail(transition, A).state
+    assert stop_resource(transition.state, A, ResourceState.FAILED) == fail(transition, A).state
 
 
 @pytest.mark.rule("CKPT-FAILOVER")
@@ -142,7 +142,7 @@ def test_a_deletion_goes_by_the_rulebook(cluster: Driver) -> None:
 @pytest.mark.rule("CKPT-ONLINE-STATES")
 def test_the_persistent_state_is_kept_beside(cluster: Driver) -> None:
     """The persistent state changes for the named resources, and no state of a resource does."""
-    state = persist(cluster.state, [A], online=True)
+    state = set_persistent_state(cluster.state, [A], online=True)
 
     assert state.resources[A].persistent_online
     assert state.resources[A].state is ResourceState.OFFLINE

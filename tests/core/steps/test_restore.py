@@ -6,13 +6,13 @@ import pytest
 
 from clusckpt.core.names import fold
 from clusckpt.core.rules import LogEntry, Transition
-from clusckpt.core.rules.restore import nothing
+from clusckpt.core.rules.restore import no_restores
 from clusckpt.core.state import RESTING
 from clusckpt.core.steps.restore import (
     CRYPTO_RESTORE_FAILED,
     REGISTRY_RESTORE_FAILED,
-    attempted,
     restorable,
+    try_restore,
     unrestored,
 )
 from clusckpt_spec.ambiguities import AmbiguityID
@@ -281,14 +281,14 @@ def test_what_is_restored_next() -> None:
 def test_restores_that_come_late() -> None:
     """A rulebook that waits for nothing restores after the online, and that is a bug."""
     cluster = edited()
-    cluster.rules = replace(cluster.rules, waits=nothing)
+    cluster.rules = replace(cluster.rules, waits=no_restores)
     cluster.do(ONLINE_A, Status.ERROR_IO_PENDING)
     cluster.do(DllOnline("A"))
 
     assert there(cluster) == ("local", "local", "local")
     cluster.do(RestoreCheckpoint("A", KEY))
     assert cluster.value("N1", KEY) == "stored"
-    transition = attempted(
+    transition = try_restore(
         cluster.rules,
         Transition(cluster.state),
         A,

@@ -66,8 +66,8 @@ def tree_from_written(written: WrittenTree) -> RegistryKey:
     tree = EMPTY_KEY
     for text, values in written.items():
         path = canonical(parse_path(text))
-        there = find(tree, path) or EMPTY_KEY
-        tree = put_key(tree, path, there.with_values_of(key_from_written(values)))
+        existing = find(tree, path) or EMPTY_KEY
+        tree = put_key(tree, path, existing.with_values_of(key_from_written(values)))
     return tree
 
 
@@ -79,12 +79,12 @@ def written_value(value: Value) -> WrittenValue:
     """
     if value.type == RegistryType.REG_DWORD and len(value.content) == _DWORD_BYTES:
         return int.from_bytes(value.content, "little")
-    text = _decoded(value.content) if value.type == RegistryType.REG_SZ else None
+    text = _decode_string(value.content) if value.type == RegistryType.REG_SZ else None
     kind = RegistryType(value.type).name if value.type in _TYPES else str(value.type)
     return RawValue(kind, value.content.hex()) if text is None else text
 
 
-def _decoded(content: bytes) -> str | None:
+def _decode_string(content: bytes) -> str | None:
     """The text of a string that ends with one terminator, if it is well-formed UTF-16."""
     try:
         text = content.decode("utf-16-le")
@@ -143,16 +143,16 @@ def _type_number(text: str) -> int:
     raise ValueError(message)
 
 
-MOST_SHOWN: Final = 60
+MAX_SHOWN: Final = 60
 """Of a long text, or of many bytes, a message shows so many characters, and how many there are."""
 
 
-def described_value(written: WrittenValue | Value) -> str:
+def describe_value(written: WrittenValue | Value) -> str:
     r"""A value in a message: text in quotes, a number as it is, anything else with its type.
 
-    >>> described_value("web"), described_value(80), described_value(Value("v", 2, b"%\0\0\0"))
+    >>> describe_value("web"), describe_value(80), describe_value(Value("v", 2, b"%\0\0\0"))
     ("'web'", '80', "REG_EXPAND_SZ '%'")
-    >>> described_value("x" * 300)
+    >>> describe_value("x" * 300)
     "'xxxxxxxxxxxxxxxxxxxxxxxxxxxxxx...xxxxxxxxxxxxxxxxxxxxxxxxxxxxxx' (300 characters)"
     """
     value = written if isinstance(written, Value) else value_of("", written)
@@ -164,28 +164,28 @@ def described_value(written: WrittenValue | Value) -> str:
         return f"{name} {int.from_bytes(content, 'little')}"
     text = content.decode("utf-16-le", "replace")
     if value.type == RegistryType.REG_SZ and text.endswith("\0"):
-        return _text(text[:-1])
+        return _quote(text[:-1])
     if value.type == RegistryType.REG_EXPAND_SZ and text.endswith("\0"):
-        return f"{name} {_text(text[:-1])}"
+        return f"{name} {_quote(text[:-1])}"
     if value.type == RegistryType.REG_MULTI_SZ and text.endswith("\0\0"):
         strings = ", ".join(map(repr, text[:-2].split("\0"))) if text[:-2] else "no strings"
-        return f"{name} {_shortened(strings)}"
-    size = f" ({len(content)} bytes)" if 2 * len(content) > MOST_SHOWN else ""
-    return f"{name} {_shortened(content.hex()) or 'no bytes'}{size}"
+        return f"{name} {_shorten(strings)}"
+    size = f" ({len(content)} bytes)" if 2 * len(content) > MAX_SHOWN else ""
+    return f"{name} {_shorten(content.hex()) or 'no bytes'}{size}"
 
 
 _TYPES: Final = frozenset(RegistryType)
 _QWORD_BYTES: Final = 8
 
 
-def _text(text: str) -> str:
-    size = f" ({len(text)} characters)" if len(text) > MOST_SHOWN else ""
-    return f"{_shortened(text)!r}{size}"
+def _quote(text: str) -> str:
+    size = f" ({len(text)} characters)" if len(text) > MAX_SHOWN else ""
+    return f"{_shorten(text)!r}{size}"
 
 
-def _shortened(text: str) -> str:
-    half = MOST_SHOWN // 2
-    return text if len(text) <= MOST_SHOWN else f"{text[:half]}...{text[-half:]}"
+def _shorten(text: str) -> str:
+    half = MAX_SHOWN // 2
+    return text if len(text) <= MAX_SHOWN else f"{text[:half]}...{text[-half:]}"
 
 
 def unlike(key: RegistryKey | None, seen: ObservedKey) -> ObservedKey:
@@ -205,7 +205,7 @@ def described_seen(seen: ObservedKey) -> str:
     >>> described_seen({"Port": 80, "Path": None}), described_seen(None)
     ('Port = 80, Path = no such value', 'no such key')
     """
-    return "no such key" if seen is None else _listed(seen) or "the key exists"
+    return "no such key" if seen is None else _describe_values(seen) or "the key exists"
 
 
 def described_key(key: RegistryKey | None, seen: ObservedKey) -> str:
@@ -216,11 +216,14 @@ def described_key(key: RegistryKey | None, seen: ObservedKey) -> str:
     """
     if key is None:
         return "no such key"
-    return _listed({name: key.values.get(fold(name)) for name in seen or ()}) or "the key exists"
+    return (
+        _describe_values({name: key.values.get(fold(name)) for name in seen or ()})
+        or "the key exists"
+    )
 
 
-def _listed(values: Mapping[str, WrittenValue | Value | None]) -> str:
+def _describe_values(values: Mapping[str, WrittenValue | Value | None]) -> str:
     return ", ".join(
-        f"{name or '(Default)'} = {'no such value' if one is None else described_value(one)}"
-        for name, one in values.items()
+        f"{name or '(Default)'} = {'no such value' if value is None else describe_value(value)}"
+        for name, value in values.items()
     )

@@ -119,13 +119,13 @@ LONGEST_KEY_NAME = 255
 LONGEST_VALUE_NAME = 16_383
 """The most characters of the name of a value."""
 
-MOST_REGISTRY_LEVELS = 512
+MAX_REGISTRY_LEVELS = 512
 """The most levels of keys, one below the other."""
 
-MOST_LEVELS_AT_ONCE = 32
+MAX_LEVELS_PER_CALL = 32
 """The most levels that one call can create."""
 
-MOST_BYTES_IN_STANDARD_FORMAT = 1 << 20
+MAX_BYTES_IN_STANDARD_FORMAT = 1 << 20
 """The most bytes of a value in the standard format; in the latest, memory is the limit."""
 
 
@@ -135,8 +135,8 @@ def key_fits(path: Path) -> bool:
     >>> key_fits(("Software", "x" * 255)), key_fits(("Software", "x" * 256))
     (True, False)
     """
-    names_fit = all(_characters(name) <= LONGEST_KEY_NAME for name in path)
-    return names_fit and len(path) <= MOST_REGISTRY_LEVELS
+    names_fit = all(_utf16_length(name) <= LONGEST_KEY_NAME for name in path)
+    return names_fit and len(path) <= MAX_REGISTRY_LEVELS
 
 
 def value_name_fits(name: str) -> bool:
@@ -145,7 +145,7 @@ def value_name_fits(name: str) -> bool:
     >>> value_name_fits("v" * 16_383), value_name_fits("v" * 16_384)
     (True, False)
     """
-    return _characters(name) <= LONGEST_VALUE_NAME
+    return _utf16_length(name) <= LONGEST_VALUE_NAME
 
 
 def content_fits_everywhere(value: Value) -> bool:
@@ -156,7 +156,7 @@ def content_fits_everywhere(value: Value) -> bool:
     >>> content_fits_everywhere(Value("v", 3, bytes((1 << 20) + 1)))
     False
     """
-    return len(value.content) <= MOST_BYTES_IN_STANDARD_FORMAT
+    return len(value.content) <= MAX_BYTES_IN_STANDARD_FORMAT
 
 
 def missing_levels(tree: RegistryKey, path: Path) -> int:
@@ -165,15 +165,15 @@ def missing_levels(tree: RegistryKey, path: Path) -> int:
     >>> missing_levels(RegistryKey(), ("Software", "Acme"))
     2
     """
-    there = 0
+    existing = 0
     for component in path:
         entry = tree.subkeys.get(fold(component))
         if entry is None:
             break
-        tree, there = entry[1], there + 1
-    return len(path) - there
+        tree, existing = entry[1], existing + 1
+    return len(path) - existing
 
 
-def _characters(name: str) -> int:
+def _utf16_length(name: str) -> int:
     """The length of a name as the registry counts it, in characters of two bytes."""
     return len(name.encode("utf-16-le", "surrogatepass")) // 2

@@ -83,17 +83,17 @@ Software\Classes\MediaFoundation
 """
 
 
-def _keys(lines: str) -> frozenset[FoldedPath]:
+def _parse_table(lines: str) -> frozenset[FoldedPath]:
     return frozenset(fold_path(tuple(line.split(SEPARATOR))) for line in lines.split("\n") if line)
 
 
-SHARED_KEYS = _keys(_SHARED)
+SHARED_KEYS = _parse_table(_SHARED)
 """Keys of `Software` that both views have in one place."""
 
-REDIRECTED_KEYS = _keys(_REDIRECTED)
+REDIRECTED_KEYS = _parse_table(_REDIRECTED)
 """Keys that each view has in a place of its own."""
 
-_MOST_LEVELS = max(map(len, SHARED_KEYS | REDIRECTED_KEYS))
+_MAX_TABLE_DEPTH = max(map(len, SHARED_KEYS | REDIRECTED_KEYS))
 
 
 def is_shared(key: FoldedPath) -> bool:
@@ -102,7 +102,7 @@ def is_shared(key: FoldedPath) -> bool:
     >>> is_shared(("SOFTWARE", "POLICIES", "X")), is_shared(("SOFTWARE", "X"))
     (True, False)
     """
-    for length in range(min(len(key), _MOST_LEVELS), 0, -1):
+    for length in range(min(len(key), _MAX_TABLE_DEPTH), 0, -1):
         if key[:length] in SHARED_KEYS:
             return True
         if key[:length] in REDIRECTED_KEYS:
@@ -137,7 +137,7 @@ def canonical(
     ('SYSTEM', 'CurrentControlSet', 'Services')
     """
     if view == "32" and platform == "x64":
-        path = _redirected(path)
+        path = _redirect(path)
     return _in_current_control_set(path, current_set)
 
 
@@ -150,7 +150,7 @@ def in_32bit_view(path: Path) -> Path:
     return canonical(path, "32")
 
 
-def _redirected(path: Path) -> Path:
+def _redirect(path: Path) -> Path:
     """Put a key of the 32-bit view below Wow6432Node, unless it is there or is shared."""
     folded = fold_path(path)
     if folded[:2] == _ALTERNATE_KEY or is_shared(folded):

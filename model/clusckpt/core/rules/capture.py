@@ -31,16 +31,16 @@ SAVE_FAILED = 1080
 Changed = Callable[[Checkpoint], bool]
 """Whether the tree or the container of a checkpoint changed."""
 
-Consequence = Callable[[Transition, Folded, Changed], Transition]
+ChangeHandler = Callable[[Transition, Folded, Changed], Transition]
 """What follows from a change on a node."""
 
-Concerned = Callable[[Resource, CheckpointName], bool]
+IsWatched = Callable[[Resource, CheckpointName], bool]
 """Whether a change concerns a checkpoint, by the state of its resource."""
 
 
 @clause(RuleID.CAPTURE_ONLINE, RuleID.KB_CAPTURE_ONLINE)
 def captured(
-    transition: Transition, node: Folded, changed: Changed, concerned: Concerned
+    transition: Transition, node: Folded, changed: Changed, is_watched: IsWatched
 ) -> Transition:
     """Copy every changed tree of every resource concerned, as part of the change.
 
@@ -49,32 +49,32 @@ def captured(
     A tree whose root is gone cannot be copied; the last good copy stays (CKPT-ROOT-DELETED).
     While the quorum cannot be written, the tree stays dirty.
     """
-    for name, checkpoint in affected(transition.state, node, changed, concerned):
-        transition = stored(transition, name, checkpoint, RuleID.CAPTURE_ONLINE)
+    for name, checkpoint in affected_checkpoints(transition.state, node, changed, is_watched):
+        transition = try_capture(transition, name, checkpoint, RuleID.CAPTURE_ONLINE)
         if transition.state.quorum is not Quorum.ONLINE:
-            transition = _noted(transition, name, checkpoint.name, dirty=True)
+            transition = _mark_changed(transition, name, checkpoint.name, dirty=True)
     return transition
 
 
 @clause(RuleID.CAPTURE_ONLINE, RuleID.KB_CAPTURE_ONLINE)
-def marked_dirty(
-    transition: Transition, node: Folded, changed: Changed, concerned: Concerned
+def mark_dirty(
+    transition: Transition, node: Folded, changed: Changed, is_watched: IsWatched
 ) -> Transition:
     """Every changed tree of every resource concerned is dirty, to be captured later (A1).
 
     KB897666 shows captures "due to timer", three seconds apart; one serves all changes so far.
     """
-    for name, checkpoint in affected(transition.state, node, changed, concerned):
-        transition = _noted(transition, name, checkpoint.name, dirty=True)
+    for name, checkpoint in affected_checkpoints(transition.state, node, changed, is_watched):
+        transition = _mark_changed(transition, name, checkpoint.name, dirty=True)
     return transition
 
 
-def marked_doubtful(
-    transition: Transition, node: Folded, changed: Changed, concerned: Concerned
+def mark_doubtful(
+    transition: Transition, node: Folded, changed: Changed, is_watched: IsWatched
 ) -> Transition:
     """Every changed tree concerned may be captured or not: the documents do not say."""
-    for name, checkpoint in affected(transition.state, node, changed, concerned):
-        transition = _noted(transition, name, checkpoint.name, dirty=False)
+    for name, checkpoint in affected_checkpoints(transition.state, node, changed, is_watched):
+        transition = _mark_changed(transition, name, checkpoint.name, dirty=False)
     return transition
 
 
@@ -84,7 +84,7 @@ def ignored(transition: Transition, _node: Folded, _changed: Changed) -> Transit
 
 
 @clause(RuleID.OFFLINE_OVERWRITTEN)
-def restored_again(transition: Transition, node: Folded, changed: Changed) -> Transition:
+def require_new_restore(transition: Transition, node: Folded, changed: Changed) -> Transition:
     """Let changed trees of resources that are still coming online be restored once more.
 
     Reading A3: a change made before the resource is online counts as an offline change, and is
@@ -101,7 +101,7 @@ def restored_again(transition: Transition, node: Folded, changed: Changed) -> Tr
 
 
 @clause(RuleID.ROOT_DELETED)
-def severed(transition: Transition, node: Folded, gone: FoldedPath) -> Transition:
+def mark_severed(transition: Transition, node: Folded, deleted_path: FoldedPath) -> Transition:
     """A key is about to be deleted, and the service holds roots of online resources in that tree.
 
     It goes on to hold the deleted ones: a key that is made in the place of such a root is another
@@ -113,15 +113,15 @@ def severed(transition: Transition, node: Folded, gone: FoldedPath) -> Transitio
             lost = frozenset(
                 entry.name
                 for entry in resource.checkpoints.values()
-                if entry.root and lies_under(gone, entry.folded_root)
+                if entry.root and lies_under(deleted_path, entry.folded_root)
                 if find(state.nodes[node].registry, entry.root) is not None
             )
             state = state.with_resource(name, replace(resource, severed=resource.severed | lost))
     return transition.to(state)
 
 
-def affected(
-    state: ClusterState, node: Folded, changed: Changed, concerned: Concerned
+def affected_checkpoints(
+    state: ClusterState, node: Folded, changed: Changed, is_watched: IsWatched
 ) -> list[tuple[Folded, Checkpoint]]:
     """The changed checkpoints of the resources on a node that the change concerns, in order.
 
@@ -132,18 +132,18 @@ def affected(
         for name, resource in state.hosted_on(node)
         for checkpoint in resource.checkpoints.values()
         if checkpoint.name not in resource.failed
-        if concerned(resource, checkpoint.name) and changed(checkpoint)
+        if is_watched(resource, checkpoint.name) and changed(checkpoint)
     ]
 
 
 @clause(RuleID.ROOT_DELETED)
-def stored(
+def try_capture(
     transition: Transition,
     resource: Folded,
     checkpoint: Checkpoint,
     rule: RuleID,
     *,
-    anew: bool = False,
+    allow_recreated: bool = False,
 ) -> Transition:
     """Store what the owner has for a checkpoint; what cannot be stored leaves the good copy.
 
@@ -152,13 +152,13 @@ def stored(
     deleted and made anew is stored as well.
     """
     state = transition.state
-    copy = followed_copy(state, resource, checkpoint, anew=anew)
+    copy = monitored_copy(state, resource, checkpoint, allow_recreated=allow_recreated)
     if copy is None or state.quorum is not Quorum.ONLINE or not is_exportable(copy):
         return transition.log(LogEntry(SAVE_FAILED, resource, checkpoint.given))
-    return copied(transition, resource, checkpoint, copy, rule)
+    return store_copy(transition, resource, checkpoint, copy, rule)
 
 
-def copied(
+def store_copy(
     transition: Transition, name: Folded, checkpoint: Checkpoint, copy: Copy, rule: RuleID
 ) -> Transition:
     """The quorum has this copy of a checkpoint; nothing of it waits any more.
@@ -182,7 +182,7 @@ def copied(
 
 
 @clause(RuleID.CAPTURE_ONLINE)
-def snapshot_stored(transition: Transition, name: Folded, checkpoint: Checkpoint) -> Transition:
+def commit_snapshot(transition: Transition, name: Folded, checkpoint: Checkpoint) -> Transition:
     """Store the snapshot in flight. A tree that has changed since needs another capture (A1)."""
     state = transition.state
     before = state.resources[name]
@@ -190,21 +190,21 @@ def snapshot_stored(transition: Transition, name: Folded, checkpoint: Checkpoint
     if state.quorum is not Quorum.ONLINE:
         return transition.log(LogEntry(SAVE_FAILED, name, checkpoint.given))
     transition = transition.to(state, move=Move("store_snapshot", (name, checkpoint.name)))
-    transition = copied(transition, name, checkpoint, snapshot, RuleID.CAPTURE_ONLINE)
+    transition = store_copy(transition, name, checkpoint, snapshot, RuleID.CAPTURE_ONLINE)
     if snapshot == local_copy(state, state.owner_of(name), checkpoint):
         return transition
     after = replace(transition.state.resources[name], dirty=before.dirty, doubtful=before.doubtful)
     return transition.to(transition.state.with_resource(name, after))
 
 
-def followed_copy(
-    state: ClusterState, resource: Folded, checkpoint: Checkpoint, *, anew: bool = False
+def monitored_copy(
+    state: ClusterState, resource: Folded, checkpoint: Checkpoint, *, allow_recreated: bool = False
 ) -> Copy | None:
     """What can be stored for a checkpoint; None without its root, or if that is another key (A45).
 
     With `anew`, it may be another key.
     """
-    if checkpoint.name in state.resources[resource].severed and not anew:
+    if checkpoint.name in state.resources[resource].severed and not allow_recreated:
         return None
     return local_copy(state, state.owner_of(resource), checkpoint)
 
@@ -221,7 +221,7 @@ def is_exportable(copy: Copy) -> bool:
     return not isinstance(copy, Container) or copy.exportable
 
 
-def _noted(
+def _mark_changed(
     transition: Transition, name: Folded, checkpoint: CheckpointName, *, dirty: bool
 ) -> Transition:
     resource = transition.state.resources[name]

@@ -31,7 +31,7 @@ def deleted(state: ClusterState, resource: Folded) -> ClusterState:
     return replace(state, resources=state.resources.remove(resource), copies=copies)
 
 
-def deleted_with_trees(state: ClusterState, resource: Folded) -> ClusterState:
+def delete_with_trees(state: ClusterState, resource: Folded) -> ClusterState:
     """As `deleted`, and the trees are removed on the hosting node as well (A32)."""
     node = state.owner_of(resource)
     registry = state.nodes[node].registry
@@ -41,7 +41,7 @@ def deleted_with_trees(state: ClusterState, resource: Folded) -> ClusterState:
     return deleted(state.with_registry(node, registry), resource)
 
 
-def resource_deleted_first(state: ClusterState, resource: Folded) -> ClusterState:
+def delete_leaving_copies(state: ClusterState, resource: Folded) -> ClusterState:
     """The resource is gone with its list; its copies are dropped by a later step (A42)."""
     return replace(state, resources=state.resources.remove(resource))
 
@@ -65,7 +65,7 @@ def backed_up(state: ClusterState) -> Backup:
     return Backup(resources=state.resources, copies=state.copies)
 
 
-def backed_up_without_crypto(state: ClusterState) -> Backup:
+def backup_without_crypto(state: ClusterState) -> Backup:
     """The backup has every list and the copies of registry checkpoints alone (A36)."""
     copies = state.copies
     for key, copy in state.copies.items():
@@ -75,7 +75,7 @@ def backed_up_without_crypto(state: ClusterState) -> Backup:
 
 
 @clause(RuleID.NAMES_CASELESS)
-def compared_without_case(given: str) -> Folded:
+def case_insensitive(given: str) -> Folded:
     """Checkpoint names are compared without case (A9)."""
     return fold(given)
 
@@ -85,7 +85,7 @@ def compared_with_case(given: str) -> Folded:
     return Folded(given)
 
 
-def forgotten(
+def without_checkpoint(
     state: ClusterState, resource: Folded, name: CheckpointName, *, keeps_copy: bool = False
 ) -> ClusterState:
     """The state without one checkpoint of a resource: neither entry nor copy.

@@ -7,7 +7,7 @@ from clusckpt.core.blocking import blocked_keys
 from clusckpt.core.containers import container_id
 from clusckpt.core.names import Folded, overlap
 from clusckpt.core.registry import RegistryKey, delete_key, find, put_key
-from clusckpt.core.rules.capture import Consequence
+from clusckpt.core.rules.capture import ChangeHandler
 from clusckpt.core.rules.clause import Change, Move, MoveArgument, Part, Transition, clause
 from clusckpt.core.state import Checkpoint, CheckpointName, ClusterState, Container, NoTree
 from clusckpt_spec.register.record import RuleID
@@ -18,18 +18,18 @@ Replacement = Callable[[RegistryKey | None, RegistryKey], RegistryKey]
 Target = Callable[[ClusterState, Folded], Folded]
 """The node on which a resource's checkpoints are restored."""
 
-Waits = Callable[[ClusterState, Folded], frozenset[CheckpointName]]
+RequiredRestores = Callable[[ClusterState, Folded], frozenset[CheckpointName]]
 """The checkpoints that a resource must see restored before it is online."""
 
 
 @clause(RuleID.TREE_REPLACED)
-def replaced(_there: RegistryKey | None, copy: RegistryKey) -> RegistryKey:
+def replace_tree(_there: RegistryKey | None, copy: RegistryKey) -> RegistryKey:
     """The copy takes the place of the whole tree; what the copy lacks is gone."""
     return copy
 
 
 @clause(RuleID.RESTORE_BEFORE_ONLINE)
-def on_the_owner(state: ClusterState, resource: Folded) -> Folded:
+def owner_node(state: ClusterState, resource: Folded) -> Folded:
     """Checkpoints are restored on the node that hosts the resource, and on no other (A31)."""
     return state.owner_of(resource)
 
@@ -54,16 +54,16 @@ def every_checkpoint(state: ClusterState, resource: Folded) -> frozenset[Checkpo
     return frozenset(entry.checkpoints) - entry.uncaptured
 
 
-def on_another_node(
-    called_for: Waits, state: ClusterState, resource: Folded
+def unless_same_node(
+    required: RequiredRestores, state: ClusterState, resource: Folded
 ) -> frozenset[CheckpointName]:
     """Nothing is restored on the node on which the resource was last offline (RestoreLocally)."""
     if state.resources[resource].left == state.owner_of(resource):
         return frozenset()
-    return called_for(state, resource)
+    return required(state, resource)
 
 
-def nothing(_state: ClusterState, _resource: Folded) -> frozenset[CheckpointName]:
+def no_restores(_state: ClusterState, _resource: Folded) -> frozenset[CheckpointName]:
     """Nothing is waited for: the node has had every tree all the time."""
     return frozenset()
 
@@ -74,8 +74,8 @@ class Restoring:
 
     replacement: Replacement
     target: Target
-    between: Consequence
-    recapture: Consequence
+    between: ChangeHandler
+    recapture: ChangeHandler
 
 
 Restoration = Callable[[Transition, Folded, Checkpoint, Restoring], Transition]
@@ -93,33 +93,33 @@ def restored(
     """
     node = by.target(transition.state, resource)
     entry = transition.state.resources[resource]
-    others = replace(
+    before_restore = replace(
         entry,
         restored=frozenset(),
         doubtful=entry.doubtful - {checkpoint.name},
         snapshots=entry.snapshots.discard(checkpoint.name),
     )
     transition = transition.to(
-        transition.state.with_resource(resource, others),
+        transition.state.with_resource(resource, before_restore),
         move=Move("restore", (resource, checkpoint.name)),
     )
-    transition = put_back(transition, node, resource, checkpoint, by.replacement)
+    transition = write_stored_copy(transition, node, resource, checkpoint, by.replacement)
     transition = by.between(transition, node, lambda other: _touches(other, checkpoint))
     transition = by.recapture(transition, node, lambda other: _touches(other, checkpoint))
     return transition.to(marked(transition.state, resource, entry.restored | {checkpoint.name}))
 
 
-def put_back(
+def write_stored_copy(
     transition: Transition,
     node: Folded,
     resource: Folded,
     checkpoint: Checkpoint,
-    replacement: Replacement = replaced,
+    replacement: Replacement = replace_tree,
 ) -> Transition:
     """The stored copy of a checkpoint takes the place of what a node has for it."""
     copy = transition.state.copies[resource, checkpoint.name]
     if isinstance(copy, Container):
-        return _container_restored(transition, node, checkpoint, copy)
+        return _restore_container(transition, node, checkpoint, copy)
     registry = transition.state.nodes[node].registry
     if isinstance(copy, NoTree):
         changed = delete_key(registry, checkpoint.root)
@@ -130,7 +130,7 @@ def put_back(
     return transition.to(transition.state.with_registry(node, changed), change)
 
 
-def hindrance(
+def find_blocker(
     state: ClusterState, resource: Folded, node: Folded, checkpoint: Checkpoint
 ) -> tuple[MoveArgument, ...] | None:
     """What keeps a checkpoint from being restored on a node: a key, a container, or None.
@@ -151,12 +151,12 @@ def marked(state: ClusterState, name: Folded, restored: frozenset[CheckpointName
 
 
 @clause(RuleID.CRYPTO_CONTAINERS)
-def _container_restored(
+def _restore_container(
     transition: Transition, node: Folded, checkpoint: Checkpoint, copy: Container
 ) -> Transition:
     """The container of the same name gets the stored keys."""
-    there, container = transition.state.nodes[node], container_id(checkpoint.given)
-    changed = replace(there, containers=there.containers.insert(container, copy))
+    host, container = transition.state.nodes[node], container_id(checkpoint.given)
+    changed = replace(host, containers=host.containers.insert(container, copy))
     change = Change(Part.CONTAINER, node, RuleID.RESTORE_BEFORE_ONLINE, container)
     return transition.to(transition.state.with_node(node, changed), change)
 

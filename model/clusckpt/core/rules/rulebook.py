@@ -7,29 +7,29 @@ exactly one bug, which is how the gallery plants them.
 from dataclasses import dataclass, replace
 from functools import cache, cached_property
 
-from clusckpt.core.key_filters import replicated, with_kept
+from clusckpt.core.key_filters import merge_excluded, replicated_part
 from clusckpt.core.names import Folded, FoldedPath
 from clusckpt.core.registry import EMPTY_KEY, RegistryKey
-from clusckpt.core.rules.capture import Consequence
+from clusckpt.core.rules.capture import ChangeHandler
 from clusckpt.core.rules.choices import (
-    backup_of,
-    between_of,
-    capture_of,
-    comparison_of,
-    deletion_of,
-    recapture_of,
-    waits_of,
+    select_backup,
+    select_capture,
+    select_comparison,
+    select_deletion,
+    select_pending_change,
+    select_recapture,
+    select_required_restores,
 )
 from clusckpt.core.rules.clause import Transition
 from clusckpt.core.rules.removal import BackUp, Comparison, Deletion
 from clusckpt.core.rules.restore import (
     Replacement,
+    RequiredRestores,
     Restoration,
     Restoring,
     Target,
-    Waits,
-    on_the_owner,
-    replaced,
+    owner_node,
+    replace_tree,
     restored,
 )
 from clusckpt.core.state import Checkpoint, ClusterState, Copy
@@ -50,17 +50,17 @@ class Rulebook:
     """
 
     reading: Reading
-    capture: Consequence
-    between: Consequence
-    restores: Waits
-    waits: Waits
+    capture: ChangeHandler
+    between: ChangeHandler
+    restores: RequiredRestores
+    waits: RequiredRestores
     deletion: Deletion
     backup: BackUp
     comparison: Comparison
-    recapture: Consequence | None = None
+    recapture: ChangeHandler | None = None
     restoration: Restoration = restored
-    replacement: Replacement = replaced
-    target: Target = on_the_owner
+    replacement: Replacement = replace_tree
+    target: Target = owner_node
     of_product: bool = False
 
     def chooses(self, ambiguity: AmbiguityID, choice: str) -> bool:
@@ -160,7 +160,7 @@ class Rulebook:
         if not isinstance(copy, RegistryKey):
             return copy
         roots = _roots(state, resource)
-        return replicated(copy, checkpoint.folded_root, roots, self.reading.product)
+        return replicated_part(copy, checkpoint.folded_root, roots, self.reading.product)
 
     def replacing(
         self, state: ClusterState, resource: Folded, checkpoint: Checkpoint
@@ -170,9 +170,9 @@ class Rulebook:
             return self.replacement
         roots, product = _roots(state, resource), self.reading.product
 
-        def replacement(there: RegistryKey | None, copy: RegistryKey) -> RegistryKey:
-            tree = self.replacement(there, copy)
-            return with_kept(tree, there or EMPTY_KEY, checkpoint.folded_root, roots, product)
+        def replacement(local: RegistryKey | None, copy: RegistryKey) -> RegistryKey:
+            tree = self.replacement(local, copy)
+            return merge_excluded(tree, local or EMPTY_KEY, checkpoint.folded_root, roots, product)
 
         return replacement
 
@@ -193,14 +193,14 @@ def rulebook(reading: Reading) -> Rulebook:
     recaptured = reading.restore_triggers_capture
     return Rulebook(
         reading,
-        capture=capture_of(reading),
-        between=between_of(reading),
-        restores=waits_of(reading),
-        waits=waits_of(reading),
-        deletion=deletion_of(reading),
-        backup=backup_of(reading),
-        comparison=comparison_of(reading),
-        recapture=None if recaptured else recapture_of(reading),
+        capture=select_capture(reading),
+        between=select_pending_change(reading),
+        restores=select_required_restores(reading),
+        waits=select_required_restores(reading),
+        deletion=select_deletion(reading),
+        backup=select_backup(reading),
+        comparison=select_comparison(reading),
+        recapture=None if recaptured else select_recapture(reading),
     )
 
 

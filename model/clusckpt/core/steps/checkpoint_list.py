@@ -4,17 +4,17 @@ from dataclasses import replace
 
 from clusckpt.core.names import Folded, overlap
 from clusckpt.core.rules import Change, Move, Part, Rulebook, Transition
-from clusckpt.core.rules.capture import copied, local_copy
+from clusckpt.core.rules.capture import local_copy, store_copy
 from clusckpt.core.rules.clause import clause
-from clusckpt.core.rules.removal import forgotten
+from clusckpt.core.rules.removal import without_checkpoint
 from clusckpt.core.state import Checkpoint, CheckpointName, ClusterState, NoTree, Quorum
-from clusckpt.core.steps.outcome import Outcome, outcome, refused
+from clusckpt.core.steps.outcome import Outcome, outcome, unchanged
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.register.record import RuleID
 
 
-def added(
+def add_checkpoint(
     rules: Rulebook,
     state: ClusterState,
     name: Folded,
@@ -27,41 +27,45 @@ def added(
 
     The copy is that of the owner, or of another node that carried out the control code.
     """
-    if _refused(rules, state, name, checkpoint):
-        return refused(Status.UNSPECIFIED_FAILURE, state, rule)
+    if _must_refuse(rules, state, name, checkpoint):
+        return unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
     resource = state.resources[name]
     online = resource.state is ResourceState.ONLINE
     restored = resource.restored | ({checkpoint.name} if online else frozenset())
-    changed = _listed(state, name, checkpoint)
+    changed = _with_entry(state, name, checkpoint)
     transition = Transition(state).to(
         changed.with_resource(name, replace(changed.resources[name], restored=restored)),
         Change(Part.LIST, name, rule),
         move=Move("add_checkpoint", (name, checkpoint.name)),
     )
-    transition = _first_copy(rules, transition, name, checkpoint, executor)
+    transition = _first_capture(rules, transition, name, checkpoint, executor)
     return frozenset({outcome(Status.ERROR_SUCCESS, transition, rule)})
 
 
-def _refused(rules: Rulebook, state: ClusterState, name: Folded, checkpoint: Checkpoint) -> bool:
+def _must_refuse(
+    rules: Rulebook, state: ClusterState, name: Folded, checkpoint: Checkpoint
+) -> bool:
     """Whether nothing can be stored, the product has no room, or the root is taken (A22, A23)."""
-    most = rules.reading.product.most_checkpoints
-    full = most is not None and len(state.resources[name].checkpoints) >= most
+    limit = rules.reading.product.most_checkpoints
+    full = limit is not None and len(state.resources[name].checkpoints) >= limit
     if full or state.quorum is not Quorum.ONLINE:
         return True
     for other, resource in state.resources.items():
         reading = rules.reading
         refuses = reading.refuses_nested_roots if other == name else reading.refuses_shared_roots
-        if refuses and any(_shares(entry, checkpoint) for entry in resource.checkpoints.values()):
+        if refuses and any(
+            _roots_overlap(entry, checkpoint) for entry in resource.checkpoints.values()
+        ):
             return True
     return False
 
 
-def _shares(one: Checkpoint, other: Checkpoint) -> bool:
-    return bool(one.root and other.root) and overlap(one.folded_root, other.folded_root)
+def _roots_overlap(first: Checkpoint, second: Checkpoint) -> bool:
+    return bool(first.root and second.root) and overlap(first.folded_root, second.folded_root)
 
 
 @clause(RuleID.KB_CAPTURE_AT_ADD)
-def _first_copy(
+def _first_capture(
     rules: Rulebook,
     transition: Transition,
     name: Folded,
@@ -75,22 +79,22 @@ def _first_copy(
     rule, state = RuleID.KB_CAPTURE_AT_ADD, transition.state
     online = state.resources[name].state is ResourceState.ONLINE
     if not rules.reading.captures_at_add:
-        return _to_be_captured(transition, name, checkpoint)
+        return _defer_capture(transition, name, checkpoint)
     if not online and rules.reading.offline_add_captures_nothing:
-        return _to_be_captured(transition, name, checkpoint)
+        return _defer_capture(transition, name, checkpoint)
     copy = local_copy(state, executor or state.owner_of(name), checkpoint)
     if copy is None and rules.reading.add_accepts_missing_key:
         copy = NoTree()
-    return transition if copy is None else copied(transition, name, checkpoint, copy, rule)
+    return transition if copy is None else store_copy(transition, name, checkpoint, copy, rule)
 
 
-def _to_be_captured(transition: Transition, name: Folded, checkpoint: Checkpoint) -> Transition:
+def _defer_capture(transition: Transition, name: Folded, checkpoint: Checkpoint) -> Transition:
     resource = transition.state.resources[name]
     waiting = replace(resource, uncaptured=resource.uncaptured | {checkpoint.name})
     return transition.to(transition.state.with_resource(name, waiting))
 
 
-def _listed(state: ClusterState, name: Folded, checkpoint: Checkpoint) -> ClusterState:
+def _with_entry(state: ClusterState, name: Folded, checkpoint: Checkpoint) -> ClusterState:
     """The entry is on the list; a copy that an earlier one of that name has left is not its own."""
     resource = state.resources[name]
     checkpoints = resource.checkpoints.insert(checkpoint.name, checkpoint)
@@ -98,12 +102,12 @@ def _listed(state: ClusterState, name: Folded, checkpoint: Checkpoint) -> Cluste
     return replace(state, copies=state.copies.discard((name, checkpoint.name)))
 
 
-def removed(
+def remove_checkpoint(
     rules: Rulebook, state: ClusterState, name: Folded, identity: CheckpointName, rule: RuleID
 ) -> frozenset[Outcome]:
     """The entry leaves the list, and its copy the quorum, at once or when the resource rests."""
     transition = Transition(state).to(
-        forgotten(state, name, identity, keeps_copy=rules.keeps_removed_copies),
+        without_checkpoint(state, name, identity, keeps_copy=rules.keeps_removed_copies),
         Change(Part.LIST, name, rule),
         Change(Part.COPY, name, rule, identity),
         move=Move("remove_checkpoint", (name, identity)),
@@ -111,12 +115,12 @@ def removed(
     return frozenset({outcome(Status.ERROR_SUCCESS, transition, rule)})
 
 
-def listed_without_copy(
+def add_without_copy(
     state: ClusterState, name: Folded, checkpoint: Checkpoint, status: Status, rule: RuleID
 ) -> frozenset[Outcome]:
     """An add that failed has put the entry on the list all the same, and no copy is taken (A41)."""
     transition = Transition(state).to(
-        _listed(state, name, checkpoint),
+        _with_entry(state, name, checkpoint),
         Change(Part.LIST, name, rule),
     )
     return frozenset({outcome(status, transition, rule)})

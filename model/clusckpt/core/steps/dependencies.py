@@ -17,7 +17,7 @@ from clusckpt.core.steps.elementary import (
     save,
     unsaved,
 )
-from clusckpt.core.steps.restore import completed
+from clusckpt.core.steps.restore import finish_online
 from clusckpt_spec.api.states import ResourceState
 
 
@@ -31,22 +31,29 @@ def in_dependency_order(state: ClusterState, group: Folded) -> list[Folded]:
     return order
 
 
-def needed(state: ClusterState, name: Folded) -> list[Folded]:
+def resources_to_start(state: ClusterState, name: Folded) -> list[Folded]:
     """What has to begin to come online for a resource: what it needs and does not run, then it."""
-    resting = [one for one in _above(state, name) if state.resources[one].state not in RUNNING]
+    stopped = [
+        other
+        for other in _transitive_dependencies(state, name)
+        if state.resources[other].state not in RUNNING
+    ]
     order = in_dependency_order(state, state.resources[name].group)
-    return [one for one in order if one in resting or one == name]
+    return [other for other in order if other in stopped or other == name]
 
 
-def dependents(state: ClusterState, name: Folded) -> list[Folded]:
+def running_dependents(state: ClusterState, name: Folded) -> list[Folded]:
     """What depends on a resource and runs, each before those it depends on."""
     order = reversed(in_dependency_order(state, state.resources[name].group))
     return [
-        one for one in order if state.resources[one].state in RUNNING and name in _above(state, one)
+        other
+        for other in order
+        if state.resources[other].state in RUNNING
+        and name in _transitive_dependencies(state, other)
     ]
 
 
-def wanted(state: ClusterState, name: Folded) -> bool:
+def should_auto_start(state: ClusterState, name: Folded) -> bool:
     """Whether the cluster service brings a resource online by itself, now.
 
     Its persistent state is Online, or that of something that depends on it; and all that it
@@ -55,33 +62,36 @@ def wanted(state: ClusterState, name: Folded) -> bool:
     if not may_begin_online(state, name):
         return False
     started = (ResourceState.ONLINE, ResourceState.ONLINE_PENDING)
-    if any(state.resources[one].state not in started for one in _needs(state, name)):
+    if any(
+        state.resources[other].state not in started for other in _direct_dependencies(state, name)
+    ):
         return False
     return any(
-        state.resources[one].persistent_online and (one == name or name in _above(state, one))
-        for one in state.members(state.resources[name].group)
+        state.resources[other].persistent_online
+        and (other == name or name in _transitive_dependencies(state, other))
+        for other in state.members(state.resources[name].group)
     )
 
 
-def _above(state: ClusterState, name: Folded) -> set[Folded]:
+def _transitive_dependencies(state: ClusterState, name: Folded) -> set[Folded]:
     """Everything that a resource of a group depends on, directly or not."""
-    found: set[Folded] = set()
-    waiting = _needs(state, name)
+    visited: set[Folded] = set()
+    waiting = _direct_dependencies(state, name)
     while waiting:
-        one = waiting.pop()
-        if one not in found:
-            found.add(one)
-            waiting += _needs(state, one)
-    return found
+        provider = waiting.pop()
+        if provider not in visited:
+            visited.add(provider)
+            waiting += _direct_dependencies(state, provider)
+    return visited
 
 
-def _needs(state: ClusterState, name: Folded) -> list[Folded]:
+def _direct_dependencies(state: ClusterState, name: Folded) -> list[Folded]:
     """What a resource depends on, as far as its group still has it."""
     resource = state.resources[name]
     return [
-        one
-        for one in resource.dependencies
-        if one in state.resources and state.resources[one].group == resource.group
+        provider
+        for provider in resource.dependencies
+        if provider in state.resources and state.resources[provider].group == resource.group
     ]
 
 
@@ -92,8 +102,8 @@ def all_online(
     ends = frozenset({transition})
     for name in names:
         reached: dict[ClusterState, Transition] = {}
-        for one in ends:
-            for end in completed(rules, one, name):
+        for previous in ends:
+            for end in finish_online(rules, previous, name):
                 reached.setdefault(end.state, end)
         ends = frozenset(reached.values())
     return ends

@@ -11,7 +11,7 @@ from rpds import HashTrieMap
 
 from clusckpt.core.names import Folded
 from clusckpt.core.rules import Change, Move, Part, Rulebook, Transition
-from clusckpt.core.rules.capture import followed_copy, stored
+from clusckpt.core.rules.capture import monitored_copy, try_capture
 from clusckpt.core.rules.clause import clause
 from clusckpt.core.rules.removal import without_unlisted
 from clusckpt.core.state import RESTING, Checkpoint, CheckpointName, ClusterState, Resource
@@ -34,7 +34,7 @@ def may_begin_online(state: ClusterState, name: Folded) -> bool:
 @clause(RuleID.ONLINE_STATES)
 def begin_online(transition: Transition, name: Folded) -> Transition:
     """The resource is accepted to come online; nothing has been restored yet."""
-    return _with_state(transition, name, ResourceState.ONLINE_PENDING, "begin_online")
+    return _change_state(transition, name, ResourceState.ONLINE_PENDING, "begin_online")
 
 
 def may_complete_online(rules: Rulebook, state: ClusterState, name: Folded) -> bool:
@@ -45,8 +45,10 @@ def may_complete_online(rules: Rulebook, state: ClusterState, name: Folded) -> b
     resource = state.resources[name]
     if resource.state is not ResourceState.ONLINE_PENDING:
         return False
-    needed = (state.resources.get(other) for other in resource.dependencies)
-    ready = all(one is not None and one.state is ResourceState.ONLINE for one in needed)
+    providers = (state.resources.get(other) for other in resource.dependencies)
+    ready = all(
+        provider is not None and provider.state is ResourceState.ONLINE for provider in providers
+    )
     return ready and rules.waits(state, name) <= resource.restored
 
 
@@ -66,7 +68,7 @@ def complete_online(rules: Rulebook, transition: Transition, name: Folded) -> Tr
     if rules.first_copy_at_online:
         for checkpoint in in_order(resource):
             if checkpoint.name in resource.uncaptured:
-                transition = stored(transition, name, checkpoint, RuleID.KB_CAPTURE_AT_ADD)
+                transition = try_capture(transition, name, checkpoint, RuleID.KB_CAPTURE_AT_ADD)
     return transition
 
 
@@ -79,12 +81,12 @@ def begin_offline(rules: Rulebook, transition: Transition, name: Folded) -> Tran
     """
     resource = transition.state.resources[name]
     if rules.saves_at_offline and not rules.saves_in_between:
-        transition = _saved(rules, transition, name)
+        transition = _save_all(rules, transition, name)
     resource = transition.state.resources[name]
-    transition = _with_state(transition, name, ResourceState.OFFLINE_PENDING, "begin_offline")
+    transition = _change_state(transition, name, ResourceState.OFFLINE_PENDING, "begin_offline")
     if rules.reading.overwrites_pending_changes:
         return transition
-    still = replace(
+    pending = replace(
         transition.state.resources[name],
         dirty=resource.dirty,
         doubtful=resource.doubtful,
@@ -92,7 +94,7 @@ def begin_offline(rules: Rulebook, transition: Transition, name: Folded) -> Tran
         severed=resource.severed,
         snapshots=resource.snapshots,
     )
-    return transition.to(transition.state.with_resource(name, still))
+    return transition.to(transition.state.with_resource(name, pending))
 
 
 def _must_save(rules: Rulebook, checkpoint: Checkpoint) -> bool:
@@ -100,12 +102,12 @@ def _must_save(rules: Rulebook, checkpoint: Checkpoint) -> bool:
     return bool(checkpoint.root) or not rules.of_product or rules.reading.monitors_containers
 
 
-def _saved(rules: Rulebook, transition: Transition, name: Folded) -> Transition:
+def _save_all(rules: Rulebook, transition: Transition, name: Folded) -> Transition:
     """Every checkpoint is saved, but for those whose good copy is kept (A28)."""
     resource = transition.state.resources[name]
     for checkpoint in in_order(resource):
         if checkpoint.name not in resource.failed and _must_save(rules, checkpoint):
-            transition = stored(transition, name, checkpoint, RuleID.KB_SAVE_AT_OFFLINE)
+            transition = try_capture(transition, name, checkpoint, RuleID.KB_SAVE_AT_OFFLINE)
     return transition
 
 
@@ -122,7 +124,7 @@ def unsaved(rules: Rulebook, state: ClusterState, name: Folded) -> list[Checkpoi
         for entry in in_order(resource)
         if entry.name not in resource.saved | resource.failed
         and _must_save(rules, entry)
-        and followed_copy(state, name, entry) is not None
+        and monitored_copy(state, name, entry) is not None
     ]
 
 
@@ -132,7 +134,7 @@ def save(transition: Transition, name: Folded, checkpoint: Checkpoint) -> Transi
     CKPT-KB-SAVE-AT-OFFLINE, where later changes may count as well (A3).
     """
     transition = transition.to(transition.state, move=Move("save", (name, checkpoint.name)))
-    transition = stored(transition, name, checkpoint, RuleID.KB_SAVE_AT_OFFLINE)
+    transition = try_capture(transition, name, checkpoint, RuleID.KB_SAVE_AT_OFFLINE)
     resource = transition.state.resources[name]
     saved = replace(resource, saved=resource.saved | {checkpoint.name})
     return transition.to(transition.state.with_resource(name, saved))
@@ -142,8 +144,8 @@ def may_complete_offline(rules: Rulebook, state: ClusterState, name: Folded) -> 
     """The resource DLL's Offline runs when nothing that depends on the resource runs any more."""
     if state.resources[name].state is not ResourceState.OFFLINE_PENDING:
         return False
-    dependents = (one for one in state.resources.values() if name in one.dependencies)
-    idle = all(one.state not in RUNNING for one in dependents)
+    dependents = (other for other in state.resources.values() if name in other.dependencies)
+    idle = all(other.state not in RUNNING for other in dependents)
     return idle and not unsaved(rules, state, name)
 
 
@@ -151,8 +153,8 @@ def may_complete_offline(rules: Rulebook, state: ClusterState, name: Folded) -> 
 def complete_offline(rules: Rulebook, transition: Transition, name: Folded) -> Transition:
     """The resource DLL's Offline has run; a change on the way counted where A3 says so."""
     if rules.saves_at_offline and rules.reading.captures_pending_changes:
-        transition = _saved(rules, transition, name)
-    transition = _with_state(transition, name, ResourceState.OFFLINE, "complete_offline")
+        transition = _save_all(rules, transition, name)
+    transition = _change_state(transition, name, ResourceState.OFFLINE, "complete_offline")
     if rules.remembers_node:
         left = replace(transition.state.resources[name], left=transition.state.owner_of(name))
         transition = transition.to(transition.state.with_resource(name, left))
@@ -162,13 +164,13 @@ def complete_offline(rules: Rulebook, transition: Transition, name: Folded) -> T
 @clause(RuleID.OFFLINE_STATES)
 def terminate(transition: Transition, name: Folded) -> Transition:
     """The resource DLL's Terminate has run instead of Offline: nothing more is saved (A2)."""
-    return _with_state(transition, name, ResourceState.OFFLINE, "terminate")
+    return _change_state(transition, name, ResourceState.OFFLINE, "terminate")
 
 
 @clause(RuleID.OFFLINE_STATES)
 def fail(transition: Transition, name: Folded) -> Transition:
     """A running resource fails; nothing is saved, and it counts as offline from now on (A29)."""
-    return _with_state(transition, name, ResourceState.FAILED, "fail")
+    return _change_state(transition, name, ResourceState.FAILED, "fail")
 
 
 @clause(RuleID.DELETED_WITH_RESOURCE)
@@ -193,7 +195,7 @@ def crash(transition: Transition, node: Folded) -> Transition:
     state, changes = transition.state.with_node(node, down), []
     for name, resource in transition.state.hosted_on(node):
         if resource.state in RUNNING:
-            state = at_rest(state, name, ResourceState.OFFLINE)
+            state = stop_resource(state, name, ResourceState.OFFLINE)
             changes.append(Change(Part.STATE, name, RuleID.FAILOVER))
     return transition.to(state, *changes, move=Move("crash", (node,)))
 
@@ -209,7 +211,9 @@ def join(transition: Transition, node: Folded) -> Transition:
     return transition.to(state, move=Move("join", (node,)))
 
 
-def persist(state: ClusterState, names: Iterable[Folded], *, online: bool) -> ClusterState:
+def set_persistent_state(
+    state: ClusterState, names: Iterable[Folded], *, online: bool
+) -> ClusterState:
     """The state in which resources have a persistent state, to which the service returns them."""
     for name in names:
         resource = state.resources[name]
@@ -232,7 +236,7 @@ def rested(resource: Resource, state: ResourceState) -> Resource:
     )
 
 
-def at_rest(state: ClusterState, name: Folded, reached: ResourceState) -> ClusterState:
+def stop_resource(state: ClusterState, name: Folded, reached: ResourceState) -> ClusterState:
     """The state in which a resource rests, without copies of what it no longer lists (A33).
 
     With no node left, nobody can drop a copy.
@@ -246,12 +250,12 @@ def in_order(resource: Resource) -> list[Checkpoint]:
     return [resource.checkpoints[name] for name in sorted(resource.checkpoints)]
 
 
-def _with_state(
+def _change_state(
     transition: Transition, name: Folded, state: ResourceState, action: str
 ) -> Transition:
     """The resource in another state; the move is named after the action."""
     if state in RESTING:
-        changed = at_rest(transition.state, name, state)
+        changed = stop_resource(transition.state, name, state)
     else:
         resource = rested(transition.state.resources[name], state)
         changed = transition.state.with_resource(name, resource)

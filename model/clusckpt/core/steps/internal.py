@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.rules import Move, Rulebook, Transition
-from clusckpt.core.rules.capture import followed_copy, is_exportable, snapshot_stored, stored
+from clusckpt.core.rules.capture import commit_snapshot, is_exportable, monitored_copy, try_capture
 from clusckpt.core.rules.removal import without_copies
 from clusckpt.core.state import (
     RESTING,
@@ -19,7 +19,7 @@ from clusckpt.core.state import (
     Quorum,
     Resource,
 )
-from clusckpt.core.steps.dependencies import wanted
+from clusckpt.core.steps.dependencies import should_auto_start
 from clusckpt.core.steps.elementary import (
     RUNNING,
     complete_offline,
@@ -33,7 +33,7 @@ from clusckpt.core.steps.elementary import (
 )
 from clusckpt.core.steps.outcome import Outcome, outcome
 from clusckpt.core.steps.ownership import failback_target, failover_targets
-from clusckpt.core.steps.restore import attempted, restorable
+from clusckpt.core.steps.restore import restorable, try_restore
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
@@ -52,7 +52,7 @@ from clusckpt_spec.register.record import RuleID
 CaptureStep = CaptureCheckpoint | events.TakeSnapshot | events.StoreSnapshot
 """A delayed capture, or one of its two halves."""
 
-_NONE: frozenset[Outcome] = frozenset()
+_NO_OUTCOMES: frozenset[Outcome] = frozenset()
 
 
 def restore_checkpoint(
@@ -61,9 +61,9 @@ def restore_checkpoint(
     """RestoreCheckpoint: the cluster service restores one checkpoint that still waits."""
     name, rule = fold(event.resource), RuleID.RESTORE_BEFORE_ONLINE
     if name not in state.resources:
-        return _NONE
+        return _NO_OUTCOMES
     return frozenset(
-        outcome(Status.ERROR_SUCCESS, attempted(rules, Transition(state), name, checkpoint), rule)
+        outcome(Status.ERROR_SUCCESS, try_restore(rules, Transition(state), name, checkpoint), rule)
         for checkpoint in restorable(rules, state, name)
         if rules.names(event.checkpoint, checkpoint)
     )
@@ -73,16 +73,16 @@ def dll_online(rules: Rulebook, state: ClusterState, event: DllOnline) -> frozen
     """DllOnline: the Online entry point of the resource DLL has run."""
     name = fold(event.resource)
     if name not in state.resources or not may_complete_online(rules, state, name):
-        return _NONE
-    return _ran(complete_online(rules, Transition(state), name), RuleID.RESTORE_BEFORE_ONLINE)
+        return _NO_OUTCOMES
+    return _success(complete_online(rules, Transition(state), name), RuleID.RESTORE_BEFORE_ONLINE)
 
 
 def dll_offline(rules: Rulebook, state: ClusterState, event: DllOffline) -> frozenset[Outcome]:
     """DllOffline: the Offline entry point of the resource DLL has run."""
     name = fold(event.resource)
     if name not in state.resources or not may_complete_offline(rules, state, name):
-        return _NONE
-    return _ran(complete_offline(rules, Transition(state), name), RuleID.OFFLINE_STATES)
+        return _NO_OUTCOMES
+    return _success(complete_offline(rules, Transition(state), name), RuleID.OFFLINE_STATES)
 
 
 def dll_terminate(_: Rulebook, state: ClusterState, event: DllTerminate) -> frozenset[Outcome]:
@@ -90,8 +90,8 @@ def dll_terminate(_: Rulebook, state: ClusterState, event: DllTerminate) -> froz
     name = fold(event.resource)
     resource = state.resources.get(name)
     if resource is None or resource.state is not ResourceState.OFFLINE_PENDING:
-        return _NONE
-    return _ran(terminate(Transition(state), name), RuleID.OFFLINE_STATES)
+        return _NO_OUTCOMES
+    return _success(terminate(Transition(state), name), RuleID.OFFLINE_STATES)
 
 
 def capture_checkpoint(
@@ -103,9 +103,9 @@ def capture_checkpoint(
     """
     name = fold(event.resource)
     if name not in state.resources:
-        return _NONE
+        return _NO_OUTCOMES
     captures = [
-        (_captured(rules, Transition(state), name, entry), RuleID.CAPTURE_ONLINE)
+        (_delayed_capture(rules, Transition(state), name, entry), RuleID.CAPTURE_ONLINE)
         for entry in capturable(rules, state, name)
         if rules.names(event.checkpoint, entry)
     ]
@@ -122,18 +122,18 @@ def capture_checkpoint(
 def capturable(rules: Rulebook, state: ClusterState, name: Folded) -> list[Checkpoint]:
     """The checkpoints of a resource that changed and may be captured now, in order of name."""
     resource = state.resources[name]
-    watched = _watched(rules, resource)
+    watched = _is_monitored(rules, resource)
     names = (resource.dirty | resource.doubtful) if watched else frozenset()
     if rules.may_follow_anew:
         names |= resource.severed
     if resource.state is ResourceState.ONLINE_PENDING:
         names &= resource.restored
     if rules.of_product and resource.state is ResourceState.ONLINE:
-        names |= _unlike_their_copies(state, name)
+        names |= _out_of_date(state, name)
     return [entry for entry in in_order(resource) if entry.name in names]
 
 
-def _unlike_their_copies(state: ClusterState, name: Folded) -> frozenset[CheckpointName]:
+def _out_of_date(state: ClusterState, name: Folded) -> frozenset[CheckpointName]:
     """The checkpoints of which a capture would change the copy, or be the first one.
 
     Where the restore has failed, the copy is the good one, and nobody may store the tree over it.
@@ -142,9 +142,9 @@ def _unlike_their_copies(state: ClusterState, name: Folded) -> frozenset[Checkpo
     return frozenset(
         entry.name
         for entry in resource.checkpoints.values()
-        if (there := followed_copy(state, name, entry)) is not None
+        if (local := monitored_copy(state, name, entry)) is not None
         if (copy := state.copies.get((name, entry.name))) is None
-        or (entry.name in resource.restored and copy != there)
+        or (entry.name in resource.restored and copy != local)
     )
 
 
@@ -152,15 +152,15 @@ def take_snapshot(
     rules: Rulebook, state: ClusterState, event: events.TakeSnapshot
 ) -> frozenset[Outcome]:
     """TakeSnapshot: the service reads a changed checkpoint, to store it later (A1)."""
-    name, outcomes = fold(event.resource), _NONE
+    name, outcomes = fold(event.resource), _NO_OUTCOMES
     if name not in state.resources:
-        return _NONE
+        return _NO_OUTCOMES
     resource = state.resources[name]
     for entry, tree in _possible_snapshots(rules, state, name):
         if rules.names(event.checkpoint, entry):
             after = replace(resource, snapshots=resource.snapshots.insert(entry.name, tree))
             move = Move("take_snapshot", (name, entry.name))
-            outcomes |= _ran(
+            outcomes |= _success(
                 Transition(state.with_resource(name, after), (move,)), RuleID.CAPTURE_ONLINE
             )
     return outcomes
@@ -173,7 +173,7 @@ def _possible_snapshots(
     resource = state.resources[name]
     changed = (resource.dirty | resource.doubtful).difference(resource.snapshots)
     for entry in capturable(rules, state, name) if changed and rules.delays_captures else ():
-        tree = followed_copy(state, name, entry, anew=rules.may_follow_anew)
+        tree = monitored_copy(state, name, entry, allow_recreated=rules.may_follow_anew)
         if entry.name in changed and tree is not None and is_exportable(tree):
             yield entry, tree
 
@@ -184,15 +184,15 @@ def store_snapshot(
     """StoreSnapshot: the snapshot in flight becomes the stored copy, if the quorum has room."""
     name, rule = fold(event.resource), RuleID.CAPTURE_ONLINE
     if name not in state.resources:
-        return _NONE
+        return _NO_OUTCOMES
     return frozenset(
-        outcome(Status.ERROR_SUCCESS, snapshot_stored(Transition(state), name, entry), rule)
-        for entry in _in_flight(state.resources[name])
+        outcome(Status.ERROR_SUCCESS, commit_snapshot(Transition(state), name, entry), rule)
+        for entry in _storable_snapshots(state.resources[name])
         if rules.names(event.checkpoint, entry)
     )
 
 
-def _in_flight(resource: Resource) -> list[Checkpoint]:
+def _storable_snapshots(resource: Resource) -> list[Checkpoint]:
     """The checkpoints whose snapshot can be stored now; never before the restore."""
     starting = resource.state is ResourceState.ONLINE_PENDING
     return [
@@ -208,27 +208,27 @@ def let_delay_pass(
     """CaptureDelayPasses: store every snapshot, then capture what is dirty unless optional (A1)."""
     transition = Transition(state)
     for name, resource in sorted(state.resources.items()):
-        for checkpoint in _in_flight(resource):
-            transition = snapshot_stored(transition, name, checkpoint)
+        for checkpoint in _storable_snapshots(resource):
+            transition = commit_snapshot(transition, name, checkpoint)
     if not rules.reading.may_skip_capture:
-        for name, checkpoint in _dirty(rules, transition.state):
-            transition = _captured(rules, transition, name, checkpoint)
-    return _ran(transition, RuleID.CAPTURE_ONLINE)
+        for name, checkpoint in _mandatory_captures(rules, transition.state):
+            transition = _delayed_capture(rules, transition, name, checkpoint)
+    return _success(transition, RuleID.CAPTURE_ONLINE)
 
 
 def drop_copies(_: Rulebook, state: ClusterState, event: DropStoredCopies) -> frozenset[Outcome]:
     """DropStoredCopies: the copies of a deleted resource go, where that is a step of its own."""
     name = fold(event.resource)
     if name in state.resources or not any(key[0] == name for key in state.copies):
-        return _NONE
-    return _ran(Transition(without_copies(state, name)), RuleID.DELETED_WITH_RESOURCE)
+        return _NO_OUTCOMES
+    return _success(Transition(without_copies(state, name)), RuleID.DELETED_WITH_RESOURCE)
 
 
-def _ran(transition: Transition, rule: RuleID) -> frozenset[Outcome]:
+def _success(transition: Transition, rule: RuleID) -> frozenset[Outcome]:
     return frozenset({outcome(Status.ERROR_SUCCESS, transition, rule)})
 
 
-def _watched(rules: Rulebook, resource: Resource) -> bool:
+def _is_monitored(rules: Rulebook, resource: Resource) -> bool:
     failed = rules.reading.captures_while_failed
     return resource.state in (
         ResourceState.ONLINE,
@@ -237,17 +237,19 @@ def _watched(rules: Rulebook, resource: Resource) -> bool:
     ) or (failed and resource.state is ResourceState.FAILED)
 
 
-def _dirty(rules: Rulebook, state: ClusterState) -> Iterator[tuple[Folded, Checkpoint]]:
+def _mandatory_captures(
+    rules: Rulebook, state: ClusterState
+) -> Iterator[tuple[Folded, Checkpoint]]:
     """What has to be captured now; a root that was made anew may wait for ever (A45)."""
     for name, resource in sorted(state.resources.items()):
-        if _counts_as_online(rules, resource):
+        if _must_capture(rules, resource):
             optional = resource.severed if rules.may_follow_anew else frozenset()
             for checkpoint in capturable(rules, state, name):
                 if checkpoint.name in resource.dirty - optional:
                     yield name, checkpoint
 
 
-def _counts_as_online(rules: Rulebook, resource: Resource) -> bool:
+def _must_capture(rules: Rulebook, resource: Resource) -> bool:
     """Whether a resource's dirty trees must be captured: online, or as good as that (A3, A29)."""
     if resource.state is ResourceState.FAILED:
         return rules.reading.captures_while_failed
@@ -255,15 +257,17 @@ def _counts_as_online(rules: Rulebook, resource: Resource) -> bool:
     return online or rules.reading.captures_pending_changes
 
 
-def _captured(
+def _delayed_capture(
     rules: Rulebook, transition: Transition, name: Folded, checkpoint: Checkpoint
 ) -> Transition:
     """One capture; if there is nothing to copy, or nowhere to copy it to, the try is logged."""
-    state, anew = transition.state, rules.may_follow_anew
-    there = followed_copy(state, name, checkpoint, anew=anew) is not None
-    if there and state.quorum is Quorum.ONLINE:
+    state, allow_recreated = transition.state, rules.may_follow_anew
+    exists = monitored_copy(state, name, checkpoint, allow_recreated=allow_recreated) is not None
+    if exists and state.quorum is Quorum.ONLINE:
         transition = transition.to(state, move=Move("capture", (name, checkpoint.name)))
-    return stored(transition, name, checkpoint, RuleID.CAPTURE_ONLINE, anew=anew)
+    return try_capture(
+        transition, name, checkpoint, RuleID.CAPTURE_ONLINE, allow_recreated=allow_recreated
+    )
 
 
 def internal_events(state: ClusterState, rules: Rulebook) -> Iterator[InternalEvent]:
@@ -282,21 +286,21 @@ def internal_events(state: ClusterState, rules: Rulebook) -> Iterator[InternalEv
     """
     for name, resource in sorted(state.resources.items()):
         if resource.state in RUNNING or resource.dirty or resource.doubtful:
-            yield from _while_running(state, rules, name, resource)
-        if resource.state in RESTING and wanted(state, name):
+            yield from _resource_events(state, rules, name, resource)
+        if resource.state in RESTING and should_auto_start(state, name):
             yield events.BringOnline(resource.name)
     for group in sorted(state.groups):
-        yield from _of_group(state, group)
+        yield from _group_events(state, group)
     if rules.reading.deletes_in_two_steps:
         for name in sorted({key[0] for key in state.copies} - set(state.resources)):
             yield events.DropStoredCopies(name)
 
 
-def _while_running(
+def _resource_events(
     state: ClusterState, rules: Rulebook, name: Folded, resource: Resource
 ) -> Iterator[InternalEvent]:
     if resource.checkpoints:
-        yield from _of_checkpoints(state, rules, name, resource)
+        yield from _checkpoint_events(state, rules, name, resource)
     if may_complete_online(rules, state, name):
         yield events.DllOnline(resource.name)
     if may_complete_offline(rules, state, name):
@@ -305,7 +309,7 @@ def _while_running(
         yield events.DllTerminate(resource.name)
 
 
-def _of_checkpoints(
+def _checkpoint_events(
     state: ClusterState, rules: Rulebook, name: Folded, resource: Resource
 ) -> Iterator[InternalEvent]:
     for checkpoint in restorable(rules, state, name):
@@ -314,13 +318,13 @@ def _of_checkpoints(
     to_store |= {entry.name: entry for entry in unsaved(rules, state, name)}
     for _, checkpoint in sorted(to_store.items()):
         yield events.CaptureCheckpoint(resource.name, checkpoint.given)
-    for checkpoint in _in_flight(resource):
+    for checkpoint in _storable_snapshots(resource):
         yield events.StoreSnapshot(resource.name, checkpoint.given)
     for checkpoint, _ in _possible_snapshots(rules, state, name):
         yield events.TakeSnapshot(resource.name, checkpoint.given)
 
 
-def _of_group(state: ClusterState, group: Folded) -> Iterator[InternalEvent]:
+def _group_events(state: ClusterState, group: Folded) -> Iterator[InternalEvent]:
     entry = state.groups[group]
     for node in failover_targets(state, group):
         yield events.FailoverClusterGroup(entry.name, state.nodes[node].name)

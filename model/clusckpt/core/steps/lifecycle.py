@@ -4,7 +4,13 @@ from clusckpt.core.names import Folded, fold
 from clusckpt.core.rules import Change, Move, Part, Rulebook, Transition
 from clusckpt.core.rules.clause import clause
 from clusckpt.core.state import ClusterState, Resource
-from clusckpt.core.steps.dependencies import all_offline, all_online, dependents, needed, wanted
+from clusckpt.core.steps.dependencies import (
+    all_offline,
+    all_online,
+    resources_to_start,
+    running_dependents,
+    should_auto_start,
+)
 from clusckpt.core.steps.elementary import (
     RUNNING,
     begin_offline,
@@ -12,9 +18,9 @@ from clusckpt.core.steps.elementary import (
     delete,
     fail,
     may_begin_online,
-    persist,
+    set_persistent_state,
 )
-from clusckpt.core.steps.outcome import Outcome, outcome, refused, unanswered
+from clusckpt.core.steps.outcome import Outcome, outcome, precondition_failure, unchanged
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import (
@@ -39,30 +45,32 @@ def bring_online(
     what the resource depends on comes online first. A restore that fails can fail the attempt.
     """
     name, rule = fold(event.resource), RuleID.ONLINE_STATES
-    if no_answer := unanswered(state, name, rule):
-        return no_answer
+    if failure := precondition_failure(state, name, rule):
+        return failure
     if state.resources[name].state in _PENDING:
-        return refused(Status.ERROR_INVALID_STATE, state, rule)
-    together = needed(state, name)
-    found = _brought_online(rules, persist(state, [name], online=True), name)
+        return unchanged(Status.ERROR_INVALID_STATE, state, rule)
+    together = resources_to_start(state, name)
+    outcomes = _online_outcomes(rules, set_persistent_state(state, [name], online=True), name)
     if rules.of_product and len(together) > 1:
-        found |= _brought_online(rules, persist(state, together, online=True), name)
-    return found
+        outcomes |= _online_outcomes(
+            rules, set_persistent_state(state, together, online=True), name
+        )
+    return outcomes
 
 
-def _brought_online(rules: Rulebook, state: ClusterState, name: Folded) -> frozenset[Outcome]:
+def _online_outcomes(rules: Rulebook, state: ClusterState, name: Folded) -> frozenset[Outcome]:
     rule = RuleID.ONLINE_STATES
     if state.resources[name].state is ResourceState.ONLINE:
-        return refused(Status.ERROR_SUCCESS, state, rule)
-    coming = needed(state, name)
-    if not all(may_begin_online(state, one) for one in coming):
-        return refused(Status.UNSPECIFIED_FAILURE, state, rule)
+        return unchanged(Status.ERROR_SUCCESS, state, rule)
+    starting = resources_to_start(state, name)
+    if not all(may_begin_online(state, resource) for resource in starting):
+        return unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
     accepted = Transition(state)
-    for one in coming:
-        accepted = begin_online(accepted, one)
+    for resource in starting:
+        accepted = begin_online(accepted, resource)
     ends = {
-        outcome(_answer(end.state.resources[name]), end, rule)
-        for end in all_online(rules, accepted, coming)
+        outcome(_online_status(end.state.resources[name]), end, rule)
+        for end in all_online(rules, accepted, starting)
     }
     if rules.of_product and any(end.status is Status.UNSPECIFIED_FAILURE for end in ends):
         # No document says which other roots are restored before the one that fails.
@@ -70,7 +78,7 @@ def _brought_online(rules: Rulebook, state: ClusterState, name: Folded) -> froze
     return frozenset({outcome(Status.ERROR_IO_PENDING, accepted, rule), *ends})
 
 
-def _answer(resource: Resource) -> Status:
+def _online_status(resource: Resource) -> Status:
     """What an online answers that has waited for its end; why it failed has no published code."""
     if resource.state is ResourceState.ONLINE:
         return Status.ERROR_SUCCESS
@@ -86,35 +94,39 @@ def take_offline(
     What depends on the resource goes offline first.
     """
     name, rule = fold(event.resource), RuleID.OFFLINE_STATES
-    if no_answer := unanswered(state, name, rule):
-        return no_answer
+    if failure := precondition_failure(state, name, rule):
+        return failure
     if state.resources[name].state in _PENDING:
-        return refused(Status.ERROR_INVALID_STATE, state, rule)
-    together = [*dependents(state, name), name]
-    found = _taken_offline(rules, persist(state, [name], online=False), name)
+        return unchanged(Status.ERROR_INVALID_STATE, state, rule)
+    together = [*running_dependents(state, name), name]
+    outcomes = _offline_outcomes(rules, set_persistent_state(state, [name], online=False), name)
     if rules.of_product and len(together) > 1:
-        found |= _taken_offline(rules, persist(state, together, online=False), name)
-    return found
+        outcomes |= _offline_outcomes(
+            rules, set_persistent_state(state, together, online=False), name
+        )
+    return outcomes
 
 
-def _taken_offline(rules: Rulebook, state: ClusterState, name: Folded) -> frozenset[Outcome]:
+def _offline_outcomes(rules: Rulebook, state: ClusterState, name: Folded) -> frozenset[Outcome]:
     rule = RuleID.OFFLINE_STATES
     if state.resources[name].state is ResourceState.OFFLINE:
-        return refused(Status.ERROR_SUCCESS, state, rule)
+        return unchanged(Status.ERROR_SUCCESS, state, rule)
     if state.resources[name].state is ResourceState.FAILED:
-        return refused(Status.ERROR_RESOURCE_FAILED, state, rule)
-    going = [*dependents(state, name), name]
-    if any(state.resources[one].state is ResourceState.ONLINE_PENDING for one in going):
-        return refused(Status.ERROR_INVALID_STATE, state, rule)
+        return unchanged(Status.ERROR_RESOURCE_FAILED, state, rule)
+    stopping = [*running_dependents(state, name), name]
+    if any(
+        state.resources[resource].state is ResourceState.ONLINE_PENDING for resource in stopping
+    ):
+        return unchanged(Status.ERROR_INVALID_STATE, state, rule)
     accepted = Transition(state)
-    for one in going:
-        if state.resources[one].state is ResourceState.ONLINE:
-            accepted = begin_offline(rules, accepted, one)
-    end = all_offline(rules, accepted, going)
-    answers = (Status.ERROR_SUCCESS, Status.ERROR_IO_PENDING)
+    for resource in stopping:
+        if state.resources[resource].state is ResourceState.ONLINE:
+            accepted = begin_offline(rules, accepted, resource)
+    end = all_offline(rules, accepted, stopping)
+    statuses = (Status.ERROR_SUCCESS, Status.ERROR_IO_PENDING)
     return frozenset(
         {outcome(Status.ERROR_IO_PENDING, accepted, rule)}
-        | {outcome(status, end, rule) for status in answers}
+        | {outcome(status, end, rule) for status in statuses}
     )
 
 
@@ -123,10 +135,10 @@ def fail_resource(
 ) -> frozenset[Outcome]:
     """FailClusterResource, or a failure that the cluster service noticed."""
     name, rule = fold(event.resource), RuleID.OFFLINE_STATES
-    if no_answer := unanswered(state, name, rule):
-        return no_answer
+    if failure := precondition_failure(state, name, rule):
+        return failure
     if state.resources[name].state not in RUNNING:
-        return refused(Status.UNSPECIFIED_FAILURE, state, rule)
+        return unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
     return frozenset({outcome(Status.ERROR_SUCCESS, fail(Transition(state), name), rule)})
 
 
@@ -136,14 +148,14 @@ def delete_resource(
 ) -> frozenset[Outcome]:
     """DeleteClusterResource: only an offline or failed resource on which no other depends."""
     name, rule = fold(event.resource), RuleID.DELETE_STATES
-    if no_answer := unanswered(state, name, rule):
-        return no_answer
+    if failure := precondition_failure(state, name, rule):
+        return failure
     if state.resources[name].state is ResourceState.ONLINE:
-        return refused(Status.ERROR_RESOURCE_ONLINE, state, rule)
+        return unchanged(Status.ERROR_RESOURCE_ONLINE, state, rule)
     if state.resources[name].state in _PENDING:
-        return refused(Status.UNSPECIFIED_FAILURE, state, rule)
+        return unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
     if any(name in other.dependencies for other in state.resources.values()):
-        return refused(Status.ERROR_DEPENDENT_RESOURCE_EXISTS, state, rule)
+        return unchanged(Status.ERROR_DEPENDENT_RESOURCE_EXISTS, state, rule)
     return frozenset({outcome(Status.ERROR_SUCCESS, delete(rules, Transition(state), name), rule)})
 
 
@@ -153,15 +165,15 @@ def create_resource(
     """CreateClusterResource: offline, without checkpoints, whatever a resource of that name had."""
     name, group, rule = fold(event.resource), fold(event.group), RuleID.DELETED_WITH_RESOURCE
     if not state.is_served:
-        return refused(Status.UNSPECIFIED_FAILURE, state, rule)
+        return unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
     if group not in state.groups:
-        return refused(Status.ERROR_GROUP_NOT_FOUND, state, rule)
+        return unchanged(Status.ERROR_GROUP_NOT_FOUND, state, rule)
     owner = state.nodes[state.groups[group].owner]
     if name in state.resources or not owner.up:
-        return refused(Status.UNSPECIFIED_FAILURE, state, rule)
-    everywhere = frozenset(state.nodes)
+        return unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
+    all_nodes = frozenset(state.nodes)
     transition = Transition(state).to(
-        state.with_resource(name, Resource(event.resource, group, everywhere)),
+        state.with_resource(name, Resource(event.resource, group, all_nodes)),
         Change(Part.STATE, name, rule),
         Change(Part.LIST, name, rule),
         move=Move("create", (name,)),
@@ -169,13 +181,13 @@ def create_resource(
     return frozenset({outcome(Status.ERROR_SUCCESS, transition, rule)})
 
 
-def begin_by_service(_: Rulebook, state: ClusterState, event: BringOnline) -> frozenset[Outcome]:
+def auto_start(_: Rulebook, state: ClusterState, event: BringOnline) -> frozenset[Outcome]:
     """BringOnline: the cluster service returns a resource to its persistent state, Online.
 
     It comes online after what it depends on, which comes online for its sake.
     """
     name = fold(event.resource)
-    if name not in state.resources or not wanted(state, name):
+    if name not in state.resources or not should_auto_start(state, name):
         return frozenset()
     transition = begin_online(Transition(state), name)
     return frozenset({outcome(Status.ERROR_SUCCESS, transition, RuleID.ONLINE_STATES)})

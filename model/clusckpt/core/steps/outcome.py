@@ -38,22 +38,22 @@ def outcome(
     listing: Listing | None = None,
 ) -> Outcome:
     """The outcome of an event that makes this transition."""
-    told = transition.moves, transition.changes, listing, transition.logged
-    return Outcome(status, transition.state, rule, output, *told)
+    details = transition.moves, transition.changes, listing, transition.logged
+    return Outcome(status, transition.state, rule, output, *details)
 
 
-def refused(status: Status, state: ClusterState, rule: RuleID) -> frozenset[Outcome]:
+def unchanged(status: Status, state: ClusterState, rule: RuleID) -> frozenset[Outcome]:
     """The only outcome: the call fails with this status, and nothing changes."""
     return frozenset({Outcome(status, state, rule)})
 
 
-def unanswered(state: ClusterState, resource: Folded, rule: RuleID) -> frozenset[Outcome]:
+def precondition_failure(state: ClusterState, resource: Folded, rule: RuleID) -> frozenset[Outcome]:
     """The only outcome of a request that no node takes, or about a resource that is not there.
 
     The empty set if there is somebody to answer and something to answer about.
     """
     if not state.is_served:
-        return refused(Status.UNSPECIFIED_FAILURE, state, rule)
+        return unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
     if resource not in state.resources:
-        return refused(Status.ERROR_RESOURCE_NOT_FOUND, state, rule)
+        return unchanged(Status.ERROR_RESOURCE_NOT_FOUND, state, rule)
     return frozenset()

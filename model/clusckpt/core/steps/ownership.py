@@ -6,10 +6,15 @@ from clusckpt.core.names import Folded, fold
 from clusckpt.core.rules import Change, Move, Part, Rulebook, Transition
 from clusckpt.core.rules.clause import clause
 from clusckpt.core.state import ClusterState, Quorum
-from clusckpt.core.steps.dependencies import all_offline, all_online, in_dependency_order, needed
+from clusckpt.core.steps.dependencies import (
+    all_offline,
+    all_online,
+    in_dependency_order,
+    resources_to_start,
+)
 from clusckpt.core.steps.elementary import begin_online, can_host, crash, join
-from clusckpt.core.steps.outcome import Outcome, outcome, refused
-from clusckpt.core.steps.side_effects import delivered
+from clusckpt.core.steps.outcome import Outcome, outcome, unchanged
+from clusckpt.core.steps.side_effects import replicate_captures
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import (
@@ -22,7 +27,7 @@ from clusckpt_spec.formats.events import (
 from clusckpt_spec.register.record import RuleID
 
 _RULE = RuleID.MOVE_GROUP
-_NONE: frozenset[Outcome] = frozenset()
+_NO_OUTCOMES: frozenset[Outcome] = frozenset()
 _PENDING = (ResourceState.ONLINE_PENDING, ResourceState.OFFLINE_PENDING)
 
 
@@ -30,35 +35,37 @@ def move_group(rules: Rulebook, state: ClusterState, event: MoveClusterGroup) ->
     """MoveClusterGroup: to the given node, or to any that can host the group."""
     group = fold(event.group)
     if not state.is_served:
-        return refused(Status.UNSPECIFIED_FAILURE, state, _RULE)
+        return unchanged(Status.UNSPECIFIED_FAILURE, state, _RULE)
     if group not in state.groups:
-        return refused(Status.ERROR_GROUP_NOT_FOUND, state, _RULE)
+        return unchanged(Status.ERROR_GROUP_NOT_FOUND, state, _RULE)
     if event.node is not None:
-        return _moved(rules, state, group, fold(event.node))
+        return _move_to(rules, state, group, fold(event.node))
     owner = state.groups[group].owner
     others = [node for node in state.nodes if node != owner and can_host(state, group, node)]
     if not others:
-        return refused(Status.UNSPECIFIED_FAILURE, state, _RULE)
-    return frozenset().union(*(_moved(rules, state, group, node) for node in others))
+        return unchanged(Status.UNSPECIFIED_FAILURE, state, _RULE)
+    return frozenset().union(*(_move_to(rules, state, group, node) for node in others))
 
 
-def _moved(rules: Rulebook, state: ClusterState, group: Folded, node: Folded) -> frozenset[Outcome]:
+def _move_to(
+    rules: Rulebook, state: ClusterState, group: Folded, node: Folded
+) -> frozenset[Outcome]:
     """Offline, transfer, then back to the persistent state of each resource.
 
     [MS-CMRP] ApiMoveGroup: the group's state may differ in the end, and the call may return at
     once. What comes online on the new node can fail there.
     """
     if state.groups[group].owner == node:
-        return refused(Status.ERROR_SUCCESS, state, _RULE)
+        return unchanged(Status.ERROR_SUCCESS, state, _RULE)
     members = in_dependency_order(state, group)
     pending = any(state.resources[name].state in _PENDING for name in members)
     if not can_host(state, group, node) or pending:
-        return refused(Status.UNSPECIFIED_FAILURE, state, _RULE)
-    transition = _given_away(rules, Transition(state), group, node)
+        return unchanged(Status.UNSPECIFIED_FAILURE, state, _RULE)
+    transition = _stop_and_transfer(rules, Transition(state), group, node)
     for name in members:
         if transition.state.resources[name].persistent_online:
-            for one in needed(transition.state, name):
-                transition = begin_online(transition, one)
+            for starting in resources_to_start(transition.state, name):
+                transition = begin_online(transition, starting)
     ends = all_online(rules, transition, members)
     if rules.of_product:
         ends |= {transition}  # from here on, resources come online in any order
@@ -68,7 +75,9 @@ def _moved(rules: Rulebook, state: ClusterState, group: Folded, node: Folded) ->
     )
 
 
-def _given_away(rules: Rulebook, transition: Transition, group: Folded, node: Folded) -> Transition:
+def _stop_and_transfer(
+    rules: Rulebook, transition: Transition, group: Folded, node: Folded
+) -> Transition:
     """The group goes offline in the order of its dependencies, and changes hands.
 
     What was saved on the way is delivered before the new owner has the group.
@@ -76,7 +85,7 @@ def _given_away(rules: Rulebook, transition: Transition, group: Folded, node: Fo
     before, members = transition.state, in_dependency_order(transition.state, group)
     transition = all_offline(rules, transition, list(reversed(members)))
     if rules.has_side_effects:
-        transition = delivered(rules, before, transition)
+        transition = replicate_captures(rules, before, transition)
     return transfer(transition, group, node)
 
 
@@ -95,15 +104,15 @@ def crash_node(_: Rulebook, state: ClusterState, event: NodeCrash) -> frozenset[
     """NodeCrash: an active node stops at once; the processes that held keys open are gone."""
     node = fold(event.node)
     if not state.nodes[node].up:
-        return _NONE
-    transition = _without_handles(crash(Transition(state), node), node)
+        return _NO_OUTCOMES
+    transition = _close_handles(crash(Transition(state), node), node)
     return frozenset({outcome(Status.ERROR_SUCCESS, transition, RuleID.FAILOVER)})
 
 
-def _without_handles(transition: Transition, node: Folded) -> Transition:
-    there = transition.state.nodes[node]
-    freed = sorted(there.opened - there.denied)
-    transition = transition.to(transition.state.with_node(node, replace(there, opened=frozenset())))
+def _close_handles(transition: Transition, node: Folded) -> Transition:
+    host = transition.state.nodes[node]
+    freed = sorted(host.opened - host.denied)
+    transition = transition.to(transition.state.with_node(node, replace(host, opened=frozenset())))
     for key in freed:
         transition = transition.to(transition.state, move=Move("unblock", (node, key)))
     return transition
@@ -113,7 +122,7 @@ def join_node(_: Rulebook, state: ClusterState, event: NodeJoin) -> frozenset[Ou
     """NodeJoin: a node that was down takes part again, if there is a quorum to take part in."""
     node = fold(event.node)
     if state.nodes[node].up or state.quorum is Quorum.LOST:
-        return _NONE
+        return _NO_OUTCOMES
     return frozenset(
         {outcome(Status.ERROR_SUCCESS, join(Transition(state), node), RuleID.FAILOVER)}
     )
@@ -128,8 +137,8 @@ def fail_over_group(
     """
     group, node = fold(event.group), fold(event.node)
     if node not in failover_targets(state, group):
-        return _NONE
-    transition = _given_away(rules, Transition(state), group, node)
+        return _NO_OUTCOMES
+    transition = _stop_and_transfer(rules, Transition(state), group, node)
     return frozenset({outcome(Status.ERROR_SUCCESS, transition, RuleID.FAILOVER)})
 
 
@@ -156,8 +165,8 @@ def fail_back_group(
     group = fold(event.group)
     node = failback_target(state, group)
     if node is None:
-        return _NONE
-    transition = _given_away(rules, Transition(state), group, node)
+        return _NO_OUTCOMES
+    transition = _stop_and_transfer(rules, Transition(state), group, node)
     return frozenset({outcome(Status.ERROR_SUCCESS, transition, RuleID.FAILOVER)})
 
 
@@ -167,7 +176,7 @@ def failback_target(state: ClusterState, group: Folded) -> Folded | None:
     A group whose owner is down fails over instead; one with a pending resource stays for now.
     """
     entry = state.groups[group]
-    pending = any(state.resources[one].state in _PENDING for one in state.members(group))
+    pending = any(state.resources[name].state in _PENDING for name in state.members(group))
     if pending or not state.nodes[entry.owner].up:
         return None
     for node in entry.preferred:

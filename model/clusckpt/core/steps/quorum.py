@@ -9,11 +9,11 @@ from dataclasses import replace
 from clusckpt.core.backups import has_file_name
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.rules import Change, Move, Part, Rulebook, Transition
-from clusckpt.core.rules.capture import copied, local_copy
+from clusckpt.core.rules.capture import local_copy, store_copy
 from clusckpt.core.rules.clause import clause
 from clusckpt.core.state import Backup, CheckpointName, ClusterState, Quorum
-from clusckpt.core.steps.elementary import at_rest, crash, in_order
-from clusckpt.core.steps.outcome import Outcome, outcome, refused, unanswered
+from clusckpt.core.steps.elementary import crash, in_order, stop_resource
+from clusckpt.core.steps.outcome import Outcome, outcome, precondition_failure, unchanged
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import (
@@ -25,7 +25,7 @@ from clusckpt_spec.formats.events import (
 )
 from clusckpt_spec.register.record import RuleID
 
-_NONE: frozenset[Outcome] = frozenset()
+_NO_OUTCOMES: frozenset[Outcome] = frozenset()
 
 
 def change_quorum(_: Rulebook, state: ClusterState, event: QuorumChange) -> frozenset[Outcome]:
@@ -36,10 +36,10 @@ def change_quorum(_: Rulebook, state: ClusterState, event: QuorumChange) -> froz
     """
     quorum = Quorum(event.quorum)
     if state.quorum is quorum:
-        return _NONE
+        return _NO_OUTCOMES
     transition = Transition(replace(state, quorum=quorum))
     if quorum is Quorum.LOST:
-        for node in sorted(name for name, one in state.nodes.items() if one.up):
+        for node in sorted(name for name, member in state.nodes.items() if member.up):
             transition = crash(transition, node)
     return frozenset({outcome(Status.ERROR_SUCCESS, transition, RuleID.FAILOVER)})
 
@@ -48,15 +48,15 @@ def lose_copy(rules: Rulebook, state: ClusterState, event: LoseStoredCopy) -> fr
     """LoseStoredCopy: the list still has the checkpoint, and there is nothing to restore (A27)."""
     name = fold(event.resource)
     if name not in state.resources:
-        return _NONE
+        return _NO_OUTCOMES
     return frozenset(
-        _without(state, name, checkpoint.name)
+        _copy_lost(state, name, checkpoint.name)
         for checkpoint in state.resources[name].checkpoints.values()
         if rules.names(event.checkpoint, checkpoint) and (name, checkpoint.name) in state.copies
     )
 
 
-def _without(state: ClusterState, name: Folded, checkpoint: CheckpointName) -> Outcome:
+def _copy_lost(state: ClusterState, name: Folded, checkpoint: CheckpointName) -> Outcome:
     rule = RuleID.RESTORE_BEFORE_ONLINE
     after = replace(state, copies=state.copies.remove((name, checkpoint)))
     resource = state.resources[name]
@@ -78,16 +78,16 @@ def recreate_checkpoints(
     the node that currently owns the resource", regardless of the state of the resource.
     """
     name, rule = fold(event.resource), RuleID.KB_CAPTURE_AT_ADD
-    if no_answer := unanswered(state, name, rule):
-        return no_answer
+    if failure := precondition_failure(state, name, rule):
+        return failure
     owner = state.owner_of(name)
     if not state.nodes[owner].up or state.quorum is not Quorum.ONLINE:
-        return refused(Status.UNSPECIFIED_FAILURE, state, rule)
+        return unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
     transition = Transition(state).to(state, move=Move("recreate", (name,)))
     for checkpoint in in_order(state.resources[name]):
         copy = local_copy(state, owner, checkpoint)
         if copy is not None:
-            transition = copied(transition, name, checkpoint, copy, rule)
+            transition = store_copy(transition, name, checkpoint, copy, rule)
     return frozenset({outcome(Status.ERROR_SUCCESS, transition, rule)})
 
 
@@ -96,12 +96,12 @@ def back_up(
 ) -> frozenset[Outcome]:
     """BackupClusterDatabase: a path that is used again is overwritten; it must name no file."""
     rule = RuleID.IN_BACKUP
-    if _removed(rules):
-        return refused(Status.ERROR_CALL_NOT_IMPLEMENTED, state, rule)
+    if _backup_api_removed(rules):
+        return unchanged(Status.ERROR_CALL_NOT_IMPLEMENTED, state, rule)
     if has_file_name(event.path):
-        return refused(Status.ERROR_DIRECTORY, state, rule)
+        return unchanged(Status.ERROR_DIRECTORY, state, rule)
     if not state.is_served:
-        return refused(Status.UNSPECIFIED_FAILURE, state, rule)
+        return unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
     backups = state.backups.insert(fold(event.path), rules.backup(state))
     transition = Transition(state).to(replace(state, backups=backups), move=Move("backup"))
     return frozenset({outcome(Status.ERROR_SUCCESS, transition, rule)})
@@ -117,28 +117,28 @@ def restore_backup(
     node, rule = fold(event.node), RuleID.RESTORE_DATABASE
     backup = state.backups.get(fold(event.path))
     others = sorted(name for name, other in state.nodes.items() if other.up and name != node)
-    if _removed(rules):
-        return refused(Status.ERROR_CALL_NOT_IMPLEMENTED, state, rule)
+    if _backup_api_removed(rules):
+        return unchanged(Status.ERROR_CALL_NOT_IMPLEMENTED, state, rule)
     if others and not event.force:
-        return refused(Status.ERROR_CLUSTER_NODE_UP, state, rule)
+        return unchanged(Status.ERROR_CLUSTER_NODE_UP, state, rule)
     if state.quorum is Quorum.LOST:
-        return refused(Status.ERROR_QUORUM_DISK_NOT_FOUND, state, rule)
+        return unchanged(Status.ERROR_QUORUM_DISK_NOT_FOUND, state, rule)
     if backup is None or not state.nodes[node].up:
-        return refused(Status.UNSPECIFIED_FAILURE, state, rule)
+        return unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
     transition = Transition(state)
     for other in others:
         transition = crash(transition, other)
     transition = transition.to(transition.state, move=Move("restore_database", (node,)))
-    transition = _brought_back(transition, backup)
+    transition = _load_backup(transition, backup)
     return frozenset({outcome(Status.ERROR_SUCCESS, transition, rule)})
 
 
 @clause(RuleID.RESTORE_DATABASE, RuleID.IN_BACKUP)
-def _brought_back(transition: Transition, backup: Backup) -> Transition:
+def _load_backup(transition: Transition, backup: Backup) -> Transition:
     """The database is the backup's; the service starts anew, so every resource is offline."""
     state = replace(transition.state, resources=backup.resources, copies=backup.copies)
     for name in backup.resources:
-        state = at_rest(state, name, ResourceState.OFFLINE)
+        state = stop_resource(state, name, ResourceState.OFFLINE)
     changes = [
         Change(part, name, RuleID.RESTORE_DATABASE)
         for name in backup.resources
@@ -147,5 +147,5 @@ def _brought_back(transition: Transition, backup: Backup) -> Transition:
     return transition.to(state, *changes)
 
 
-def _removed(rules: Rulebook) -> bool:
+def _backup_api_removed(rules: Rulebook) -> bool:
     return rules.reading.is_since_2008

@@ -25,7 +25,7 @@ from clusckpt.core.names import (
 )
 from clusckpt.core.registry import (
     EMPTY_KEY,
-    MOST_LEVELS_AT_ONCE,
+    MAX_LEVELS_PER_CALL,
     RegistryKey,
     canonical,
     content_fits_everywhere,
@@ -38,9 +38,9 @@ from clusckpt.core.registry import (
     value_of,
 )
 from clusckpt.core.rules import Change, Move, Part, Rulebook, Transition
-from clusckpt.core.rules.capture import severed
+from clusckpt.core.rules.capture import mark_severed
 from clusckpt.core.state import Checkpoint, CheckpointKind, ClusterState, Container, Node
-from clusckpt.core.steps.outcome import Outcome, outcome, refused
+from clusckpt.core.steps.outcome import Outcome, outcome, unchanged
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import (
@@ -62,11 +62,11 @@ _RULE = RuleID.CAPTURE_ONLINE
 
 def create_key(rules: Rulebook, state: ClusterState, event: RegCreateKeyEx) -> frozenset[Outcome]:
     """RegCreateKeyEx: an existing key is opened and stays as it is."""
-    node, path = fold(event.node), _path(state, event)
+    node, path = fold(event.node), _event_path(state, event)
     missing = missing_levels(state.nodes[node].registry, path)
-    if not key_fits(path) or missing > MOST_LEVELS_AT_ONCE:
-        return refused(Status.UNSPECIFIED_FAILURE, state, _RULE)
-    transition = _created(rules, Transition(state), node, path)
+    if not key_fits(path) or missing > MAX_LEVELS_PER_CALL:
+        return unchanged(Status.UNSPECIFIED_FAILURE, state, _RULE)
+    transition = _ensure_key(rules, Transition(state), node, path)
     return frozenset({outcome(Status.ERROR_SUCCESS, transition, _RULE)})
 
 
@@ -76,45 +76,47 @@ def set_value(rules: Rulebook, state: ClusterState, event: RegSetValueEx) -> fro
     Whether the registry of a node is in the standard format is not known, so content that only
     another format can hold may be refused.
     """
-    node, path = fold(event.node), _path(state, event)
-    refusal = refused(Status.UNSPECIFIED_FAILURE, state, _RULE)
+    node, path = fold(event.node), _event_path(state, event)
+    refusal = unchanged(Status.UNSPECIFIED_FAILURE, state, _RULE)
     if not key_fits(path) or not value_name_fits(event.name):
         return refusal
     value = value_of(event.name, event.value)
-    transition = _created(rules, Transition(state), node, path)
+    transition = _ensure_key(rules, Transition(state), node, path)
     key = find(transition.state.nodes[node].registry, path) or EMPTY_KEY
-    transition = _written(rules, transition, node, path, key.with_value(value))
+    transition = _write_key(rules, transition, node, path, key.with_value(value))
     success = frozenset({outcome(Status.ERROR_SUCCESS, transition, _RULE)})
     return success if content_fits_everywhere(value) else success | refusal
 
 
 def delete_value(rules: Rulebook, state: ClusterState, event: RegDeleteValue) -> frozenset[Outcome]:
     """RegDeleteValue: fails if there is no such key or value."""
-    node, path = fold(event.node), _path(state, event)
+    node, path = fold(event.node), _event_path(state, event)
     key = find(state.nodes[node].registry, path)
     if key is None or fold(event.name) not in key.values:
-        return refused(Status.ERROR_FILE_NOT_FOUND, state, _RULE)
-    transition = _written(rules, Transition(state), node, path, key.without_value(event.name))
+        return unchanged(Status.ERROR_FILE_NOT_FOUND, state, _RULE)
+    transition = _write_key(rules, Transition(state), node, path, key.without_value(event.name))
     return frozenset({outcome(Status.ERROR_SUCCESS, transition, _RULE)})
 
 
 def delete_tree(rules: Rulebook, state: ClusterState, event: RegDeleteTree) -> frozenset[Outcome]:
     """RegDeleteTree: the key goes with everything under it; fails if there is none."""
-    node, path = fold(event.node), _path(state, event)
+    node, path = fold(event.node), _event_path(state, event)
     registry = state.nodes[node].registry
     if find(registry, path) is None:
-        return refused(Status.ERROR_FILE_NOT_FOUND, state, _RULE)
-    gone, transition = fold_path(path), Transition(state)
+        return unchanged(Status.ERROR_FILE_NOT_FOUND, state, _RULE)
+    folded_path, transition = fold_path(path), Transition(state)
     if rules.severs_deleted_roots:
-        transition = severed(transition, node, gone)
+        transition = mark_severed(transition, node, folded_path)
     transition = transition.to(
         transition.state.with_registry(node, delete_key(registry, path)),
-        Change(Part.REGISTRY, node, _rule_of_change(state, node, gone), gone),
-        move=Move("delete_tree", (node, gone)),
+        Change(Part.REGISTRY, node, _rule_of_change(state, node, folded_path), folded_path),
+        move=Move("delete_tree", (node, folded_path)),
     )
-    freed = without_blocks(transition.state.nodes[node], gone)
+    freed = without_blocks(transition.state.nodes[node], folded_path)
     transition = transition.to(transition.state.with_node(node, freed))
-    transition = followed(rules, transition, node, lambda one: overlap(one.folded_root, gone))
+    transition = _apply_capture_rules(
+        rules, transition, node, lambda entry: overlap(entry.folded_root, folded_path)
+    )
     return frozenset({outcome(Status.ERROR_SUCCESS, transition, _RULE)})
 
 
@@ -127,7 +129,7 @@ def generate_keys(rules: Rulebook, state: ClusterState, event: CryptGenKey) -> f
     name, container = fold(event.node), container_id(event.container)
     node, keys = state.nodes[name], Container(event.keys, exportable=event.exportable)
     if node.containers.get(container) == keys:
-        return refused(Status.ERROR_SUCCESS, state, RuleID.CRYPTO_CONTAINERS)
+        return unchanged(Status.ERROR_SUCCESS, state, RuleID.CRYPTO_CONTAINERS)
     changed_node = replace(node, containers=node.containers.insert(container, keys))
     change = Change(Part.CONTAINER, name, RuleID.CRYPTO_CONTAINERS, container)
     transition = Transition(state).to(state.with_node(name, changed_node), change)
@@ -140,19 +142,19 @@ def generate_keys(rules: Rulebook, state: ClusterState, event: CryptGenKey) -> f
     return frozenset({outcome(Status.ERROR_SUCCESS, transition, RuleID.CRYPTO_CONTAINERS)})
 
 
-def _path(state: ClusterState, event: RegistryWrite) -> Path:
+def _event_path(state: ClusterState, event: RegistryWrite) -> Path:
     return canonical(parse_path(event.key), event.view, platform=state.platform)
 
 
-def _created(rules: Rulebook, transition: Transition, node: Folded, path: Path) -> Transition:
+def _ensure_key(rules: Rulebook, transition: Transition, node: Folded, path: Path) -> Transition:
     """The key exists; those above it that were missing were created one by one, from the top."""
     for length in range(1, len(path) + 1):
         if find(transition.state.nodes[node].registry, path[:length]) is None:
-            transition = _written(rules, transition, node, path[:length], EMPTY_KEY)
+            transition = _write_key(rules, transition, node, path[:length], EMPTY_KEY)
     return transition
 
 
-def _written(
+def _write_key(
     rules: Rulebook, transition: Transition, node: Folded, path: Path, key: RegistryKey
 ) -> Transition:
     """A key has new values, and what follows from that follows; no change, no consequence."""
@@ -166,10 +168,12 @@ def _written(
         Change(Part.REGISTRY, node, _rule_of_change(transition.state, node, where), where),
         move=Move("write", (node, where, EMPTY_KEY.with_values_of(key))),
     )
-    return followed(rules, transition, node, lambda one: lies_under(one.folded_root, where))
+    return _apply_capture_rules(
+        rules, transition, node, lambda entry: lies_under(entry.folded_root, where)
+    )
 
 
-def followed(
+def _apply_capture_rules(
     rules: Rulebook, transition: Transition, node: Folded, covers: Callable[[Checkpoint], bool]
 ) -> Transition:
     """What follows from a change of the registry: for resources in between, then for online ones.
@@ -195,35 +199,35 @@ def _rule_of_change(state: ClusterState, node: Folded, where: FoldedPath) -> Rul
     return RuleID.OFFLINE_OVERWRITTEN if offline else RuleID.CAPTURE_ONLINE
 
 
-_HINDERED = RuleID.RESTORE_BEFORE_ONLINE
+_BLOCKING_RULE = RuleID.RESTORE_BEFORE_ONLINE
 
 
 def open_key(_: Rulebook, state: ClusterState, event: RegOpenKeyEx) -> frozenset[Outcome]:
     """RegOpenKeyEx by some process that keeps the handle; fails if there is no such key."""
-    name, where = fold(event.node), _where(state, event)
+    name, where = fold(event.node), _folded_event_path(state, event)
     node = state.nodes[name]
     if find(node.registry, where) is None:
-        return refused(Status.ERROR_FILE_NOT_FOUND, state, _HINDERED)
-    return _succeeded(state, name, where, replace(node, opened=node.opened | {where}))
+        return unchanged(Status.ERROR_FILE_NOT_FOUND, state, _BLOCKING_RULE)
+    return _update_blocking(state, name, where, replace(node, opened=node.opened | {where}))
 
 
 def close_key(_: Rulebook, state: ClusterState, event: RegCloseKey) -> frozenset[Outcome]:
     """RegCloseKey of every handle to a key; if there is none, nothing is left to do."""
-    name, where = fold(event.node), _where(state, event)
+    name, where = fold(event.node), _folded_event_path(state, event)
     node = state.nodes[name]
-    return _succeeded(state, name, where, replace(node, opened=node.opened - {where}))
+    return _update_blocking(state, name, where, replace(node, opened=node.opened - {where}))
 
 
 def set_key_security(
     _: Rulebook, state: ClusterState, event: RegSetKeySecurity
 ) -> frozenset[Outcome]:
     """RegSetKeySecurity on an open key; a key that does not exist could not be opened for it."""
-    name, where = fold(event.node), _where(state, event)
+    name, where = fold(event.node), _folded_event_path(state, event)
     node = state.nodes[name]
     if find(node.registry, where) is None:
-        return refused(Status.ERROR_FILE_NOT_FOUND, state, _HINDERED)
+        return unchanged(Status.ERROR_FILE_NOT_FOUND, state, _BLOCKING_RULE)
     denied = node.denied - {where} if event.writable else node.denied | {where}
-    return _succeeded(state, name, where, replace(node, denied=denied))
+    return _update_blocking(state, name, where, replace(node, denied=denied))
 
 
 def set_container_security(
@@ -233,24 +237,24 @@ def set_container_security(
     name, container = fold(event.node), container_id(event.container)
     node = state.nodes[name]
     if container not in node.containers:
-        return refused(Status.NTE_BAD_KEYSET, state, RuleID.CRYPTO_CONTAINERS)
+        return unchanged(Status.NTE_BAD_KEYSET, state, RuleID.CRYPTO_CONTAINERS)
     locked = node.locked - {container} if event.writable else node.locked | {container}
     transition = Transition(state.with_node(name, replace(node, locked=locked)))
     return frozenset({outcome(Status.ERROR_SUCCESS, transition, RuleID.CRYPTO_CONTAINERS)})
 
 
-def _where(
+def _folded_event_path(
     state: ClusterState, event: RegOpenKeyEx | RegCloseKey | RegSetKeySecurity
 ) -> FoldedPath:
     path = parse_path(event.key)
     return fold_path(canonical(path, event.view, platform=state.platform))
 
 
-def _succeeded(
+def _update_blocking(
     state: ClusterState, name: Folded, where: FoldedPath, node: Node
 ) -> frozenset[Outcome]:
     """The node has changed; the move says whether the key is blocked now, or no longer is."""
     was, now = blocked(state.nodes[name], where), blocked(node, where)
     move = Move("block" if now else "unblock", (name, where)) if was is not now else None
     transition = Transition(state).to(state.with_node(name, node), move=move)
-    return frozenset({outcome(Status.ERROR_SUCCESS, transition, _HINDERED)})
+    return frozenset({outcome(Status.ERROR_SUCCESS, transition, _BLOCKING_RULE)})

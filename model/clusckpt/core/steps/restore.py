@@ -17,9 +17,14 @@ from clusckpt.core.names import Folded, lies_under
 from clusckpt.core.registry import RegistryKey, find
 from clusckpt.core.rules import Change, LogEntry, Move, Part, Rulebook, Transition
 from clusckpt.core.rules.clause import MoveArgument, clause
-from clusckpt.core.rules.restore import hindrance, marked
+from clusckpt.core.rules.restore import find_blocker, marked
 from clusckpt.core.state import Checkpoint, CheckpointKind, ClusterState
-from clusckpt.core.steps.elementary import at_rest, complete_online, in_order, may_complete_online
+from clusckpt.core.steps.elementary import (
+    complete_online,
+    in_order,
+    may_complete_online,
+    stop_resource,
+)
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.register.record import RuleID
 
@@ -33,13 +38,13 @@ def unrestored(rules: Rulebook, state: ClusterState, name: Folded) -> list[Check
     resource = state.resources[name]
     if resource.state not in (ResourceState.ONLINE_PENDING, ResourceState.ONLINE):
         return []
-    called_for = rules.restores(state, name)
+    required = rules.restores(state, name)
     if resource.state is ResourceState.ONLINE:
-        called_for = frozenset(entry for entry in called_for if (name, entry) in state.copies)
+        required = frozenset(entry for entry in required if (name, entry) in state.copies)
     return [
         entry
         for entry in in_order(resource)
-        if entry.name in called_for and entry.name not in resource.restored
+        if entry.name in required and entry.name not in resource.restored
     ]
 
 
@@ -57,41 +62,43 @@ def restorable(rules: Rulebook, state: ClusterState, name: Folded) -> list[Check
     return unrestored(rules, state, name) + again
 
 
-def attempted(
+def try_restore(
     rules: Rulebook, transition: Transition, name: Folded, checkpoint: Checkpoint
 ) -> Transition:
     """The cluster service restores a checkpoint, or fails to."""
-    group = [checkpoint]
+    batch = [checkpoint]
     if rules.reading.restores_all_or_nothing:
         others = unrestored(rules, transition.state, name)
-        group += [other for other in others if other.name != checkpoint.name]
-    missing = [entry.name for entry in group if (name, entry.name) not in transition.state.copies]
+        batch += [other for other in others if other.name != checkpoint.name]
+    missing = [entry.name for entry in batch if (name, entry.name) not in transition.state.copies]
     if missing:
-        return _failed(transition, name, Move("miss_copy", (name, missing[0])))
+        return _fail_resource(transition, name, Move("miss_copy", (name, missing[0])))
     node = rules.target(transition.state, name)
-    causes = [(entry, obstacle(rules, transition.state, name, node, entry)) for entry in group]
+    causes = [
+        (entry, restore_blocker(rules, transition.state, name, node, entry)) for entry in batch
+    ]
     blocked = [(entry, cause) for entry, cause in causes if cause is not None]
     if not blocked:
-        for entry in group:
+        for entry in batch:
             transition = rules.restore(transition, name, entry)
-        return _without_failure(transition, name, group)
+        return _clear_failures(transition, name, batch)
     for entry, cause in blocked:
         move = Move("fail_restore", (name, entry.name, *(cause or ())))
-        transition = _failure(rules, transition, name, entry, move)
-    return _given_up(rules, transition, name, group)
+        transition = _restore_failed(rules, transition, name, entry, move)
+    return _skip_batch(rules, transition, name, batch)
 
 
 @clause(RuleID.RESTORE_BEFORE_ONLINE)
-def _failure(
+def _restore_failed(
     rules: Rulebook, transition: Transition, name: Folded, checkpoint: Checkpoint, move: Move
 ) -> Transition:
     """A restore failed: event 1024 or 1121 is logged, and the online fails or goes on (A25).
 
     Event 1024: "The resource may not function correctly."
     """
-    transition = transition.log(failure_logged(name, checkpoint))
+    transition = transition.log(failure_log_entry(name, checkpoint))
     if not rules.survives_failures:
-        return _failed(transition, name, move)
+        return _fail_resource(transition, name, move)
     resource = transition.state.resources[name]
     restored = resource.restored | {checkpoint.name}
     if rules.reading.keeps_copy_after_failed_restore:
@@ -100,58 +107,58 @@ def _failure(
     return transition.to(marked(changed, name, restored), move=move)
 
 
-def _failed(transition: Transition, name: Folded, move: Move) -> Transition:
+def _fail_resource(transition: Transition, name: Folded, move: Move) -> Transition:
     """The online has failed, unless an earlier failure has ended it already."""
     resource = transition.state.resources[name]
     if resource.state is ResourceState.FAILED:
         return transition
     change = Change(Part.STATE, name, RuleID.RESTORE_BEFORE_ONLINE)
-    failed = at_rest(transition.state, name, ResourceState.FAILED)
+    failed = stop_resource(transition.state, name, ResourceState.FAILED)
     return transition.to(failed, change, move=move)
 
 
-def _given_up(
-    rules: Rulebook, transition: Transition, name: Folded, group: list[Checkpoint]
+def _skip_batch(
+    rules: Rulebook, transition: Transition, name: Folded, batch: list[Checkpoint]
 ) -> Transition:
     """Where one failure stops all restores (A26), the others are not tried again."""
     resource = transition.state.resources[name]
     if not rules.survives_failures or resource.state is ResourceState.FAILED:
         return transition
-    restored = resource.restored | {entry.name for entry in group}
+    restored = resource.restored | {entry.name for entry in batch}
     return transition.to(marked(transition.state, name, restored))
 
 
-def _without_failure(transition: Transition, name: Folded, group: list[Checkpoint]) -> Transition:
+def _clear_failures(transition: Transition, name: Folded, batch: list[Checkpoint]) -> Transition:
     resource = transition.state.resources[name]
     if not resource.failed:
         return transition
-    failed = resource.failed - {entry.name for entry in group}
+    failed = resource.failed - {entry.name for entry in batch}
     return transition.to(transition.state.with_resource(name, replace(resource, failed=failed)))
 
 
-def obstacle(
+def restore_blocker(
     rules: Rulebook, state: ClusterState, name: Folded, node: Folded, checkpoint: Checkpoint
 ) -> tuple[MoveArgument, ...] | None:
-    """What makes the restore of a checkpoint to a node fail, as `hindrance` says it, or None.
+    """What makes the restore of a checkpoint to a node fail, as `find_blocker` says it, or None.
 
     A forced restore deletes keys that are open; what it may not write it cannot delete.
     """
-    cause = hindrance(state, name, node, checkpoint)
+    cause = find_blocker(state, name, node, checkpoint)
     if not cause or not rules.reading.product.restore_force:
         return cause
-    there = state.nodes[node]
-    denied = [key for key in blocked_keys(there, checkpoint.folded_root) if key in there.denied]
+    host = state.nodes[node]
+    denied = [key for key in blocked_keys(host, checkpoint.folded_root) if key in host.denied]
     return (denied[0],) if denied else None
 
 
-def failure_logged(name: Folded, checkpoint: Checkpoint) -> LogEntry:
+def failure_log_entry(name: Folded, checkpoint: Checkpoint) -> LogEntry:
     """The event that the cluster service logs when a restore has failed."""
     registry = checkpoint.name.kind is CheckpointKind.REGISTRY
     number = REGISTRY_RESTORE_FAILED if registry else CRYPTO_RESTORE_FAILED
     return LogEntry(number, name, checkpoint.given)
 
 
-MOST_ORDERS = 4096
+MAX_ORDERS = 4096
 """More ends than this are not told apart."""
 
 
@@ -159,37 +166,37 @@ class TooManyOrders(Exception):
     """More ways to restore disagreeing copies lead to different ends than are followed."""
 
 
-def completed(rules: Rulebook, transition: Transition, name: Folded) -> frozenset[Transition]:
+def finish_online(rules: Rulebook, transition: Transition, name: Folded) -> frozenset[Transition]:
     """Every transition in which nothing is left to do for a resource that comes online.
 
     At its end the resource is online, or has failed, or waits for what it depends on.
     """
     waited = rules.waits(transition.state, name)
-    before = [one for one in unrestored(rules, transition.state, name) if one.name in waited]
+    before = [entry for entry in unrestored(rules, transition.state, name) if entry.name in waited]
     ends: frozenset[Transition] = frozenset()
-    for end in _restored_in_any_order(rules, frozenset({transition}), name, before):
+    for end in _restore_in_every_order(rules, frozenset({transition}), name, before):
         online = end
         if may_complete_online(rules, end.state, name):
             online = complete_online(rules, end, name)
         late = unrestored(rules, online.state, name)
-        ends |= _restored_in_any_order(rules, frozenset({online}), name, late)
+        ends |= _restore_in_every_order(rules, frozenset({online}), name, late)
     return ends
 
 
-def _restored_in_any_order(
+def _restore_in_every_order(
     rules: Rulebook, transitions: frozenset[Transition], name: Folded, missing: Iterable[Checkpoint]
 ) -> frozenset[Transition]:
     ends: set[Transition] = set()
     for transition in transitions:
         reached = frozenset({transition})
-        for overlapping in _overlapping(transition.state, name, missing):
+        for overlapping in _order_dependent_sets(transition.state, name, missing):
             for _ in overlapping:
-                reached = _one_more(rules, reached, name, overlapping)
+                reached = _restore_next(rules, reached, name, overlapping)
         ends |= reached
     return frozenset(ends)
 
 
-def _one_more(
+def _restore_next(
     rules: Rulebook, transitions: frozenset[Transition], name: Folded, overlapping: list[Checkpoint]
 ) -> frozenset[Transition]:
     """Every transition with one more of the checkpoints restored, one for each resulting state.
@@ -203,34 +210,34 @@ def _one_more(
         if not left:
             reached.setdefault(transition.state, transition)
         for checkpoint in left:
-            further = attempted(rules, transition, name, checkpoint)
+            further = try_restore(rules, transition, name, checkpoint)
             reached.setdefault(further.state, further)
-        if len(reached) > MOST_ORDERS:
-            message = f"more than {MOST_ORDERS} outcomes are possible when {name} comes online"
+        if len(reached) > MAX_ORDERS:
+            message = f"more than {MAX_ORDERS} outcomes are possible when {name} comes online"
             raise TooManyOrders(message)
     return frozenset(reached.values())
 
 
-def _overlapping(
+def _order_dependent_sets(
     state: ClusterState, name: Folded, checkpoints: Iterable[Checkpoint]
 ) -> list[list[Checkpoint]]:
     """The checkpoints in sets within which copies disagree about a key, in order of name."""
     ordered = sorted(checkpoints, key=lambda entry: entry.name)
-    ties = [
-        (one, other)
-        for at, one in enumerate(ordered)
-        for other in ordered[at:]
-        if one is other or _disagree(state, name, one, other)
+    edges = [
+        (first, second)
+        for index, first in enumerate(ordered)
+        for second in ordered[index:]
+        if first is second or _disagree(state, name, first, second)
     ]
     return sorted(
-        (sorted(part, key=lambda entry: entry.name) for part in connected(ties)),
+        (sorted(part, key=lambda entry: entry.name) for part in connected(edges)),
         key=lambda part: part[0].name,
     )
 
 
-def _disagree(state: ClusterState, name: Folded, one: Checkpoint, other: Checkpoint) -> bool:
+def _disagree(state: ClusterState, name: Folded, first: Checkpoint, second: Checkpoint) -> bool:
     """Whether the stored copies of two checkpoints differ where both cover the registry."""
-    outer, inner = sorted((one, other), key=lambda entry: len(entry.root))
+    outer, inner = sorted((first, second), key=lambda entry: len(entry.root))
     if not outer.root or not lies_under(outer.folded_root, inner.folded_root):
         return False
     outer_copy = state.copies.get((name, outer.name))

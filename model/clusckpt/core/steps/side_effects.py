@@ -10,11 +10,11 @@ from dataclasses import replace
 
 from clusckpt.core.names import Folded
 from clusckpt.core.rules import Move, Rulebook, Transition
-from clusckpt.core.rules.restore import put_back
+from clusckpt.core.rules.restore import write_stored_copy
 from clusckpt.core.state import RESTING, CheckpointName, ClusterState
 from clusckpt.core.steps.elementary import RUNNING, in_order
 from clusckpt.core.steps.outcome import Outcome
-from clusckpt.core.steps.restore import failure_logged, obstacle
+from clusckpt.core.steps.restore import failure_log_entry, restore_blocker
 from clusckpt_spec.register.record import RuleID
 
 
@@ -22,12 +22,12 @@ def with_side_effects(rules: Rulebook, before: ClusterState, outcome: Outcome) -
     """The outcome with what the reading adds to it."""
     transition = Transition(outcome.state, outcome.moves, outcome.changes, outcome.logged)
     if outcome.rule is not RuleID.RESTORE_DATABASE:
-        transition = delivered(rules, before, transition)
+        transition = replicate_captures(rules, before, transition)
     if rules.restores_at_move:
-        for name in _moved(before, outcome.state):
-            transition = _restored_at_move(rules, transition, name)
+        for name in _moved_resources(before, outcome.state):
+            transition = _restore_at_move(rules, transition, name)
     if rules.remembers_node:
-        transition = transition.to(_remembered(before, transition.state))
+        transition = transition.to(_record_last_node(before, transition.state))
     return replace(
         outcome,
         state=transition.state,
@@ -37,17 +37,17 @@ def with_side_effects(rules: Rulebook, before: ClusterState, outcome: Outcome) -
     )
 
 
-def delivered(rules: Rulebook, before: ClusterState, transition: Transition) -> Transition:
+def replicate_captures(rules: Rulebook, before: ClusterState, transition: Transition) -> Transition:
     """Every copy taken since a state has what is replicated, and is where it is replicated to."""
-    for name, checkpoint in _fresh_copies(before, transition.state):
+    for name, checkpoint in _changed_copies(before, transition.state):
         if rules.leaves_keys_out:
-            transition = _reduced(rules, transition, name, checkpoint)
+            transition = _filter_copy(rules, transition, name, checkpoint)
         if rules.spreads_copies:
-            transition = _spread(rules, transition, name, checkpoint)
+            transition = _replicate_to_nodes(rules, transition, name, checkpoint)
     return transition
 
 
-def _fresh_copies(
+def _changed_copies(
     before: ClusterState, after: ClusterState
 ) -> Iterator[tuple[Folded, CheckpointName]]:
     """The copies of listed checkpoints that a step has changed."""
@@ -57,7 +57,7 @@ def _fresh_copies(
             yield key
 
 
-def _reduced(
+def _filter_copy(
     rules: Rulebook, transition: Transition, name: Folded, checkpoint: CheckpointName
 ) -> Transition:
     """The stored copy has only what the product replicates."""
@@ -67,7 +67,7 @@ def _reduced(
     return transition.to(replace(state, copies=copies))
 
 
-def _spread(
+def _replicate_to_nodes(
     rules: Rulebook, transition: Transition, name: Folded, checkpoint: CheckpointName
 ) -> Transition:
     """Every other possible owner that takes part gets the tree as soon as it is captured."""
@@ -77,28 +77,28 @@ def _spread(
         if transition.state.nodes[node].up:
             entry = resource.checkpoints[checkpoint]
             replacement = rules.replacing(transition.state, name, entry)
-            transition = put_back(transition, node, name, entry, replacement)
+            transition = write_stored_copy(transition, node, name, entry, replacement)
             transition = transition.to(
                 transition.state, move=Move("replicate", (name, checkpoint, node))
             )
     return transition
 
 
-def _restored_at_move(rules: Rulebook, transition: Transition, name: Folded) -> Transition:
+def _restore_at_move(rules: Rulebook, transition: Transition, name: Folded) -> Transition:
     """The new owner gets every tree; one that cannot be replaced is logged and left (A30)."""
     node = transition.state.owner_of(name)
     for entry in in_order(transition.state.resources[name]):
         if (name, entry.name) not in transition.state.copies:
             continue
-        if obstacle(rules, transition.state, name, node, entry) is not None:
-            transition = transition.log(failure_logged(name, entry))
+        if restore_blocker(rules, transition.state, name, node, entry) is not None:
+            transition = transition.log(failure_log_entry(name, entry))
         else:
             replacement = rules.replacing(transition.state, name, entry)
-            transition = put_back(transition, node, name, entry, replacement)
+            transition = write_stored_copy(transition, node, name, entry, replacement)
     return transition
 
 
-def _moved(before: ClusterState, after: ClusterState) -> list[Folded]:
+def _moved_resources(before: ClusterState, after: ClusterState) -> list[Folded]:
     """The resting resources that have another owner than before."""
     return [
         name
@@ -108,7 +108,7 @@ def _moved(before: ClusterState, after: ClusterState) -> list[Folded]:
     ]
 
 
-def _remembered(before: ClusterState, after: ClusterState) -> ClusterState:
+def _record_last_node(before: ClusterState, after: ClusterState) -> ClusterState:
     for name, resource in after.resources.items():
         was = before.resources.get(name)
         if was is not None and was.state in RUNNING and resource.state in RESTING:

@@ -40,7 +40,7 @@ _HANDLERS: dict[type[events.Event], Handler] = {
     events.CaptureDelayPasses: internal.let_delay_pass,
     events.FailoverClusterGroup: ownership.fail_over_group,
     events.FailbackClusterGroup: ownership.fail_back_group,
-    events.BringOnline: lifecycle.begin_by_service,
+    events.BringOnline: lifecycle.auto_start,
     events.RestoreCheckpoint: internal.restore_checkpoint,
     events.DllOnline: internal.dll_online,
     events.DllOffline: internal.dll_offline,
@@ -77,5 +77,5 @@ def step(
     """
     outcomes = _HANDLERS[type(event)](rules, state, event)
     if rules.has_side_effects:
-        outcomes = frozenset(with_side_effects(rules, state, one) for one in outcomes)
+        outcomes = frozenset(with_side_effects(rules, state, outcome) for outcome in outcomes)
     return outcomes

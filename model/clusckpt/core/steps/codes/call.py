@@ -149,17 +149,17 @@ def registry_path(rules: Rulebook, data: bytes) -> RegistryPath | None:
         text = text.removeprefix(SEPARATOR) if stripped else None
     if not text:
         return None
-    found = _well_formed(RegistryPath(text, tuple(text.split(SEPARATOR))), rules)
-    return found if found is not None and key_fits(found.path) else None
+    parsed = _handle_malformed(RegistryPath(text, tuple(text.split(SEPARATOR))), rules)
+    return parsed if parsed is not None and key_fits(parsed.path) else None
 
 
-def _well_formed(found: RegistryPath, rules: Rulebook) -> RegistryPath | None:
+def _handle_malformed(parsed: RegistryPath, rules: Rulebook) -> RegistryPath | None:
     """The path if nothing is wrong with it, or what A8 makes of it."""
-    normal = _normalised(found.path)
-    if normal == found.path:
-        return found
+    normal = _normalise(parsed.path)
+    if normal == parsed.path:
+        return parsed
     if rules.reading.keeps_malformed_paths:
-        return replace(found, is_checked=False)
+        return replace(parsed, is_checked=False)
     return (
         RegistryPath(join_path(normal), normal)
         if rules.reading.normalises_malformed_paths and normal
@@ -167,7 +167,7 @@ def _well_formed(found: RegistryPath, rules: Rulebook) -> RegistryPath | None:
     )
 
 
-def _normalised(path: Path) -> Path:
+def _normalise(path: Path) -> Path:
     """A path without empty components and without the name of the hive before it."""
     named = tuple(component for component in path if component)
     return named[1:] if named and fold(named[0]) in _HIVE else named

@@ -6,7 +6,7 @@ from clusckpt.core.registry import canonical, find
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.rules.clause import clause
 from clusckpt.core.state import Checkpoint, CheckpointKind, CheckpointName, ClusterState, Resource
-from clusckpt.core.steps.checkpoint_list import added, listed_without_copy, removed
+from clusckpt.core.steps.checkpoint_list import add_checkpoint, add_without_copy, remove_checkpoint
 from clusckpt.core.steps.codes.call import (
     CodeCall,
     container_text,
@@ -14,7 +14,7 @@ from clusckpt.core.steps.codes.call import (
     registry_path,
     roots_named,
 )
-from clusckpt.core.steps.outcome import Outcome, refused
+from clusckpt.core.steps.outcome import Outcome, unchanged
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.cluster import View
 from clusckpt_spec.register.record import RuleID
@@ -35,10 +35,10 @@ def add_registry(rules: Rulebook, state: ClusterState, call: CodeCall) -> frozen
     possible: tuple[View, ...] = ("native",)
     if rules.reading.adds_in_caller_view:
         possible = _VIEWS_OF_CALLERS[call.event.caller]
-    every = [
+    outcomes = [
         _add_root(rules, state, call, path_view=view, listed_view="native") for view in possible
     ]
-    return frozenset[Outcome]().union(*every)
+    return frozenset[Outcome]().union(*outcomes)
 
 
 @clause(RuleID.ADD_REGISTRY_64BIT)
@@ -60,7 +60,7 @@ def add_registry_32bit(rules: Rulebook, state: ClusterState, call: CodeCall) -> 
 
 
 def _add_root(
-    rules: Rulebook, state: ClusterState, call: CodeCall, *, names: View, kind: View
+    rules: Rulebook, state: ClusterState, call: CodeCall, *, path_view: View, listed_view: View
 ) -> frozenset[Outcome]:
     """Add the root that the input names in a view; `kind` is the code that the list remembers.
 
@@ -70,27 +70,27 @@ def _add_root(
     rule, resource = call.code.rule, state.resources[call.name]
     path = registry_path(rules, call.input)
     if path is None:
-        return refused(Status.UNSPECIFIED_FAILURE, state, rule)
-    identity = _identity(rules, state, path.text, names)
+        return unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
+    identity = _identity(rules, state, path.text, path_view)
     same_path = roots_named(rules, resource, path.text)
-    if any(_excludes(entry.name, identity) for entry in same_path):
-        return refused(Status.ERROR_ALREADY_EXISTS, state, rule)
-    root = canonical(path.path, names, platform=state.platform)
-    checkpoint = Checkpoint(identity, path.text, root, kind, _place(rules, resource))
-    there = find(state.nodes[call.executor].registry, root) is not None
-    if path.is_checked and not there and rules.reading.add_requires_existing_key:
-        return _failed(rules, state, call, checkpoint, Status.UNSPECIFIED_FAILURE)
-    return _added(rules, state, call, checkpoint)
+    if any(_is_duplicate(entry.name, identity) for entry in same_path):
+        return unchanged(Status.ERROR_ALREADY_EXISTS, state, rule)
+    root = canonical(path.path, path_view, platform=state.platform)
+    checkpoint = Checkpoint(identity, path.text, root, listed_view, _next_place(rules, resource))
+    exists = find(state.nodes[call.executor].registry, root) is not None
+    if path.is_checked and not exists and rules.reading.add_requires_existing_key:
+        return _reject_add(rules, state, call, checkpoint, Status.UNSPECIFIED_FAILURE)
+    return _accept_add(rules, state, call, checkpoint)
 
 
 def _identity(rules: Rulebook, state: ClusterState, text: str, view: View) -> CheckpointName:
     """What identifies a root: its path, and the registry it is in where that counts (A10)."""
-    apart = rules.reading.allows_path_in_both_views
-    alternate = apart and view == "32" and state.platform == "x64"
+    separate_views = rules.reading.allows_path_in_both_views
+    alternate = separate_views and view == "32" and state.platform == "x64"
     return CheckpointName(CheckpointKind.REGISTRY, rules.comparison(text), alternate)
 
 
-def _excludes(listed: CheckpointName, new: CheckpointName) -> bool:
+def _is_duplicate(listed: CheckpointName, new: CheckpointName) -> bool:
     """Whether a listed path keeps the same path from being added.
 
     [MS-CMRP] 3.1.1.1.1.1 lets a path be one of the alternate registry "as long as the same path
@@ -108,44 +108,44 @@ def add_crypto(rules: Rulebook, state: ClusterState, call: CodeCall) -> frozense
     resource = state.resources[call.name]
     text = container_text(rules, call.input)
     if text is None:
-        return refused(Status.UNSPECIFIED_FAILURE, state, RuleID.ADD_CRYPTO)
+        return unchanged(Status.UNSPECIFIED_FAILURE, state, RuleID.ADD_CRYPTO)
     if containers_named(rules, resource, text):
-        return refused(_duplicate_container(rules), state, RuleID.ADD_CRYPTO)
+        return unchanged(_duplicate_container_status(rules), state, RuleID.ADD_CRYPTO)
     identity = CheckpointName(CheckpointKind.CRYPTO, rules.comparison(text))
-    checkpoint = Checkpoint(identity, text, place=_place(rules, resource))
+    checkpoint = Checkpoint(identity, text, place=_next_place(rules, resource))
     container = state.nodes[call.executor].containers.get(container_id(text))
     if container is None:
-        return _failed(rules, state, call, checkpoint, Status.NTE_BAD_KEYSET)
+        return _reject_add(rules, state, call, checkpoint, Status.NTE_BAD_KEYSET)
     if not container.exportable:
-        return _failed(rules, state, call, checkpoint, Status.NTE_BAD_KEY)
-    return _added(rules, state, call, checkpoint)
+        return _reject_add(rules, state, call, checkpoint, Status.NTE_BAD_KEY)
+    return _accept_add(rules, state, call, checkpoint)
 
 
-def _duplicate_container(rules: Rulebook) -> Status:
+def _duplicate_container_status(rules: Rulebook) -> Status:
     like_registry = rules.reading.containers_use_registry_errors
     return Status.ERROR_ALREADY_EXISTS if like_registry else Status.UNSPECIFIED_FAILURE
 
 
-def _added(
+def _accept_add(
     rules: Rulebook, state: ClusterState, call: CodeCall, checkpoint: Checkpoint
 ) -> frozenset[Outcome]:
     """The entry joins the list, with the copy that the executing node has."""
     elsewhere: Folded | None = call.executor
     if call.executor == state.owner_of(call.name):
         elsewhere = None
-    return added(rules, state, call.name, checkpoint, call.code.rule, executor=elsewhere)
+    return add_checkpoint(rules, state, call.name, checkpoint, call.code.rule, executor=elsewhere)
 
 
-def _failed(
+def _reject_add(
     rules: Rulebook, state: ClusterState, call: CodeCall, checkpoint: Checkpoint, status: Status
 ) -> frozenset[Outcome]:
     """The add finds nothing that it can copy; the list is as before, or has the entry (A41)."""
     if rules.reading.failed_add_stays_listed:
-        return listed_without_copy(state, call.name, checkpoint, status, call.code.rule)
-    return refused(status, state, call.code.rule)
+        return add_without_copy(state, call.name, checkpoint, status, call.code.rule)
+    return unchanged(status, state, call.code.rule)
 
 
-def _place(rules: Rulebook, resource: Resource) -> int:
+def _next_place(rules: Rulebook, resource: Resource) -> int:
     """The place of the next entry, where lists are in order (A15)."""
     if rules.reading.lists_in_any_order:
         return 0
@@ -160,22 +160,24 @@ def delete_registry(rules: Rulebook, state: ClusterState, call: CodeCall) -> fro
     """
     path = registry_path(rules, call.input)
     if path is None:
-        return refused(Status.UNSPECIFIED_FAILURE, state, RuleID.DELETE_REGISTRY)
+        return unchanged(Status.UNSPECIFIED_FAILURE, state, RuleID.DELETE_REGISTRY)
     listed = roots_named(rules, state.resources[call.name], path.text)
-    fit = [entry for entry in listed if _can_be_deleted(rules, entry.view)]
+    deletable = [entry for entry in listed if _can_be_deleted(rules, entry.view)]
     if not listed:
-        return refused(Status.ERROR_FILE_NOT_FOUND, state, RuleID.DELETE_REGISTRY)
-    if not fit:
-        return refused(Status.UNSPECIFIED_FAILURE, state, RuleID.DELETE_REGISTRY)
-    return _any_removed(rules, state, call, fit)
+        return unchanged(Status.ERROR_FILE_NOT_FOUND, state, RuleID.DELETE_REGISTRY)
+    if not deletable:
+        return unchanged(Status.UNSPECIFIED_FAILURE, state, RuleID.DELETE_REGISTRY)
+    return _remove_any(rules, state, call, deletable)
 
 
-def _any_removed(
+def _remove_any(
     rules: Rulebook, state: ClusterState, call: CodeCall, entries: list[Checkpoint]
 ) -> frozenset[Outcome]:
     """One of the entries leaves the list."""
-    every = [removed(rules, state, call.name, entry.name, call.code.rule) for entry in entries]
-    return frozenset[Outcome]().union(*every)
+    outcomes = [
+        remove_checkpoint(rules, state, call.name, entry.name, call.code.rule) for entry in entries
+    ]
+    return frozenset[Outcome]().union(*outcomes)
 
 
 def _can_be_deleted(rules: Rulebook, view: str) -> bool:
@@ -188,10 +190,10 @@ def delete_crypto(rules: Rulebook, state: ClusterState, call: CodeCall) -> froze
     """Delete a crypto checkpoint; an unknown one fails, perhaps like an unknown root (A19)."""
     text = container_text(rules, call.input)
     if text is None:
-        return refused(Status.UNSPECIFIED_FAILURE, state, RuleID.DELETE_CRYPTO)
+        return unchanged(Status.UNSPECIFIED_FAILURE, state, RuleID.DELETE_CRYPTO)
     listed = containers_named(rules, state.resources[call.name], text)
     if listed:
-        return _any_removed(rules, state, call, listed)
+        return _remove_any(rules, state, call, listed)
     like_registry = rules.reading.containers_use_registry_errors
     unknown = Status.ERROR_FILE_NOT_FOUND if like_registry else Status.UNSPECIFIED_FAILURE
-    return refused(unknown, state, RuleID.DELETE_CRYPTO)
+    return unchanged(unknown, state, RuleID.DELETE_CRYPTO)

@@ -13,7 +13,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable
 from enum import IntEnum
 
-from clusckpt.core.buffers import Answer, Ranks, answers
+from clusckpt.core.buffers import ListResult, Ranks, answers
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.rules import Rulebook, Transition
 from clusckpt.core.rules.clause import clause
@@ -27,7 +27,7 @@ from clusckpt.core.steps.codes.changes import (
     delete_crypto,
     delete_registry,
 )
-from clusckpt.core.steps.outcome import Outcome, outcome, refused, unanswered
+from clusckpt.core.steps.outcome import Outcome, outcome, precondition_failure, unchanged
 from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import ClusterResourceControl
@@ -40,7 +40,7 @@ _SINCE_2008 = (
 _SINCE_2012_R2 = (ControlCode.ADD_CRYPTO_CHECKPOINT_EX,)
 
 
-class Verdict(IntEnum):
+class GateResult(IntEnum):
     """What a gate says of a call; the strictest gate decides."""
 
     PASSES = 0
@@ -49,54 +49,60 @@ class Verdict(IntEnum):
     MUST_REFUSE = 2
 
 
-Gate = Callable[[Rulebook, ClusterState, CodeCall], Verdict]
+Gate = Callable[[Rulebook, ClusterState, CodeCall], GateResult]
 
 
-def code_exists(rules: Rulebook, _: ClusterState, call: CodeCall) -> Verdict:
+def code_exists(rules: Rulebook, _: ClusterState, call: CodeCall) -> GateResult:
     """Before Windows Server 2008 there were only the plain codes and those for containers (A43)."""
     early = rules.reading.is_before_2008
     later = (*_SINCE_2008, *_SINCE_2012_R2)
-    return Verdict.MUST_REFUSE if early and call.code in later else Verdict.PASSES
+    return GateResult.MUST_REFUSE if early and call.code in later else GateResult.PASSES
 
 
-def view_exists(rules: Rulebook, state: ClusterState, call: CodeCall) -> Verdict:
+def view_exists(rules: Rulebook, state: ClusterState, call: CodeCall) -> GateResult:
     """On a 32-bit Windows there is no second view; the code for it may then be refused (A14)."""
     narrow = call.code is ControlCode.ADD_REGISTRY_CHECKPOINT_32BIT
     refuses = rules.reading.refuses_32bit_code_on_x86
     missing = narrow and state.platform == "x86"
-    return Verdict.MUST_REFUSE if missing and refuses else Verdict.PASSES
+    return GateResult.MUST_REFUSE if missing and refuses else GateResult.PASSES
 
 
-def access_suffices(rules: Rulebook, _: ClusterState, call: CodeCall) -> Verdict:
+def access_suffices(rules: Rulebook, _: ClusterState, call: CodeCall) -> GateResult:
     """A code that modifies needs a handle with All access ([MS-CMRP] 3.1.4.2.74, A37)."""
     if call.event.access == "All" or not call.code.needs_all_access:
-        return Verdict.PASSES
+        return GateResult.PASSES
     waived = rules.reading.may_waive_access_check
-    return Verdict.MAY_REFUSE if waived else Verdict.MUST_REFUSE
+    return GateResult.MAY_REFUSE if waived else GateResult.MUST_REFUSE
 
 
-def server_accepts(rules: Rulebook, _: ClusterState, call: CodeCall) -> Verdict:
+def server_accepts(rules: Rulebook, _: ClusterState, call: CodeCall) -> GateResult:
     """A server in the read-only state SHOULD accept a list; of changes nothing is said (A38)."""
     if call.event.server == "read/write":
-        return Verdict.PASSES
+        return GateResult.PASSES
     refuses = rules.reading.refuses_when_read_only
     changes = call.code.needs_all_access
-    return Verdict.MUST_REFUSE if changes and refuses else Verdict.MAY_REFUSE
+    return GateResult.MUST_REFUSE if changes and refuses else GateResult.MAY_REFUSE
 
 
-def host_can(_: Rulebook, state: ClusterState, call: CodeCall) -> Verdict:
+def host_available(_: Rulebook, state: ClusterState, call: CodeCall) -> GateResult:
     """The owner carries codes out; of another node that is asked for, nothing is published."""
     asked = call.event.host_node
     if asked is None or fold(asked) == state.owner_of(call.name):
-        return Verdict.PASSES
+        return GateResult.PASSES
     node = state.nodes.get(fold(asked))
-    return Verdict.MAY_REFUSE if node is not None and node.up else Verdict.MUST_REFUSE
+    return GateResult.MAY_REFUSE if node is not None and node.up else GateResult.MUST_REFUSE
 
 
-GATES: tuple[Gate, ...] = (code_exists, view_exists, access_suffices, server_accepts, host_can)
+GATES: tuple[Gate, ...] = (
+    code_exists,
+    view_exists,
+    access_suffices,
+    server_accepts,
+    host_available,
+)
 
 
-def verdict(rules: Rulebook, state: ClusterState, call: CodeCall) -> Verdict:
+def check_gates(rules: Rulebook, state: ClusterState, call: CodeCall) -> GateResult:
     """What all gates together say of a call."""
     return max(gate(rules, state, call) for gate in GATES)
 
@@ -107,20 +113,20 @@ def get_registry(rules: Rulebook, state: ClusterState, call: CodeCall) -> frozen
     every = rules.reading.lists_every_view
     entries = _entries(state, call, CheckpointKind.REGISTRY)
     listed = [entry for entry in entries if every or entry.view == "native"]
-    return _listed(rules, state, call, listed)
+    return _list_outcomes(rules, state, call, listed)
 
 
 @clause(RuleID.GET_CRYPTO)
 def get_crypto(rules: Rulebook, state: ClusterState, call: CodeCall) -> frozenset[Outcome]:
     """The containers as they were added."""
-    return _listed(rules, state, call, _entries(state, call, CheckpointKind.CRYPTO))
+    return _list_outcomes(rules, state, call, _entries(state, call, CheckpointKind.CRYPTO))
 
 
 @clause(RuleID.TYPE_GET_REGISTRY, RuleID.TYPE_GET_CRYPTO)
 def get_of_type(rules: Rulebook, state: ClusterState, call: CodeCall) -> frozenset[Outcome]:
     """A code that is "not supported": it fails, or lists nothing; no answer is published."""
-    failed = refused(Status.UNSPECIFIED_FAILURE, state, call.code.rule)
-    return failed | _listed(rules, state, call, [])
+    failed = unchanged(Status.UNSPECIFIED_FAILURE, state, call.code.rule)
+    return failed | _list_outcomes(rules, state, call, [])
 
 
 def _entries(state: ClusterState, call: CodeCall, kind: CheckpointKind) -> list[Checkpoint]:
@@ -128,12 +134,12 @@ def _entries(state: ClusterState, call: CodeCall, kind: CheckpointKind) -> list[
     return [entry for entry in listed if entry.name.kind is kind]
 
 
-def _listed(
+def _list_outcomes(
     rules: Rulebook, state: ClusterState, call: CodeCall, entries: Iterable[Checkpoint]
 ) -> frozenset[Outcome]:
     """Every answer that the output buffer allows; a list changes nothing."""
     possible = answers(_ranks(entries), call.output_buffer, rules.reading)
-    return frozenset(_outcome(state, call, one) for one in possible)
+    return frozenset(_outcome(state, call, result) for result in possible)
 
 
 def _ranks(entries: Iterable[Checkpoint]) -> Ranks:
@@ -144,11 +150,11 @@ def _ranks(entries: Iterable[Checkpoint]) -> Ranks:
     return tuple(tuple(sorted(given)) for _, given in sorted(by_place.items()))
 
 
-def _outcome(state: ClusterState, call: CodeCall, answer: Answer) -> Outcome:
-    listing = answer.listing
+def _outcome(state: ClusterState, call: CodeCall, result: ListResult) -> Outcome:
+    listing = result.listing
     written = listing is not None and listing.is_written
     output = frozenset(listing.strings) if listing is not None and written else None
-    return outcome(answer.status, Transition(state), call.code.rule, output, listing)
+    return outcome(result.status, Transition(state), call.code.rule, output, listing)
 
 
 @clause(RuleID.NOT_PASSED_TO_DLL)
@@ -174,19 +180,19 @@ def control_resource(
     """
     code = control_code(event.code)
     name = fold(event.resource)
-    if no_answer := unanswered(state, name, code.rule):
-        return no_answer
-    failed = refused(Status.UNSPECIFIED_FAILURE, state, code.rule)
+    if failure := precondition_failure(state, name, code.rule):
+        return failure
+    failed = unchanged(Status.UNSPECIFIED_FAILURE, state, code.rule)
     is_owner_up = state.nodes[state.owner_of(name)].up
     # Every node has the list, and no document says whether another one answers for the owner.
     if not is_owner_up and code.needs_all_access:
         return failed
     call = CodeCall(code, name, _executor(state, name, event), event)
-    gates = verdict(rules, state, call)
-    if gates is Verdict.MUST_REFUSE:
+    gates = check_gates(rules, state, call)
+    if gates is GateResult.MUST_REFUSE:
         return failed
     carried_out = _HANDLERS[code](rules, state, call)
-    return carried_out if gates is Verdict.PASSES and is_owner_up else failed | carried_out
+    return carried_out if gates is GateResult.PASSES and is_owner_up else failed | carried_out
 
 
 def _executor(state: ClusterState, name: Folded, event: ClusterResourceControl) -> Folded:
@@ -198,7 +204,9 @@ def _executor(state: ClusterState, name: Folded, event: ClusterResourceControl) 
 def add_crypto_extended(_: Rulebook, state: ClusterState, call: CodeCall) -> frozenset[Outcome]:
     """A code whose page says "TBD": every answer of the page is allowed, and no effect is known."""
     statuses = (Status.ERROR_SUCCESS, Status.ERROR_MORE_DATA, Status.UNSPECIFIED_FAILURE)
-    return frozenset(one for status in statuses for one in refused(status, state, call.code.rule))
+    return frozenset(
+        result for status in statuses for result in unchanged(status, state, call.code.rule)
+    )
 
 
 _HANDLERS: dict[ControlCode, Handler] = {
