@@ -83,13 +83,13 @@ _MODULE_EXPORTS = {
     "oracle": ("Report", "VerdictKind"),
     "oracle.api": ("initial_state", "replay", "rulebook", "step"),
 }
-"""The modules that public names come from; all others come from `core.rules`."""
+"""The public names that each module defines. All other names come from `core.rules`."""
 
 _keep_old_names()
 
 
 def __getattr__(name: str) -> object:
-    """Import a public name when it is first asked for."""
+    """Import a public name on first use."""
     if name not in __all__:
         message = f"module {__name__!r} has no attribute {name!r}"
         raise AttributeError(message)
@@ -100,5 +100,5 @@ def __getattr__(name: str) -> object:
 
 
 def __dir__() -> list[str]:
-    """The public names, imported or not."""
+    """Return the public names, including those that are not imported yet."""
     return __all__

@@ -7,7 +7,9 @@ from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
 
 
 def two_nodes() -> ClusterState:
-    """Nodes N1 and N2, a resource A in group GA on N1 and B in GB on N2, no checkpoint yet.
+    """Return a two-node cluster without checkpoints.
+
+    Resource A is in group GA on node N1, and resource B is in group GB on node N2.
 
     >>> sorted(two_nodes().resources), two_nodes().owner_of("B")
     (['A', 'B'], 'N2')

@@ -1,4 +1,4 @@
-"""Modules that released documents name, and where they stand now: one module, two names."""
+"""Import aliases that keep the released names of moved modules working."""
 
 import sys
 from collections.abc import Sequence
@@ -13,10 +13,12 @@ MOVED: Final = {
     "clusckpt.parties": "clusckpt.testkit.systems",
     "clusckpt.predictions": "clusckpt.testkit.predictions",
 }
-"""The new name of each, by its old one; what is in a package has moved with it."""
+"""The current name of each moved module, by its old name. Submodules move with their package."""
 
 
 class _AliasFinder(MetaPathFinder):
+    """An import hook that resolves the old module names in `MOVED`."""
+
     def find_spec(
         self, fullname: str, _path: Sequence[str] | None, _target: ModuleType | None = None
     ) -> ModuleSpec | None:
@@ -29,7 +31,7 @@ class _AliasFinder(MetaPathFinder):
 
 
 class _AliasLoader(InspectLoader):
-    """Gives the module that stands elsewhere, instead of making another one of its source."""
+    """A loader that returns the moved module itself, so that both names refer to one object."""
 
     def __init__(self, real: ModuleSpec) -> None:
         self._real = real
@@ -41,7 +43,7 @@ class _AliasLoader(InspectLoader):
         module.__spec__ = self._real  # importlib overwrote it with the alias's spec
 
     def get_code(self, _fullname: str) -> CodeType | None:
-        """What `python -m` runs."""
+        """Return the code object that `python -m` runs."""
         loader = self._real.loader
         return loader.get_code(self._real.name) if isinstance(loader, InspectLoader) else None
 
@@ -51,6 +53,6 @@ class _AliasLoader(InspectLoader):
 
 
 def keep_old_names() -> None:
-    """Let modules be imported, and run with `python -m`, under their released names as well."""
+    """Install the hook, so that `import` and `python -m` accept the old module names."""
     if not any(isinstance(finder, _AliasFinder) for finder in sys.meta_path):
         sys.meta_path.insert(0, _AliasFinder())

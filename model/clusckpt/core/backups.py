@@ -1,7 +1,7 @@
-r"""Backups as files: which ones BackupClusterDatabase writes, and what a path may be.
+"""The files that BackupClusterDatabase writes, and the paths that it accepts.
 
-Source: sdk-api, BackupClusterDatabase: `chk????.tmp`, `quolog.log`, one folder for each resource
-with its checkpoint files, and `Clusbackup.dat`, a mark that the backup is complete.
+Source: sdk-api, BackupClusterDatabase. A backup consists of `chk????.tmp`, `quolog.log`, a folder
+of checkpoint files for each resource, and `Clusbackup.dat`, which marks the backup as complete.
 """
 
 import re
@@ -15,7 +15,7 @@ _EXTENSIONS = {
     "all-cpt": {CheckpointKind.REGISTRY: "CPT", CheckpointKind.CRYPTO: "CPT"},
     "all-cpr": {CheckpointKind.REGISTRY: "CPR", CheckpointKind.CRYPTO: "CPR"},
 }
-"""By the choice of A35, the extension of the files of each kind of checkpoint."""
+"""The file extension of each kind of checkpoint, for each choice of A35."""
 
 _BACKUP_FILE_NAME = re.compile(
     r"chk[^\\/]{0,8}\.tmp|quolog\.log|clusbackup\.dat|[^\\/]+\.cp[tr]", re.IGNORECASE
@@ -23,10 +23,10 @@ _BACKUP_FILE_NAME = re.compile(
 
 
 def has_file_name(path: str) -> bool:
-    r"""Whether a path for a backup ends with the name of one of its files.
+    r"""Return whether a backup path ends with the name of a backup file.
 
-    "ERROR_DIRECTORY": "the path must not have a file name in it". Whether another last part is a
-    folder or a file, the path alone does not say.
+    Such a path fails with ERROR_DIRECTORY: "the path must not have a file name in it". Any other
+    last component could be a folder, so it is accepted.
 
     >>> has_file_name("D:\\Backup\\Clusbackup.dat"), has_file_name("D:\\Backup")
     (True, False)
@@ -35,9 +35,9 @@ def has_file_name(path: str) -> bool:
 
 
 def manifest(backup: Backup, reading: Reading) -> frozenset[str]:
-    r"""The files of a backup: patterns where the documents give no name, `?` for one character.
+    """Return the file names in a backup, with `?` for each character that is not documented.
 
-    The folder of a resource is named after its GUID, or its name where the GUID is not known.
+    A resource's folder is named after its GUID, or after the resource if the GUID is unknown.
 
     >>> from clusckpt.examples import two_nodes
     >>> from clusckpt.core.rules.removal import backed_up

@@ -1,8 +1,8 @@
-"""Which keys of a node are blocked: a restore cannot replace a tree with one of them in it.
+"""Blocked keys, which prevent a restore of any tree that contains them.
 
-win32 RegRestoreKey: "If any subkeys of hKey are open, RegRestoreKey fails"; the text of event 1024
-asks for a look at "open handles to registry keys in this registry subtree" and so includes the
-root. A key that the cluster service may not write is as much of a hindrance (KB192493).
+win32 RegRestoreKey: "If any subkeys of hKey are open, RegRestoreKey fails". Event 1024 mentions
+"open handles to registry keys in this registry subtree", which includes the root. A key that the
+Cluster service has no permission to write also blocks a restore (KB192493).
 """
 
 from dataclasses import replace
@@ -12,7 +12,7 @@ from clusckpt.core.state import Node
 
 
 def blocked(node: Node, key: FoldedPath) -> bool:
-    """Whether a key is open, or the cluster service may not write it.
+    """Return whether a key is open or the Cluster service lacks write access to it.
 
     >>> from clusckpt.examples import two_nodes
     >>> node = replace(two_nodes().nodes["N1"], denied=frozenset({("SOFTWARE", "X")}))
@@ -23,7 +23,7 @@ def blocked(node: Node, key: FoldedPath) -> bool:
 
 
 def blocked_keys(node: Node, root: FoldedPath) -> list[FoldedPath]:
-    """The blocked keys of a tree, in order of name.
+    """Return the blocked keys at or below a root, sorted.
 
     >>> from clusckpt.examples import two_nodes
     >>> node = replace(two_nodes().nodes["N1"], opened=frozenset({("B",), ("A", "X")}))
@@ -34,7 +34,7 @@ def blocked_keys(node: Node, root: FoldedPath) -> list[FoldedPath]:
 
 
 def without_blocks(node: Node, root: FoldedPath) -> Node:
-    """The node with nothing blocked in a tree: what no longer exists has no handles.
+    """Return the node without the handles and access restrictions of a deleted tree.
 
     >>> from clusckpt.examples import two_nodes
     >>> node = replace(two_nodes().nodes["N1"], opened=frozenset({("B",), ("A", "X")}))

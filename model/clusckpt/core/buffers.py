@@ -1,17 +1,17 @@
-"""The buffers of a control code, in bytes: the string that goes in, the list that comes out.
+"""The input and output buffers of the checkpoint control codes, at the byte level.
 
-Sources: MsCS/clusterresourcecontrol and the pages of the codes; the choices are A8 and A15 to A18.
+Sources: MsCS/clusterresourcecontrol and the page of each control code.
 
-The size of the buffer counts bytes, terminator included (MsCS/
-clusctl-resource-add-crypto-checkpoint). What becomes of any other bytes is not published (A8):
-they are refused, or what can be repaired is repaired, or they are taken as they are.
+The input is a UTF-16 string whose size in bytes includes the terminator
+(MsCS/clusctl-resource-add-crypto-checkpoint). Malformed input is not documented: depending on the
+reading, it is refused, repaired or used as it is (A8).
 
-Whether that last one is there is A18. An empty list has forms of its own (A16), all of them
-nothing but terminators.
+The output is a MULTI_SZ: a sequence of NUL-terminated strings. The reading decides their order
+(A15), the size of an empty list (A16), and whether an extra terminator ends the list (A18).
 
-"ERROR_MORE_DATA: lpcbBytesReturned has the required size"; "If lpOutBuffer is NULL and
-cbOutBufferSize is zero, then ERROR_SUCCESS may be returned, not ERROR_MORE_DATA" (the pages of
-both list codes). The remark allows and does not ask: A17.
+The pages of both GET codes say "ERROR_MORE_DATA: lpcbBytesReturned has the required size" and "If
+lpOutBuffer is NULL and cbOutBufferSize is zero, then ERROR_SUCCESS may be returned, not
+ERROR_MORE_DATA". The second sentence permits success but does not require it (A17).
 """
 
 from collections.abc import Iterable, Iterator
@@ -43,16 +43,16 @@ __all__ = [
 
 _ENCODING = "utf-16-le"
 _KEEP_SURROGATES = "surrogatepass"
-"""The error handler that keeps half a surrogate pair, which Windows does not mind, as it is."""
+"""The codec error handler that preserves unpaired surrogates, which Windows accepts."""
 
 _CHAR_SIZE = 2
-"""The bytes of one UTF-16 unit."""
+"""The size of a UTF-16 code unit in bytes."""
 
 _TERMINATOR = b"\0\0"
 
 
 class Flaw(StrEnum):
-    """What can be wrong with the bytes of a string."""
+    """A defect in the bytes of an input string."""
 
     EMPTY = "there is no character before the terminator, or no buffer"
     ODD_SIZE = "the last byte is half a character"
@@ -62,19 +62,19 @@ class Flaw(StrEnum):
 
 
 _REPAIRABLE = frozenset({Flaw.ODD_SIZE, Flaw.NOT_TERMINATED, Flaw.CONTINUED})
-"""Flaws at the end of the buffer: the string before them is whole."""
+"""Flaws at the end of the buffer, which leave the preceding text intact."""
 
 
 @dataclass(frozen=True, slots=True)
 class InputString:
-    """What a buffer holds: the text up to its terminator or its end, and its flaws."""
+    """A decoded input buffer: the text before the first terminator, and any flaws."""
 
     text: str
     flaws: frozenset[Flaw] = frozenset()
 
 
 def written_string(text: str) -> bytes:
-    r"""The bytes of a string with its terminator.
+    r"""Encode a string as UTF-16 with a terminator.
 
     >>> written_string("A")
     b'A\x00\x00\x00'
@@ -83,7 +83,7 @@ def written_string(text: str) -> bytes:
 
 
 def read_string(data: bytes) -> InputString:
-    r"""What a program finds in a buffer that should hold one string.
+    r"""Decode a buffer that should contain one string, and record its flaws.
 
     Args:
         data: the bytes of the buffer; empty for a NULL pointer or size 0.
@@ -105,7 +105,7 @@ def read_string(data: bytes) -> InputString:
 
 
 def _find_terminator(data: bytes) -> int | None:
-    """The place of the first NUL character; a zero byte alone is half of another character."""
+    """Return the byte offset of the first NUL character, or None. One zero byte is not a NUL."""
     offsets = range(0, len(data), _CHAR_SIZE)
     return next(
         (offset for offset in offsets if data[offset : offset + _CHAR_SIZE] == _TERMINATOR), None
@@ -113,11 +113,10 @@ def _find_terminator(data: bytes) -> int | None:
 
 
 def accepted_text(string: InputString, choice: str) -> str | None:
-    r"""The text that a call goes on with, or None if it fails (A8).
+    r"""Return the text that the call uses, or None if the call fails (A8).
 
-    An empty string names nothing and cannot stand in a list, so no choice accepts it. What
-    follows a whole string can be cut off, and a missing terminator supplied; half a surrogate
-    pair cannot be mended.
+    Every choice rejects an empty string, which names nothing and cannot appear in a list. Trailing
+    bytes and a missing terminator can be repaired; an unpaired surrogate cannot.
 
     Args:
         string: the decoded input buffer.
@@ -137,22 +136,22 @@ def accepted_text(string: InputString, choice: str) -> str | None:
 
 _NUL = "\0"
 _MAX_EMPTY_SIZE = 4
-"""The bytes of the longest form of an empty list."""
+"""The maximum size of an empty list in bytes."""
 
 
 class Ending(StrEnum):
-    """How a list ends, by the choices of A18."""
+    """The number of terminators at the end of a list. The values are the choices of A18."""
 
     DOUBLE = "double-terminator"
     SINGLE = "single-terminator"
 
 
 class MalformedList(ValueError):
-    """Bytes that are no MULTI_SZ; the message says why."""
+    """The data is not a valid MULTI_SZ."""
 
 
 def encoded(strings: Iterable[str], ending: Ending = Ending.DOUBLE) -> bytes:
-    r"""The bytes of a list, in the order given.
+    r"""Encode strings as a MULTI_SZ, in the given order.
 
     Raises:
         MalformedList: if a string is empty or contains a NUL.
@@ -170,7 +169,7 @@ def encoded(strings: Iterable[str], ending: Ending = Ending.DOUBLE) -> bytes:
 
 
 def decoded(data: bytes, ending: Ending = Ending.DOUBLE) -> tuple[str, ...]:
-    r"""The strings of a list, in the order of the bytes.
+    r"""Decode a MULTI_SZ into its strings.
 
     Raises:
         MalformedList: if the bytes are not a list with the given ending.
@@ -196,7 +195,7 @@ def decoded(data: bytes, ending: Ending = Ending.DOUBLE) -> tuple[str, ...]:
 
 
 def size_of(strings: Iterable[str], ending: Ending = Ending.DOUBLE) -> int:
-    r"""The bytes that a list takes, which do not depend on its order.
+    r"""Return the size of the encoded list in bytes.
 
     >>> size_of(["Software\\Acme"])
     30
@@ -205,7 +204,7 @@ def size_of(strings: Iterable[str], ending: Ending = Ending.DOUBLE) -> int:
 
 
 Ranks = tuple[tuple[str, ...], ...]
-"""The strings of a list: those of a rank come before those of the next, and in any order."""
+"""A partially ordered list: the groups (ranks) are in order, the strings within a rank are not."""
 
 _EMPTY_SIZES = {
     "any-empty-form": frozenset({0, 2, 4}),
@@ -213,15 +212,18 @@ _EMPTY_SIZES = {
     "one-terminator": frozenset({2}),
     "two-terminators": frozenset({4}),
 }
-"""The bytes of an empty list, by the choices of A16."""
+"""The allowed sizes of an empty list in bytes, for each choice of A16."""
 
 
 @dataclass(frozen=True, slots=True)
 class Listing:
-    """The lists that an answer admits.
+    """The output that a GET control code is allowed to return.
 
-    `allowed_sizes` are what lpcbBytesReturned may be, in bytes, and `is_written` whether the list is in
-    the buffer. An answer that only tells the size leaves the buffer alone.
+    Attributes:
+        ranks: the strings and the constraints on their order.
+        sizes: the allowed values of lpcbBytesReturned.
+        ending: how the list is terminated.
+        is_written: false if the call reports only the size and leaves the buffer unchanged.
     """
 
     ranks: Ranks
@@ -231,18 +233,18 @@ class Listing:
 
     @property
     def strings(self) -> tuple[str, ...]:
-        """Every string, in one of the orders that are admitted."""
+        """All strings, in one of the allowed orders."""
         return tuple(string for rank in self.ranks for string in rank)
 
     @property
     def example(self) -> bytes:
-        """One of the contents of the buffer that are admitted; the shortest of an empty list."""
+        """One allowed content of the buffer. An empty list has its shortest form."""
         if not self.is_written:
             return b""
         return encoded(self.strings, self.ending) if self.strings else bytes(min(self.sizes))
 
     def admits(self, strings: tuple[str, ...]) -> bool:
-        """Whether a list has these strings, each as often as it should, in an admitted order."""
+        """Return whether a list has exactly the expected strings, in an allowed order."""
         start = 0
         for rank in self.ranks:
             if sorted(strings[start : start + len(rank)]) != sorted(rank):
@@ -251,7 +253,7 @@ class Listing:
         return start == len(strings)
 
     def fault(self, data: bytes) -> str | None:
-        """What is wrong with the form of the bytes in the buffer, whatever they list; or None."""
+        """Return a description of an encoding error in the buffer, or None if there is none."""
         try:
             strings = decoded(data, self.ending)
         except MalformedList as fault:
@@ -262,11 +264,13 @@ class Listing:
 
 
 def allowed_sizes(ranks: Ranks, reading: Reading) -> frozenset[int]:
-    r"""The bytes that a list may take (A16, A18).
+    r"""Return the allowed sizes of the encoded list in bytes (A16, A18).
 
     >>> from clusckpt_spec.readings import MSCS_PAGE
-    >>> sorted(allowed_sizes((("Software\\Acme",),), MSCS_PAGE)), sorted(allowed_sizes((), MSCS_PAGE))
-    ([30], [0, 2, 4])
+    >>> sorted(allowed_sizes((("Software\\Acme",),), MSCS_PAGE))
+    [30]
+    >>> sorted(allowed_sizes((), MSCS_PAGE))
+    [0, 2, 4]
     """
     strings = [string for rank in ranks for string in rank]
     if not strings:
@@ -275,7 +279,7 @@ def allowed_sizes(ranks: Ranks, reading: Reading) -> frozenset[int]:
 
 
 def ending_of(reading: Reading) -> Ending:
-    """How lists end under a reading (A18)."""
+    """Return how lists are terminated under a reading (A18)."""
     return Ending(reading[AmbiguityID.A18])
 
 
@@ -284,14 +288,14 @@ _STATUSES_WITHOUT_BUFFER = {
     "success": (Status.ERROR_SUCCESS,),
     "more-data": (Status.ERROR_MORE_DATA,),
 }
-"""What is answered to NULL and zero, by the choices of A17."""
+"""The allowed statuses for a NULL buffer of size zero, for each choice of A17."""
 
 
 @dataclass(frozen=True, slots=True)
 class OutputBuffer:
-    """The output buffer of a call: its size in bytes, if it is known, and whether it is NULL.
+    """The caller's output buffer: its size in bytes (None if unknown) and whether it is NULL.
 
-    A NULL buffer whose size is not known has the size zero.
+    A NULL buffer of unknown size is treated as having size zero.
     """
 
     size: int | None = None
@@ -300,14 +304,14 @@ class OutputBuffer:
 
 @dataclass(frozen=True, slots=True)
 class ListResult:
-    """What a list code may answer, with the listing that goes with it; None if it fails."""
+    """An allowed result of a GET control code. `listing` is None if the buffer is invalid."""
 
     status: Status
     listing: Listing | None
 
 
 def answers(ranks: Ranks, buffer: OutputBuffer, reading: Reading) -> Iterator[ListResult]:
-    r"""Every answer of a list code that has something to list, each status once.
+    r"""Yield every allowed result of a GET control code, one for each status.
 
     Args:
         ranks: the strings to be listed.
@@ -337,9 +341,9 @@ def answers(ranks: Ranks, buffer: OutputBuffer, reading: Reading) -> Iterator[Li
 def _null_buffer_results(
     ranks: Ranks, buffer: OutputBuffer, reading: Reading
 ) -> Iterator[ListResult]:
-    """The answers to a NULL buffer; with a size that is not zero, the call fails.
+    """Yield the results for a NULL buffer. The call fails if the size is not zero.
 
-    Success may tell the size that is required, or that nothing was written.
+    A successful call may report either the required size or zero bytes.
     """
     if buffer.size:
         yield ListResult(Status.UNSPECIFIED_FAILURE, None)

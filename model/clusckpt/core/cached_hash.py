@@ -1,4 +1,4 @@
-"""Hashes that are worked out once: for immutable values that are compared again and again."""
+"""Hash caching for immutable values that are often used in sets and as dictionary keys."""
 
 from functools import cache
 from operator import attrgetter
@@ -7,9 +7,9 @@ _getter = cache(attrgetter)
 
 
 class CachedHash:
-    """The base of a frozen dataclass that remembers its hash.
+    """A base class for frozen dataclasses that computes the hash only once.
 
-    The dataclass says `__hash__ = Hashed.__hash__`, or it would get one that remembers nothing.
+    A subclass must set `__hash__ = CachedHash.__hash__`, or `@dataclass` generates an uncached one.
 
     >>> from dataclasses import dataclass
     >>> @dataclass(frozen=True, slots=True)
@@ -26,7 +26,7 @@ class CachedHash:
     _hash: int
 
     def __hash__(self) -> int:
-        """The hash of all fields."""
+        """Return the hash of all fields."""
         cached: int | None = getattr(self, "_hash", None)
         if cached is None:
             cached = hash(_getter(*self.__match_args__)(self))

@@ -1,6 +1,6 @@
-"""What is connected: things in sets, within which each is tied to the others.
+"""Connected components of an undirected graph.
 
-networkx has this too, and takes longer to import than a short trace takes to judge.
+networkx provides this too, but importing it takes longer than checking a short trace.
 """
 
 from collections.abc import Iterable
@@ -10,7 +10,7 @@ T = TypeVar("T")
 
 
 def connected(edges: Iterable[tuple[T, T]]) -> list[set[T]]:
-    """The sets of things that ties connect; what is tied to nothing is tied to itself.
+    """Return the connected components. Pass an isolated vertex as an edge to itself.
 
     >>> connected([(1, 2), (3, 3), (4, 2)])
     [{1, 2, 4}, {3}]

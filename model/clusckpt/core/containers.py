@@ -1,10 +1,10 @@
-r"""Key containers: how `Type\Name\Key` is read, and which names denote one container.
+r"""Parse key container names (`Type\Name\Key`) and decide which names mean the same container.
 
-The provider name may be left out: `1\\MyKey` is in the default provider of type 1
-(MsCS/clusctl-resource-add-crypto-checkpoint). With a documented default that makes two names of
-one container on a node. They remain two names of checkpoints where strings are compared as given
-(A20), because only the containers are the same. A machine can be given another default
-(CryptSetProvider); the model takes every node to have the documented one.
+The provider name is optional: `1\\MyKey` uses the default provider of type 1
+(MsCS/clusctl-resource-add-crypto-checkpoint). A container in a default provider therefore has two
+names. They still count as two checkpoints under readings that compare the strings as given (A20).
+CryptSetProvider can change a machine's default provider; the model assumes that every node uses the
+documented default.
 """
 
 from dataclasses import dataclass
@@ -12,10 +12,10 @@ from dataclasses import dataclass
 from clusckpt.core.names import SEPARATOR, Folded, fold
 
 MAX_PROVIDER_TYPE = 2**32 - 1
-"""A provider type is a number of 32 bits."""
+"""A provider type is an unsigned 32-bit number."""
 
 TYPE_NOT_SHOWN = 0
-"""No provider has this type (wincrypt.h): it stands where a list does not show one."""
+"""The placeholder for lists that omit the provider type. No provider has type 0 (wincrypt.h)."""
 
 DEFAULT_PROVIDERS = {
     1: "Microsoft Strong Cryptographic Provider",
@@ -34,12 +34,12 @@ the default of current systems. Each other type has only one.
 
 
 class InvalidContainer(ValueError):
-    r"""A string that is not `Type\Name\Key`."""
+    r"""A string does not have the form `Type\Name\Key`."""
 
 
 @dataclass(frozen=True, slots=True)
 class ContainerName:
-    """A key container by its provider type, its provider (empty: the default) and its name."""
+    """The provider type, provider name (empty for the default) and name of a key container."""
 
     type: int
     provider: str
@@ -47,7 +47,7 @@ class ContainerName:
 
     @property
     def canonical(self) -> "ContainerName":
-        """The shortest name of the container: a default provider is left out, as it may be."""
+        """The shortest equivalent name, which omits the provider if it is the default."""
         default = DEFAULT_PROVIDERS.get(self.type)
         if default is None or fold(self.provider) != fold(default):
             return self
@@ -58,7 +58,7 @@ class ContainerName:
 
 
 def parse_container(given: str, *, key_with_backslash: bool = True) -> ContainerName:
-    r"""Read `Type\Name\Key`.
+    r"""Parse `Type\Name\Key`.
 
     Args:
         given: the string, with a decimal type and an optional provider name.
@@ -83,9 +83,9 @@ def parse_container(given: str, *, key_with_backslash: bool = True) -> Container
 
 
 def container_id(given: str) -> Folded:
-    r"""What identifies the container that a string denotes; equal for all names of one container.
+    r"""Return an ID that is equal for all names of the same container.
 
-    A string that is no `Type\Name\Key` denotes nothing, and stands for itself alone.
+    A malformed name is its own ID, ignoring case.
 
     >>> print(container_id(r"1\Microsoft Strong Cryptographic Provider\MyKey"))
     1\\MYKEY

@@ -1,4 +1,4 @@
-"""The state in which a trace or a witness starts, made from its header."""
+"""Build the initial state of a trace or witness from its header."""
 
 from collections.abc import Mapping
 from dataclasses import replace
@@ -24,9 +24,10 @@ from clusckpt_spec.formats.trace import Header
 
 
 def initial_state(header: Header) -> ClusterState:
-    """The cluster of a header: every node up, every resource offline, copies as at the add.
+    """Return the state that a header describes, with all nodes up and all resources offline.
 
-    A checkpoint whose root the owner does not have has no copy yet.
+    Each stored copy equals the tree on the owner. If the owner lacks the root, the checkpoint has
+    no stored copy yet.
 
     Args:
         header: the first line of a trace. Its references to nodes, groups and resources must
@@ -73,7 +74,7 @@ def initial_state(header: Header) -> ClusterState:
 def registry_checkpoint(
     entry: written.RegistryCheckpoint, platform: written.Platform = "x64"
 ) -> Checkpoint:
-    r"""The list entry that a cluster file describes.
+    r"""Convert a registry checkpoint from a cluster file to a checkpoint list entry.
 
     Raises:
         InvalidPath: if a key path is malformed.
@@ -87,7 +88,7 @@ def registry_checkpoint(
 
 
 def crypto_checkpoint(given: str) -> Checkpoint:
-    r"""The list entry for a container `Type\Name\Key`.
+    r"""Return the checkpoint list entry for the key container `Type\Name\Key`.
 
     >>> crypto_checkpoint("1\\\\Box").name.kind.name
     'CRYPTO'
@@ -123,7 +124,7 @@ def _initial_resource(
 def _initial_owner(
     group: written.Group, nodes: tuple[str, ...], resources: Mapping[Folded, Resource]
 ) -> Folded:
-    """The owner that is written, or the first node that can host every resource of the group."""
+    """Return the declared owner, or else the first node that can host the whole group."""
     if group.owner is not None:
         return fold(group.owner)
     members = [entry for entry in resources.values() if entry.group == fold(group.name)]

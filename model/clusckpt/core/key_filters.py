@@ -32,13 +32,13 @@ __all__ = [
 
 
 PARENT_EXCLUSION_DEPTH = 2
-"""How many levels below its root an excluded key must lie for the key above it to go as well."""
+"""The minimum depth below a root at which excluding a key also excludes its parent."""
 
 
 def is_excluded(
     roots: Iterable[FoldedPath], exclude_keys: Iterable[FoldedPath], key: FoldedPath
 ) -> bool:
-    """Whether a key is left out of what is replicated for these roots.
+    """Return whether a key is excluded from replication.
 
     Args:
         roots: The roots of the resource, folded.
@@ -58,7 +58,7 @@ def is_excluded(
 def effective_excludes(
     roots: Iterable[FoldedPath], exclude_keys: Iterable[FoldedPath]
 ) -> frozenset[FoldedPath]:
-    """The keys that are left out with all that is below them, the odd row applied.
+    """Return the top key of each excluded subtree, after applying the table above.
 
     Args:
         roots: The roots of the resource, folded.
@@ -80,7 +80,7 @@ def effective_excludes(
 def ignored_excludes(
     roots: Iterable[FoldedPath], exclude_keys: Iterable[FoldedPath]
 ) -> tuple[FoldedPath, ...]:
-    """The excluded keys that are ignored, for each of which the product logs an error, in order.
+    """Return the exclusions that the product ignores and logs as errors, in the given order.
 
     >>> from clusckpt.core.names import fold_path
     >>> root = fold_path(("Software", "R"))
@@ -92,7 +92,7 @@ def ignored_excludes(
 
 
 def _excluded_top(roots: frozenset[FoldedPath], key: FoldedPath) -> FoldedPath:
-    """The key that an excluded key takes out: the one above it, unless that is a root or above."""
+    """Return the top key that an exclusion removes: the parent, unless that contains a root."""
     above = key[:-1]
     deep = any(
         lies_under(root, key) and len(key) - len(root) >= PARENT_EXCLUSION_DEPTH for root in roots
@@ -101,14 +101,14 @@ def _excluded_top(roots: frozenset[FoldedPath], key: FoldedPath) -> FoldedPath:
 
 
 def _contains_root(roots: frozenset[FoldedPath], key: FoldedPath) -> bool:
-    """Whether a key is one of the roots or lies above one."""
+    """Return whether a key is a root or an ancestor of a root."""
     return any(lies_under(key, root) for root in roots)
 
 
 def replicated_part(
     tree: RegistryKey, root: FoldedPath, roots: Iterable[FoldedPath], product: Product
 ) -> RegistryKey:
-    r"""The part of the tree under a root that the product replicates.
+    r"""Return the part of the tree under a root that the product replicates.
 
     Args:
         tree: The tree under the root.
@@ -137,12 +137,12 @@ def replicated_part(
 
 
 def ignores_subkeys(root: FoldedPath, product: Product) -> bool:
-    """Whether only the values of a root are replicated."""
+    """Return whether the product replicates only the values of a root, without its subkeys."""
     return root in fold_paths(product.ignore_subkeys)
 
 
 def fold_paths(paths: Iterable[str]) -> list[FoldedPath]:
-    """The paths that a product names, as they are compared.
+    """Parse and fold the paths in a product's settings.
 
     Raises:
         InvalidPath: If a path is malformed.
@@ -157,7 +157,7 @@ def merge_excluded(
     roots: Iterable[FoldedPath],
     product: Product,
 ) -> RegistryKey:
-    r"""The tree after a restore: the copy, and what the product leaves out as it is locally.
+    r"""Return the tree after a restore: the stored copy plus the local excluded keys.
 
     Args:
         copy: The stored copy, which contains only the replicated part.
@@ -176,7 +176,8 @@ def merge_excluded(
     >>> from clusckpt.core.registry.tree import put_key, walk
     >>> local = put_key(EMPTY_KEY, ("Cache", "Index"), EMPTY_KEY)
     >>> root = fold_paths(["Acme"])[0]
-    >>> tree = merge_excluded(EMPTY_KEY, local, root, [root], Product(exclude_keys=("Acme\\Cache",)))
+    >>> product = Product(exclude_keys=("Acme\\Cache",))
+    >>> tree = merge_excluded(EMPTY_KEY, local, root, [root], product)
     >>> [path for path, _ in walk(tree)]
     [(), ('CACHE',), ('CACHE', 'INDEX')]
     """
@@ -191,7 +192,7 @@ def merge_excluded(
 
 
 def _graft(tree: RegistryKey, local: RegistryKey, path: FoldedPath) -> RegistryKey:
-    """The tree with the local key at a folded path that is there, spelled as it is there."""
+    """Copy the existing subtree at `path` from `local` into `tree`, keeping the case of names."""
     if not path:
         return local
     name, below = local.subkeys[path[0]]

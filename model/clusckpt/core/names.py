@@ -1,28 +1,28 @@
-"""Names of the registry and of cluster objects: compared without case, kept with it.
+"""Case-insensitive, case-preserving names of registry keys and cluster objects.
 
-Windows compares registry key names after a simple, character by character upper-casing
-(win32 SysInfo/structure-of-the-registry: names "are not case sensitive"). Full case folding
-would be wrong: it equates `ß` with `ss`.
+Windows compares registry key names by converting each character to upper case (win32
+SysInfo/structure-of-the-registry: names "are not case sensitive"). This module calls that folding.
+Unicode case folding would be wrong, because it equates `ß` with `ss`.
 """
 
 from functools import lru_cache
 from typing import NewType
 
 Folded = NewType("Folded", str)
-"""A name as it is compared."""
+"""A name that `fold` has normalized for comparison."""
 
 Path = tuple[str, ...]
-"""The components of a registry path below HKEY_LOCAL_MACHINE, with their case."""
+"""The components of a registry path below HKEY_LOCAL_MACHINE, in their original case."""
 
 FoldedPath = tuple[Folded, ...]
-"""The components of a registry path as they are compared."""
+"""The components of a registry path, normalized for comparison."""
 
 SEPARATOR = "\\"
 
 MOST_LEVELS = 400
-"""The most levels of a key that are followed; the registry itself has 512.
+"""The maximum depth of a key in an input file. Windows allows 512 levels.
 
-States are compared and hashed level by level, and Python's own depth of calls bounds that.
+States are compared and hashed recursively, so Python's recursion limit bounds the depth.
 """
 
 
@@ -32,7 +32,7 @@ class InvalidPath(ValueError):
 
 @lru_cache(maxsize=4096)
 def fold(name: str) -> Folded:
-    """The form in which a name is compared.
+    """Normalize a name for case-insensitive comparison.
 
     >>> fold("Software") == fold("SOFTWARE"), fold("straße") == fold("STRASSE")
     (True, False)
@@ -41,13 +41,13 @@ def fold(name: str) -> Folded:
 
 
 def _fold_non_ascii(name: str) -> str:
-    """Letter by letter: what has no single letter in upper case stays as it is."""
+    """Convert to upper case, except for characters that would become several characters."""
     return "".join(upper if len(upper := char.upper()) == 1 else char for char in name)
 
 
 @lru_cache(maxsize=4096)
 def fold_path(path: Path) -> FoldedPath:
-    """The form in which a path is compared.
+    """Normalize a path for case-insensitive comparison.
 
     >>> fold_path(("Software", "Acme"))
     ('SOFTWARE', 'ACME')
@@ -56,7 +56,7 @@ def fold_path(path: Path) -> FoldedPath:
 
 
 def parse_path(text: str) -> Path:
-    r"""The components of a path relative to HKEY_LOCAL_MACHINE.
+    r"""Split a path relative to HKEY_LOCAL_MACHINE into its components.
 
     Raises:
         InvalidPath: for an empty path, an empty component (a leading, trailing or doubled
@@ -79,7 +79,7 @@ def parse_path(text: str) -> Path:
 
 
 def join_path(path: Path) -> str:
-    r"""The text of a path.
+    r"""Join the components of a path with backslashes.
 
     >>> join_path(("Software", "Acme"))
     'Software\\Acme'
@@ -88,7 +88,7 @@ def join_path(path: Path) -> str:
 
 
 def lies_under(root: FoldedPath, key: FoldedPath) -> bool:
-    """Whether `key` is `root` itself or lies somewhere below it.
+    """Return whether `key` is `root` or one of its subkeys, at any depth.
 
     >>> root = fold_path(("Software", "Acme"))
     >>> [lies_under(root, key) for key in (root, (*root, root[0]), root[:1])]
@@ -98,7 +98,7 @@ def lies_under(root: FoldedPath, key: FoldedPath) -> bool:
 
 
 def overlap(first: FoldedPath, second: FoldedPath) -> bool:
-    """Whether the trees under two roots share a key: one root then lies under the other.
+    """Return whether two roots are the same key or one is a subkey of the other.
 
     >>> acme, inner, other = (fold_path(path) for path in (("A",), ("A", "B"), ("AB",)))
     >>> overlap(inner, acme), overlap(acme, other)

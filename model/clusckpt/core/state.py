@@ -1,7 +1,7 @@
-"""The state of the reference model: nodes, groups, resources, the quorum store, backups.
+"""The state of the reference model: nodes, groups, resources, stored copies and backups.
 
-Everything is immutable and compared by content. A checkpoint has two halves: an entry in the
-list of its resource (kept in the cluster database) and a stored copy (kept on the quorum).
+All types are immutable and compared by value. A checkpoint has two parts: an entry in its
+resource's checkpoint list (in the cluster database) and a stored copy (on the quorum).
 """
 
 from __future__ import annotations
@@ -23,25 +23,25 @@ from clusckpt_spec.formats.cluster import Platform, View
 from clusckpt_spec.formats.values import WrittenTree
 
 RESTING = (ResourceState.OFFLINE, ResourceState.FAILED)
-"""The states in which a resource may be brought online, moved and deleted."""
+"""The states in which a resource can be brought online, moved or deleted."""
 
 
 UNDER_WAY = ("restored", "failed", "saved", "dirty", "doubtful", "uncaptured", "severed")
-"""The fields of a resource that name checkpoints with which something is under way."""
+"""The fields of `Resource` that hold sets of checkpoint names, to track captures and restores."""
 
 
 class CheckpointKind(StrEnum):
-    """The two kinds of checkpoint."""
+    """Whether a checkpoint covers a registry tree or a key container."""
 
     REGISTRY = "registry"
     CRYPTO = "crypto"
 
 
 class CheckpointName(Struct, frozen=True, order=True, cache_hash=True):
-    """What identifies a checkpoint within a resource: its kind and its folded name.
+    """The identity of a checkpoint within its resource: its kind and folded name.
 
-    `alternate` tells a root of the alternate registry from one of the native registry, under a
-    reading that gives each a namespace of its own (A10); elsewhere it is False.
+    `alternate` is true for a root in the alternate (32-bit) registry, but only under readings that
+    give each view its own namespace (A10).
     """
 
     kind: CheckpointKind
@@ -51,12 +51,14 @@ class CheckpointName(Struct, frozen=True, order=True, cache_hash=True):
 
 @dataclass(frozen=True, slots=True)
 class Checkpoint:
-    """An entry of a resource's checkpoint list.
+    """An entry in a resource's checkpoint list.
 
-    `given` is the string as it was added, which GET returns; `root` is the registry key that it
-    denotes on every node (empty for a crypto checkpoint, whose container is `given`). `view` is
-    that of the control code that added it, `native` for the plain one; `place` counts the adds of
-    the resource, under a reading that lists them in order (A15), and is 0 elsewhere.
+    Attributes:
+        name: the identity of the checkpoint.
+        given: the string as it was added, which the GET control codes return.
+        root: the canonical path of the registry key; empty for a crypto checkpoint.
+        view: the view of the control code that added it; `native` for the plain code.
+        place: its position in the order of addition if the reading keeps that order (A15), else 0.
     """
 
     name: CheckpointName
@@ -67,13 +69,13 @@ class Checkpoint:
 
     @property
     def folded_root(self) -> FoldedPath:
-        """The root as it is compared."""
+        """The root, normalized for comparison."""
         return fold_path(self.root)
 
 
 @dataclass(frozen=True, slots=True)
 class Container:
-    """A machine key container: what its keys are, and whether they can be exported."""
+    """A machine key container: a label for its keys, and whether they are exportable."""
 
     keys: str
     exportable: bool = True
@@ -81,19 +83,22 @@ class Container:
 
 @dataclass(frozen=True, slots=True)
 class NoTree:
-    """The copy of a tree that was not there when its root was added (A6)."""
+    """The stored copy of a root that did not exist when the checkpoint was added (A6)."""
 
 
 Copy = RegistryKey | Container | NoTree
-"""A stored copy: the tree under a root, that there was none, or the keys of a container."""
+"""A stored copy: a registry tree, the keys of a container, or the absence of a tree."""
 
 
 @dataclass(frozen=True, slots=True)
 class Node(CachedHash):
-    """A node: whether it takes part in the cluster, its registry, its key containers.
+    """A cluster node with its registry and key containers.
 
-    `opened` are the keys to which some process holds a handle; `denied` are the keys, and
-    `locked` the containers, that the cluster service may not write.
+    Attributes:
+        up: whether the node is an active member of the cluster.
+        opened: the keys to which a process holds a handle.
+        denied: the keys that the Cluster service has no permission to write.
+        locked: the containers that the Cluster service has no permission to write.
     """
 
     name: str
@@ -108,7 +113,7 @@ class Node(CachedHash):
 
 
 class Quorum(StrEnum):
-    """What can be done with the quorum resource."""
+    """The availability of the quorum resource."""
 
     ONLINE = "online"
     FULL = "full"
@@ -119,7 +124,7 @@ class Quorum(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Group:
-    """A group, the node that owns it, and the nodes it prefers, the most preferred first."""
+    """A group with its owner and its preferred owners, most preferred first."""
 
     name: str
     owner: Folded
@@ -128,16 +133,21 @@ class Group:
 
 @dataclass(frozen=True, slots=True)
 class Resource(CachedHash):
-    """A resource with its checkpoints.
+    """A resource, its checkpoint list, and the progress of its captures and restores.
 
-    `restored` names the checkpoints restored since it began to come online, `failed` those whose
-    restore failed and keeps the good copy from then on (A28), and `saved` those saved since it
-    began to go offline. Of the checkpoints that changed since they were captured, `dirty` names
-    those that are still to be captured, and `doubtful` those that may or may not be. `uncaptured`
-    names those that an add put on the list and nothing has captured so far (A4, A5), and `severed`
-    those whose root was deleted while the resource was online (A45). `left` is the node on which
-    it was last offline, for products that treat that node differently. `snapshots` has the trees
-    that a capture has read and not yet stored; their checkpoints stay dirty or doubtful (A1).
+    Attributes:
+        persistent_online: whether the Cluster service tries to keep the resource online.
+        restored: checkpoints restored since the resource began to come online.
+        failed: checkpoints whose restore failed and whose stored copy is now protected (A28).
+        saved: checkpoints saved since the resource began to go offline.
+        dirty: changed checkpoints that are waiting for a capture.
+        doubtful: changed checkpoints that may or may not be captured.
+        uncaptured: added checkpoints that are waiting for their first capture (A4, A5).
+        severed: checkpoints whose root was deleted while the resource was online (A45).
+        id: the GUID of the resource, or empty if unknown.
+        left: the node where it last went offline, for products that skip the restore there.
+        snapshots: contents that a capture has read but not yet stored (A1). These checkpoints
+            remain dirty or doubtful.
     """
 
     name: str
@@ -162,12 +172,12 @@ class Resource(CachedHash):
 
 
 Copies: TypeAlias = "HashTrieMap[tuple[Folded, CheckpointName], Copy]"
-"""The quorum store: the stored copy of each checkpoint of each resource."""
+"""The stored copies on the quorum, by resource and checkpoint."""
 
 
 @dataclass(frozen=True, slots=True)
 class Backup:
-    """What a backup of the cluster database holds."""
+    """A backup of the cluster database: the resources and their stored copies."""
 
     resources: HashTrieMap[Folded, Resource]
     copies: Copies
@@ -175,7 +185,7 @@ class Backup:
 
 @dataclass(frozen=True, slots=True)
 class ClusterState(CachedHash):
-    """The whole cluster at one moment; objects by their folded names."""
+    """The whole cluster at one moment. The maps are keyed by folded name."""
 
     nodes: HashTrieMap[Folded, Node]
     groups: HashTrieMap[Folded, Group]
@@ -189,7 +199,7 @@ class ClusterState(CachedHash):
 
     @property
     def is_served(self) -> bool:
-        """Whether a node is active: without one, nobody answers a request about the cluster."""
+        """Whether at least one node is up. Otherwise every cluster API call fails."""
         return any(node.up for node in self.nodes.values())
 
     def registry(self, node: str) -> WrittenTree:
@@ -216,25 +226,25 @@ class ClusterState(CachedHash):
         return self.nodes[self.owner_of(fold(resource))].name
 
     def owner_of(self, resource: Folded) -> Folded:
-        """The node that owns the group of a resource."""
+        """Return the folded name of a resource's owner, given the resource's folded name."""
         return self.groups[self.resources[resource].group].owner
 
     def members(self, group: Folded) -> list[Folded]:
-        """The resources of a group, in order of name."""
+        """Return the resources of a group, sorted by name."""
         return sorted(name for name, entry in self.resources.items() if entry.group == group)
 
     def hosted_on(self, node: Folded) -> Iterator[tuple[Folded, Resource]]:
-        """The resources whose group a node owns, in order of name."""
+        """Yield the resources that a node owns, sorted by name."""
         for name in sorted(self.resources):
             if self.owner_of(name) == node:
                 yield name, self.resources[name]
 
     def with_node(self, name: Folded, node: Node) -> ClusterState:
-        """The state with a node changed."""
+        """Return a copy of the state with a node replaced."""
         return self._with(self.nodes.insert(name, node), self.resources)
 
     def with_resource(self, name: Folded, resource: Resource) -> ClusterState:
-        """The state with a resource changed."""
+        """Return a copy of the state with a resource added or replaced."""
         return self._with(self.nodes, self.resources.insert(name, resource))
 
     def _with(
@@ -245,7 +255,7 @@ class ClusterState(CachedHash):
         return ClusterState(nodes, self.groups, resources, *rest)
 
     def with_registry(self, node: Folded, registry: RegistryKey) -> ClusterState:
-        """The state with another registry on a node."""
+        """Return a copy of the state with a node's registry replaced."""
         return self.with_node(node, replace(self.nodes[node], registry=registry))
 
 
@@ -253,10 +263,10 @@ _PENDING = {ResourceState.PENDING, ResourceState.ONLINE_PENDING, ResourceState.O
 
 
 def group_state(state: ClusterState, group: Folded) -> GroupState:
-    """GetClusterGroupState: failed before pending before partly online.
+    """Return the state of a group, as GetClusterGroupState reports it.
 
-    [MS-CMRP] 3.1.4.2.46: any failed resource makes the group failed; else any pending one makes it
-    pending; else it is partly online if some are online and not all. An empty group is offline.
+    [MS-CMRP] 3.1.4.2.46: a group is failed if any resource is failed, otherwise pending if any is
+    pending, otherwise partly online if some but not all are online. An empty group is offline.
 
     >>> from clusckpt.examples import two_nodes
     >>> from clusckpt.core.names import fold

@@ -54,7 +54,7 @@ def test_copies_that_disagree_have_every_end() -> None:
 
 def test_too_many_ends_are_not_followed(monkeypatch: pytest.MonkeyPatch) -> None:
     """When more ends are possible than are followed, that is said and nothing is left out."""
-    monkeypatch.setattr(completion, "MOST_ORDERS", 1)
+    monkeypatch.setattr(completion, "MAX_ORDERS", 1)
     cluster = _nested(1)
     cluster.write("N1", "Software\\L0\\Inner", "edited offline")
     cluster.control("A", ADD, "Software\\L0\\Inner")

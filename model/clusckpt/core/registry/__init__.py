@@ -1,4 +1,8 @@
-"""The registry of a node: an immutable tree of keys with typed values."""
+"""The registry of a node, as an immutable tree of keys with typed values.
+
+Start with `tree`. `views` maps the aliases of a key to one canonical path, and `serialization`
+converts trees to and from the file formats. Other packages use the names in `__all__`.
+"""
 
 from clusckpt.core.registry.serialization import (
     describe_value,

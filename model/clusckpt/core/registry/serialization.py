@@ -1,4 +1,8 @@
-"""From registry contents as the formats write them to trees, and back to comparisons."""
+"""Convert registry data to and from the file formats, and compare it with observations.
+
+"Written" refers to the representation in files, `clusckpt_spec.formats.values`. The `describe_*`
+functions format registry data for messages.
+"""
 
 from collections.abc import Mapping
 from typing import Final
@@ -18,7 +22,7 @@ _DWORD_BYTES = 4
 
 
 def value_of(name: str, written: WrittenValue) -> Value:
-    r"""The value that a trace writes: text is REG_SZ, a whole number is REG_DWORD.
+    r"""Convert a value from a file. A string becomes REG_SZ and an integer becomes REG_DWORD.
 
     Raises:
         ValueError: for a number outside 0..2**32-1, an unknown type or invalid hexadecimal.
@@ -38,7 +42,7 @@ def value_of(name: str, written: WrittenValue) -> Value:
 
 
 def key_from_written(written: WrittenKey) -> RegistryKey:
-    """A key without subkeys that holds the written values.
+    """Return a key with the given values and no subkeys.
 
     Raises:
         ValueError: if `value_of` rejects a value.
@@ -53,7 +57,7 @@ def key_from_written(written: WrittenKey) -> RegistryKey:
 
 
 def tree_from_written(written: WrittenTree) -> RegistryKey:
-    r"""The tree that has the written keys and the keys above them.
+    r"""Return the tree that consists of the given keys and their ancestors.
 
     Raises:
         InvalidPath: if a key path is malformed.
@@ -72,7 +76,7 @@ def tree_from_written(written: WrittenTree) -> RegistryKey:
 
 
 def written_value(value: Value) -> WrittenValue:
-    """Write a value as text or a number where that says all of it, and raw otherwise.
+    """Convert a value to a string or integer if that is lossless, and otherwise to raw form.
 
     >>> written_value(value_of("Port", 80)), written_value(value_of("Name", "web"))
     (80, 'web')
@@ -85,7 +89,7 @@ def written_value(value: Value) -> WrittenValue:
 
 
 def _decode_string(content: bytes) -> str | None:
-    """The text of a string that ends with one terminator, if it is well-formed UTF-16."""
+    """Return the text without its terminator, or None if it is not terminated, valid UTF-16."""
     try:
         text = content.decode("utf-16-le")
     except UnicodeDecodeError:
@@ -106,11 +110,11 @@ def written_tree(tree: RegistryKey, root: Path = ()) -> WrittenTree:
 
 
 ObservedKey = Mapping[str, WrittenValue | None] | None
-"""What was observed of a key: its values by name, None for one that is not there."""
+"""An observed key: its values by name. None means that the value, or the key, does not exist."""
 
 
 def observed_matches(key: RegistryKey | None, seen: ObservedKey) -> bool:
-    """Whether a key is as observed: named values as seen, values seen to be absent not there.
+    """Return whether a key matches an observation. Values that were not observed are ignored.
 
     Args:
         key: the key in the model, or None if it does not exist.
@@ -144,11 +148,11 @@ def _type_number(text: str) -> int:
 
 
 MAX_SHOWN: Final = 60
-"""Of a long text, or of many bytes, a message shows so many characters, and how many there are."""
+"""The maximum number of characters of a value in a message. Longer values are shortened."""
 
 
 def describe_value(written: WrittenValue | Value) -> str:
-    r"""A value in a message: text in quotes, a number as it is, anything else with its type.
+    r"""Format a value for a message. The type is shown unless it is REG_SZ or REG_DWORD.
 
     >>> describe_value("web"), describe_value(80), describe_value(Value("v", 2, b"%\0\0\0"))
     ("'web'", '80', "REG_EXPAND_SZ '%'")
@@ -189,7 +193,7 @@ def _shorten(text: str) -> str:
 
 
 def unlike(key: RegistryKey | None, seen: ObservedKey) -> ObservedKey:
-    """Of the values that were observed, those that the key has otherwise.
+    """Return the observed values that do not match the key.
 
     >>> unlike(key_from_written({"Port": 81, "Name": "web"}), {"Port": 80, "Name": "web"})
     {'Port': 80}
@@ -200,7 +204,7 @@ def unlike(key: RegistryKey | None, seen: ObservedKey) -> ObservedKey:
 
 
 def described_seen(seen: ObservedKey) -> str:
-    """What was observed of a key, for a message.
+    """Format an observed key for a message.
 
     >>> described_seen({"Port": 80, "Path": None}), described_seen(None)
     ('Port = 80, Path = no such value', 'no such key')
@@ -209,7 +213,7 @@ def described_seen(seen: ObservedKey) -> str:
 
 
 def described_key(key: RegistryKey | None, seen: ObservedKey) -> str:
-    """What a key holds of the values that were observed, for a message beside `described_seen`.
+    """Format the key's own versions of the observed values, for comparison in a message.
 
     >>> described_key(key_from_written({"Port": 81}), {"Port": 80, "Path": None})
     'Port = 81, Path = no such value'

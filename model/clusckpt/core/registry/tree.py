@@ -1,10 +1,10 @@
-"""Registry trees: keys with typed values, immutable, and as large as Windows lets them be.
+"""Immutable registry trees, and the size limits of the Windows registry.
 
-A key that does not exist (None) and a key without values are different things. Names are
-compared without case and kept with the case they were created with.
+A missing key (None) differs from a key without values. Names are compared without regard to case
+and keep the case in which they were created.
 
-A file is refused when it names a key of more than `names.MOST_LEVELS` levels, which is fewer than
-the registry has; what is here is what a call may do.
+The limits here apply to registry API calls. Input files have a lower depth limit,
+`names.MAX_LEVELS`.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from clusckpt.core.names import Folded, FoldedPath, Path, fold
 
 
 class Value(Struct, frozen=True, gc=False):
-    """A registry value: its name as written, its type number, its bytes."""
+    """A registry value: its name in the original case, its type number and its bytes."""
 
     name: str
     type: int
@@ -26,13 +26,13 @@ class Value(Struct, frozen=True, gc=False):
 
 
 class RegistryKey(Struct, frozen=True, cache_hash=True, gc=False):
-    """A key: its values and subkeys by folded name. A subkey's own name is kept beside it."""
+    """A key with its values and subkeys, by folded name. Each subkey is paired with its name."""
 
     values: HashTrieMap[Folded, Value] = field(default_factory=HashTrieMap)
     subkeys: HashTrieMap[Folded, tuple[str, RegistryKey]] = field(default_factory=HashTrieMap)
 
     def with_value(self, value: Value) -> RegistryKey:
-        """This key with a value set; a value that is there keeps the case of its name."""
+        """Return this key with a value set. An existing value keeps the case of its name."""
         name = fold(value.name)
         known = self.values.get(name)
         if known is not None and known.name != value.name:
@@ -40,20 +40,20 @@ class RegistryKey(Struct, frozen=True, cache_hash=True, gc=False):
         return RegistryKey(self.values.insert(name, value), self.subkeys)
 
     def without_value(self, name: str) -> RegistryKey:
-        """This key without the value of that name, if it has one."""
+        """Return this key without the named value, which need not exist."""
         return RegistryKey(self.values.discard(fold(name)), self.subkeys)
 
     def with_values_of(self, other: RegistryKey) -> RegistryKey:
-        """This key's subkeys with the values of another key."""
+        """Return this key with its values replaced by those of another key."""
         return RegistryKey(other.values, self.subkeys)
 
 
 EMPTY_KEY = RegistryKey()
-"""A key that exists and holds nothing."""
+"""A key without values or subkeys."""
 
 
 def find(tree: RegistryKey, path: Path) -> RegistryKey | None:
-    """The key at a path, or None if it does not exist.
+    """Return the key at a path, or None if it does not exist.
 
     >>> find(put_key(EMPTY_KEY, ("Software", "Acme"), EMPTY_KEY), ("SOFTWARE",)) is None
     False
@@ -67,7 +67,7 @@ def find(tree: RegistryKey, path: Path) -> RegistryKey | None:
 
 
 def put_key(tree: RegistryKey, path: Path, key: RegistryKey) -> RegistryKey:
-    """The tree with a key at a path, whatever was there; missing keys above it are created.
+    """Return the tree with the subtree at a path replaced, creating missing ancestors.
 
     >>> tree = put_key(EMPTY_KEY, ("Software", "Acme"), EMPTY_KEY)
     >>> find(tree, ("software", "acme")) == EMPTY_KEY
@@ -81,7 +81,7 @@ def put_key(tree: RegistryKey, path: Path, key: RegistryKey) -> RegistryKey:
 
 
 def delete_key(tree: RegistryKey, path: Path) -> RegistryKey:
-    """The tree without the key at a path and everything under it, if it is there.
+    """Return the tree without the subtree at a path, which need not exist.
 
     >>> tree = put_key(EMPTY_KEY, ("Software", "Acme"), EMPTY_KEY)
     >>> [path for path, _ in walk(delete_key(tree, ("SOFTWARE", "ACME")))]
@@ -98,7 +98,7 @@ def delete_key(tree: RegistryKey, path: Path) -> RegistryKey:
 
 
 def walk(tree: RegistryKey, prefix: FoldedPath = ()) -> Iterator[tuple[FoldedPath, RegistryKey]]:
-    """Every key of a tree with its folded path, the top key first, in order of name.
+    """Yield every key with its folded path, parents first and siblings sorted by name.
 
     Args:
         tree: the tree.
@@ -114,23 +114,23 @@ def walk(tree: RegistryKey, prefix: FoldedPath = ()) -> Iterator[tuple[FoldedPat
 
 
 LONGEST_KEY_NAME = 255
-"""The most characters of the name of a key."""
+"""The maximum length of one component of a key path, in UTF-16 code units."""
 
 LONGEST_VALUE_NAME = 16_383
-"""The most characters of the name of a value."""
+"""The maximum length of a value name, in UTF-16 code units."""
 
 MAX_REGISTRY_LEVELS = 512
-"""The most levels of keys, one below the other."""
+"""The maximum depth of a key."""
 
 MAX_LEVELS_PER_CALL = 32
-"""The most levels that one call can create."""
+"""The maximum number of levels that one API call can create."""
 
 MAX_BYTES_IN_STANDARD_FORMAT = 1 << 20
-"""The most bytes of a value in the standard format; in the latest, memory is the limit."""
+"""The maximum size of a value in the standard hive format. The latest format has no fixed limit."""
 
 
 def key_fits(path: Path) -> bool:
-    """Whether a key can exist at a path.
+    """Return whether a path is within the registry's limits on depth and name length.
 
     >>> key_fits(("Software", "x" * 255)), key_fits(("Software", "x" * 256))
     (True, False)
@@ -140,7 +140,7 @@ def key_fits(path: Path) -> bool:
 
 
 def value_name_fits(name: str) -> bool:
-    """Whether a value can have a name.
+    """Return whether a value name is within the registry's length limit.
 
     >>> value_name_fits("v" * 16_383), value_name_fits("v" * 16_384)
     (True, False)
@@ -149,7 +149,7 @@ def value_name_fits(name: str) -> bool:
 
 
 def content_fits_everywhere(value: Value) -> bool:
-    """Whether a registry in the standard format, too, can hold the content of a value.
+    """Return whether a value is small enough for every hive format, including the standard one.
 
     >>> content_fits_everywhere(Value("v", 3, bytes(1 << 20)))
     True
@@ -160,7 +160,7 @@ def content_fits_everywhere(value: Value) -> bool:
 
 
 def missing_levels(tree: RegistryKey, path: Path) -> int:
-    """How many keys must be created for the one at a path to exist.
+    """Return the number of keys that must be created for a path to exist.
 
     >>> missing_levels(RegistryKey(), ("Software", "Acme"))
     2
@@ -175,5 +175,5 @@ def missing_levels(tree: RegistryKey, path: Path) -> int:
 
 
 def _utf16_length(name: str) -> int:
-    """The length of a name as the registry counts it, in characters of two bytes."""
+    """Return the length of a name as the registry counts it, in UTF-16 code units."""
     return len(name.encode("utf-16-le", "surrogatepass")) // 2

@@ -88,16 +88,16 @@ def _parse_table(lines: str) -> frozenset[FoldedPath]:
 
 
 SHARED_KEYS = _parse_table(_SHARED)
-"""Keys of `Software` that both views have in one place."""
+"""The subkeys of `Software` that are the same key in both views."""
 
 REDIRECTED_KEYS = _parse_table(_REDIRECTED)
-"""Keys that each view has in a place of its own."""
+"""The keys of which each view has its own copy."""
 
 _MAX_TABLE_DEPTH = max(map(len, SHARED_KEYS | REDIRECTED_KEYS))
 
 
 def is_shared(key: FoldedPath) -> bool:
-    r"""Whether both views have a key in the same place.
+    """Return whether a path names the same key in both views.
 
     >>> is_shared(("SOFTWARE", "POLICIES", "X")), is_shared(("SOFTWARE", "X"))
     (True, False)
@@ -123,7 +123,7 @@ _SYSTEM = fold_path(("System",))
 def canonical(
     path: Path, view: View = "native", *, platform: Platform = "x64", current_set: int = 1
 ) -> Path:
-    r"""The path under which the model keeps a key.
+    """Return the path under which the model stores a key.
 
     Args:
         path: the path as the caller wrote it.
@@ -142,7 +142,7 @@ def canonical(
 
 
 def in_32bit_view(path: Path) -> Path:
-    """Where a key of the 32-bit view lies on a 64-bit Windows ([MS-RRP] 3.1.1.4).
+    """Return the native path of a key in the 32-bit view of 64-bit Windows ([MS-RRP] 3.1.1.4).
 
     >>> in_32bit_view(("Software", "Acme")), in_32bit_view(("System", "Setup"))
     (('Software', 'Wow6432Node', 'Acme'), ('System', 'Setup'))
@@ -151,7 +151,7 @@ def in_32bit_view(path: Path) -> Path:
 
 
 def _redirect(path: Path) -> Path:
-    """Put a key of the 32-bit view below Wow6432Node, unless it is there or is shared."""
+    """Insert Wow6432Node into a path, unless the key is shared or already redirected."""
     folded = fold_path(path)
     if folded[:2] == _ALTERNATE_KEY or is_shared(folded):
         return path
@@ -164,7 +164,7 @@ def _control_set(number: int) -> FoldedPath:
 
 
 def _in_current_control_set(path: Path, current_set: int) -> Path:
-    """Name a key of the control set in use by way of the link to it."""
+    """Replace the number of the active control set in a path with CurrentControlSet."""
     if fold_path(path[:1]) != _SYSTEM or fold_path(path[1:2]) != _control_set(current_set):
         return path
     return (path[0], CURRENT_CONTROL_SET, *path[2:])

@@ -1,6 +1,8 @@
-"""The rules of the model: the clauses that say them, and the rulebook that brings them together.
+"""The capture, restore and deletion rules of the reference model.
 
-Start by reading `capture` and `restore`; `choices` says which clause a reading calls for.
+Each rule is implemented by a function, called a clause. A `Rulebook` holds the clauses for one
+reading, and `choices` selects them. Start with `capture` and `restore`. Most callers need only the
+names in `__all__`; planted bugs also import individual clauses.
 """
 
 from clusckpt.core.rules.clause import Change, LogEntry, Move, Part, Transition, clauses

@@ -1,8 +1,8 @@
-"""Capture: what follows from a change for the copies on the quorum.
+"""Capture clauses: how a change on a node affects the stored copies on the quorum.
 
-A change of a tree can be captured at once, leave it dirty until a later capture, be doubtful (it
-may be captured or not), or be undone by another restore. Which of these follows, for a resource in
-which state, a reading says; `choices` puts the answers together.
+A changed tree is captured immediately, marked dirty (captured later), marked doubtful (capture is
+optional), or overwritten by another restore. Which applies depends on the reading and the state of
+the resource; see `choices`.
 """
 
 from collections.abc import Callable
@@ -26,28 +26,28 @@ from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.register.record import RuleID
 
 SAVE_FAILED = 1080
-"""Event: the cluster service could not write to a file."""
+"""The event ID that is logged when the Cluster service cannot write a checkpoint file."""
 
 Changed = Callable[[Checkpoint], bool]
-"""Whether the tree or the container of a checkpoint changed."""
+"""A predicate: did the tree or container of this checkpoint change?"""
 
 ChangeHandler = Callable[[Transition, Folded, Changed], Transition]
-"""What follows from a change on a node."""
+"""A clause that applies the consequences of a change on a node."""
 
 IsWatched = Callable[[Resource, CheckpointName], bool]
-"""Whether a change concerns a checkpoint, by the state of its resource."""
+"""A predicate: does the clause apply to this checkpoint, given the state of its resource?"""
 
 
 @clause(RuleID.CAPTURE_ONLINE, RuleID.KB_CAPTURE_ONLINE)
 def captured(
     transition: Transition, node: Folded, changed: Changed, is_watched: IsWatched
 ) -> Transition:
-    """Copy every changed tree of every resource concerned, as part of the change.
+    """Capture every watched checkpoint that changed, in the same step as the change.
 
     CKPT-CAPTURE-ONLINE: "Whenever anything changes on the checkpointed registry tree and the
-    resource is online, the Cluster service stores a copy of the tree on the quorum resource."
-    A tree whose root is gone cannot be copied; the last good copy stays (CKPT-ROOT-DELETED).
-    While the quorum cannot be written, the tree stays dirty.
+    resource is online, the Cluster service stores a copy of the tree on the quorum resource." If
+    the root was deleted, the previous stored copy remains (CKPT-ROOT-DELETED). If the quorum is not
+    writable, the checkpoint is marked dirty.
     """
     for name, checkpoint in affected_checkpoints(transition.state, node, changed, is_watched):
         transition = try_capture(transition, name, checkpoint, RuleID.CAPTURE_ONLINE)
@@ -60,9 +60,10 @@ def captured(
 def mark_dirty(
     transition: Transition, node: Folded, changed: Changed, is_watched: IsWatched
 ) -> Transition:
-    """Every changed tree of every resource concerned is dirty, to be captured later (A1).
+    """Mark every watched checkpoint that changed as dirty, to be captured later (A1).
 
-    KB897666 shows captures "due to timer", three seconds apart; one serves all changes so far.
+    KB897666 shows captures "due to timer", three seconds apart. One capture covers all earlier
+    changes.
     """
     for name, checkpoint in affected_checkpoints(transition.state, node, changed, is_watched):
         transition = _mark_changed(transition, name, checkpoint.name, dirty=True)
@@ -72,23 +73,22 @@ def mark_dirty(
 def mark_doubtful(
     transition: Transition, node: Folded, changed: Changed, is_watched: IsWatched
 ) -> Transition:
-    """Every changed tree concerned may be captured or not: the documents do not say."""
+    """Mark every watched checkpoint that changed as doubtful, which makes its capture optional."""
     for name, checkpoint in affected_checkpoints(transition.state, node, changed, is_watched):
         transition = _mark_changed(transition, name, checkpoint.name, dirty=False)
     return transition
 
 
 def ignored(transition: Transition, _node: Folded, _changed: Changed) -> Transition:
-    """Nothing follows from the change."""
+    """Leave the transition unchanged."""
     return transition
 
 
 @clause(RuleID.OFFLINE_OVERWRITTEN)
 def require_new_restore(transition: Transition, node: Folded, changed: Changed) -> Transition:
-    """Let changed trees of resources that are still coming online be restored once more.
+    """Require another restore of checkpoints that changed while their resource was coming online.
 
-    Reading A3: a change made before the resource is online counts as an offline change, and is
-    overwritten.
+    Under this choice of A3, such a change counts as an offline change and is overwritten.
     """
     state = transition.state
     for name, resource in transition.state.hosted_on(node):
@@ -102,10 +102,10 @@ def require_new_restore(transition: Transition, node: Folded, changed: Changed) 
 
 @clause(RuleID.ROOT_DELETED)
 def mark_severed(transition: Transition, node: Folded, deleted_path: FoldedPath) -> Transition:
-    """A key is about to be deleted, and the service holds roots of online resources in that tree.
+    """Mark the roots of online resources as severed if they are in a tree about to be deleted.
 
-    It goes on to hold the deleted ones: a key that is made in the place of such a root is another
-    one, which is not followed before the resource has been offline (A45).
+    The Cluster service keeps its handle to the deleted key. A recreated root is a different key,
+    which is not monitored until the resource has been offline (A45).
     """
     state = transition.state
     for name, resource in transition.state.hosted_on(node):
@@ -123,9 +123,9 @@ def mark_severed(transition: Transition, node: Folded, deleted_path: FoldedPath)
 def affected_checkpoints(
     state: ClusterState, node: Folded, changed: Changed, is_watched: IsWatched
 ) -> list[tuple[Folded, Checkpoint]]:
-    """The changed checkpoints of the resources on a node that the change concerns, in order.
+    """Return the watched checkpoints on a node that changed, sorted by resource.
 
-    Where a failed restore keeps the good copy (A28), nothing is captured until one succeeds.
+    Checkpoints whose stored copy is protected after a failed restore are skipped (A28).
     """
     return [
         (name, checkpoint)
@@ -145,11 +145,11 @@ def try_capture(
     *,
     allow_recreated: bool = False,
 ) -> Transition:
-    """Store what the owner has for a checkpoint; what cannot be stored leaves the good copy.
+    """Capture a checkpoint from the owner, or log event 1080 and keep the previous stored copy.
 
-    That is a tree without its root (KB897666: status 1018, event 1080), keys that cannot be
-    exported, and anything on a full quorum (KB251284: event 1080). With `anew`, a root that was
-    deleted and made anew is stored as well.
+    The capture fails if the root is missing (KB897666: status 1018, event 1080), the keys are not
+    exportable, or the quorum is full (KB251284: event 1080). It also fails for a deleted and
+    recreated root, unless `allow_recreated` is true.
     """
     state = transition.state
     copy = monitored_copy(state, resource, checkpoint, allow_recreated=allow_recreated)
@@ -161,9 +161,10 @@ def try_capture(
 def store_copy(
     transition: Transition, name: Folded, checkpoint: Checkpoint, copy: Copy, rule: RuleID
 ) -> Transition:
-    """The quorum has this copy of a checkpoint; nothing of it waits any more.
+    """Write a stored copy to the quorum and clear the checkpoint's pending capture.
 
-    Online, the node has what is stored; a copy that had been lost needs no restore.
+    If the resource is online, the checkpoint also counts as restored, because the node already has
+    these contents. This matters when the previous stored copy was lost.
     """
     resource = transition.state.resources[name]
     online = resource.state is ResourceState.ONLINE
@@ -183,7 +184,7 @@ def store_copy(
 
 @clause(RuleID.CAPTURE_ONLINE)
 def commit_snapshot(transition: Transition, name: Folded, checkpoint: Checkpoint) -> Transition:
-    """Store the snapshot in flight. A tree that has changed since needs another capture (A1)."""
+    """Store a checkpoint's snapshot. If the tree has changed since, it needs a new capture (A1)."""
     state = transition.state
     before = state.resources[name]
     snapshot = before.snapshots[checkpoint.name]
@@ -200,9 +201,9 @@ def commit_snapshot(transition: Transition, name: Folded, checkpoint: Checkpoint
 def monitored_copy(
     state: ClusterState, resource: Folded, checkpoint: Checkpoint, *, allow_recreated: bool = False
 ) -> Copy | None:
-    """What can be stored for a checkpoint; None without its root, or if that is another key (A45).
+    """Return the contents that a capture would read, or None if the root is missing.
 
-    With `anew`, it may be another key.
+    A deleted and recreated root counts as missing unless `allow_recreated` is true (A45).
     """
     if checkpoint.name in state.resources[resource].severed and not allow_recreated:
         return None
@@ -210,20 +211,21 @@ def monitored_copy(
 
 
 def local_copy(state: ClusterState, node: Folded, checkpoint: Checkpoint) -> Copy | None:
-    """What a node has for a checkpoint, or None if the root or container is not there."""
+    """Return a node's tree or container for a checkpoint, or None if it does not exist."""
     if checkpoint.name.kind is CheckpointKind.CRYPTO:
         return state.nodes[node].containers.get(container_id(checkpoint.given))
     return find(state.nodes[node].registry, checkpoint.root)
 
 
 def is_exportable(copy: Copy) -> bool:
-    """Whether the cluster service can read it; some keys never leave their container."""
+    """Return whether the contents can be captured, which is false for non-exportable keys."""
     return not isinstance(copy, Container) or copy.exportable
 
 
 def _mark_changed(
     transition: Transition, name: Folded, checkpoint: CheckpointName, *, dirty: bool
 ) -> Transition:
+    """Mark a checkpoint as dirty, or as doubtful if `dirty` is false."""
     resource = transition.state.resources[name]
     if dirty:
         changed = replace(resource, dirty=resource.dirty | {checkpoint})

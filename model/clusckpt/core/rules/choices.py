@@ -1,4 +1,4 @@
-"""Choices: which clause a reading calls for where the documents leave several."""
+"""Select the clauses that implement the choices of a reading."""
 
 from collections.abc import Callable
 from functools import partial
@@ -40,12 +40,12 @@ from clusckpt_spec.readings import Reading
 
 
 def select_capture(reading: Reading) -> ChangeHandler:
-    """What follows from a change while online: a copy at once, or a later one (A1, A29, A39)."""
+    """Return the handler for a change made while the resource is online (A1, A29, A39)."""
     return _handler(_capture_effect(reading), _watched_while_online(reading))
 
 
 def select_recapture(reading: Reading) -> ChangeHandler:
-    """What follows, while online, from another resource's restore (A24)."""
+    """Return the handler for a change that another resource's restore makes while online (A24)."""
     if reading.restore_triggers_capture:
         return select_capture(reading)
     if reading.restore_may_trigger_capture:
@@ -54,7 +54,7 @@ def select_recapture(reading: Reading) -> ChangeHandler:
 
 
 def select_pending_change(reading: Reading) -> ChangeHandler:
-    """What follows from a change between online and offline (A3)."""
+    """Return the handler for a change made while the resource is in a pending state (A3)."""
     if reading.overwrites_pending_changes:
         return require_new_restore
     if reading.may_capture_pending_changes:
@@ -63,14 +63,14 @@ def select_pending_change(reading: Reading) -> ChangeHandler:
 
 
 def is_pending_change(resource: Resource, name: CheckpointName) -> bool:
-    """A resource is on its way to offline, or to online with this checkpoint restored already."""
+    """Return whether the resource is going offline, or coming online with `name` restored."""
     if resource.state is ResourceState.ONLINE_PENDING:
         return name in resource.restored
     return resource.state is ResourceState.OFFLINE_PENDING
 
 
 def select_required_restores(reading: Reading) -> RequiredRestores:
-    """What must have been restored before a resource is online (A27)."""
+    """Return the clause that lists the restores required before a resource is online (A27)."""
     if reading.product.restore_when == "continuous":
         return no_restores
     required = every_checkpoint if reading.missing_copy_is_fatal else every_stored_copy
@@ -78,20 +78,20 @@ def select_required_restores(reading: Reading) -> RequiredRestores:
 
 
 def select_deletion(reading: Reading) -> Deletion:
-    """What a deletion of a resource takes with it (A32, A42)."""
+    """Return the clause that deletes a resource (A32, A42)."""
     if reading.deletion_removes_keys:
         return delete_with_trees
     return deleted if reading.deletes_atomically else delete_leaving_copies
 
 
 def select_backup(reading: Reading) -> BackUp:
-    """Which checkpoints a backup has (A36)."""
+    """Return the clause that creates a backup (A36)."""
     both = reading.backs_up_containers
     return backed_up if both else backup_without_crypto
 
 
 def select_comparison(reading: Reading) -> Comparison:
-    """How names of checkpoints are compared (A9)."""
+    """Return the clause that normalizes checkpoint names for comparison (A9)."""
     caseless = reading.ignores_path_case
     return case_insensitive if caseless else compared_with_case
 
@@ -100,6 +100,8 @@ _Effect = Callable[[Transition, Folded, Changed, IsWatched], Transition]
 
 
 def _handler(effect: _Effect, is_watched: IsWatched) -> ChangeHandler:
+    """Return a handler that applies an effect to the watched checkpoints that changed."""
+
     def follow(transition: Transition, node: Folded, changed: Changed) -> Transition:
         return effect(transition, node, changed, is_watched)
 
@@ -111,7 +113,7 @@ def _capture_effect(reading: Reading) -> _Effect:
 
 
 def _watched_while_online(reading: Reading) -> IsWatched:
-    """Online, and failed where A29 says so; containers too where A39 says so."""
+    """Return the test for checkpoints of online resources, extended as A29 and A39 require."""
     states = {ResourceState.ONLINE}
     if reading.captures_while_failed:
         states.add(ResourceState.FAILED)

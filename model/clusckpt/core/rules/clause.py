@@ -1,8 +1,9 @@
-"""Clauses: the functions that say what a rule says, and the transition that they work on.
+"""The `clause` decorator, and the `Transition` record that clauses build.
 
-Each elementary step notes its move under the name that the transition system gives it, so that
-the two readings of the rules can be held against each other step by step, and each part of the
-state that a rule changed, so that a report can say which rule put it there.
+A clause is a function that implements a rule. A transition logs each elementary step under the name
+of the corresponding action in the transition system, so that the agreement check can compare the
+two step by step. It also logs which rule changed each part of the state, so that a report can name
+the rule that an observation violates.
 """
 
 from collections.abc import Callable, Iterator
@@ -23,7 +24,7 @@ _CLAUSES: dict[str, tuple[RuleID, ...]] = {}
 
 
 def clause(*rules: RuleID) -> Callable[[Function], Function]:
-    """Mark a function as the model's clause of some rules."""
+    """Return a decorator that registers a function as implementing the given rules."""
 
     def mark(function: Function) -> Function:
         _CLAUSES[f"{function.__module__}.{function.__qualname__}"] = rules
@@ -33,7 +34,7 @@ def clause(*rules: RuleID) -> Callable[[Function], Function]:
 
 
 def clauses() -> Iterator[tuple[str, tuple[RuleID, ...]]]:
-    """Every clause by its full name, with its rules, in order of name.
+    """Yield the qualified name and the rules of every clause, sorted by name.
 
     >>> import clusckpt.core.rules.capture
     >>> [str(rule) for rule in dict(clauses())["clusckpt.core.rules.capture.captured"]]
@@ -43,9 +44,9 @@ def clauses() -> Iterator[tuple[str, tuple[RuleID, ...]]]:
 
 
 class LogEntry(Struct, frozen=True):
-    """An event that the cluster service wrote to the event log: its number, and about what.
+    """An entry that the Cluster service wrote to the Windows event log.
 
-    `about` is the root or the container as it was added.
+    `id` is the event ID, and `about` is the root or container name as it was added.
     """
 
     id: int
@@ -56,18 +57,21 @@ class LogEntry(Struct, frozen=True):
 MoveArgument = Folded | FoldedPath | CheckpointName | RegistryKey
 
 Where = FoldedPath | CheckpointName | Folded | None
-"""A place within an object: a key, a checkpoint, a container, or the object as a whole."""
+"""A key, checkpoint or container within an object, or None for the whole object."""
 
 
 class Move(Struct, frozen=True):
-    """An elementary step: the action of the transition system and what it is about."""
+    """An elementary step: an action of the transition system, with its arguments.
+
+    It can be any action, not only the move of a group.
+    """
 
     action: str
     arguments: tuple[MoveArgument, ...] = ()
 
 
 class Part(StrEnum):
-    """The parts of a state that an observation can speak of."""
+    """A part of the state that can be observed."""
 
     STATE = "state"
     OWNER = "owner"
@@ -80,10 +84,9 @@ class Part(StrEnum):
 
 
 class Change(Struct, frozen=True):
-    """A part of the state that a rule determined.
+    """A record that a rule determined a part of the state.
 
-    `subject` names the object (a resource, a group or a node) and `where` the key, the
-    checkpoint or the container in it.
+    `subject` is the resource, group or node, and `where` is the location within it.
     """
 
     part: Part
@@ -93,7 +96,7 @@ class Change(Struct, frozen=True):
 
 
 class Transition(Struct, frozen=True):
-    """A state, with the moves that led to it and what the rules changed on the way."""
+    """A state, with the elementary steps, changes and log entries that led to it."""
 
     state: ClusterState
     moves: tuple[Move, ...] = ()
@@ -101,10 +104,10 @@ class Transition(Struct, frozen=True):
     logged: frozenset[LogEntry] = frozenset()
 
     def to(self, state: ClusterState, *changes: Change, move: Move | None = None) -> "Transition":
-        """The transition with a further step."""
+        """Return this transition extended to a new state."""
         moves = self.moves if move is None else (*self.moves, move)
         return Transition(state, moves, (*self.changes, *changes), self.logged)
 
     def log(self, entry: LogEntry) -> "Transition":
-        """The transition in which the cluster service has logged an event as well."""
+        """Return this transition with an event log entry added."""
         return replace(self, logged=self.logged | {entry})

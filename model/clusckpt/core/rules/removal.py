@@ -1,4 +1,4 @@
-"""Deletion, backup, and the comparison of names."""
+"""Clauses for deleting resources and checkpoints, creating backups and comparing names."""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -10,18 +10,18 @@ from clusckpt.core.state import RESTING, UNDER_WAY, Backup, CheckpointName, Clus
 from clusckpt_spec.register.record import RuleID
 
 Deletion = Callable[[ClusterState, Folded], ClusterState]
-"""The state without a resource."""
+"""A clause that returns the state after a resource is deleted."""
 
 BackUp = Callable[[ClusterState], Backup]
-"""What a backup of the cluster database holds."""
+"""A clause that creates a backup of the cluster database."""
 
 Comparison = Callable[[str], Folded]
-"""The form in which names of checkpoints are compared."""
+"""A clause that normalizes a checkpoint name for comparison."""
 
 
 @clause(RuleID.DELETED_WITH_RESOURCE)
 def deleted(state: ClusterState, resource: Folded) -> ClusterState:
-    """The resource is gone, with its list and every copy; no registry is touched (A32).
+    """Delete a resource, its checkpoint list and its stored copies, but no registry keys (A32).
 
     CKPT-DELETED-WITH-RESOURCE: "If the resource is deleted, the checkpoint is deleted."
     """
@@ -32,7 +32,7 @@ def deleted(state: ClusterState, resource: Folded) -> ClusterState:
 
 
 def delete_with_trees(state: ClusterState, resource: Folded) -> ClusterState:
-    """As `deleted`, and the trees are removed on the hosting node as well (A32)."""
+    """Delete a resource, its stored copies and its registry trees on the owner (A32)."""
     node = state.owner_of(resource)
     registry = state.nodes[node].registry
     for entry in state.resources[resource].checkpoints.values():
@@ -42,12 +42,12 @@ def delete_with_trees(state: ClusterState, resource: Folded) -> ClusterState:
 
 
 def delete_leaving_copies(state: ClusterState, resource: Folded) -> ClusterState:
-    """The resource is gone with its list; its copies are dropped by a later step (A42)."""
+    """Delete a resource and its checkpoint list. A later step drops the stored copies (A42)."""
     return replace(state, resources=state.resources.remove(resource))
 
 
 def without_copies(state: ClusterState, resource: Folded) -> ClusterState:
-    """The state without the copies that a deleted resource has left behind."""
+    """Return the state without the stored copies that a deleted resource left behind."""
     copies = state.copies
     for key in state.copies:
         if key[0] == resource:
@@ -57,7 +57,7 @@ def without_copies(state: ClusterState, resource: Folded) -> ClusterState:
 
 @clause(RuleID.IN_BACKUP)
 def backed_up(state: ClusterState) -> Backup:
-    """The backup has every resource with its list, and every stored copy.
+    """Return a backup of every resource, checkpoint list and stored copy.
 
     CKPT-IN-BACKUP: "Checkpoints are included in backups created by the BackupClusterDatabase
     function."
@@ -66,7 +66,7 @@ def backed_up(state: ClusterState) -> Backup:
 
 
 def backup_without_crypto(state: ClusterState) -> Backup:
-    """The backup has every list and the copies of registry checkpoints alone (A36)."""
+    """Return a backup that omits the stored copies of crypto checkpoints (A36)."""
     copies = state.copies
     for key, copy in state.copies.items():
         if isinstance(copy, Container):
@@ -76,21 +76,21 @@ def backup_without_crypto(state: ClusterState) -> Backup:
 
 @clause(RuleID.NAMES_CASELESS)
 def case_insensitive(given: str) -> Folded:
-    """Checkpoint names are compared without case (A9)."""
+    """Normalize a checkpoint name so that case is ignored (A9)."""
     return fold(given)
 
 
 def compared_with_case(given: str) -> Folded:
-    """Names that differ in case are different names (A9)."""
+    """Leave a checkpoint name unchanged, so that case matters (A9)."""
     return Folded(given)
 
 
 def without_checkpoint(
     state: ClusterState, resource: Folded, name: CheckpointName, *, keeps_copy: bool = False
 ) -> ClusterState:
-    """The state without one checkpoint of a resource: neither entry nor copy.
+    """Return the state without a checkpoint's list entry and stored copy.
 
-    Where a reading keeps the copy (A33), it does so until the resource is at rest.
+    With `keeps_copy`, the stored copy remains until the resource stops (A33).
     """
     entry = state.resources[resource]
     kept = replace(
@@ -106,7 +106,7 @@ def without_checkpoint(
 
 
 def without_unlisted(state: ClusterState, resource: Folded) -> ClusterState:
-    """The state without the copies that a resource at rest has of what it no longer lists (A33)."""
+    """Return the state without the stored copies of a resource's removed checkpoints (A33)."""
     listed = state.resources[resource].checkpoints
     copies = state.copies
     for key in state.copies:

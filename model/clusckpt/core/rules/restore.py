@@ -1,4 +1,7 @@
-"""Restore: how a stored copy reaches the node that hosts the resource, or fails to."""
+"""Restore clauses: which checkpoints are restored, on which node, and with what effect.
+
+`steps.restore` handles the order of restores and their failures.
+"""
 
 from collections.abc import Callable
 from dataclasses import dataclass, replace
@@ -13,42 +16,42 @@ from clusckpt.core.state import Checkpoint, CheckpointName, ClusterState, Contai
 from clusckpt_spec.register.record import RuleID
 
 Replacement = Callable[[RegistryKey | None, RegistryKey], RegistryKey]
-"""What a tree becomes, given what was there and the stored copy."""
+"""A clause that computes the restored tree from the local tree and the stored copy."""
 
 Target = Callable[[ClusterState, Folded], Folded]
-"""The node on which a resource's checkpoints are restored."""
+"""A clause that selects the node on which a resource's checkpoints are restored."""
 
 RequiredRestores = Callable[[ClusterState, Folded], frozenset[CheckpointName]]
-"""The checkpoints that a resource must see restored before it is online."""
+"""A clause that lists the checkpoints to restore before a resource is online."""
 
 
 @clause(RuleID.TREE_REPLACED)
 def replace_tree(_there: RegistryKey | None, copy: RegistryKey) -> RegistryKey:
-    """The copy takes the place of the whole tree; what the copy lacks is gone."""
+    """Replace the whole tree. Keys and values that the stored copy lacks are deleted."""
     return copy
 
 
 @clause(RuleID.RESTORE_BEFORE_ONLINE)
 def owner_node(state: ClusterState, resource: Folded) -> Folded:
-    """Checkpoints are restored on the node that hosts the resource, and on no other (A31)."""
+    """Return the owner of the resource, the only node on which checkpoints are restored (A31)."""
     return state.owner_of(resource)
 
 
 @clause(RuleID.RESTORE_BEFORE_ONLINE, RuleID.OFFLINE_OVERWRITTEN, RuleID.KB_RESTORE_AT_ONLINE)
 def every_stored_copy(state: ClusterState, resource: Folded) -> frozenset[CheckpointName]:
-    """Every stored copy is restored before the resource is online, on the same node as well.
+    """Require a restore of every stored copy, even if the owner has not changed.
 
-    CKPT-RESTORE-BEFORE-ONLINE: "... before the resource is brought online." A checkpoint whose
-    copy is missing is not waited for (A27).
+    CKPT-RESTORE-BEFORE-ONLINE: "... before the resource is brought online." A checkpoint without a
+    stored copy is skipped (A27).
     """
     names = state.resources[resource].checkpoints
     return frozenset(name for name in names if (resource, name) in state.copies)
 
 
 def every_checkpoint(state: ClusterState, resource: Folded) -> frozenset[CheckpointName]:
-    """Every checkpoint is waited for, and one whose copy is missing can never be restored (A27).
+    """Require a restore of every checkpoint, so that a missing stored copy is fatal (A27).
 
-    One that was added and is still to be captured for the first time is not missing (A4, A5).
+    Checkpoints that are waiting for their first capture are exempt (A4, A5).
     """
     entry = state.resources[resource]
     return frozenset(entry.checkpoints) - entry.uncaptured
@@ -57,20 +60,20 @@ def every_checkpoint(state: ClusterState, resource: Folded) -> frozenset[Checkpo
 def unless_same_node(
     required: RequiredRestores, state: ClusterState, resource: Folded
 ) -> frozenset[CheckpointName]:
-    """Nothing is restored on the node on which the resource was last offline (RestoreLocally)."""
+    """Require no restores on the node where the resource last went offline (RestoreLocally)."""
     if state.resources[resource].left == state.owner_of(resource):
         return frozenset()
     return required(state, resource)
 
 
 def no_restores(_state: ClusterState, _resource: Folded) -> frozenset[CheckpointName]:
-    """Nothing is waited for: the node has had every tree all the time."""
+    """Require no restores, because continuous replication keeps every node up to date."""
     return frozenset()
 
 
 @dataclass(frozen=True, slots=True)
 class Restoring:
-    """The clauses by which a restore goes."""
+    """The clauses of a rulebook that a restore uses."""
 
     replacement: Replacement
     target: Target
@@ -79,14 +82,14 @@ class Restoring:
 
 
 Restoration = Callable[[Transition, Folded, Checkpoint, Restoring], Transition]
-"""How one checkpoint of a resource is restored."""
+"""A clause that restores one checkpoint of a resource."""
 
 
 @clause(RuleID.INSTANCES)
 def restored(
     transition: Transition, resource: Folded, checkpoint: Checkpoint, by: Restoring
 ) -> Transition:
-    """Restore one checkpoint of a resource that is coming online, whoever left what is there.
+    """Restore one checkpoint of a resource, even if that overwrites another resource's data.
 
     CKPT-INSTANCES: "If Resource A[1] fails over to node 0, the Cluster service will replace
     data[0] with data[1] in checkpoint A."
@@ -116,7 +119,7 @@ def write_stored_copy(
     checkpoint: Checkpoint,
     replacement: Replacement = replace_tree,
 ) -> Transition:
-    """The stored copy of a checkpoint takes the place of what a node has for it."""
+    """Overwrite a node's tree or container with the stored copy of a checkpoint."""
     copy = transition.state.copies[resource, checkpoint.name]
     if isinstance(copy, Container):
         return _restore_container(transition, node, checkpoint, copy)
@@ -133,10 +136,10 @@ def write_stored_copy(
 def find_blocker(
     state: ClusterState, resource: Folded, node: Folded, checkpoint: Checkpoint
 ) -> tuple[MoveArgument, ...] | None:
-    """What keeps a checkpoint from being restored on a node: a key, a container, or None.
+    """Return what blocks a restore: `(key,)`, `()` for a locked container, or None if nothing.
 
     Event 1024: "Make sure that no other processes have open handles to registry keys in this
-    registry subtree." The answer names the blocked key, or nothing for a container.
+    registry subtree."
     """
     if isinstance(state.copies.get((resource, checkpoint.name)), Container):
         locked = container_id(checkpoint.given) in state.nodes[node].locked
@@ -146,7 +149,7 @@ def find_blocker(
 
 
 def marked(state: ClusterState, name: Folded, restored: frozenset[CheckpointName]) -> ClusterState:
-    """The state in which these checkpoints of a resource count as restored."""
+    """Return the state with a resource's set of restored checkpoints replaced."""
     return state.with_resource(name, replace(state.resources[name], restored=restored))
 
 
@@ -154,7 +157,7 @@ def marked(state: ClusterState, name: Folded, restored: frozenset[CheckpointName
 def _restore_container(
     transition: Transition, node: Folded, checkpoint: Checkpoint, copy: Container
 ) -> Transition:
-    """The container of the same name gets the stored keys."""
+    """Write the stored keys to the node's container of the same name."""
     host, container = transition.state.nodes[node], container_id(checkpoint.given)
     changed = replace(host, containers=host.containers.insert(container, copy))
     change = Change(Part.CONTAINER, node, RuleID.RESTORE_BEFORE_ONLINE, container)
@@ -162,7 +165,7 @@ def _restore_container(
 
 
 def _touches(other: Checkpoint, restored: Checkpoint) -> bool:
-    """Whether a restore changes what another checkpoint covers."""
+    """Return whether restoring a checkpoint writes to data that another checkpoint covers."""
     if not restored.root or not other.root:
         return other.name.kind is restored.name.kind and (
             container_id(other.given) == container_id(restored.given)

@@ -1,7 +1,7 @@
-"""The rulebook: one clause for every rule that a product could get wrong, under one reading.
+"""The rulebook: the clauses that the model uses under one reading.
 
-The model takes every such decision through its rulebook. Replace one clause and the model has
-exactly one bug, which is how the gallery plants them.
+The model calls these clauses only through its rulebook. Replacing one clause therefore gives a
+model with exactly one bug, which is how the gallery plants bugs.
 """
 
 from dataclasses import dataclass, replace
@@ -39,14 +39,24 @@ from clusckpt_spec.readings import KB174070, MS_CMRP, MSCS_PAGE, WINDOWS_OBSERVE
 
 @dataclass(frozen=True)
 class Rulebook:
-    """The clauses that the model decides by; `rulebook` takes those that a reading calls for.
+    """The replaceable clauses of the model. Use `rulebook` to create one for a reading.
 
-    `capture` says what follows from a change while a resource is online, `between` from one on
-    its way there or from there, and `recapture` from another resource's restore (None: what
-    follows from any change). `restores` names the checkpoints that an online restores, `waits`
-    those that it waits for. `of_product` is for judging a product, which may also do
-    what no document forbids: capture without need while a resource is online, and let what comes
-    online or goes offline for another resource keep that as its own persistent state.
+    Attributes:
+        reading: the choice for each ambiguity.
+        capture: handles a change made while a resource is online.
+        between: handles a change made while a resource is coming online or going offline.
+        restores: lists the checkpoints that are restored when a resource comes online.
+        waits: lists the checkpoints that must be restored before the resource is online.
+        deletion: deletes a resource.
+        backup: creates a backup.
+        comparison: normalizes checkpoint names for comparison.
+        recapture: handles a change made by another resource's restore; None means `capture`.
+        restoration: restores one checkpoint.
+        replacement: computes a restored tree from the local tree and the stored copy.
+        target: selects the node on which a restore happens.
+        of_product: also allows behaviour that no document forbids, for checking real
+            implementations. For example, they may capture at any time while a resource is online,
+            or change the persistent state of resources that start or stop because of a dependency.
     """
 
     reading: Reading
@@ -68,7 +78,7 @@ class Rulebook:
         return self.reading[ambiguity] == choice
 
     def names(self, text: str, checkpoint: Checkpoint) -> bool:
-        """Whether a text is the name of a checkpoint, compared as the reading says (A9)."""
+        """Return whether a string names a checkpoint, using the reading's comparison (A9)."""
         return self.comparison(text) == self.comparison(checkpoint.given)
 
     @property
@@ -83,22 +93,22 @@ class Rulebook:
 
     @property
     def saves_in_between(self) -> bool:
-        """Whether that is done one by one until the resource is offline (A2, A3)."""
+        """Whether checkpoints are saved one at a time while the resource goes offline (A2, A3)."""
         return self.saves_at_offline and self.reading.may_capture_pending_changes
 
     @property
     def severs_deleted_roots(self) -> bool:
-        """Whether a root that is made anew while online may go unnoticed (A45)."""
+        """Whether a root that is deleted and recreated while online may go unmonitored (A45)."""
         return not self.reading.monitors_recreated_root
 
     @property
     def may_follow_anew(self) -> bool:
-        """Whether such a root may be captured all the same (A45)."""
+        """Whether capturing a recreated root is optional (A45)."""
         return self.reading.may_monitor_recreated_root
 
     @property
     def first_copy_at_online(self) -> bool:
-        """Whether the online takes the first copy where the add has not (A4, A5)."""
+        """Whether a checkpoint not captured when added is captured on coming online (A4, A5)."""
         if self.reading.captures_at_add:
             return self.reading.offline_add_captures_nothing
         return self.reading.captures_at_first_online
@@ -110,23 +120,23 @@ class Rulebook:
 
     @property
     def spreads_copies(self) -> bool:
-        """Whether other nodes get a tree when it is captured (A31, live replication)."""
+        """Whether a captured tree is also written to the other nodes (A31, live replication)."""
         live = self.reading.product.restore_when == "continuous"
         return live or self.reading.replicates_eagerly
 
     @property
     def restores_at_move(self) -> bool:
-        """Whether a move restores on the new node although nothing comes online (A30)."""
+        """Whether a move restores on the new owner even if the resource stays offline (A30)."""
         return self.reading.restores_at_move
 
     @property
     def keeps_removed_copies(self) -> bool:
-        """Whether the copy of a checkpoint that is removed stays until its resource rests (A33)."""
+        """Whether a removed checkpoint's stored copy remains until the resource stops (A33)."""
         return self.reading.keeps_copy_until_offline
 
     @property
     def remembers_node(self) -> bool:
-        """Whether the node on which a resource was last offline counts for its next restore."""
+        """Whether the restore is skipped on the node where the resource last went offline."""
         return not self.reading.product.restore_same_node
 
     @property
@@ -137,25 +147,25 @@ class Rulebook:
 
     @cached_property
     def has_side_effects(self) -> bool:
-        """Whether any of these four holds."""
+        """Whether `steps.side_effects` has anything to do under this reading."""
         elsewhere = self.spreads_copies or self.restores_at_move
         return elsewhere or self.remembers_node or self.leaves_keys_out
 
     @cached_property
     def restoring(self) -> Restoring:
-        """The clauses by which a restore goes."""
+        """The clauses that a restore uses."""
         recapture = self.capture if self.recapture is None else self.recapture
         return Restoring(self.replacement, self.target, self.between, recapture)
 
     def restore(self, course: Transition, resource: Folded, checkpoint: Checkpoint) -> Transition:
-        """Restore one checkpoint by this rulebook's clauses; `course` is a released name."""
+        """Restore one checkpoint. `course` is the transition so far; the name is public API."""
         by = self.restoring
         if self.leaves_keys_out:
             by = replace(by, replacement=self.replacing(course.state, resource, checkpoint))
         return self.restoration(course, resource, checkpoint, by)
 
     def replicated(self, state: ClusterState, resource: Folded, checkpoint: Checkpoint) -> Copy:
-        """The stored copy of a checkpoint without what the product leaves out."""
+        """Return the stored copy of a checkpoint without the keys that the product excludes."""
         copy = state.copies[resource, checkpoint.name]
         if not isinstance(copy, RegistryKey):
             return copy
@@ -165,7 +175,7 @@ class Rulebook:
     def replacing(
         self, state: ClusterState, resource: Folded, checkpoint: Checkpoint
     ) -> Replacement:
-        """What a restore of a checkpoint makes of the tree that is there."""
+        """Return the `replacement` clause for a checkpoint, adapted to keep excluded keys."""
         if not self.leaves_keys_out:
             return self.replacement
         roots, product = _roots(state, resource), self.reading.product
@@ -184,7 +194,7 @@ def _roots(state: ClusterState, resource: Folded) -> list[FoldedPath]:
 
 @cache
 def rulebook(reading: Reading) -> Rulebook:
-    """The rulebook of a reading.
+    """Return the rulebook for a reading.
 
     >>> from clusckpt_spec.readings import MSCS_PAGE, KB174070
     >>> rulebook(MSCS_PAGE).saves_at_offline, rulebook(KB174070).saves_at_offline

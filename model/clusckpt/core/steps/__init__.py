@@ -1,4 +1,8 @@
-"""Events and what may come of them. Start by reading `step`, then `elementary`."""
+"""The event handlers of the reference model.
+
+Start with `step`, which maps each event to its handler, then read `elementary`. Callers use `step`,
+`internal_events` and `Outcome`.
+"""
 
 from clusckpt.core.steps.internal import internal_events
 from clusckpt.core.steps.outcome import Outcome

@@ -1,4 +1,4 @@
-"""The checkpoint list of a resource: what an add or a delete does once it is accepted."""
+"""Add and remove checkpoint list entries, after `codes` has validated the request."""
 
 from dataclasses import replace
 
@@ -23,9 +23,10 @@ def add_checkpoint(
     *,
     executor: Folded | None = None,
 ) -> frozenset[Outcome]:
-    """The entry joins the list and the first copy is taken; online, nothing is left to restore.
+    """Add a checkpoint and take its first capture. If the resource is online, skip the restore.
 
-    The copy is that of the owner, or of another node that carried out the control code.
+    The capture reads from `executor`, the node that runs the control code. The default is the
+    owner.
     """
     if _must_refuse(rules, state, name, checkpoint):
         return unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
@@ -45,7 +46,7 @@ def add_checkpoint(
 def _must_refuse(
     rules: Rulebook, state: ClusterState, name: Folded, checkpoint: Checkpoint
 ) -> bool:
-    """Whether nothing can be stored, the product has no room, or the root is taken (A22, A23)."""
+    """Return whether the quorum is unwritable, the list is full or a root conflicts (A22, A23)."""
     limit = rules.reading.product.most_checkpoints
     full = limit is not None and len(state.resources[name].checkpoints) >= limit
     if full or state.quorum is not Quorum.ONLINE:
@@ -72,9 +73,10 @@ def _first_capture(
     checkpoint: Checkpoint,
     executor: Folded | None,
 ) -> Transition:
-    """CKPT-KB-CAPTURE-AT-ADD: "the specified key is checkpointed", or later (A4, A5).
+    """Capture a new checkpoint, or defer the capture if the reading says so (A4, A5).
 
-    A root that does not exist, where that is accepted, has the copy of an absent tree (A6).
+    CKPT-KB-CAPTURE-AT-ADD: "the specified key is checkpointed". If the reading accepts a missing
+    root, the stored copy is `NoTree` (A6).
     """
     rule, state = RuleID.KB_CAPTURE_AT_ADD, transition.state
     online = state.resources[name].state is ResourceState.ONLINE
@@ -95,7 +97,7 @@ def _defer_capture(transition: Transition, name: Folded, checkpoint: Checkpoint)
 
 
 def _with_entry(state: ClusterState, name: Folded, checkpoint: Checkpoint) -> ClusterState:
-    """The entry is on the list; a copy that an earlier one of that name has left is not its own."""
+    """Insert a list entry, and drop any stored copy left by an earlier checkpoint of that name."""
     resource = state.resources[name]
     checkpoints = resource.checkpoints.insert(checkpoint.name, checkpoint)
     state = state.with_resource(name, replace(resource, checkpoints=checkpoints))
@@ -105,7 +107,7 @@ def _with_entry(state: ClusterState, name: Folded, checkpoint: Checkpoint) -> Cl
 def remove_checkpoint(
     rules: Rulebook, state: ClusterState, name: Folded, identity: CheckpointName, rule: RuleID
 ) -> frozenset[Outcome]:
-    """The entry leaves the list, and its copy the quorum, at once or when the resource rests."""
+    """Remove a checkpoint. Its stored copy is dropped now, or when the resource stops (A33)."""
     transition = Transition(state).to(
         without_checkpoint(state, name, identity, keeps_copy=rules.keeps_removed_copies),
         Change(Part.LIST, name, rule),
@@ -118,7 +120,7 @@ def remove_checkpoint(
 def add_without_copy(
     state: ClusterState, name: Folded, checkpoint: Checkpoint, status: Status, rule: RuleID
 ) -> frozenset[Outcome]:
-    """An add that failed has put the entry on the list all the same, and no copy is taken (A41)."""
+    """Return the outcome of a failed add that still lists the checkpoint, without a copy (A41)."""
     transition = Transition(state).to(
         _with_entry(state, name, checkpoint),
         Change(Part.LIST, name, rule),

@@ -1,7 +1,7 @@
-"""Dependencies: what is online before a resource, and offline after it.
+"""Resource dependencies, and the order in which they make resources start and stop.
 
-MsCS/resource-dependencies: dependencies exist only inside one group; a dependent goes offline
-before, and comes online after, all of its dependencies.
+MsCS/resource-dependencies: dependencies exist only within a group. A resource comes online after
+all its dependencies and goes offline before them.
 """
 
 from collections.abc import Sequence
@@ -22,7 +22,7 @@ from clusckpt_spec.api.states import ResourceState
 
 
 def in_dependency_order(state: ClusterState, group: Folded) -> list[Folded]:
-    """The resources of a group, each after those it depends on, otherwise in order of name."""
+    """Return a group's resources in topological order, dependencies first and ties by name."""
     left, order = state.members(group), list[Folded]()
     while left:
         ready = next(name for name in left if state.resources[name].dependencies.isdisjoint(left))
@@ -32,7 +32,7 @@ def in_dependency_order(state: ClusterState, group: Folded) -> list[Folded]:
 
 
 def resources_to_start(state: ClusterState, name: Folded) -> list[Folded]:
-    """What has to begin to come online for a resource: what it needs and does not run, then it."""
+    """Return a resource's stopped dependencies in start order, followed by the resource."""
     stopped = [
         other
         for other in _transitive_dependencies(state, name)
@@ -43,7 +43,7 @@ def resources_to_start(state: ClusterState, name: Folded) -> list[Folded]:
 
 
 def running_dependents(state: ClusterState, name: Folded) -> list[Folded]:
-    """What depends on a resource and runs, each before those it depends on."""
+    """Return the running resources that depend on a resource, in the order in which they stop."""
     order = reversed(in_dependency_order(state, state.resources[name].group))
     return [
         other
@@ -54,10 +54,10 @@ def running_dependents(state: ClusterState, name: Folded) -> list[Folded]:
 
 
 def should_auto_start(state: ClusterState, name: Folded) -> bool:
-    """Whether the cluster service brings a resource online by itself, now.
+    """Return whether the Cluster service may now start a resource without an API call.
 
-    Its persistent state is Online, or that of something that depends on it; and all that it
-    depends on is online, or coming online.
+    The resource or one of its dependents must have the persistent state Online, and all its
+    dependencies must be online or coming online.
     """
     if not may_begin_online(state, name):
         return False
@@ -74,7 +74,7 @@ def should_auto_start(state: ClusterState, name: Folded) -> bool:
 
 
 def _transitive_dependencies(state: ClusterState, name: Folded) -> set[Folded]:
-    """Everything that a resource of a group depends on, directly or not."""
+    """Return the direct and indirect dependencies of a resource."""
     visited: set[Folded] = set()
     waiting = _direct_dependencies(state, name)
     while waiting:
@@ -86,7 +86,7 @@ def _transitive_dependencies(state: ClusterState, name: Folded) -> set[Folded]:
 
 
 def _direct_dependencies(state: ClusterState, name: Folded) -> list[Folded]:
-    """What a resource depends on, as far as its group still has it."""
+    """Return the direct dependencies of a resource that still exist in its group."""
     resource = state.resources[name]
     return [
         provider
@@ -98,7 +98,7 @@ def _direct_dependencies(state: ClusterState, name: Folded) -> list[Folded]:
 def all_online(
     rules: Rulebook, transition: Transition, names: Sequence[Folded]
 ) -> frozenset[Transition]:
-    """Every transition in which the pending ones of these resources have come online, or failed."""
+    """Return every way in which the pending resources among `names` can come online or fail."""
     ends = frozenset({transition})
     for name in names:
         reached: dict[ClusterState, Transition] = {}
@@ -110,7 +110,7 @@ def all_online(
 
 
 def all_offline(rules: Rulebook, transition: Transition, names: Sequence[Folded]) -> Transition:
-    """The transition in which these resources have gone offline in good order, dependents first."""
+    """Take resources through an orderly offline. `names` must list dependents first."""
     for name in names:
         if transition.state.resources[name].state is ResourceState.ONLINE:
             transition = begin_offline(rules, transition, name)

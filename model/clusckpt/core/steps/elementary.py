@@ -1,7 +1,7 @@
-"""Elementary steps of the life of a resource: one for each action of the transition system.
+"""The elementary steps in a resource's life cycle, one per action of the transition system.
 
-Each takes a transition and answers the transition after the step. Whether the step may be taken is
-asked first, by the function of the same subject that starts with `may_`.
+Each step takes a transition and returns the extended transition. The caller first checks the step's
+guard, such as `may_begin_online` for `begin_online`.
 """
 
 from collections.abc import Iterable
@@ -24,7 +24,7 @@ _NOTHING: frozenset[CheckpointName] = frozenset()
 
 
 def may_begin_online(state: ClusterState, name: Folded) -> bool:
-    """A resting resource may begin to come online on an active owner that is a possible one."""
+    """Return whether the resource is stopped and its owner is up and is a possible owner."""
     owner = state.owner_of(name)
     resource = state.resources[name]
     possible = owner in resource.possible_owners
@@ -33,14 +33,14 @@ def may_begin_online(state: ClusterState, name: Folded) -> bool:
 
 @clause(RuleID.ONLINE_STATES)
 def begin_online(transition: Transition, name: Folded) -> Transition:
-    """The resource is accepted to come online; nothing has been restored yet."""
+    """Put a resource into the online pending state, with nothing restored yet."""
     return _change_state(transition, name, ResourceState.ONLINE_PENDING, "begin_online")
 
 
 def may_complete_online(rules: Rulebook, state: ClusterState, name: Folded) -> bool:
-    """The resource DLL's Online runs only after every stored copy has been restored.
+    """Return whether the resource DLL's Online entry point may run.
 
-    And only when everything that the resource depends on is online.
+    All required checkpoints must be restored, and all dependencies must be online.
     """
     resource = state.resources[name]
     if resource.state is not ResourceState.ONLINE_PENDING:
@@ -54,9 +54,9 @@ def may_complete_online(rules: Rulebook, state: ClusterState, name: Folded) -> b
 
 @clause(RuleID.RESTORE_BEFORE_ONLINE)
 def complete_online(rules: Rulebook, transition: Transition, name: Folded) -> Transition:
-    """The resource DLL's Online has run; the resource is online.
+    """Put a resource online after its DLL's Online entry point has run.
 
-    Where the first online after an add captures (A4, A5), it does so now.
+    Under some readings, this step takes the first capture of new checkpoints (A4, A5).
     """
     resource = replace(transition.state.resources[name], state=ResourceState.ONLINE)
     change = Change(Part.STATE, name, RuleID.RESTORE_BEFORE_ONLINE)
@@ -74,10 +74,11 @@ def complete_online(rules: Rulebook, transition: Transition, name: Folded) -> Tr
 
 @clause(RuleID.OFFLINE_STATES, RuleID.KB_SAVE_AT_OFFLINE)
 def begin_offline(rules: Rulebook, transition: Transition, name: Folded) -> Transition:
-    """An online resource is accepted to go offline.
+    """Put an online resource into the offline pending state.
 
-    CKPT-KB-SAVE-AT-OFFLINE: "When the resource is brought offline, all the checkpoints
-    associated with this resource are saved." At once, unless later changes may count (A2, A3).
+    CKPT-KB-SAVE-AT-OFFLINE: "When the resource is brought offline, all the checkpoints associated
+    with this resource are saved." If the reading has this rule (A2), the save happens here, unless
+    it is done one checkpoint at a time by `save` (A3).
     """
     resource = transition.state.resources[name]
     if rules.saves_at_offline and not rules.saves_in_between:
@@ -98,12 +99,16 @@ def begin_offline(rules: Rulebook, transition: Transition, name: Folded) -> Tran
 
 
 def _must_save(rules: Rulebook, checkpoint: Checkpoint) -> bool:
-    """A product may keep a container's first copy (A39), or capture it before the offline."""
+    """Return whether the save at offline is mandatory for a checkpoint.
+
+    It is optional for a product's unmonitored containers: the product may keep the first copy
+    (A39), or capture the container before the resource goes offline.
+    """
     return bool(checkpoint.root) or not rules.of_product or rules.reading.monitors_containers
 
 
 def _save_all(rules: Rulebook, transition: Transition, name: Folded) -> Transition:
-    """Every checkpoint is saved, but for those whose good copy is kept (A28)."""
+    """Save every checkpoint whose stored copy is not protected by a failed restore (A28)."""
     resource = transition.state.resources[name]
     for checkpoint in in_order(resource):
         if checkpoint.name not in resource.failed and _must_save(rules, checkpoint):
@@ -112,9 +117,9 @@ def _save_all(rules: Rulebook, transition: Transition, name: Folded) -> Transiti
 
 
 def unsaved(rules: Rulebook, state: ClusterState, name: Folded) -> list[Checkpoint]:
-    """The checkpoints that a resource which is going offline has yet to save, one by one.
+    """Return the checkpoints that an offline pending resource still has to save individually.
 
-    One whose restore has failed is left out where the good copy is kept (A28).
+    Checkpoints whose stored copy is protected after a failed restore are skipped (A28).
     """
     resource = state.resources[name]
     if not rules.saves_in_between or resource.state is not ResourceState.OFFLINE_PENDING:
@@ -129,9 +134,9 @@ def unsaved(rules: Rulebook, state: ClusterState, name: Folded) -> list[Checkpoi
 
 
 def save(transition: Transition, name: Folded, checkpoint: Checkpoint) -> Transition:
-    """One checkpoint of a resource that is going offline is saved; if it cannot be, no other try.
+    """Save one checkpoint of an offline pending resource. A failed save is not retried.
 
-    CKPT-KB-SAVE-AT-OFFLINE, where later changes may count as well (A3).
+    This implements CKPT-KB-SAVE-AT-OFFLINE for readings that may capture pending changes (A3).
     """
     transition = transition.to(transition.state, move=Move("save", (name, checkpoint.name)))
     transition = try_capture(transition, name, checkpoint, RuleID.KB_SAVE_AT_OFFLINE)
@@ -141,7 +146,7 @@ def save(transition: Transition, name: Folded, checkpoint: Checkpoint) -> Transi
 
 
 def may_complete_offline(rules: Rulebook, state: ClusterState, name: Folded) -> bool:
-    """The resource DLL's Offline runs when nothing that depends on the resource runs any more."""
+    """Return whether the DLL's Offline may run: all dependents stopped and all saves done."""
     if state.resources[name].state is not ResourceState.OFFLINE_PENDING:
         return False
     dependents = (other for other in state.resources.values() if name in other.dependencies)
@@ -151,7 +156,7 @@ def may_complete_offline(rules: Rulebook, state: ClusterState, name: Folded) -> 
 
 @clause(RuleID.OFFLINE_STATES, RuleID.KB_SAVE_AT_OFFLINE)
 def complete_offline(rules: Rulebook, transition: Transition, name: Folded) -> Transition:
-    """The resource DLL's Offline has run; a change on the way counted where A3 says so."""
+    """Put a resource offline after its DLL's Offline has run, saving late changes if A3 says so."""
     if rules.saves_at_offline and rules.reading.captures_pending_changes:
         transition = _save_all(rules, transition, name)
     transition = _change_state(transition, name, ResourceState.OFFLINE, "complete_offline")
@@ -163,19 +168,19 @@ def complete_offline(rules: Rulebook, transition: Transition, name: Folded) -> T
 
 @clause(RuleID.OFFLINE_STATES)
 def terminate(transition: Transition, name: Folded) -> Transition:
-    """The resource DLL's Terminate has run instead of Offline: nothing more is saved (A2)."""
+    """Put a resource offline through its DLL's Terminate, which saves nothing more (A2)."""
     return _change_state(transition, name, ResourceState.OFFLINE, "terminate")
 
 
 @clause(RuleID.OFFLINE_STATES)
 def fail(transition: Transition, name: Folded) -> Transition:
-    """A running resource fails; nothing is saved, and it counts as offline from now on (A29)."""
+    """Put a running resource into the failed state without saving its checkpoints (A29)."""
     return _change_state(transition, name, ResourceState.FAILED, "fail")
 
 
 @clause(RuleID.DELETED_WITH_RESOURCE)
 def delete(rules: Rulebook, transition: Transition, name: Folded) -> Transition:
-    """The resource is deleted, with everything that its deletion deletes."""
+    """Delete a resource using the rulebook's `deletion` clause."""
     change = Change(Part.COPY, name, RuleID.DELETED_WITH_RESOURCE)
     return transition.to(
         rules.deletion(transition.state, name), change, move=Move("delete", (name,))
@@ -183,14 +188,14 @@ def delete(rules: Rulebook, transition: Transition, name: Folded) -> Transition:
 
 
 def can_host(state: ClusterState, group: Folded, node: Folded) -> bool:
-    """Whether a node is active and a possible owner of every resource of a group."""
+    """Return whether a node is up and is a possible owner of every resource in a group."""
     members = (state.resources[name] for name in state.members(group))
     return state.nodes[node].up and all(node in member.possible_owners for member in members)
 
 
 @clause(RuleID.FAILOVER)
 def crash(transition: Transition, node: Folded) -> Transition:
-    """A node stops at once: its resources are offline, nothing was saved, its registry stays."""
+    """Stop a node. Its resources go offline without a save, and its registry is unchanged."""
     down = replace(transition.state.nodes[node], up=False)
     state, changes = transition.state.with_node(node, down), []
     for name, resource in transition.state.hosted_on(node):
@@ -201,9 +206,10 @@ def crash(transition: Transition, node: Folded) -> Transition:
 
 
 def join(transition: Transition, node: Folded) -> Transition:
-    """A node that was down takes part again, with the registry it has.
+    """Bring a node back up with its existing registry.
 
-    The first one drops what nobody could drop before: copies of what is no longer listed (A33).
+    The first node to return drops the stored copies of removed checkpoints (A33), which could not
+    be dropped while every node was down.
     """
     state = transition.state.with_node(node, replace(transition.state.nodes[node], up=True))
     for name in () if transition.state.is_served else state.resources:
@@ -214,7 +220,7 @@ def join(transition: Transition, node: Folded) -> Transition:
 def set_persistent_state(
     state: ClusterState, names: Iterable[Folded], *, online: bool
 ) -> ClusterState:
-    """The state in which resources have a persistent state, to which the service returns them."""
+    """Set the persistent state of resources, to which the Cluster service tries to return them."""
     for name in names:
         resource = state.resources[name]
         state = state.with_resource(name, replace(resource, persistent_online=online))
@@ -222,7 +228,7 @@ def set_persistent_state(
 
 
 def rested(resource: Resource, state: ResourceState) -> Resource:
-    """The resource in another state, with nothing under way for it."""
+    """Return the resource in a new state, with its capture and restore progress cleared."""
     return replace(
         resource,
         state=state,
@@ -237,23 +243,23 @@ def rested(resource: Resource, state: ResourceState) -> Resource:
 
 
 def stop_resource(state: ClusterState, name: Folded, reached: ResourceState) -> ClusterState:
-    """The state in which a resource rests, without copies of what it no longer lists (A33).
+    """Make a resource offline or failed, and drop the copies of its removed checkpoints (A33).
 
-    With no node left, nobody can drop a copy.
+    The copies remain if no node is up to drop them.
     """
     state = state.with_resource(name, rested(state.resources[name], reached))
     return without_unlisted(state, name) if state.is_served else state
 
 
 def in_order(resource: Resource) -> list[Checkpoint]:
-    """The checkpoints of a resource, in order of name."""
+    """Return the checkpoints of a resource, sorted by name."""
     return [resource.checkpoints[name] for name in sorted(resource.checkpoints)]
 
 
 def _change_state(
     transition: Transition, name: Folded, state: ResourceState, action: str
 ) -> Transition:
-    """The resource in another state; the move is named after the action."""
+    """Change the state of a resource and log the step under the name `action`."""
     if state in RESTING:
         changed = stop_resource(transition.state, name, state)
     else:

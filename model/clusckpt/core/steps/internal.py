@@ -1,6 +1,7 @@
-"""What the cluster service does by itself: restores, captures, and the DLL's entry points.
+"""Internal events: the restores, captures and DLL calls that the Cluster service starts itself.
 
-A log seldom shows these steps. Where one cannot happen, there is no outcome.
+Traces rarely record these events, so `internal_events` lists those that are enabled in a state. A
+handler returns no outcome if its event is not enabled.
 """
 
 from collections.abc import Iterator
@@ -58,7 +59,7 @@ _NO_OUTCOMES: frozenset[Outcome] = frozenset()
 def restore_checkpoint(
     rules: Rulebook, state: ClusterState, event: RestoreCheckpoint
 ) -> frozenset[Outcome]:
-    """RestoreCheckpoint: the cluster service restores one checkpoint that still waits."""
+    """Handle RestoreCheckpoint: try to restore one checkpoint."""
     name, rule = fold(event.resource), RuleID.RESTORE_BEFORE_ONLINE
     if name not in state.resources:
         return _NO_OUTCOMES
@@ -70,7 +71,7 @@ def restore_checkpoint(
 
 
 def dll_online(rules: Rulebook, state: ClusterState, event: DllOnline) -> frozenset[Outcome]:
-    """DllOnline: the Online entry point of the resource DLL has run."""
+    """Handle DllOnline: the resource DLL's Online entry point has run."""
     name = fold(event.resource)
     if name not in state.resources or not may_complete_online(rules, state, name):
         return _NO_OUTCOMES
@@ -78,7 +79,7 @@ def dll_online(rules: Rulebook, state: ClusterState, event: DllOnline) -> frozen
 
 
 def dll_offline(rules: Rulebook, state: ClusterState, event: DllOffline) -> frozenset[Outcome]:
-    """DllOffline: the Offline entry point of the resource DLL has run."""
+    """Handle DllOffline: the resource DLL's Offline entry point has run."""
     name = fold(event.resource)
     if name not in state.resources or not may_complete_offline(rules, state, name):
         return _NO_OUTCOMES
@@ -86,7 +87,7 @@ def dll_offline(rules: Rulebook, state: ClusterState, event: DllOffline) -> froz
 
 
 def dll_terminate(_: Rulebook, state: ClusterState, event: DllTerminate) -> frozenset[Outcome]:
-    """DllTerminate: Offline took longer than PendingTimeout, so Terminate has run instead."""
+    """Handle DllTerminate: Offline exceeded PendingTimeout, so Terminate has run instead."""
     name = fold(event.resource)
     resource = state.resources.get(name)
     if resource is None or resource.state is not ResourceState.OFFLINE_PENDING:
@@ -97,9 +98,9 @@ def dll_terminate(_: Rulebook, state: ClusterState, event: DllTerminate) -> froz
 def capture_checkpoint(
     rules: Rulebook, state: ClusterState, event: CaptureCheckpoint
 ) -> frozenset[Outcome]:
-    """CaptureCheckpoint: the service captures a checkpoint that changed, or fails and tries again.
+    """Handle CaptureCheckpoint: try to capture a checkpoint. A failed capture stays pending.
 
-    On the way to offline, that can be the save that the reading asks for.
+    For a resource that is going offline, the event can also be the save at offline.
     """
     name = fold(event.resource)
     if name not in state.resources:
@@ -120,7 +121,7 @@ def capture_checkpoint(
 
 
 def capturable(rules: Rulebook, state: ClusterState, name: Folded) -> list[Checkpoint]:
-    """The checkpoints of a resource that changed and may be captured now, in order of name."""
+    """Return the checkpoints of a resource that may be captured now, sorted by name."""
     resource = state.resources[name]
     watched = _is_monitored(rules, resource)
     names = (resource.dirty | resource.doubtful) if watched else frozenset()
@@ -134,9 +135,9 @@ def capturable(rules: Rulebook, state: ClusterState, name: Folded) -> list[Check
 
 
 def _out_of_date(state: ClusterState, name: Folded) -> frozenset[CheckpointName]:
-    """The checkpoints of which a capture would change the copy, or be the first one.
+    """Return the checkpoints whose stored copy is missing or differs from the owner's contents.
 
-    Where the restore has failed, the copy is the good one, and nobody may store the tree over it.
+    A checkpoint that was not restored is skipped: a capture would destroy its good stored copy.
     """
     resource = state.resources[name]
     return frozenset(
@@ -151,7 +152,7 @@ def _out_of_date(state: ClusterState, name: Folded) -> frozenset[CheckpointName]
 def take_snapshot(
     rules: Rulebook, state: ClusterState, event: events.TakeSnapshot
 ) -> frozenset[Outcome]:
-    """TakeSnapshot: the service reads a changed checkpoint, to store it later (A1)."""
+    """Handle TakeSnapshot: read a changed checkpoint in order to store it later (A1)."""
     name, outcomes = fold(event.resource), _NO_OUTCOMES
     if name not in state.resources:
         return _NO_OUTCOMES
@@ -181,7 +182,7 @@ def _possible_snapshots(
 def store_snapshot(
     rules: Rulebook, state: ClusterState, event: events.StoreSnapshot
 ) -> frozenset[Outcome]:
-    """StoreSnapshot: the snapshot in flight becomes the stored copy, if the quorum has room."""
+    """Handle StoreSnapshot: make the snapshot the stored copy, if the quorum is writable."""
     name, rule = fold(event.resource), RuleID.CAPTURE_ONLINE
     if name not in state.resources:
         return _NO_OUTCOMES
@@ -193,7 +194,7 @@ def store_snapshot(
 
 
 def _storable_snapshots(resource: Resource) -> list[Checkpoint]:
-    """The checkpoints whose snapshot can be stored now; never before the restore."""
+    """Return the checkpoints whose snapshot can be stored now; never before their restore."""
     starting = resource.state is ResourceState.ONLINE_PENDING
     return [
         resource.checkpoints[name]
@@ -205,7 +206,7 @@ def _storable_snapshots(resource: Resource) -> list[Checkpoint]:
 def let_delay_pass(
     rules: Rulebook, state: ClusterState, _: CaptureDelayPasses
 ) -> frozenset[Outcome]:
-    """CaptureDelayPasses: store every snapshot, then capture what is dirty unless optional (A1)."""
+    """Handle CaptureDelayPasses: store all snapshots, then do all mandatory captures (A1)."""
     transition = Transition(state)
     for name, resource in sorted(state.resources.items()):
         for checkpoint in _storable_snapshots(resource):
@@ -217,7 +218,7 @@ def let_delay_pass(
 
 
 def drop_copies(_: Rulebook, state: ClusterState, event: DropStoredCopies) -> frozenset[Outcome]:
-    """DropStoredCopies: the copies of a deleted resource go, where that is a step of its own."""
+    """Handle DropStoredCopies: drop a deleted resource's stored copies in a separate step (A42)."""
     name = fold(event.resource)
     if name in state.resources or not any(key[0] == name for key in state.copies):
         return _NO_OUTCOMES
@@ -229,6 +230,7 @@ def _success(transition: Transition, rule: RuleID) -> frozenset[Outcome]:
 
 
 def _is_monitored(rules: Rulebook, resource: Resource) -> bool:
+    """Return whether the Cluster service can capture for a resource in its current state."""
     failed = rules.reading.captures_while_failed
     return resource.state in (
         ResourceState.ONLINE,
@@ -240,7 +242,7 @@ def _is_monitored(rules: Rulebook, resource: Resource) -> bool:
 def _mandatory_captures(
     rules: Rulebook, state: ClusterState
 ) -> Iterator[tuple[Folded, Checkpoint]]:
-    """What has to be captured now; a root that was made anew may wait for ever (A45)."""
+    """Yield the checkpoints that must be captured now. A recreated root may be exempt (A45)."""
     for name, resource in sorted(state.resources.items()):
         if _must_capture(rules, resource):
             optional = resource.severed if rules.may_follow_anew else frozenset()
@@ -250,7 +252,7 @@ def _mandatory_captures(
 
 
 def _must_capture(rules: Rulebook, resource: Resource) -> bool:
-    """Whether a resource's dirty trees must be captured: online, or as good as that (A3, A29)."""
+    """Return whether a resource's dirty checkpoints must be captured in its state (A3, A29)."""
     if resource.state is ResourceState.FAILED:
         return rules.reading.captures_while_failed
     online = resource.state is ResourceState.ONLINE
@@ -260,7 +262,7 @@ def _must_capture(rules: Rulebook, resource: Resource) -> bool:
 def _delayed_capture(
     rules: Rulebook, transition: Transition, name: Folded, checkpoint: Checkpoint
 ) -> Transition:
-    """One capture; if there is nothing to copy, or nowhere to copy it to, the try is logged."""
+    """Try a delayed capture. Log a failure if the root is missing or the quorum is not writable."""
     state, allow_recreated = transition.state, rules.may_follow_anew
     exists = monitored_copy(state, name, checkpoint, allow_recreated=allow_recreated) is not None
     if exists and state.quorum is Quorum.ONLINE:
@@ -271,7 +273,7 @@ def _delayed_capture(
 
 
 def internal_events(state: ClusterState, rules: Rulebook) -> Iterator[InternalEvent]:
-    """What the cluster service may do by itself in a state, in order of name.
+    """Yield the internal events that are enabled in a state, in a deterministic order.
 
     Args:
         state: the cluster.

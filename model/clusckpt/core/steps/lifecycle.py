@@ -1,4 +1,4 @@
-"""Requests about one resource: bring it online, take it offline, fail it, create and delete it."""
+"""Handlers for the API calls that create, start, stop, fail and delete a resource."""
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.rules import Change, Move, Part, Rulebook, Transition
@@ -39,10 +39,10 @@ _PENDING = (ResourceState.ONLINE_PENDING, ResourceState.OFFLINE_PENDING)
 def bring_online(
     rules: Rulebook, state: ClusterState, event: OnlineClusterResource
 ) -> frozenset[Outcome]:
-    """OnlineClusterResource: accepted and pending, or online already when it returns.
+    """Handle OnlineClusterResource, which may return before the resource is online.
 
-    [MS-CMRP] ApiOnlineResource: the persistent state is Online even if this attempt fails, and
-    what the resource depends on comes online first. A restore that fails can fail the attempt.
+    [MS-CMRP] ApiOnlineResource: dependencies come online first, and the persistent state becomes
+    Online even if this attempt fails. A failed restore can make the attempt fail.
     """
     name, rule = fold(event.resource), RuleID.ONLINE_STATES
     if failure := precondition_failure(state, name, rule):
@@ -79,7 +79,7 @@ def _online_outcomes(rules: Rulebook, state: ClusterState, name: Folded) -> froz
 
 
 def _online_status(resource: Resource) -> Status:
-    """What an online answers that has waited for its end; why it failed has no published code."""
+    """Return the status of a call that waited for the result. No failure code is documented."""
     if resource.state is ResourceState.ONLINE:
         return Status.ERROR_SUCCESS
     failed = resource.state is ResourceState.FAILED
@@ -89,9 +89,9 @@ def _online_status(resource: Resource) -> Status:
 def take_offline(
     rules: Rulebook, state: ClusterState, event: OfflineClusterResource
 ) -> frozenset[Outcome]:
-    """OfflineClusterResource; it may return before the resource is offline.
+    """Handle OfflineClusterResource, which may return before the resource is offline.
 
-    What depends on the resource goes offline first.
+    Dependent resources go offline first.
     """
     name, rule = fold(event.resource), RuleID.OFFLINE_STATES
     if failure := precondition_failure(state, name, rule):
@@ -133,7 +133,7 @@ def _offline_outcomes(rules: Rulebook, state: ClusterState, name: Folded) -> fro
 def fail_resource(
     _: Rulebook, state: ClusterState, event: FailClusterResource
 ) -> frozenset[Outcome]:
-    """FailClusterResource, or a failure that the cluster service noticed."""
+    """Handle FailClusterResource, which also represents a failure that the service detects."""
     name, rule = fold(event.resource), RuleID.OFFLINE_STATES
     if failure := precondition_failure(state, name, rule):
         return failure
@@ -146,7 +146,7 @@ def fail_resource(
 def delete_resource(
     rules: Rulebook, state: ClusterState, event: DeleteClusterResource
 ) -> frozenset[Outcome]:
-    """DeleteClusterResource: only an offline or failed resource on which no other depends."""
+    """Handle DeleteClusterResource. The resource must be stopped and have no dependents."""
     name, rule = fold(event.resource), RuleID.DELETE_STATES
     if failure := precondition_failure(state, name, rule):
         return failure
@@ -162,7 +162,7 @@ def delete_resource(
 def create_resource(
     _: Rulebook, state: ClusterState, event: CreateClusterResource
 ) -> frozenset[Outcome]:
-    """CreateClusterResource: offline, without checkpoints, whatever a resource of that name had."""
+    """Handle CreateClusterResource. The new resource is offline and inherits no checkpoints."""
     name, group, rule = fold(event.resource), fold(event.group), RuleID.DELETED_WITH_RESOURCE
     if not state.is_served:
         return unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
@@ -182,9 +182,9 @@ def create_resource(
 
 
 def auto_start(_: Rulebook, state: ClusterState, event: BringOnline) -> frozenset[Outcome]:
-    """BringOnline: the cluster service returns a resource to its persistent state, Online.
+    """Handle BringOnline: the Cluster service starts a resource without an API call.
 
-    It comes online after what it depends on, which comes online for its sake.
+    See `should_auto_start` for the conditions.
     """
     name = fold(event.resource)
     if name not in state.resources or not should_auto_start(state, name):

@@ -1,4 +1,4 @@
-"""Outcomes: what may come of an event."""
+"""The `Outcome` of an event, and helpers that create outcomes."""
 
 from dataclasses import dataclass
 
@@ -14,10 +14,15 @@ from clusckpt_spec.register.record import RuleID
 class Outcome:
     """One allowed result of an event.
 
-    `status` is what the call returns and `rule` the rule that says so; `output` is the list that
-    a GET control code returns, in no particular order, and `listing` what it may leave in the
-    output buffer and in lpcbBytesReturned; `moves` and `changes` tell how the state came about,
-    and `logged` what the cluster service may have written to the event log.
+    Attributes:
+        status: the status code that the call returns.
+        state: the cluster after the event.
+        rule: the rule that determines the status.
+        output: the strings that a GET control code returns, or None.
+        moves: the elementary steps that led to the state.
+        changes: the parts of the state that changed, each with the responsible rule.
+        listing: the allowed contents of the output buffer and lpcbBytesReturned.
+        logged: the entries that the Cluster service may have written to the event log.
     """
 
     status: Status
@@ -37,21 +42,18 @@ def outcome(
     output: frozenset[str] | None = None,
     listing: Listing | None = None,
 ) -> Outcome:
-    """The outcome of an event that makes this transition."""
+    """Return the outcome that ends a transition with the given status."""
     details = transition.moves, transition.changes, listing, transition.logged
     return Outcome(status, transition.state, rule, output, *details)
 
 
 def unchanged(status: Status, state: ClusterState, rule: RuleID) -> frozenset[Outcome]:
-    """The only outcome: the call fails with this status, and nothing changes."""
+    """Return a single outcome with the given status and an unchanged state."""
     return frozenset({Outcome(status, state, rule)})
 
 
 def precondition_failure(state: ClusterState, resource: Folded, rule: RuleID) -> frozenset[Outcome]:
-    """The only outcome of a request that no node takes, or about a resource that is not there.
-
-    The empty set if there is somebody to answer and something to answer about.
-    """
+    """Return the failure if no node is up or the resource does not exist, else the empty set."""
     if not state.is_served:
         return unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
     if resource not in state.resources:

@@ -1,4 +1,4 @@
-"""Which node owns a group: requests to move it, node crash, failover, failback, and join."""
+"""Events that affect group ownership: move, failover, failback, node crash and node join."""
 
 from dataclasses import replace
 
@@ -32,7 +32,7 @@ _PENDING = (ResourceState.ONLINE_PENDING, ResourceState.OFFLINE_PENDING)
 
 
 def move_group(rules: Rulebook, state: ClusterState, event: MoveClusterGroup) -> frozenset[Outcome]:
-    """MoveClusterGroup: to the given node, or to any that can host the group."""
+    """Handle MoveClusterGroup: move a group to the given node, or to any that can host it."""
     group = fold(event.group)
     if not state.is_served:
         return unchanged(Status.UNSPECIFIED_FAILURE, state, _RULE)
@@ -50,10 +50,10 @@ def move_group(rules: Rulebook, state: ClusterState, event: MoveClusterGroup) ->
 def _move_to(
     rules: Rulebook, state: ClusterState, group: Folded, node: Folded
 ) -> frozenset[Outcome]:
-    """Offline, transfer, then back to the persistent state of each resource.
+    """Take a group offline, transfer it, and return each resource to its persistent state.
 
-    [MS-CMRP] ApiMoveGroup: the group's state may differ in the end, and the call may return at
-    once. What comes online on the new node can fail there.
+    [MS-CMRP] ApiMoveGroup: the call may return before the move ends, and the group may end in a
+    different state, because a resource can fail to come online on the new owner.
     """
     if state.groups[group].owner == node:
         return unchanged(Status.ERROR_SUCCESS, state, _RULE)
@@ -78,9 +78,9 @@ def _move_to(
 def _stop_and_transfer(
     rules: Rulebook, transition: Transition, group: Folded, node: Folded
 ) -> Transition:
-    """The group goes offline in the order of its dependencies, and changes hands.
+    """Take a group offline, dependents first, and transfer it to another node.
 
-    What was saved on the way is delivered before the new owner has the group.
+    Checkpoints that are saved on the way are replicated before the owner changes.
     """
     before, members = transition.state, in_dependency_order(transition.state, group)
     transition = all_offline(rules, transition, list(reversed(members)))
@@ -91,7 +91,7 @@ def _stop_and_transfer(
 
 @clause(RuleID.MOVE_GROUP, RuleID.FAILOVER)
 def transfer(transition: Transition, group: Folded, node: Folded) -> Transition:
-    """The group changes hands: a move if its owner is active, a failover if it is down."""
+    """Change the owner of a group. This is a move if the old owner is up, and else a failover."""
     state = transition.state
     action = "move" if state.nodes[state.groups[group].owner].up else "failover"
     rule = RuleID.MOVE_GROUP if action == "move" else RuleID.FAILOVER
@@ -101,7 +101,7 @@ def transfer(transition: Transition, group: Folded, node: Folded) -> Transition:
 
 
 def crash_node(_: Rulebook, state: ClusterState, event: NodeCrash) -> frozenset[Outcome]:
-    """NodeCrash: an active node stops at once; the processes that held keys open are gone."""
+    """Handle NodeCrash: stop a node, which closes all its registry handles."""
     node = fold(event.node)
     if not state.nodes[node].up:
         return _NO_OUTCOMES
@@ -119,7 +119,7 @@ def _close_handles(transition: Transition, node: Folded) -> Transition:
 
 
 def join_node(_: Rulebook, state: ClusterState, event: NodeJoin) -> frozenset[Outcome]:
-    """NodeJoin: a node that was down takes part again, if there is a quorum to take part in."""
+    """Handle NodeJoin: bring a node back up, unless the quorum is lost."""
     node = fold(event.node)
     if state.nodes[node].up or state.quorum is Quorum.LOST:
         return _NO_OUTCOMES
@@ -131,10 +131,7 @@ def join_node(_: Rulebook, state: ClusterState, event: NodeJoin) -> frozenset[Ou
 def fail_over_group(
     rules: Rulebook, state: ClusterState, event: FailoverClusterGroup
 ) -> frozenset[Outcome]:
-    """FailoverClusterGroup: the service gives a group to another node.
-
-    What runs in the group goes offline first.
-    """
+    """Handle FailoverClusterGroup: take a group offline and transfer it to another node."""
     group, node = fold(event.group), fold(event.node)
     if node not in failover_targets(state, group):
         return _NO_OUTCOMES
@@ -143,9 +140,9 @@ def fail_over_group(
 
 
 def failover_targets(state: ClusterState, group: Folded) -> list[Folded]:
-    """The nodes to which a group can fail over, in order of name.
+    """Return the nodes to which a group can fail over now, sorted by name.
 
-    MsCS/failover: its owner is down, or one of its resources has failed.
+    MsCS/failover: a group fails over if its owner is down or one of its resources has failed.
     """
     owner = state.groups[group].owner
     states = {state.resources[name].state for name in state.members(group)}
@@ -158,9 +155,9 @@ def failover_targets(state: ClusterState, group: Folded) -> list[Folded]:
 def fail_back_group(
     rules: Rulebook, state: ClusterState, event: FailbackClusterGroup
 ) -> frozenset[Outcome]:
-    """FailbackClusterGroup: the service moves a group to the most preferred node that can host it.
+    """Handle FailbackClusterGroup: move a group to the most preferred node that can host it.
 
-    MsCS/failback: back to a preferred node that takes part again.
+    MsCS/failback: a group returns to a preferred node that has rejoined the cluster.
     """
     group = fold(event.group)
     node = failback_target(state, group)
@@ -171,9 +168,9 @@ def fail_back_group(
 
 
 def failback_target(state: ClusterState, group: Folded) -> Folded | None:
-    """The node to which a group fails back: preferred to its owner, active and possible.
+    """Return the best available node that a group prefers to its owner, or None.
 
-    A group whose owner is down fails over instead; one with a pending resource stays for now.
+    A group does not fail back while its owner is down or one of its resources is pending.
     """
     entry = state.groups[group]
     pending = any(state.resources[name].state in _PENDING for name in state.members(group))

@@ -1,7 +1,7 @@
-"""The quorum: full, lost and back; its copies; the database, backed up and restored.
+"""Handlers for quorum failures, lost stored copies, and cluster database backups.
 
-Both functions were removed in Windows Server 2008: there they do nothing and answer
-ERROR_CALL_NOT_IMPLEMENTED (A43).
+BackupClusterDatabase and RestoreClusterDatabase were removed in Windows Server 2008. Since then
+they do nothing and return ERROR_CALL_NOT_IMPLEMENTED (A43).
 """
 
 from dataclasses import replace
@@ -29,10 +29,10 @@ _NO_OUTCOMES: frozenset[Outcome] = frozenset()
 
 
 def change_quorum(_: Rulebook, state: ClusterState, event: QuorumChange) -> frozenset[Outcome]:
-    """QuorumChange: full, it can be read and not written; lost, the service runs on no node.
+    """Handle QuorumChange: the quorum becomes full, is lost, or returns.
 
-    KB251284: with a full quorum disk "changes to the cluster registry will be prevented". Without
-    a quorum every node leaves the cluster, and its resources are terminated where they are.
+    KB251284: with a full quorum disk "changes to the cluster registry will be prevented". If the
+    quorum is lost, every node leaves the cluster and its resources are terminated.
     """
     quorum = Quorum(event.quorum)
     if state.quorum is quorum:
@@ -45,7 +45,7 @@ def change_quorum(_: Rulebook, state: ClusterState, event: QuorumChange) -> froz
 
 
 def lose_copy(rules: Rulebook, state: ClusterState, event: LoseStoredCopy) -> frozenset[Outcome]:
-    """LoseStoredCopy: the list still has the checkpoint, and there is nothing to restore (A27)."""
+    """Handle LoseStoredCopy: the stored copy disappears, but its list entry remains (A27)."""
     name = fold(event.resource)
     if name not in state.resources:
         return _NO_OUTCOMES
@@ -72,7 +72,7 @@ def _copy_lost(state: ClusterState, name: Folded, checkpoint: CheckpointName) ->
 def recreate_checkpoints(
     _: Rulebook, state: ClusterState, event: RecreateCheckpoints
 ) -> frozenset[Outcome]:
-    """RecreateCheckpoints: the Cluster Server Recovery Utility makes every copy anew.
+    """Handle RecreateCheckpoints: the Cluster Server Recovery Utility recreates every copy.
 
     "Each checkpoint file is populated with the current value of the appropriate registry key from
     the node that currently owns the resource", regardless of the state of the resource.
@@ -94,7 +94,7 @@ def recreate_checkpoints(
 def back_up(
     rules: Rulebook, state: ClusterState, event: BackupClusterDatabase
 ) -> frozenset[Outcome]:
-    """BackupClusterDatabase: a path that is used again is overwritten; it must name no file."""
+    """Handle BackupClusterDatabase. An earlier backup at the same path is overwritten."""
     rule = RuleID.IN_BACKUP
     if _backup_api_removed(rules):
         return unchanged(Status.ERROR_CALL_NOT_IMPLEMENTED, state, rule)
@@ -110,9 +110,10 @@ def back_up(
 def restore_backup(
     rules: Rulebook, state: ClusterState, event: RestoreClusterDatabase
 ) -> frozenset[Outcome]:
-    """RestoreClusterDatabase: only while no other node is active, or forced.
+    """Handle RestoreClusterDatabase. Unless it is forced, every other node must be down.
 
-    The service starts anew on the node and forms the cluster; the others update when they join.
+    The Cluster service restarts on the node and forms the cluster. The other nodes receive the
+    database when they join.
     """
     node, rule = fold(event.node), RuleID.RESTORE_DATABASE
     backup = state.backups.get(fold(event.path))
@@ -135,7 +136,7 @@ def restore_backup(
 
 @clause(RuleID.RESTORE_DATABASE, RuleID.IN_BACKUP)
 def _load_backup(transition: Transition, backup: Backup) -> Transition:
-    """The database is the backup's; the service starts anew, so every resource is offline."""
+    """Replace the database with a backup. The service restarts, so every resource is offline."""
     state = replace(transition.state, resources=backup.resources, copies=backup.copies)
     for name in backup.resources:
         state = stop_resource(state, name, ResourceState.OFFLINE)

@@ -1,11 +1,11 @@
-"""What processes and administrators do on a node: to keys, key containers, and what blocks them.
+"""Handlers for registry and key container API calls on a node.
 
-A call names its key in a view; the model keeps it under its canonical path. What is larger than
-the registry allows fails with a status that the documents do not give, and changes nothing.
+A call names its key in a view, and the model stores the key under its canonical path. A call that
+exceeds the registry's size limits fails with an undocumented status and changes nothing.
 
-They open keys, and they take away the cluster service's right to write; no content changes. A
-handle belongs to a key that exists: when the key is deleted, the model forgets its handles and
-its rights (`registry_writes.delete_tree`), since a key that is created there later is another one.
+Opening a key or denying the Cluster service write access changes no contents, but blocks restores.
+Deleting a key discards its handles and permissions, because a key that is later created at the same
+path is a different key.
 """
 
 from collections.abc import Callable
@@ -61,7 +61,7 @@ _RULE = RuleID.CAPTURE_ONLINE
 
 
 def create_key(rules: Rulebook, state: ClusterState, event: RegCreateKeyEx) -> frozenset[Outcome]:
-    """RegCreateKeyEx: an existing key is opened and stays as it is."""
+    """Handle RegCreateKeyEx. An existing key is unchanged."""
     node, path = fold(event.node), _event_path(state, event)
     missing = missing_levels(state.nodes[node].registry, path)
     if not key_fits(path) or missing > MAX_LEVELS_PER_CALL:
@@ -71,10 +71,10 @@ def create_key(rules: Rulebook, state: ClusterState, event: RegCreateKeyEx) -> f
 
 
 def set_value(rules: Rulebook, state: ClusterState, event: RegSetValueEx) -> frozenset[Outcome]:
-    """RegSetValueEx, on a key that is created first if it is not there.
+    """Handle RegSetValueEx, creating the key first if necessary.
 
-    Whether the registry of a node is in the standard format is not known, so content that only
-    another format can hold may be refused.
+    The node's hive format is unknown, so a value that is too large for the standard format may be
+    either stored or refused.
     """
     node, path = fold(event.node), _event_path(state, event)
     refusal = unchanged(Status.UNSPECIFIED_FAILURE, state, _RULE)
@@ -89,7 +89,7 @@ def set_value(rules: Rulebook, state: ClusterState, event: RegSetValueEx) -> fro
 
 
 def delete_value(rules: Rulebook, state: ClusterState, event: RegDeleteValue) -> frozenset[Outcome]:
-    """RegDeleteValue: fails if there is no such key or value."""
+    """Handle RegDeleteValue, which fails if the key or value does not exist."""
     node, path = fold(event.node), _event_path(state, event)
     key = find(state.nodes[node].registry, path)
     if key is None or fold(event.name) not in key.values:
@@ -99,7 +99,7 @@ def delete_value(rules: Rulebook, state: ClusterState, event: RegDeleteValue) ->
 
 
 def delete_tree(rules: Rulebook, state: ClusterState, event: RegDeleteTree) -> frozenset[Outcome]:
-    """RegDeleteTree: the key goes with everything under it; fails if there is none."""
+    """Handle RegDeleteTree: delete a key and its subkeys, or fail if it does not exist."""
     node, path = fold(event.node), _event_path(state, event)
     registry = state.nodes[node].registry
     if find(registry, path) is None:
@@ -121,10 +121,10 @@ def delete_tree(rules: Rulebook, state: ClusterState, event: RegDeleteTree) -> f
 
 
 def generate_keys(rules: Rulebook, state: ClusterState, event: CryptGenKey) -> frozenset[Outcome]:
-    """CryptGenKey in a machine key container.
+    """Handle CryptGenKey for a machine key container.
 
-    Whether the service watches containers is the ambiguity A39; what changes before the resource
-    is online counts as an offline change (A3).
+    The reading decides whether the Cluster service monitors containers (A39), and what happens to a
+    change made while the resource is pending (A3).
     """
     name, container = fold(event.node), container_id(event.container)
     node, keys = state.nodes[name], Container(event.keys, exportable=event.exportable)
@@ -147,7 +147,7 @@ def _event_path(state: ClusterState, event: RegistryWrite) -> Path:
 
 
 def _ensure_key(rules: Rulebook, transition: Transition, node: Folded, path: Path) -> Transition:
-    """The key exists; those above it that were missing were created one by one, from the top."""
+    """Create a key and its missing ancestors, one elementary step at a time from the top."""
     for length in range(1, len(path) + 1):
         if find(transition.state.nodes[node].registry, path[:length]) is None:
             transition = _write_key(rules, transition, node, path[:length], EMPTY_KEY)
@@ -157,7 +157,7 @@ def _ensure_key(rules: Rulebook, transition: Transition, node: Folded, path: Pat
 def _write_key(
     rules: Rulebook, transition: Transition, node: Folded, path: Path, key: RegistryKey
 ) -> Transition:
-    """A key has new values, and what follows from that follows; no change, no consequence."""
+    """Write a key and apply the capture rules. A write that changes nothing has no effect."""
     where = fold_path(path)
     before = transition.state.nodes[node].registry
     if find(before, path) == key:
@@ -176,9 +176,9 @@ def _write_key(
 def _apply_capture_rules(
     rules: Rulebook, transition: Transition, node: Folded, covers: Callable[[Checkpoint], bool]
 ) -> Transition:
-    """What follows from a change of the registry: for resources in between, then for online ones.
+    """Apply the clauses for a registry change: first to pending resources, then to online ones.
 
-    `covers` says whether the tree of a registry checkpoint changed.
+    `covers` returns whether the change affects the tree of a registry checkpoint.
     """
 
     def changed(checkpoint: Checkpoint) -> bool:
@@ -188,7 +188,7 @@ def _apply_capture_rules(
 
 
 def _rule_of_change(state: ClusterState, node: Folded, where: FoldedPath) -> RuleID:
-    """The rule that a change falls under: is the resource with a root there online or not?"""
+    """Return the rule that governs a change, which depends on whether a resource is online."""
     covering = {
         resource.state
         for _, resource in state.hosted_on(node)
@@ -203,7 +203,7 @@ _BLOCKING_RULE = RuleID.RESTORE_BEFORE_ONLINE
 
 
 def open_key(_: Rulebook, state: ClusterState, event: RegOpenKeyEx) -> frozenset[Outcome]:
-    """RegOpenKeyEx by some process that keeps the handle; fails if there is no such key."""
+    """Handle RegOpenKeyEx: a process keeps a key open. The key must exist."""
     name, where = fold(event.node), _folded_event_path(state, event)
     node = state.nodes[name]
     if find(node.registry, where) is None:
@@ -212,7 +212,7 @@ def open_key(_: Rulebook, state: ClusterState, event: RegOpenKeyEx) -> frozenset
 
 
 def close_key(_: Rulebook, state: ClusterState, event: RegCloseKey) -> frozenset[Outcome]:
-    """RegCloseKey of every handle to a key; if there is none, nothing is left to do."""
+    """Handle RegCloseKey: close every handle to a key, if there are any."""
     name, where = fold(event.node), _folded_event_path(state, event)
     node = state.nodes[name]
     return _update_blocking(state, name, where, replace(node, opened=node.opened - {where}))
@@ -221,7 +221,7 @@ def close_key(_: Rulebook, state: ClusterState, event: RegCloseKey) -> frozenset
 def set_key_security(
     _: Rulebook, state: ClusterState, event: RegSetKeySecurity
 ) -> frozenset[Outcome]:
-    """RegSetKeySecurity on an open key; a key that does not exist could not be opened for it."""
+    """Handle RegSetKeySecurity: grant or deny the Cluster service write access to a key."""
     name, where = fold(event.node), _folded_event_path(state, event)
     node = state.nodes[name]
     if find(node.registry, where) is None:
@@ -233,7 +233,7 @@ def set_key_security(
 def set_container_security(
     _: Rulebook, state: ClusterState, event: CryptSetProvParam
 ) -> frozenset[Outcome]:
-    """CryptSetProvParam on a machine key container; fails if the node has no such container."""
+    """Handle CryptSetProvParam: grant or deny the Cluster service write access to a container."""
     name, container = fold(event.node), container_id(event.container)
     node = state.nodes[name]
     if container not in node.containers:
@@ -253,7 +253,7 @@ def _folded_event_path(
 def _update_blocking(
     state: ClusterState, name: Folded, where: FoldedPath, node: Node
 ) -> frozenset[Outcome]:
-    """The node has changed; the move says whether the key is blocked now, or no longer is."""
+    """Replace a node, and log a step if the key became blocked or unblocked."""
     was, now = blocked(state.nodes[name], where), blocked(node, where)
     move = Move("block" if now else "unblock", (name, where)) if was is not now else None
     transition = Transition(state).to(state.with_node(name, node), move=move)

@@ -1,11 +1,11 @@
-"""From accepted to online: which checkpoints are restored next, how, and when all of them are.
+"""The restores that happen while a resource comes online: their order, failures and results.
 
-A restore succeeds, or fails because something keeps the tree or the container from being replaced;
-then the online fails or goes on (A25). Without a stored copy there is nothing to restore (A27).
+A restore fails if the tree or container is blocked (A25) or the stored copy is missing (A27). The
+reading decides whether the resource then fails or still comes online.
 
-Checkpoints whose roots do not overlap can be restored in any order with the same end, and so can
-those whose copies agree where they overlap, so one order stands for all. Where copies of one
-resource disagree, every order is followed, because the documents do not say which it is (A22).
+Restores commute if their roots are disjoint or their stored copies agree on the overlap, so the
+model tries only one order for them. If copies disagree, it explores every order, because the
+documents do not specify one (A22).
 """
 
 from collections.abc import Iterable
@@ -30,11 +30,11 @@ from clusckpt_spec.register.record import RuleID
 
 REGISTRY_RESTORE_FAILED = 1024
 CRYPTO_RESTORE_FAILED = 1121
-"""Events CP_REG_CKPT_RESTORE_FAILED and CP_CRYPTO_CKPT_RESTORE_FAILED."""
+"""The IDs of events CP_REG_CKPT_RESTORE_FAILED and CP_CRYPTO_CKPT_RESTORE_FAILED."""
 
 
 def unrestored(rules: Rulebook, state: ClusterState, name: Folded) -> list[Checkpoint]:
-    """The checkpoints that a resource has to see restored and has not, in order of name."""
+    """Return the checkpoints that a resource still has to restore, sorted by name."""
     resource = state.resources[name]
     if resource.state not in (ResourceState.ONLINE_PENDING, ResourceState.ONLINE):
         return []
@@ -49,7 +49,7 @@ def unrestored(rules: Rulebook, state: ClusterState, name: Folded) -> list[Check
 
 
 def restorable(rules: Rulebook, state: ClusterState, name: Folded) -> list[Checkpoint]:
-    """Those, and the ones that may be restored again because they changed since (A3)."""
+    """Return the unrestored checkpoints, plus changed ones that may be restored again (A3)."""
     resource = state.resources[name]
     again = []
     if resource.state is ResourceState.ONLINE_PENDING and rules.reading.may_capture_pending_changes:
@@ -65,7 +65,7 @@ def restorable(rules: Rulebook, state: ClusterState, name: Folded) -> list[Check
 def try_restore(
     rules: Rulebook, transition: Transition, name: Folded, checkpoint: Checkpoint
 ) -> Transition:
-    """The cluster service restores a checkpoint, or fails to."""
+    """Try to restore a checkpoint, or all remaining ones if restores are all-or-nothing (A26)."""
     batch = [checkpoint]
     if rules.reading.restores_all_or_nothing:
         others = unrestored(rules, transition.state, name)
@@ -92,7 +92,7 @@ def try_restore(
 def _restore_failed(
     rules: Rulebook, transition: Transition, name: Folded, checkpoint: Checkpoint, move: Move
 ) -> Transition:
-    """A restore failed: event 1024 or 1121 is logged, and the online fails or goes on (A25).
+    """Log event 1024 or 1121, then fail the resource or continue, as the reading says (A25).
 
     Event 1024: "The resource may not function correctly."
     """
@@ -108,7 +108,7 @@ def _restore_failed(
 
 
 def _fail_resource(transition: Transition, name: Folded, move: Move) -> Transition:
-    """The online has failed, unless an earlier failure has ended it already."""
+    """Put the resource into the failed state, unless an earlier failure already did."""
     resource = transition.state.resources[name]
     if resource.state is ResourceState.FAILED:
         return transition
@@ -120,7 +120,7 @@ def _fail_resource(transition: Transition, name: Folded, move: Move) -> Transiti
 def _skip_batch(
     rules: Rulebook, transition: Transition, name: Folded, batch: list[Checkpoint]
 ) -> Transition:
-    """Where one failure stops all restores (A26), the others are not tried again."""
+    """Mark a failed batch as done, so that its other restores are not retried (A26)."""
     resource = transition.state.resources[name]
     if not rules.survives_failures or resource.state is ResourceState.FAILED:
         return transition
@@ -139,9 +139,9 @@ def _clear_failures(transition: Transition, name: Folded, batch: list[Checkpoint
 def restore_blocker(
     rules: Rulebook, state: ClusterState, name: Folded, node: Folded, checkpoint: Checkpoint
 ) -> tuple[MoveArgument, ...] | None:
-    """What makes the restore of a checkpoint to a node fail, as `find_blocker` says it, or None.
+    """Return what makes a restore on a node fail, in the format of `find_blocker`.
 
-    A forced restore deletes keys that are open; what it may not write it cannot delete.
+    A product that forces restores can delete open keys, but not keys without write access.
     """
     cause = find_blocker(state, name, node, checkpoint)
     if not cause or not rules.reading.product.restore_force:
@@ -152,24 +152,24 @@ def restore_blocker(
 
 
 def failure_log_entry(name: Folded, checkpoint: Checkpoint) -> LogEntry:
-    """The event that the cluster service logs when a restore has failed."""
+    """Return the event log entry for a failed restore."""
     registry = checkpoint.name.kind is CheckpointKind.REGISTRY
     number = REGISTRY_RESTORE_FAILED if registry else CRYPTO_RESTORE_FAILED
     return LogEntry(number, name, checkpoint.given)
 
 
 MAX_ORDERS = 4096
-"""More ends than this are not told apart."""
+"""The maximum number of distinct states to explore when the order of restores matters."""
 
 
 class TooManyOrders(Exception):
-    """More ways to restore disagreeing copies lead to different ends than are followed."""
+    """The possible orders of restores lead to more than `MAX_ORDERS` different states."""
 
 
 def finish_online(rules: Rulebook, transition: Transition, name: Folded) -> frozenset[Transition]:
-    """Every transition in which nothing is left to do for a resource that comes online.
+    """Return every way in which an online pending resource can finish its restores.
 
-    At its end the resource is online, or has failed, or waits for what it depends on.
+    Afterwards the resource is online, failed, or waiting for a dependency.
     """
     waited = rules.waits(transition.state, name)
     before = [entry for entry in unrestored(rules, transition.state, name) if entry.name in waited]
@@ -199,9 +199,9 @@ def _restore_in_every_order(
 def _restore_next(
     rules: Rulebook, transitions: frozenset[Transition], name: Folded, overlapping: list[Checkpoint]
 ) -> frozenset[Transition]:
-    """Every transition with one more of the checkpoints restored, one for each resulting state.
+    """Extend each transition by each possible next restore, keeping one transition per state.
 
-    Where a restore was fatal, or was done together with another, nothing more is done.
+    A transition with nothing left to restore, for example after a fatal failure, is kept as it is.
     """
     reached: dict[ClusterState, Transition] = {}
     for transition in transitions:
@@ -221,7 +221,7 @@ def _restore_next(
 def _order_dependent_sets(
     state: ClusterState, name: Folded, checkpoints: Iterable[Checkpoint]
 ) -> list[list[Checkpoint]]:
-    """The checkpoints in sets within which copies disagree about a key, in order of name."""
+    """Partition checkpoints into sorted sets, so that order matters only within a set."""
     ordered = sorted(checkpoints, key=lambda entry: entry.name)
     edges = [
         (first, second)
@@ -236,7 +236,7 @@ def _order_dependent_sets(
 
 
 def _disagree(state: ClusterState, name: Folded, first: Checkpoint, second: Checkpoint) -> bool:
-    """Whether the stored copies of two checkpoints differ where both cover the registry."""
+    """Return whether the stored copies of two checkpoints differ where their roots overlap."""
     outer, inner = sorted((first, second), key=lambda entry: len(entry.root))
     if not outer.root or not lies_under(outer.folded_root, inner.folded_root):
         return False

@@ -1,8 +1,9 @@
-"""Side effects: what some readings and products do beside every step, and Windows does not.
+"""Extra effects that some readings and products apply after every step.
 
-Copies leave keys out (VCS RegRep, attributes ExcludeKeys and IgnoreSubKeys), the trees reach other
-nodes than the owner (A30, A31, live replication), or the node on which a resource was last
-offline is remembered (VCS RegRep, attribute RestoreLocally).
+There are three kinds. Keys are excluded from stored copies (Veritas RegRep, ExcludeKeys and
+IgnoreSubKeys). Trees are written to nodes on which the resource is not coming online (A30, A31,
+live replication). The node where a resource last went offline is recorded (Veritas RegRep,
+RestoreLocally).
 """
 
 from collections.abc import Iterator
@@ -19,7 +20,7 @@ from clusckpt_spec.register.record import RuleID
 
 
 def with_side_effects(rules: Rulebook, before: ClusterState, outcome: Outcome) -> Outcome:
-    """The outcome with what the reading adds to it."""
+    """Return the outcome with the side effects of the reading applied."""
     transition = Transition(outcome.state, outcome.moves, outcome.changes, outcome.logged)
     if outcome.rule is not RuleID.RESTORE_DATABASE:
         transition = replicate_captures(rules, before, transition)
@@ -38,7 +39,7 @@ def with_side_effects(rules: Rulebook, before: ClusterState, outcome: Outcome) -
 
 
 def replicate_captures(rules: Rulebook, before: ClusterState, transition: Transition) -> Transition:
-    """Every copy taken since a state has what is replicated, and is where it is replicated to."""
+    """Filter and replicate every stored copy that has changed since the state `before`."""
     for name, checkpoint in _changed_copies(before, transition.state):
         if rules.leaves_keys_out:
             transition = _filter_copy(rules, transition, name, checkpoint)
@@ -50,7 +51,7 @@ def replicate_captures(rules: Rulebook, before: ClusterState, transition: Transi
 def _changed_copies(
     before: ClusterState, after: ClusterState
 ) -> Iterator[tuple[Folded, CheckpointName]]:
-    """The copies of listed checkpoints that a step has changed."""
+    """Yield the listed checkpoints whose stored copy differs between two states."""
     for key in sorted(after.copies):
         listed = key[0] in after.resources and key[1] in after.resources[key[0]].checkpoints
         if listed and not before.copies.get(key) == after.copies[key]:  # noqa: SIM201 - rpds
@@ -60,7 +61,7 @@ def _changed_copies(
 def _filter_copy(
     rules: Rulebook, transition: Transition, name: Folded, checkpoint: CheckpointName
 ) -> Transition:
-    """The stored copy has only what the product replicates."""
+    """Remove the keys that the product excludes from a stored copy."""
     state = transition.state
     entry = state.resources[name].checkpoints[checkpoint]
     copies = state.copies.insert((name, checkpoint), rules.replicated(state, name, entry))
@@ -70,7 +71,7 @@ def _filter_copy(
 def _replicate_to_nodes(
     rules: Rulebook, transition: Transition, name: Folded, checkpoint: CheckpointName
 ) -> Transition:
-    """Every other possible owner that takes part gets the tree as soon as it is captured."""
+    """Write a stored copy to every other possible owner that is up."""
     resource = transition.state.resources[name]
     owner = transition.state.owner_of(name)
     for node in sorted(resource.possible_owners - {owner}):
@@ -85,7 +86,7 @@ def _replicate_to_nodes(
 
 
 def _restore_at_move(rules: Rulebook, transition: Transition, name: Folded) -> Transition:
-    """The new owner gets every tree; one that cannot be replaced is logged and left (A30)."""
+    """Restore every checkpoint on the new owner. Log and skip those that are blocked (A30)."""
     node = transition.state.owner_of(name)
     for entry in in_order(transition.state.resources[name]):
         if (name, entry.name) not in transition.state.copies:
@@ -99,7 +100,7 @@ def _restore_at_move(rules: Rulebook, transition: Transition, name: Folded) -> T
 
 
 def _moved_resources(before: ClusterState, after: ClusterState) -> list[Folded]:
-    """The resting resources that have another owner than before."""
+    """Return the stopped resources whose owner differs between two states."""
     return [
         name
         for name, resource in sorted(after.resources.items())
@@ -109,6 +110,7 @@ def _moved_resources(before: ClusterState, after: ClusterState) -> list[Folded]:
 
 
 def _record_last_node(before: ClusterState, after: ClusterState) -> ClusterState:
+    """Record the node on which each resource that has just stopped was running."""
     for name, resource in after.resources.items():
         was = before.resources.get(name)
         if was is not None and was.state in RUNNING and resource.state in RESTING:

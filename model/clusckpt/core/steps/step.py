@@ -1,4 +1,4 @@
-"""The step: everything that may come of an event in a state."""
+"""The `step` function, which dispatches an event to its handler."""
 
 from collections.abc import Callable
 from typing import Any
@@ -55,7 +55,7 @@ _HANDLERS: dict[type[events.Event], Handler] = {
 def step(
     state: ClusterState, event: AnyEvent, rules: Rulebook = MSCS_PAGE_RULES
 ) -> frozenset[Outcome]:
-    r"""Every outcome that the rules allow; the empty set if the event cannot happen here.
+    r"""Return every outcome that the rules allow, or the empty set if the event cannot happen.
 
     Args:
         state: the cluster before the event.

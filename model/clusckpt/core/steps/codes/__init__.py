@@ -1,7 +1,7 @@
-"""Control codes about checkpoints, from the 32-bit number and the bytes of the buffers.
+"""The checkpoint control codes, modelled down to their 32-bit numbers and buffer contents.
 
-Start by reading `dispatch`. The cluster service handles every one of them itself and passes none
-on to a resource DLL (CKPT-NOT-PASSED-TO-DLL).
+Start with `dispatch`; its `control_resource` is the entry point. `call` parses the input, and
+`changes` implements the ADD and DELETE codes.
 """
 
 from clusckpt.core.steps.codes.dispatch import control_resource

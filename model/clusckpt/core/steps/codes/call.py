@@ -1,14 +1,11 @@
-"""One checkpoint control code on its way: what was asked, of whom, for which checkpoints.
+"""A control code call: parse its input buffer and find the checkpoints that it names.
 
-How such a string is read is in `clusckpt.core.containers`. Here is what the reading adds: what
-becomes of malformed buffers (A8), and whether the key may have a backslash in it (A21).
+A path with a leading backslash is refused or stripped (A7). Other malformed paths (a trailing or
+doubled backslash, or a hive prefix) are not documented: depending on the reading, they are refused,
+repaired or accepted unchecked (A8). A path that exceeds the registry's limits is always refused.
 
-Entries are found by the strings that they were added with, compared as the reading says.
-
-A leading backslash makes the call fail, or is removed (A7). Of other malformed paths (a trailing
-or doubled backslash, a prefix that names the hive) nothing is published: they are refused,
-repaired or taken without a check (A8). A path that no registry key can have, because a component
-or the whole is too long, makes the call fail.
+`clusckpt.core.containers` parses container names. This module adds the choices of the reading for
+malformed buffers (A8) and for backslashes in the key name (A21).
 """
 
 from collections.abc import Callable
@@ -28,10 +25,10 @@ from clusckpt_spec.formats.events import ClusterResourceControl
 
 @dataclass(frozen=True, slots=True)
 class CodeCall:
-    """A control code for a resource that exists.
+    """A control code sent to an existing resource.
 
-    `executor` is the node that carries it out: the owner of the resource, unless another node
-    was asked for and did.
+    `name` is the resource. `executor` is the node that runs the code: the owner, unless the caller
+    requested another node.
     """
 
     code: ControlCode
@@ -41,21 +38,21 @@ class CodeCall:
 
     @property
     def input(self) -> bytes:
-        """The bytes of the input buffer; none if it is NULL."""
+        """The bytes of the input buffer; empty if it is NULL."""
         return input_bytes(self.event)
 
     @property
     def output_buffer(self) -> OutputBuffer:
-        """The output buffer that the caller gave."""
+        """The caller's output buffer."""
         return OutputBuffer(self.event.output_size, self.event.output_null)
 
 
 Handler = Callable[[Rulebook, ClusterState, CodeCall], frozenset[Outcome]]
-"""What a control code does once it is accepted."""
+"""The implementation of a control code, called after the gates have accepted the call."""
 
 
 def input_bytes(event: ClusterResourceControl) -> bytes:
-    r"""The bytes of the input buffer: as they are given, or those of the string with its end.
+    r"""Return an event's input buffer: its raw bytes, or its string encoded with a terminator.
 
     Raises:
         ValueError: if `input_bytes` is not hexadecimal.
@@ -69,7 +66,7 @@ def input_bytes(event: ClusterResourceControl) -> bytes:
 
 
 def container_text(rules: Rulebook, data: bytes) -> str | None:
-    r"""The container that an input buffer names, as it is written there, or None if the call fails.
+    r"""Return the container name in an input buffer, as written, or None if it is invalid.
 
     Args:
         rules: decides A8 and A21.
@@ -92,7 +89,7 @@ def container_text(rules: Rulebook, data: bytes) -> str | None:
 
 
 def roots_named(rules: Rulebook, resource: Resource, path: str) -> list[Checkpoint]:
-    """The registry checkpoints of a path, compared as A9 says; one for each registry (A10)."""
+    """Return the registry checkpoints with a given path (A9), at most one for each view (A10)."""
     wanted = rules.comparison(path)
     return [
         entry
@@ -102,7 +99,7 @@ def roots_named(rules: Rulebook, resource: Resource, path: str) -> list[Checkpoi
 
 
 def containers_named(rules: Rulebook, resource: Resource, given: str) -> list[Checkpoint]:
-    """The crypto checkpoints of a container: by its string, or by what it denotes (A20)."""
+    """Return the crypto checkpoints that match a name, as a string or as a container (A20)."""
     distinct = rules.reading.default_provider_is_distinct
     form = rules.comparison if distinct else container_id
     entries = _of_kind(resource, CheckpointKind.CRYPTO)
@@ -110,7 +107,7 @@ def containers_named(rules: Rulebook, resource: Resource, given: str) -> list[Ch
 
 
 def _of_kind(resource: Resource, kind: CheckpointKind) -> list[Checkpoint]:
-    """The entries of one kind, those of the native registry first."""
+    """Return the checkpoints of one kind, sorted so that the native view comes first."""
     listed = [entry for entry in resource.checkpoints.values() if entry.name.kind is kind]
     return sorted(listed, key=lambda entry: entry.name)
 
@@ -120,10 +117,10 @@ _HIVE = frozenset({fold("HKLM"), fold("HKEY_LOCAL_MACHINE")})
 
 @dataclass(frozen=True, slots=True)
 class RegistryPath:
-    """A path that a code accepted.
+    """A path that a control code has accepted.
 
-    `text` is what joins the list; of a path that is taken without a check, nobody looks whether
-    its key is there.
+    `text` is the string to store in the checkpoint list. If `is_checked` is false, the add does not
+    test whether the key exists (A8).
     """
 
     text: str
@@ -132,7 +129,7 @@ class RegistryPath:
 
 
 def registry_path(rules: Rulebook, data: bytes) -> RegistryPath | None:
-    r"""The path in an input buffer, or None if the call fails.
+    r"""Return the path in an input buffer, or None if it is invalid.
 
     Args:
         rules: decides A7 and A8.
@@ -154,7 +151,7 @@ def registry_path(rules: Rulebook, data: bytes) -> RegistryPath | None:
 
 
 def _handle_malformed(parsed: RegistryPath, rules: Rulebook) -> RegistryPath | None:
-    """The path if nothing is wrong with it, or what A8 makes of it."""
+    """Return a well-formed path unchanged, and keep, repair or reject a malformed one (A8)."""
     normal = _normalise(parsed.path)
     if normal == parsed.path:
         return parsed
@@ -168,6 +165,6 @@ def _handle_malformed(parsed: RegistryPath, rules: Rulebook) -> RegistryPath | N
 
 
 def _normalise(path: Path) -> Path:
-    """A path without empty components and without the name of the hive before it."""
+    """Remove empty components and a leading hive name from a path."""
     named = tuple(component for component in path if component)
     return named[1:] if named and fold(named[0]) in _HIVE else named

@@ -1,4 +1,4 @@
-"""The add and delete codes: a root or a key container joins or leaves the list of a resource."""
+"""The ADD and DELETE control codes for registry and crypto checkpoints."""
 
 from clusckpt.core.containers import container_id
 from clusckpt.core.names import Folded
@@ -28,9 +28,9 @@ _VIEWS_OF_CALLERS: dict[str | None, tuple[View, ...]] = {
 
 @clause(RuleID.ADD_REGISTRY, RuleID.KB_CAPTURE_AT_ADD)
 def add_registry(rules: Rulebook, state: ClusterState, call: CodeCall) -> frozenset[Outcome]:
-    """Add a root in the native view of the server, or in the view of the caller (A13).
+    """Add a root in the server's native view or in the caller's view (A13).
 
-    A caller that is not known can have either. The first copy is taken at once (A4).
+    If the caller's view is unknown, both are possible.
     """
     possible: tuple[View, ...] = ("native",)
     if rules.reading.adds_in_caller_view:
@@ -49,7 +49,7 @@ def add_registry_64bit(rules: Rulebook, state: ClusterState, call: CodeCall) -> 
 
 @clause(RuleID.ADD_REGISTRY_32BIT)
 def add_registry_32bit(rules: Rulebook, state: ClusterState, call: CodeCall) -> frozenset[Outcome]:
-    """Add a root in the 32-bit view; without one it is a root like any other (A14)."""
+    """Add a root in the 32-bit view. On x86 this is the native view (A14)."""
     return _add_root(
         rules,
         state,
@@ -62,10 +62,10 @@ def add_registry_32bit(rules: Rulebook, state: ClusterState, call: CodeCall) -> 
 def _add_root(
     rules: Rulebook, state: ClusterState, call: CodeCall, *, path_view: View, listed_view: View
 ) -> frozenset[Outcome]:
-    """Add the root that the input names in a view; `kind` is the code that the list remembers.
+    """Add the root that the input names in `path_view`, and record `listed_view` in the entry.
 
-    A path that is taken without a check is listed whether or not its key is there (A8), and so
-    is one whose key is missing, where a reading says that such an add succeeds (A6).
+    The key need not exist if the path is accepted unchecked (A8) or the reading allows a missing
+    key (A6).
     """
     rule, resource = call.code.rule, state.resources[call.name]
     path = registry_path(rules, call.input)
@@ -84,26 +84,26 @@ def _add_root(
 
 
 def _identity(rules: Rulebook, state: ClusterState, text: str, view: View) -> CheckpointName:
-    """What identifies a root: its path, and the registry it is in where that counts (A10)."""
+    """Return the identity of a root: its path, and its view if the reading separates them (A10)."""
     separate_views = rules.reading.allows_path_in_both_views
     alternate = separate_views and view == "32" and state.platform == "x64"
     return CheckpointName(CheckpointKind.REGISTRY, rules.comparison(text), alternate)
 
 
 def _is_duplicate(listed: CheckpointName, new: CheckpointName) -> bool:
-    """Whether a listed path keeps the same path from being added.
+    """Return whether an existing entry prevents adding the same path.
 
-    [MS-CMRP] 3.1.1.1.1.1 lets a path be one of the alternate registry "as long as the same path
-    in the native registry has not already been checkpointed"; of the other order it says nothing.
+    [MS-CMRP] 3.1.1.1.1.1 allows a path in the alternate registry "as long as the same path in the
+    native registry has not already been checkpointed". It does not mention the reverse order.
     """
     return new.alternate or not listed.alternate
 
 
 @clause(RuleID.ADD_CRYPTO, RuleID.CRYPTO_CONTAINERS)
 def add_crypto(rules: Rulebook, state: ClusterState, call: CodeCall) -> frozenset[Outcome]:
-    """Add a key container; it must exist and its keys must be exportable.
+    """Add a key container, which must exist and have exportable keys.
 
-    What a second add answers is not published: it fails, perhaps like that of a root (A19).
+    Adding it twice fails. The status is undocumented and may be the same as for a root (A19).
     """
     resource = state.resources[call.name]
     text = container_text(rules, call.input)
@@ -129,7 +129,7 @@ def _duplicate_container_status(rules: Rulebook) -> Status:
 def _accept_add(
     rules: Rulebook, state: ClusterState, call: CodeCall, checkpoint: Checkpoint
 ) -> frozenset[Outcome]:
-    """The entry joins the list, with the copy that the executing node has."""
+    """Add the checkpoint, capturing it from the node that runs the control code."""
     elsewhere: Folded | None = call.executor
     if call.executor == state.owner_of(call.name):
         elsewhere = None
@@ -139,14 +139,14 @@ def _accept_add(
 def _reject_add(
     rules: Rulebook, state: ClusterState, call: CodeCall, checkpoint: Checkpoint, status: Status
 ) -> frozenset[Outcome]:
-    """The add finds nothing that it can copy; the list is as before, or has the entry (A41)."""
+    """Fail an add that has nothing to capture. The entry may still be listed (A41)."""
     if rules.reading.failed_add_stays_listed:
         return add_without_copy(state, call.name, checkpoint, status, call.code.rule)
     return unchanged(status, state, call.code.rule)
 
 
 def _next_place(rules: Rulebook, resource: Resource) -> int:
-    """The place of the next entry, where lists are in order (A15)."""
+    """Return the position of a new entry, or 0 if lists are unordered (A15)."""
     if rules.reading.lists_in_any_order:
         return 0
     return 1 + max((entry.place for entry in resource.checkpoints.values()), default=0)
@@ -154,9 +154,9 @@ def _next_place(rules: Rulebook, resource: Resource) -> int:
 
 @clause(RuleID.DELETE_REGISTRY)
 def delete_registry(rules: Rulebook, state: ClusterState, call: CodeCall) -> frozenset[Outcome]:
-    """Delete a registry checkpoint by its path, of whatever kind, or of the plain one only (A11).
+    """Delete a registry checkpoint by path, in any view or only in the native view (A11).
 
-    Where a path can be listed once for each registry (A10), either of the two may go.
+    If the path is listed in both views (A10), either entry may be deleted.
     """
     path = registry_path(rules, call.input)
     if path is None:
@@ -173,7 +173,7 @@ def delete_registry(rules: Rulebook, state: ClusterState, call: CodeCall) -> fro
 def _remove_any(
     rules: Rulebook, state: ClusterState, call: CodeCall, entries: list[Checkpoint]
 ) -> frozenset[Outcome]:
-    """One of the entries leaves the list."""
+    """Return the outcomes of removing any one of the entries."""
     outcomes = [
         remove_checkpoint(rules, state, call.name, entry.name, call.code.rule) for entry in entries
     ]
@@ -181,13 +181,13 @@ def _remove_any(
 
 
 def _can_be_deleted(rules: Rulebook, view: str) -> bool:
-    """Whether the one delete code covers an entry of that kind."""
+    """Return whether the DELETE code applies to an entry in this view (A11)."""
     return view == "native" or rules.reading.deletes_in_every_view
 
 
 @clause(RuleID.DELETE_CRYPTO)
 def delete_crypto(rules: Rulebook, state: ClusterState, call: CodeCall) -> frozenset[Outcome]:
-    """Delete a crypto checkpoint; an unknown one fails, perhaps like an unknown root (A19)."""
+    """Delete a crypto checkpoint. The status for an unknown name depends on A19."""
     text = container_text(rules, call.input)
     if text is None:
         return unchanged(Status.UNSPECIFIED_FAILURE, state, RuleID.DELETE_CRYPTO)

@@ -1,12 +1,11 @@
-"""Control codes about checkpoints: from the number, through the gates, to what may come of it.
+"""Validate and dispatch the checkpoint control codes, and implement the GET codes.
 
-The cluster service handles them all itself and passes none on to a resource DLL
+The Cluster service handles these codes itself and never passes them to a resource DLL
 (CKPT-NOT-PASSED-TO-DLL).
 
-Each gate asks one question of the call: does the code exist in this version (A43) and on this
-platform (A14), is the access of the handle enough (A37), does the server accept it in its state
-(A38), can the node that is asked for carry it out? What a refused call answers is published for
-none of them.
+A call first passes through the gates. Each gate checks one precondition: the Windows version (A43),
+the platform (A14), the handle's access level (A37), the server's state (A38) or the requested node.
+No document gives the status of a call that a gate refuses.
 """
 
 from collections import defaultdict
@@ -41,7 +40,7 @@ _SINCE_2012_R2 = (ControlCode.ADD_CRYPTO_CHECKPOINT_EX,)
 
 
 class GateResult(IntEnum):
-    """What a gate says of a call; the strictest gate decides."""
+    """The result of a gate. The strictest result of all gates applies."""
 
     PASSES = 0
     MAY_REFUSE = 1
@@ -53,14 +52,14 @@ Gate = Callable[[Rulebook, ClusterState, CodeCall], GateResult]
 
 
 def code_exists(rules: Rulebook, _: ClusterState, call: CodeCall) -> GateResult:
-    """Before Windows Server 2008 there were only the plain codes and those for containers (A43)."""
+    """Check the version. The 32BIT, 64BIT and EX codes did not exist before Server 2008 (A43)."""
     early = rules.reading.is_before_2008
     later = (*_SINCE_2008, *_SINCE_2012_R2)
     return GateResult.MUST_REFUSE if early and call.code in later else GateResult.PASSES
 
 
 def view_exists(rules: Rulebook, state: ClusterState, call: CodeCall) -> GateResult:
-    """On a 32-bit Windows there is no second view; the code for it may then be refused (A14)."""
+    """Check the platform. 32-bit Windows has one view and may refuse the 32BIT code (A14)."""
     narrow = call.code is ControlCode.ADD_REGISTRY_CHECKPOINT_32BIT
     refuses = rules.reading.refuses_32bit_code_on_x86
     missing = narrow and state.platform == "x86"
@@ -68,7 +67,7 @@ def view_exists(rules: Rulebook, state: ClusterState, call: CodeCall) -> GateRes
 
 
 def access_suffices(rules: Rulebook, _: ClusterState, call: CodeCall) -> GateResult:
-    """A code that modifies needs a handle with All access ([MS-CMRP] 3.1.4.2.74, A37)."""
+    """Check that a modifying code has a handle with All access ([MS-CMRP] 3.1.4.2.74, A37)."""
     if call.event.access == "All" or not call.code.needs_all_access:
         return GateResult.PASSES
     waived = rules.reading.may_waive_access_check
@@ -76,7 +75,7 @@ def access_suffices(rules: Rulebook, _: ClusterState, call: CodeCall) -> GateRes
 
 
 def server_accepts(rules: Rulebook, _: ClusterState, call: CodeCall) -> GateResult:
-    """A server in the read-only state SHOULD accept a list; of changes nothing is said (A38)."""
+    """Check the server state. A read-only server SHOULD accept GET; A38 covers other codes."""
     if call.event.server == "read/write":
         return GateResult.PASSES
     refuses = rules.reading.refuses_when_read_only
@@ -85,7 +84,7 @@ def server_accepts(rules: Rulebook, _: ClusterState, call: CodeCall) -> GateResu
 
 
 def host_available(_: Rulebook, state: ClusterState, call: CodeCall) -> GateResult:
-    """The owner carries codes out; of another node that is asked for, nothing is published."""
+    """Check the requested node. The result is documented only if it is the owner."""
     asked = call.event.host_node
     if asked is None or fold(asked) == state.owner_of(call.name):
         return GateResult.PASSES
@@ -103,13 +102,13 @@ GATES: tuple[Gate, ...] = (
 
 
 def check_gates(rules: Rulebook, state: ClusterState, call: CodeCall) -> GateResult:
-    """What all gates together say of a call."""
+    """Return the strictest result of all gates."""
     return max(gate(rules, state, call) for gate in GATES)
 
 
 @clause(RuleID.GET_REGISTRY)
 def get_registry(rules: Rulebook, state: ClusterState, call: CodeCall) -> frozenset[Outcome]:
-    """The roots as they were added: of all three add codes, or of the plain one only (A12)."""
+    """List the roots as they were added, in every view or only in the native view (A12)."""
     every = rules.reading.lists_every_view
     entries = _entries(state, call, CheckpointKind.REGISTRY)
     listed = [entry for entry in entries if every or entry.view == "native"]
@@ -118,13 +117,13 @@ def get_registry(rules: Rulebook, state: ClusterState, call: CodeCall) -> frozen
 
 @clause(RuleID.GET_CRYPTO)
 def get_crypto(rules: Rulebook, state: ClusterState, call: CodeCall) -> frozenset[Outcome]:
-    """The containers as they were added."""
+    """List the containers as they were added."""
     return _list_outcomes(rules, state, call, _entries(state, call, CheckpointKind.CRYPTO))
 
 
 @clause(RuleID.TYPE_GET_REGISTRY, RuleID.TYPE_GET_CRYPTO)
 def get_of_type(rules: Rulebook, state: ClusterState, call: CodeCall) -> frozenset[Outcome]:
-    """A code that is "not supported": it fails, or lists nothing; no answer is published."""
+    """Fail or list nothing. These codes are "not supported", and their result is undocumented."""
     failed = unchanged(Status.UNSPECIFIED_FAILURE, state, call.code.rule)
     return failed | _list_outcomes(rules, state, call, [])
 
@@ -137,13 +136,13 @@ def _entries(state: ClusterState, call: CodeCall, kind: CheckpointKind) -> list[
 def _list_outcomes(
     rules: Rulebook, state: ClusterState, call: CodeCall, entries: Iterable[Checkpoint]
 ) -> frozenset[Outcome]:
-    """Every answer that the output buffer allows; a list changes nothing."""
+    """Return every result that the output buffer allows. The state is unchanged."""
     possible = answers(_ranks(entries), call.output_buffer, rules.reading)
     return frozenset(_outcome(state, call, result) for result in possible)
 
 
 def _ranks(entries: Iterable[Checkpoint]) -> Ranks:
-    """The strings by the places of their entries; without an order of adds there is one place."""
+    """Group the strings by position in the list. An unordered list has a single group."""
     by_place: defaultdict[int, list[str]] = defaultdict(list)
     for entry in entries:
         by_place[entry.place].append(entry.given)
@@ -161,10 +160,10 @@ def _outcome(state: ClusterState, call: CodeCall, result: ListResult) -> Outcome
 def control_resource(
     rules: Rulebook, state: ClusterState, event: ClusterResourceControl
 ) -> frozenset[Outcome]:
-    """ClusterResourceControl with a checkpoint code, by its name or its number.
+    """Handle ClusterResourceControl for a checkpoint control code, given by name or number.
 
     CKPT-NOT-PASSED-TO-DLL: "the Cluster service does not pass any of the control codes involved
-    with checkpointing to resource DLLs". Whatever the resource DLL is doing, the answer is here.
+    with checkpointing to resource DLLs". The result therefore never depends on the DLL.
 
     Raises:
         UnknownControlCode: if the code is not a checkpoint control code.
@@ -196,13 +195,13 @@ def control_resource(
 
 
 def _executor(state: ClusterState, name: Folded, event: ClusterResourceControl) -> Folded:
-    """The node that is to carry a code out: that of hHostNode, or for NULL the owner."""
+    """Return the node that runs a control code: hHostNode, or the owner if that is NULL."""
     return state.owner_of(name) if event.host_node is None else fold(event.host_node)
 
 
 @clause(RuleID.ADD_CRYPTO_EX)
 def add_crypto_extended(_: Rulebook, state: ClusterState, call: CodeCall) -> frozenset[Outcome]:
-    """A code whose page says "TBD": every answer of the page is allowed, and no effect is known."""
+    """Allow every status on this code's page, which says "TBD". No effect is documented."""
     statuses = (Status.ERROR_SUCCESS, Status.ERROR_MORE_DATA, Status.UNSPECIFIED_FAILURE)
     return frozenset(
         result for status in statuses for result in unchanged(status, state, call.code.rule)
