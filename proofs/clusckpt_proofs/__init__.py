@@ -1,7 +1,8 @@
-"""Why the rules may be trusted: proof obligations, the engine that discharges them, witnesses.
+"""Prove the specification with Z3, and check that the proofs are not vacuous.
 
-Start by reading `obligation`, then `unbounded`. The names below are imported when they are first
-asked for, so that the re-check of certificates (`recheck`) runs without the engine.
+Start reading at `obligation`, then `unbounded` and `engine`. Other packages may use the names in
+`__all__`. They are imported lazily, so that `recheck` can check certificates without loading the
+engine.
 """
 
 from importlib import import_module
@@ -36,7 +37,7 @@ _ORIGINS = {
 
 
 def __getattr__(name: str) -> object:
-    """Import what is asked for; AttributeError for any other name."""
+    """Import a public name on first use, or raise AttributeError."""
     if name not in _ORIGINS:
         message = f"module {__name__!r} has no attribute {name!r}"
         raise AttributeError(message)

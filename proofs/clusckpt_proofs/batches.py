@@ -1,9 +1,9 @@
-"""Many obligations at once: what they share is given to the solver once.
+"""Discharge obligations in batches that share solvers and proofs.
 
-Obligations of one action differ in the last term only, so one solver takes the others and each
-last one in turn. Obligations under several readings that come to the very same terms share one
-proof. Either is only a faster way to `holds`: whatever the shared solver does not refute is asked
-again alone, so no answer depends on what was asked before.
+The obligations of one action differ only in their last term, so one incremental solver asserts the
+common terms and checks each last term in turn. Obligations with identical terms under several
+readings share one proof. Both shortcuts can only produce `holds`: an obligation that the shared
+solver does not prove is checked again on its own, so no result depends on the order.
 """
 
 from collections import defaultdict
@@ -18,29 +18,29 @@ from clusckpt_spec.system.solver import solved
 from clusckpt_spec.system.terms import Term
 
 SHARED_MILLISECONDS = 500
-"""How long a shared solver may take before the obligation is asked alone."""
+"""The timeout of a shared solver, after which the obligation is checked on its own."""
 
 SHARING = (Kind.INITIAL, Kind.STEP, Kind.THEOREM, Kind.PROGRESS)
-"""The kinds that share solvers. A schedule has few proofs, and each is faster alone."""
+"""The kinds that share solvers. A collision schedule has few proofs, and each is faster alone."""
 
 Terms = list[Term]
 
 
 class Batch:
-    """Obligations discharged one after the other, with what was proved and the solvers so far."""
+    """Cached proofs and incremental solvers, for obligations that are discharged in sequence."""
 
     def __init__(self) -> None:
-        """Begin with nothing proved."""
-        # z3 gives no two terms that are alive the same number, so the terms are kept.
+        """Start with empty caches."""
+        # A Z3 term ID is unique only while the term is alive, so the caches keep the terms.
         self._proved: dict[frozenset[int], tuple[str, Terms]] = {}
         self._solvers: dict[tuple[int, ...], tuple[z3.Solver, Terms]] = {}
 
     def verdict(self, obligation: Obligation) -> Verdict:
-        """Discharge an obligation, and measure how long that took here."""
+        """Discharge an obligation and return its timed verdict."""
         return self.answered(obligation)[0]
 
     def answered(self, obligation: Obligation) -> tuple[Verdict, Answer]:
-        """The verdict, with the answer that it was made of."""
+        """Discharge an obligation and return both the verdict and the underlying answer."""
         start = perf_counter()
         answer = self._answer(obligation)
         return obligation.judged(answer, perf_counter() - start), answer
@@ -59,7 +59,7 @@ class Batch:
         return answer
 
     def _refuted(self, terms: Terms) -> bool:
-        """Whether a solver that has all terms but the last refutes the last."""
+        """Return whether the solver shared for all terms but the last finds them unsatisfiable."""
         *given, last = terms
         key = tuple(term.get_id() for term in given)
         if key not in self._solvers:
@@ -76,10 +76,10 @@ class Batch:
 
 
 def portions(obligations: Sequence[Obligation]) -> list[list[int]]:
-    """The positions of the obligations that are best discharged together, longest work first.
+    """Group the indices of the obligations into batches, with the slowest batches first.
 
-    Proofs about one action go together under all readings; what is executed or searched for, by
-    reading, since the finite system of a reading is made once.
+    Proofs about one action form a batch across all readings. Executions and finite searches are
+    grouped by reading, because the finite system of a reading is built only once.
     """
     executed: defaultdict[str, list[int]] = defaultdict(list)
     proved: defaultdict[str, list[int]] = defaultdict(list)
@@ -96,7 +96,7 @@ def portions(obligations: Sequence[Obligation]) -> list[list[int]]:
 
 
 def discharged(obligations: Iterable[Obligation]) -> Iterator[Verdict]:
-    """Discharge some obligations together, in the order in which they come."""
+    """Yield the verdicts of some obligations, discharged in order as one batch."""
     batch = Batch()
     for obligation in obligations:
         yield batch.verdict(obligation)

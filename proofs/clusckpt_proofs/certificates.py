@@ -1,8 +1,8 @@
-"""Certificates: every obligation in a form that others can check without the engine.
+"""Write certificates, which let others check every obligation without the engine.
 
-A proof is the text of its refutation, which no solver may find satisfiable. What can happen is a
-run, to be executed again; a counterexample that a solver found has the text that it satisfies
-beside it. `clusckpt_proofs.recheck` checks all of it and imports nothing from here.
+The certificate of a proof is an SMT-LIB file that must be unsatisfiable. The certificate of a
+witness or counterexample is a run to execute again, plus a satisfiable SMT-LIB file if a solver
+found the run. `clusckpt_proofs.recheck` checks them and does not import this module.
 """
 
 from collections.abc import Iterator, Sequence
@@ -42,14 +42,14 @@ OPTION = "--certificates"
 
 @dataclass(frozen=True)
 class Certified:
-    """A verdict, and the files that show it; none if it does not hold."""
+    """A verdict and its certificate files. There are no files unless the obligation holds."""
 
     verdict: Verdict
     files: tuple[File, ...]
 
     @property
     def certificate(self) -> Certificate:
-        """The entry of the manifest."""
+        """The manifest entry for this obligation."""
         reading, specification, *_ = self.verdict.name.split("/")
         return Certificate(
             name=self.verdict.name,
@@ -62,7 +62,7 @@ class Certified:
 
 
 class NoEvidence(ValueError):
-    """Raised for an obligation that holds and gives neither a refutation nor a run."""
+    """Raised when an obligation holds but has neither a formula nor a run to certify."""
 
     def __init__(self, name: str) -> None:
         """Take the name of the obligation."""
@@ -76,15 +76,16 @@ def certify(
     jobs: int = 1,
     done: Done = lambda *_: None,
 ) -> Iterator[Verdict]:
-    """Discharge every obligation and write its certificate, yielding the verdicts in order.
+    """Discharge every obligation, write its certificate and yield the verdicts in order.
 
-    The manifest is written last, and only if everything holds: no directory without one passes.
+    The manifest is written last, and only if everything holds. A directory without a manifest never
+    passes the re-check.
 
     Raises:
-        NoEvidence: for an obligation that holds and gives nothing to be checked again.
-        OSError: if the directory cannot be made, or is there and not empty.
+        NoEvidence: for an obligation that holds but has no formula or run.
+        OSError: if the directory cannot be made, or exists and is not empty.
         UnusableInput: if a file cannot be written.
-        WorkerCrashed: if a process ended before its work.
+        WorkerCrashed: if a worker process exits unexpectedly.
     """
     _make(directory)
     every: list[Certified] = []
@@ -97,7 +98,7 @@ def certify(
 
 
 def manifest(every: Sequence[Certified], readings: Sequence[Reading]) -> Manifest:
-    """The manifest of certified obligations under some readings."""
+    """Return the manifest of the certified obligations."""
     files = {file.path: file for one in every for file in one.files}
     return Manifest(
         format=CERTIFICATES_FORMAT,
@@ -111,7 +112,7 @@ def manifest(every: Sequence[Certified], readings: Sequence[Reading]) -> Manifes
 
 
 def encoded(written: Manifest) -> bytes:
-    """A manifest as JSON that can be read."""
+    """Return the manifest as indented JSON."""
     return msgspec.json.format(msgspec.json.encode(written), indent=1) + b"\n"
 
 
@@ -147,7 +148,7 @@ def _files(directory: Path, obligation: Obligation, answer: Answer) -> Iterator[
 
 
 def _written(directory: Path, expected: Expected, content: bytes) -> File:
-    """Write a file named after its content, unless it is there."""
+    """Write a file named after the hash of its content, unless it already exists."""
     digest = sha256(content).hexdigest()
     path = _PLACES[expected].format(digest[:16])
     if not (directory / path).exists():

@@ -1,8 +1,8 @@
-"""Counterexamples: where a reading does not promise what the page says, a run that shows it.
+"""Counterexamples to the published rules, for readings that do not guarantee them.
 
-Each rule of the page is an invariant that is proved under `mscs-page`. Under another reading it
-may be promised with more premises, or not at all; then one of these runs, which can occur under
-that reading, ends in a state that breaks the page's rule to the letter.
+Each rule of Microsoft's "Checkpointing" page is an invariant that is proved under `mscs-page`.
+Another reading may guarantee it only with more premises, or not at all. In that case one of the
+runs here is possible under that reading and ends in a state that violates the rule as published.
 """
 
 from collections.abc import Iterator, Mapping
@@ -31,7 +31,7 @@ N1, N2 = range(2)
 (R1,) = range(1)
 (A,) = range(1)
 EMPTY, OLD, NEW = 1, 2, 3
-"""The data are absent, empty, OLD and NEW."""
+"""Data values. The value 0 means that the key is absent."""
 
 _SET_UP: Schedule = (
     ("write", (N1, A, EMPTY)),
@@ -63,12 +63,12 @@ RUNS: Mapping[str, Schedule] = {
     "offline before the capture": (*_SAVING, ("complete_offline", (R1,))),
     "online without a restore": (*_SET_UP, ("write", (N1, A, NEW)), *_ONLINE),
 }
-"""The runs, each under a name that says what happens in it."""
+"""The candidate counterexamples, by a description of what happens."""
 
 
 @dataclass(frozen=True)
 class Refuted:
-    """A rule of the page, a reading that does not promise it, and the run that shows why."""
+    """A run that violates a published rule under a reading that does not guarantee the rule."""
 
     invariant: Invariant
     reading: Reading
@@ -77,25 +77,25 @@ class Refuted:
 
     @cached_property
     def states(self) -> list[Concrete]:
-        """The states of the run, the first included."""
+        """The states of the run, including the initial state."""
         program = told_program(self.reading)
         return run(program, first_state(program), self.schedule)
 
 
 def told_carrier(reading: Reading) -> Carrier:
-    """The cluster of the runs: two nodes, one resource, one key."""
+    """Return the cluster that the runs use: two nodes, one resource and one key."""
     return Carrier(f"counterexamples, {reading.name}", 2, 1, ("A",), 3, reading)
 
 
 @cache
 def told_program(reading: Reading) -> Program:
-    """The transition system on that cluster, with history; no conflict involves its resource."""
+    """Return the compiled system for that cluster, with history variables and no conflict."""
     program = told_carrier(reading).program
     return replace(program, rigid={**program.rigid, "alone": (True,)}, history=True)
 
 
 def first_state(program: Program) -> Concrete:
-    """Both nodes up with empty registries, the resource offline on the first."""
+    """Return the state in which both nodes are up and empty, and the resource is offline on N1."""
     tables = {
         entry.name: program.uniform(entry.name, False if entry.range == "bool" else 0)
         for entry in program.symbols
@@ -104,12 +104,12 @@ def first_state(program: Program) -> Concrete:
 
 
 def as_on_the_page(invariant: Invariant, program: Program) -> Term:
-    """The invariant as `mscs-page` promises it, about the states of a program."""
+    """Return the invariant as stated for `mscs-page`, over the state symbols of a program."""
     return invariant.formula(declare(State, program.state.sorts, MSCS_PAGE))
 
 
 def promised(invariant: Invariant, reading: Reading) -> bool:
-    """Whether a reading promises an invariant with the premises of `mscs-page`, and no others."""
+    """Return whether a reading claims an invariant with exactly the premises of `mscs-page`."""
     if not invariant.when(reading):
         return False
     program = told_program(reading)
@@ -117,13 +117,13 @@ def promised(invariant: Invariant, reading: Reading) -> bool:
 
 
 def arises(invariant: Invariant, reading: Reading) -> bool:
-    """Whether what an invariant speaks of can occur: nothing is restored where nothing restores."""
+    """Return false for an invariant about restores under a reading that never restores."""
     speaks_of_restores = "restored" in invariant.claim(told_program(reading).state).premises
     return restores(reading) or not speaks_of_restores
 
 
 def refuted(invariant: Invariant, reading: Reading) -> Refuted | None:
-    """The first run that breaks a rule of the page under a reading; None if none of them does."""
+    """Return the first run that violates a published rule under a reading, or None."""
     program = told_program(reading)
     holds = program.predicate(as_on_the_page(invariant, program))
     for cause in RUNS:
@@ -134,7 +134,7 @@ def refuted(invariant: Invariant, reading: Reading) -> Refuted | None:
 
 
 def told(cause: str, reading: Reading) -> Schedule:
-    """One of the runs; where nothing is restored at an online, copies are replicated instead."""
+    """Return a run. Under continuous replication, its restores are replaced by replication."""
     if restores(reading):
         return RUNS[cause]
     replicated = {"add_checkpoint": (("replicate", (R1, A, N2)),)}
@@ -149,7 +149,7 @@ def told(cause: str, reading: Reading) -> Schedule:
 def counterexample_obligations(
     specification: Specification, reading: Reading
 ) -> Iterator[Obligation]:
-    """A counterexample for every rule of the page that a reading does not promise as it stands."""
+    """Yield an obligation for each published rule that a reading does not guarantee as stated."""
     for invariant in PAGE if specification is CHECKPOINTS else ():
         if not promised(invariant, reading) and arises(invariant, reading):
             name = f"{reading.name}/{specification.name}/counterexample/{invariant.name}"
@@ -159,7 +159,7 @@ def counterexample_obligations(
 
 
 def _shown(invariant: Invariant, reading: Reading) -> Answer:
-    """The answer to the obligation: the run that breaks the invariant, told."""
+    """Find the counterexample, and return an answer that lists its steps."""
     found = refuted(invariant, reading)
     if found is None:
         story = f"the invariant is not proved under {reading.name}, and no counterexample is known"
@@ -182,7 +182,7 @@ def _possible(found: Refuted) -> bool:
 
 
 def told_as_traces(reading: Reading) -> Iterator[tuple[Refuted, Trace]]:
-    """Every counterexample of a reading, with its run as a trace of the reference model."""
+    """Yield each counterexample of a reading, with its run as a trace of the reference model."""
     for invariant in PAGE:
         if not promised(invariant, reading) and arises(invariant, reading):
             found = refuted(invariant, reading)

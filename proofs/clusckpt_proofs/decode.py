@@ -1,9 +1,7 @@
-"""Counterexamples: the solver's model decoded to tables with names, and the step executed again.
+"""Decode a solver's model into a counterexample with readable names such as `N1`, `R1` and `K1`.
 
-Nothing here trusts the solver: the state before is decoded from its model, and the state after
-is computed by the compiled clauses.
-
-Nodes, resources and keys get names that suit a small cluster: `N1`, `R1`, `K1`.
+The solver is not trusted: only the pre-state and the action's arguments come from its model. The
+post-state is computed by executing the compiled clauses.
 """
 
 from collections.abc import Iterator, Mapping
@@ -26,7 +24,7 @@ _STATUS: tuple[str, ...] = tuple(
 
 
 def element_name(sort: str, number: Table, rigid: Mapping[str, Table]) -> str:
-    """The name of an element, given its number in its sort."""
+    """Return the display name of an element, given its number in its sort."""
     if sort == "bool":
         return "true" if number else "false"
     if sort == "status":
@@ -38,7 +36,7 @@ def element_name(sort: str, number: Table, rigid: Mapping[str, Table]) -> str:
 
 
 def instance_name(program: Program, instance: Instance) -> str:
-    """An action with its arguments, e.g. `move(R1, N2)`."""
+    """Format an action with its arguments, such as `move(R1, N2)`."""
     name, arguments = instance
     action = next(entry for entry in program.specification.actions if entry.name == name)
     shown = [
@@ -49,7 +47,7 @@ def instance_name(program: Program, instance: Instance) -> str:
 
 
 def differences(program: Program, before: Concrete, after: Concrete) -> Iterator[str]:
-    """What an action changed, one `symbol(elements): old -> new` a line."""
+    """Yield one line `symbol(elements): old -> new` for each changed table entry."""
     for entry, old, new in zip(program.symbols, before, after, strict=True):
         yield from _differences(program, entry, (), old, new)
 
@@ -73,9 +71,10 @@ def _differences(
 
 @dataclass(frozen=True)
 class Counterexample:
-    """A state, an action instance (None: the state itself is initial), and the state after.
+    """A pre-state, an action instance and a post-state.
 
-    `satisfied` holds the terms that the solver found it with.
+    If `instance` is None, the counterexample is an initial state. `satisfied` holds the terms that
+    the solver's model satisfies.
     """
 
     program: Program
@@ -85,21 +84,21 @@ class Counterexample:
     satisfied: tuple[Term, ...] = ()
 
     def breaks(self, invariant: Invariant, premise: str) -> bool:
-        """Whether the invariant without that premise holds before, and does not hold after."""
+        """Return whether the invariant without `premise` holds before the step but not after it."""
         weakened = invariant.formula(self.program.state, without=premise)
         holds = self.program.predicate(weakened)
         return not holds(self.after) and (self.instance is None or holds(self.before))
 
     @property
     def story(self) -> tuple[str, ...]:
-        """The action, then what it changed."""
+        """The lines that describe the action and its changes."""
         if self.instance is None:
             return ("counterexample: an initial state",)
         changes = differences(self.program, self.before, self.after)
         return (f"counterexample: {instance_name(self.program, self.instance)}", *changes)
 
     def run(self, invariant: Invariant, premise: str) -> Run:
-        """The record of the step, as a run that breaks the invariant without that premise."""
+        """Return the step as a recorded run that violates the invariant without `premise`."""
         return recorded(
             self.program,
             self.before,
@@ -110,7 +109,7 @@ class Counterexample:
 
 
 def decode(system: TransitionSystem, action: Action | None, model: z3.ModelRef) -> Counterexample:
-    """The counterexample that a model of the solver describes.
+    """Return the counterexample that a solver's model describes.
 
     Raises:
         ValueError: if the compiled clauses do not allow the step that the solver found.

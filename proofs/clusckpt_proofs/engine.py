@@ -1,4 +1,4 @@
-"""The engine: every obligation of every specification, discharged on as many cores as wanted."""
+"""Collect the obligations of all specifications and discharge them, optionally in parallel."""
 
 from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass
@@ -22,7 +22,7 @@ from clusckpt_spec.system.lists import LISTS
 from clusckpt_spec.system.workers import in_parallel
 
 PROVED_READINGS: tuple[Reading, ...] = tuple(READINGS.values())
-"""The readings that the transition system covers: all that ship here."""
+"""The readings that the transition system covers, which are all the built-in ones."""
 
 SOURCES = (
     unbounded_obligations,
@@ -33,18 +33,18 @@ SOURCES = (
     witness_obligations,
     needed_obligations,
 )
-"""What has to be shown of a specification under a reading, kind by kind."""
+"""The functions that generate the obligations of a specification under a reading."""
 
 Outcome = TypeVar("Outcome")
 
 Done = Callable[[int, int], None]
-"""Is told how many more obligations are discharged, and how many there are in all."""
+"""Called with the number of newly discharged obligations and the total number."""
 
 
 def obligations(
     readings: Sequence[Reading] = PROVED_READINGS, only: RuleID | None = None
 ) -> list[Obligation]:
-    """Every obligation, or those of one rule."""
+    """Return all obligations, or only those of one rule."""
     found = [
         obligation
         for reading in readings
@@ -62,13 +62,13 @@ def prove(
     jobs: int = 1,
     done: Done = lambda *_: None,
 ) -> Iterator[Verdict]:
-    """Discharge every obligation, or those of one rule, yielding the verdicts in order.
+    """Discharge all obligations, or those of one rule, and yield the verdicts in order.
 
-    With more than one job, processes do it; the verdicts and their order are the same. `done` is
-    told how many more obligations are discharged, and of how many in all.
+    With more than one job, worker processes do the work; the verdicts and their order are the same.
+    `done` is called with the number of newly discharged obligations and the total number.
 
     Raises:
-        WorkerCrashed: if a process ended before its work.
+        WorkerCrashed: if a worker process exits unexpectedly.
     """
     yield from distributed(_verdicts, readings, only, jobs=jobs, done=done)
 
@@ -81,9 +81,9 @@ def distributed(
     jobs: int,
     done: Done,
 ) -> Iterator[Outcome]:
-    """Do some work with every obligation, portion by portion; the outcomes in order.
+    """Apply `work` to each batch of obligations, and yield the outcomes in obligation order.
 
-    Processes are sent readings by name, so a reading that does not ship here is proved in this one.
+    Workers receive readings by name, so custom readings are proved in the current process.
     """
     waiting = obligations(readings, only)
     planned = portions(waiting)
@@ -106,7 +106,7 @@ def distributed(
 
 @dataclass(frozen=True)
 class _Order:
-    """What a process is sent: terms are not, so it makes the obligations again."""
+    """Identifies a batch. Z3 terms cannot be pickled, so a worker rebuilds the obligations."""
 
     readings: tuple[str, ...]
     only: RuleID | None

@@ -1,8 +1,4 @@
-"""An obligation explained to a person: what it says, and its run step by step.
-
-Nodes, resources and keys have names (`N1`, `R1`, `K1`), each step lists what it changed, and the
-end says which rule that breaks, or meets.
-"""
+"""Explain one obligation: its statement and, if it has a run, the changes made by each step."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -21,7 +17,7 @@ from clusckpt_spec.system.terms import mentioned
 
 @dataclass(frozen=True)
 class Row:
-    """A line of the table: a step, or the state at the start, with what changed or holds."""
+    """One row of the table: the start state with its facts, or a step with its changes."""
 
     what: str
     facts: tuple[str, ...]
@@ -29,7 +25,7 @@ class Row:
 
 @dataclass(frozen=True)
 class Explanation:
-    """What an obligation says and how it went; `rows` is its run, if it has one."""
+    """The statement (`says`) and result of an obligation, and its run (`rows`) if it has one."""
 
     name: str
     result: Result
@@ -40,7 +36,7 @@ class Explanation:
 
 
 def explained(obligation: Obligation) -> Explanation:
-    """Discharge an obligation and explain it."""
+    """Discharge an obligation and return its explanation."""
     answer = obligation.discharge()
     rules = tuple(f"{rule}: {RULES[rule].title}" for rule in obligation.rules)
     if answer.run is None:
@@ -60,7 +56,7 @@ def _steps(done: Executed) -> Iterator[Row]:
 
 
 def _start(done: Executed, run: Run) -> Row:
-    """The first state; of one that need not be initial, all that the claim speaks of."""
+    """Describe the first state. For a counterexample to induction, list the relevant facts."""
     if run.start == "initial":
         return Row("start", ("an initial state",))
     if not isinstance(run.shows, Breaks):
@@ -71,7 +67,7 @@ def _start(done: Executed, run: Run) -> Row:
 
 
 def _told(done: Executed, run: Run) -> tuple[tuple[str, ...], str]:
-    """What the obligation says, and what the end of the run shows."""
+    """Return the statement of the obligation, and a sentence on what the run demonstrates."""
     specification = done.program.specification
     match run.shows:
         case Breaks(invariant=name, without=premise):
@@ -101,7 +97,7 @@ def _told(done: Executed, run: Run) -> tuple[tuple[str, ...], str]:
 
 
 def facts(program: Program, state: Concrete, spoken_of: frozenset[str]) -> Iterator[str]:
-    """What a state says about what is spoken of; what is false or absent is left out."""
+    """Yield the table entries of the given symbols, omitting those that are false or absent."""
     names = [entry.name for entry in program.symbols]
     tables = {**program.rigid, **dict(zip(names, state, strict=True))}
     for entry in declarations(program.specification.state_type):

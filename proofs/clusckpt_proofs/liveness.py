@@ -1,8 +1,8 @@
-"""Progress under weak fairness: the three premises of Lamport's rule WF1, for any size.
+"""Prove liveness under weak fairness, for any cluster size, with Lamport's rule WF1.
 
-From the first, the helpful action can happen as long as something waits; from the second, no
-action ends the waiting without the goal; from the third, the helpful action reaches the goal. That
-a goal is then reached is the rule's conclusion, and not the solver's.
+The solver proves the three premises of the rule: the helpful action is enabled while the waiting
+condition holds, no action ends the waiting without reaching the goal, and the helpful action
+reaches the goal. That the goal is eventually reached follows from the rule, not from the solver.
 """
 
 from collections.abc import Iterator
@@ -21,7 +21,7 @@ from clusckpt_spec.system.terms import Term
 
 
 def progress_obligations(specification: Specification, reading: Reading) -> Iterator[Obligation]:
-    """What has to be shown for every promise of progress that a reading makes."""
+    """Yield the obligations of every liveness property that a reading claims."""
     if specification is CHECKPOINTS:
         system = TransitionSystem(specification, reading, unbounded())
         for progress in PROGRESS:
@@ -30,12 +30,12 @@ def progress_obligations(specification: Specification, reading: Reading) -> Iter
 
 
 def promise_obligations(system: TransitionSystem, progress: Progress) -> Iterator[Obligation]:
-    """What has to be shown for one promise of progress: enabled, helpful, stable."""
+    """Yield the WF1 premises of one liveness property: enabled, reached and stable."""
     yield from _Promise(system, progress).obligations()
 
 
 class _Promise:
-    """One promise of progress, about arbitrary elements."""
+    """The WF1 premises of one liveness property, for arbitrary values of its variables."""
 
     def __init__(self, system: TransitionSystem, progress: Progress) -> None:
         self.system, self.progress = system, progress
@@ -43,7 +43,7 @@ class _Promise:
         self.prefix = f"{system.reading.name}/{system.specification.name}/progress/{progress.name}"
 
     def obligations(self) -> Iterator[Obligation]:
-        """Enabled, helpful, and stable under every action."""
+        """Yield `enabled`, `reached`, and one `stable` obligation for each action."""
         yield self._named("enabled", self._enabled)
         yield self._named("reached", self._reached)
         for action in self.system.specification.actions_under(self.system.reading):

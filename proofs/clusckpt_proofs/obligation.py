@@ -1,4 +1,4 @@
-"""Obligations and verdicts: what has to be shown, and how it went."""
+"""The data types of the proof engine: obligations and their results."""
 
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -10,32 +10,32 @@ from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.terms import Term
 
 Refutation = Callable[[], list[Term]]
-"""Makes the terms that cannot hold together if what is to be proved is so."""
+"""Builds terms that are unsatisfiable together if and only if the claim is valid."""
 
 
 class Kind(StrEnum):
-    """What an obligation shows."""
+    """The kind of statement that an obligation establishes."""
 
     INITIAL = "initial"
     """An invariant holds in every initial state."""
     STEP = "step"
-    """An action keeps an invariant, for any number of nodes, resources and keys."""
+    """An action preserves an invariant, for any number of nodes, resources and keys."""
     THEOREM = "theorem"
-    """An action does what a theorem says, for any number of nodes, resources and keys."""
+    """An action satisfies a theorem, for any number of nodes, resources and keys."""
     PROGRESS = "progress"
-    """What waits comes in the end, under fairness, for any number of nodes, resources and keys."""
+    """A premise of a liveness property holds, for any number of nodes, resources and keys."""
     COLLISION = "collision"
-    """The schedule that costs a resource its data may happen, for any conflict whatever."""
+    """The schedule that loses a resource's data can be executed, for any conflict."""
     COUNTEREXAMPLE = "counterexample"
-    """A rule of the page that a reading does not promise is broken by a run that was executed."""
+    """An executed run violates a published rule that the reading does not guarantee."""
     WITNESS = "witness"
-    """Something can happen, in a run that was executed: what is proved is not vacuous."""
+    """An executed run enables an action or meets a claim's premises, so it is not vacuous."""
     NEEDED = "needed"
-    """Without a premise there is a counterexample, so the premise is needed."""
+    """A premise is necessary: without it, the invariant has a counterexample."""
 
 
 class Result(StrEnum):
-    """How it went. Unknown is never a pass."""
+    """The result of discharging an obligation. Unknown is never a pass."""
 
     HOLDS = "holds"
     FAILS = "fails"
@@ -44,9 +44,10 @@ class Result(StrEnum):
 
 @dataclass(frozen=True)
 class Answer:
-    """What discharging an obligation found; `story` says it to a person, line by line.
+    """The result of an obligation, with its evidence.
 
-    `run` is what was executed to show it, and `satisfied` the terms that a solver found it with.
+    `story` holds lines of text for the user. `run` is the run that was executed, if any, and
+    `satisfied` holds the terms that the solver satisfied to find it.
     """
 
     result: Result
@@ -57,10 +58,10 @@ class Answer:
 
 @dataclass(frozen=True)
 class Obligation:
-    """Something to show: `reading/specification/kind/subject` names it, `discharge` shows it.
+    """A statement to establish, named `reading/specification/kind/subject`.
 
-    What a solver proves for any size also gives its `refutation`, which certificates are made of;
-    it is None for what is executed and not solved.
+    Calling `discharge` checks it. An obligation that a solver proves also has a `refutation`, from
+    which its certificate is written. That is None for obligations that are checked by execution.
     """
 
     name: str
@@ -70,19 +71,19 @@ class Obligation:
     refutation: Refutation | None = None
 
     def verdict(self) -> "Verdict":
-        """Discharge the obligation and measure how long that took."""
+        """Discharge the obligation and return its timed verdict."""
         start = perf_counter()
         answer = self.discharge()
         return self.judged(answer, perf_counter() - start)
 
     def judged(self, answer: Answer, seconds: float) -> "Verdict":
-        """The verdict that an answer comes to."""
+        """Combine an answer with the name, kind and rules of this obligation."""
         return Verdict(self.name, self.kind, self.rules, answer.result, seconds, answer.story)
 
 
 @dataclass(frozen=True)
 class Verdict:
-    """The outcome of one obligation; `seconds` is for people, no test asserts it."""
+    """The reported outcome of one obligation. `seconds` is informational; no test asserts it."""
 
     name: str
     kind: Kind

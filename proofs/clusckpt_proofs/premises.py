@@ -1,8 +1,8 @@
-"""Needed premises: drop one, and there is a counterexample, found by the solver and re-executed.
+"""Show that each premise of an invariant is necessary, by finding a counterexample without it.
 
-The counterexample is looked for over enumerated sorts: a state in which all invariants hold and
-the weakened one too, and an action after which the weakened one does not. The solver's answer is
-decoded, the action is run by the compiled clauses, and only if they agree does it count.
+The solver searches a finite scope for a state that satisfies all invariants and the weakened one,
+and an action that then violates the weakened one. The counterexample counts only if executing the
+compiled clauses confirms it.
 """
 
 from collections.abc import Callable, Iterator
@@ -22,19 +22,19 @@ from clusckpt_spec.system.system import Specification, TransitionSystem
 from clusckpt_spec.system.terms import Term, ground
 
 SCOPE = Scope(node=2, resource=2, key=2, data=3)
-"""Large enough for a counterexample to every weakened invariant."""
+"""A scope that is large enough for a counterexample to every weakened invariant."""
 
 
 class FiniteSystem:
-    """A transition system over enumerated sorts, its terms grounded once and kept.
+    """A transition system over enumerated sorts, with its grounded terms cached.
 
-    z3 orders the parts of terms by their numbers in memory. So the terms are kept in a context of
-    their own, and every question is asked in a new one: which counterexample is found then hardly
-    depends on what else the process has done.
+    Z3 orders subterms by their internal IDs. The cached terms therefore have their own context, and
+    each query uses a fresh one, so that the counterexample found depends as little as possible on
+    what the process did earlier.
     """
 
     def __init__(self, specification: Specification, reading: Reading) -> None:
-        """Take the specification under one reading; nothing is grounded before it is needed."""
+        """Store the specification and reading. Terms are grounded on first use."""
         self.system = TransitionSystem(specification, reading, enumerated(SCOPE))
 
     @cached_property
@@ -43,24 +43,27 @@ class FiniteSystem:
 
     @cached_property
     def lawful(self) -> Term:
-        """The axioms and all invariants, of the state before."""
+        """The axioms and all invariants, over the pre-state."""
         lawful = z3.And(*self.system.axioms.values(), self.system.invariant)
         return _simple(lawful, self._context)
 
     @cached_property
     def relations(self) -> list[tuple[Action, Term]]:
-        """Every action with its relation."""
+        """Each action with its transition relation."""
         relations = self.system.relations
         actions = self.system.specification.actions_under(self.system.reading)
         return [(action, _simple(relations[action.name], self._context)) for action in actions]
 
     @cached_property
     def initial(self) -> Term:
-        """The constraint that the state before is one in which a cluster may start."""
+        """The initial condition, over the pre-state."""
         return _simple(self.system.initial, self._context)
 
     def counterexample(self, invariant: Invariant, premise: str) -> Counterexample | str | None:
-        """A step that breaks the weakened invariant; None if there is none, text if unknown."""
+        """Return a step or an initial state that violates the invariant without `premise`.
+
+        Return None if there is none, or the solver's reason if its result is unknown.
+        """
         before, after = self.system.before, self.system.after
         denial = z3.Not(invariant.formula(after, without=premise))
         solver, asked = self._asked(denial, invariant.formula(before, without=premise))
@@ -76,7 +79,7 @@ class FiniteSystem:
         return self._initially(invariant, premise)
 
     def _initially(self, invariant: Invariant, premise: str) -> Counterexample | str | None:
-        """An initial state that breaks the weakened invariant."""
+        """Like `counterexample`, for initial states only."""
         denial = z3.Not(invariant.formula(self.system.before, without=premise))
         solver, asked = self._asked(denial)
         solver.add(self.initial.translate(solver.ctx))
@@ -87,12 +90,12 @@ class FiniteSystem:
         return self._decoded(None, solver, (*asked, self.initial)) if found else None
 
     def _asked(self, *further: Term) -> tuple[z3.Solver, tuple[Term, ...]]:
-        """A solver with all that is promised of the state before and further terms, and these."""
+        """Return a fresh solver with the assumptions and `terms`, and the asserted terms."""
         solver = z3.Solver(ctx=z3.Context())
         solver.set("timeout", TIMEOUT_MILLISECONDS)
         simple = tuple(_simple(term, solver.ctx) for term in further)
         solver.add(self.lawful.translate(solver.ctx), *simple)
-        # Whoever keeps a term keeps its context, and each one takes megabytes.
+        # A term keeps its context alive, which takes megabytes, so move it to the main context.
         return solver, (self.lawful, *(term.translate(z3.main_ctx()) for term in simple))
 
     def _decoded(
@@ -103,7 +106,7 @@ class FiniteSystem:
 
 
 def needed_obligations(specification: Specification, reading: Reading) -> Iterator[Obligation]:
-    """One obligation for each premise of each invariant."""
+    """Yield one obligation for each premise of each invariant."""
     finite = FiniteSystem(specification, reading)
     prefix = f"{reading.name}/{specification.name}/needed"
     for invariant in specification.invariants_under(reading):

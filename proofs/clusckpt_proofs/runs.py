@@ -1,4 +1,4 @@
-"""Executed runs as records, for certificates."""
+"""Convert an executed run to the record that is stored in a certificate."""
 
 from collections.abc import Iterable
 from dataclasses import asdict
@@ -16,10 +16,11 @@ def recorded(
     *,
     start: Literal["initial", "promised"] = "initial",
 ) -> Run:
-    """The record of a run from a state, which shows something.
+    """Return the record of a run from `state`. `shows` states what the run demonstrates.
 
-    A run from an initial state is one that can occur. A run from a state in which all that is
-    promised holds (`promised`) says what the promises allow, reachable or not.
+    `start` is `initial` if the run begins in an initial state, so that all its states are
+    reachable. It is `promised` if the first state only satisfies the invariants and may be
+    unreachable.
     """
     return Run(
         specification=program.specification.name,

@@ -1,8 +1,8 @@
-"""The other half of the collision theorem: a schedule that works for any conflict.
+"""Prove completeness of the collision theorem: one schedule loses data for any conflict.
 
-The state after each step has symbols of its own, tied to those before by the clause of the action.
-That each step may happen, and that the last state is the one that was aimed at, is proved for
-arbitrary resources, roots, key and node, in registries of any size.
+Each state of the schedule has its own symbols, related to the previous state by the action's
+clause. The solver proves that each step is enabled and that the last state meets the goal, for
+arbitrary resources, roots, key and node, and registries of any size.
 """
 
 from collections.abc import Iterator
@@ -24,14 +24,14 @@ from clusckpt_spec.system.terms import Term
 
 
 def schedule_obligations(specification: Specification, reading: Reading) -> Iterator[Obligation]:
-    """Every step of the schedule, and every part of its goal, by who has to move first."""
+    """Yield the obligations of the schedule, for each choice of resources that must move first."""
     if specification is CHECKPOINTS:
         for movers in MOVERS:
             yield from _Played(Collision(reading, unbounded(), movers)).obligations()
 
 
 class _Played:
-    """The schedule of one case, step by step."""
+    """The collision schedule for one case, unrolled over symbolic states."""
 
     def __init__(self, collision: Collision) -> None:
         self.collision = collision
@@ -39,7 +39,7 @@ class _Played:
         self.prefix = f"{collision.reading.name}/{CHECKPOINTS.name}/collision/{case}_moves"
 
     def obligations(self) -> Iterator[Obligation]:
-        """Each step may happen, and the goal is reached, part by part."""
+        """Yield one obligation for each step's guard and one for each part of the goal."""
         for number, planned in enumerate(self.collision.schedule):
             yield self._proof(f"step_{number + 1}_{planned.action.name}", number)
         for part in self.collision.goal(self.states[0], self.states[-1]):
@@ -47,14 +47,14 @@ class _Played:
 
     @cached_property
     def states(self) -> list[State]:
-        """The symbols of every state, the first as in all other obligations."""
+        """The symbols of each state. Those of the first state have no suffix."""
         sorts, reading = self.collision.sorts, self.collision.reading
         numbers = range(len(self.collision.schedule) + 1)
         return [declare(State, sorts, reading, f"_{at}" if at else "") for at in numbers]
 
     @cached_property
     def steps(self) -> list[Step]:
-        """Every step, from its own state."""
+        """The clause of each step, applied to its pre-state."""
         elements = self.collision.elements
         return [
             planned.action.clause(state, *(elements[name] for name in planned.arguments))
@@ -63,12 +63,12 @@ class _Played:
 
     @cached_property
     def frames(self) -> list[list[Term]]:
-        """What each step makes of every symbol."""
+        """The guard and the update equations of each step."""
         pairs = zip(self.steps, self.states[1:], strict=True)
         return [[step.guard, *equalities(step.after, after)] for step, after in pairs]
 
     def _proof(self, name: str, number: int, part: str | None = None) -> Obligation:
-        """That a step may happen after those before it, or, after all, a part of the goal."""
+        """Return the obligation that step `number` is enabled, or that `part` of the goal holds."""
 
         def refutation() -> list[Term]:
             if part is None:
@@ -80,7 +80,7 @@ class _Played:
 
     @cached_property
     def start(self) -> list[Term]:
-        """The axioms, and what is so of the first state."""
+        """The axioms and the assumptions about the first state."""
         first = self.states[0]
         return [
             *CHECKPOINTS.axioms(first).values(),
@@ -89,5 +89,5 @@ class _Played:
         ]
 
     def _until(self, number: int) -> list[Term]:
-        """The start, and so many steps."""
+        """Return the start conditions and the first `number` transitions."""
         return [*self.start, *chain.from_iterable(self.frames[:number])]

@@ -1,6 +1,6 @@
-"""The witness runs of the small systems: one each, through every action.
+"""The witness runs of the `lists` and `containers` systems.
 
-Each meets the premises of everything that is proved of its system.
+Each run executes every action of its system and meets the premises of every claim.
 """
 
 from collections.abc import Mapping
@@ -21,7 +21,7 @@ BOX, OTHER_BOX = range(2)
 """Two key containers."""
 
 FIXED, OLD, NEW = range(3)
-"""Keys that cannot be exported, and others that can."""
+"""The keys of a container: one value that is not exportable and two that are."""
 
 _ROOTS: Schedule = (
     ("list_root", (R1, PATH)),
@@ -143,14 +143,14 @@ _TO_THE_END: Schedule = (
 
 
 def list_witness_run(reading: Reading) -> Schedule:
-    """The run through every code of the lists that exists under a reading."""
+    """Return a run that executes every action of the `lists` system under a reading."""
     every = deletes_every_kind(reading)
     chapters = (*_ROOTS, *(_OF_EVERY_KIND if every else ()), *_CONTAINERS)
     return _existing(LISTS, chapters, reading)
 
 
 def container_witness_run(reading: Reading) -> Schedule:
-    """The run through every action about key containers that exists under a reading."""
+    """Return a run that executes every action of the `containers` system under a reading."""
     fatal = restores(reading) and reading.failed_restore_is_fatal
     chapters = (
         *_FIRST_COPY,
@@ -167,9 +167,10 @@ def container_witness_run(reading: Reading) -> Schedule:
 
 
 def list_program(reading: Reading) -> tuple[Program, Concrete]:
-    """Two resources with empty lists; of the three names two are equal, and the third is the alias.
+    """Return the compiled `lists` system and its start state: two resources with empty lists.
 
-    What hosts the first resource has two views of the registry, what hosts the second has one.
+    Two of the three names compare equal, and the third is their 32-bit alias. The host of the first
+    resource has two registry views; the host of the second has one.
     """
     equal = ((True, True, False), (True, True, False), (False, False, True))
     rigid = {
@@ -182,7 +183,7 @@ def list_program(reading: Reading) -> tuple[Program, Concrete]:
 
 
 def container_program(reading: Reading) -> tuple[Program, Concrete]:
-    """Two active nodes without containers, and two resources without crypto checkpoints."""
+    """Return the compiled `containers` system and its start state, which has no containers."""
     rigid = {"exportable": (False, True, True, True)}
     program = Program(CONTAINERS, reading, SCOPE, rigid, history=True)
     return _start(program, {"active": (True, True), "keys": program.uniform("keys", OLD)})
@@ -194,7 +195,7 @@ def _existing(specification: Specification, schedule: Schedule, reading: Reading
 
 
 def _start(program: Program, tables: Mapping[str, Table]) -> tuple[Program, Concrete]:
-    """The program with the state in which every other symbol has its first value everywhere."""
+    """Return the program and a state with the given tables. All other entries are false or 0."""
     uniform = {
         entry.name: program.uniform(entry.name, False if entry.range == "bool" else 0)
         for entry in program.symbols

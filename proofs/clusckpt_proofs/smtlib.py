@@ -1,7 +1,7 @@
-"""Terms as SMT-LIB 2 text, the same text for the same terms every time.
+"""Print Z3 terms as deterministic SMT-LIB 2 text.
 
-z3 can write such text too, but what it shares, and how it names that, depends on what else is in
-memory. Here each command has one line, and nothing is abbreviated.
+Z3's own printer shares and names subterms depending on what else is in memory. This one writes one
+command per line and abbreviates nothing.
 """
 
 from collections.abc import Sequence
@@ -27,10 +27,10 @@ _NAMED = (z3.Z3_OP_UNINTERPRETED, z3.Z3_OP_DT_CONSTRUCTOR)
 
 
 def text(terms: Sequence[Term], expected: str) -> str:
-    """The commands that declare and assert the terms and ask whether they can hold together.
+    """Return a script that declares the symbols, asserts the terms and checks satisfiability.
 
     Raises:
-        ValueError: for an operator that no term of the specification has.
+        ValueError: for an operator that the specification does not use.
 
     >>> flag = z3.Bool("flag")
     >>> print(text([flag, z3.Not(flag)], "unsat"), end="")
@@ -50,7 +50,7 @@ def text(terms: Sequence[Term], expected: str) -> str:
 
 @dataclass(frozen=True)
 class _Written:
-    """A text, and the declarations of what it mentions."""
+    """A piece of SMT-LIB text and the declarations that it needs."""
 
     text: str
     sorts: tuple[str, ...] = ()
@@ -58,7 +58,7 @@ class _Written:
 
 
 def _with(written: str, parts: Sequence[_Written]) -> _Written:
-    """A text with the declarations of its parts, each where it is first needed."""
+    """Return `source` with the declarations of its parts, in order of first use."""
     sorts = {line: None for one in parts for line in one.sorts}
     functions = {line: None for one in parts for line in one.functions}
     return _Written(written, tuple(sorts), tuple(functions))
@@ -117,5 +117,5 @@ def _sort(sort: Sort) -> _Written:
 
 
 def _unlike(taken: Sequence[str], name: str) -> str:
-    """The name, or one that no enclosing variable has."""
+    """Return `name`, with underscores appended until it is not in `taken`."""
     return name if name not in taken else _unlike(taken, f"{name}_")

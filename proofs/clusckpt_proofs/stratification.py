@@ -1,9 +1,9 @@
-"""Stratification: why a solver answers, whatever the number of nodes, resources and keys.
+"""Check that the sorts are stratified, which makes the proof obligations decidable.
 
-A formula without function symbols from a sort back to itself, Skolem functions included, has a
-finite set of ground terms to try, so instantiation ends. An edge `A -> B` stands for a function
-symbol that takes an A and gives a B, and for an existential quantifier over B inside a universal
-one over A whose variable it mentions. The graph of edges must have no cycle.
+If no chain of functions, including Skolem functions, leads from a sort back to itself, there are
+finitely many ground terms, so quantifier instantiation terminates. The sort graph has an edge `A ->
+B` for each function from A to B, and for each existential quantifier over B that depends on a
+universal variable of sort A. The graph must be acyclic.
 """
 
 from collections.abc import Iterator
@@ -21,13 +21,13 @@ Edge = tuple[str, str]
 
 @dataclass(frozen=True)
 class _Bound:
-    """A bound variable: the sorts that its Skolem term depends on; itself, if universal."""
+    """A bound variable: the sorts that its Skolem term depends on, or its own sort if universal."""
 
     depends_on: frozenset[str]
 
 
 def sort_graph(system: TransitionSystem) -> "nx.DiGraph[str]":
-    """The graph of all obligations of a system: of its symbols and of every asserted formula."""
+    """Return the sort graph of a system's symbols and asserted formulas."""
     graph: nx.DiGraph[str] = nx.DiGraph()
     graph.add_edges_from(_symbol_edges(system))
     for formula in asserted(system):
@@ -52,7 +52,7 @@ def sort_cycle(system: TransitionSystem, formula: Term) -> list[str]:
 
 
 def asserted(system: TransitionSystem) -> Iterator[Term]:
-    """Every formula that an obligation asserts."""
+    """Yield every formula that an obligation asserts."""
     specification, after = system.specification, system.after
     yield from system.axioms.values()
     yield system.initial
@@ -65,7 +65,7 @@ def asserted(system: TransitionSystem) -> Iterator[Term]:
 
 
 def quantifier_edges(formula: Term) -> Iterator[Edge]:
-    """The edges that the quantifiers of an asserted formula stand for."""
+    """Yield the edges that the quantifiers of an asserted formula contribute."""
     yield from _edges(formula, (), positive=True)
 
 
@@ -83,7 +83,7 @@ def _edges(term: Term, bound: tuple[_Bound, ...], *, positive: bool) -> Iterator
         for part in term.children():
             yield from _edges(part, bound, positive=positive)
     else:
-        # In an equation or a condition a formula counts with both signs.
+        # Inside an equation or an if-then-else, a formula occurs with both polarities.
         for part in term.children():
             yield from _edges(part, bound, positive=True)
             yield from _edges(part, bound, positive=False)
@@ -101,7 +101,7 @@ def _quantifier_edges(term: Term, bound: tuple[_Bound, ...], *, positive: bool) 
 
 
 def _free(term: Term, depth: int = 0) -> set[int]:
-    """The de Bruijn indices of the variables that a term mentions and does not bind."""
+    """Return the de Bruijn indices of the free variables of a term."""
     if z3.is_var(term):
         index = z3.get_var_index(term)
         return {index - depth} if index >= depth else set()

@@ -1,10 +1,8 @@
-"""Unbounded proofs: initial states, inductive steps and theorems, and small cases of what fails.
+"""Prove invariants by induction, and theorems about steps, for clusters of any size.
 
-The terms are universally quantified and their sorts stratified (no function leads from a sort
-back to itself), so the solver decides them, for any number of nodes, resources and keys.
-
-The solver's answer about uninterpreted sorts says little to a person. The same question over
-enumerated sorts has an answer that can be decoded, executed, and told step by step.
+The sorts are uninterpreted and stratified (see `stratification`), so the obligations are decidable.
+A model over uninterpreted sorts is hard to read, so a failed proof is repeated in a small finite
+scope, where the counterexample can be decoded, executed and printed.
 """
 
 from collections.abc import Callable, Iterator
@@ -26,28 +24,28 @@ from clusckpt_spec.system.system import Specification, TransitionSystem
 from clusckpt_spec.system.terms import Term, ground
 
 Question = Callable[[TransitionSystem], list[Term]]
-"""The terms that cannot hold together if what is to be proved is so, over the sorts of a system."""
+"""Builds the refutation of a claim over the sorts of the given system."""
 
 SCOPES: Final = (
     Scope(node=1, resource=1, key=2, data=3),
     Scope(node=2, resource=2, key=2, data=3),
     Scope(node=2, resource=2, key=3, data=4),
 )
-"""The small clusters that are looked at, the smallest first."""
+"""The scopes that are searched for a counterexample, smallest first."""
 
 SEARCH_MILLISECONDS = 5_000
-"""How long the solver may look in one of them."""
+"""The solver timeout for one scope."""
 
 
 def small_counterexample(
     system: TransitionSystem, action: Action | None, question: Question
 ) -> tuple[str, ...]:
-    """The step of a small cluster that breaks what was to be proved, told; empty if none is found.
+    """Describe a counterexample in a small scope. Return no lines if none is found.
 
     Args:
         system: the transition system over any sorts.
-        action: the action after which it does not hold; None if it concerns initial states.
-        question: makes the terms to be satisfied over other sorts.
+        action: the action that violates the claim, or None for the initial states.
+        build: builds the terms to satisfy, over the sorts of each scope.
     """
     for scope in SCOPES:
         small = TransitionSystem(system.specification, system.reading, enumerated(scope))
@@ -60,15 +58,15 @@ def small_counterexample(
 
 
 TIMEOUT_MILLISECONDS = 20_000
-"""How long the solver may take for one obligation before the answer is unknown."""
+"""The solver timeout for one obligation, after which the result is unknown."""
 
 
 def unbounded_obligations(
     specification: Specification, reading: Reading, sorts: Sorts | None = None
 ) -> Iterator[Obligation]:
-    """Every invariant initially and after every action, then every theorem of the reading.
+    """Yield the initiation and consecution obligations of each invariant, then each theorem.
 
-    Over other sorts than the unbounded ones they say as much about clusters of one size only.
+    If `sorts` is enumerated, the obligations cover only clusters of that size.
     """
     system = TransitionSystem(specification, reading, sorts or unbounded())
     prefix = f"{reading.name}/{specification.name}"
@@ -87,10 +85,10 @@ def proof(
     refutation: Refutation,
     executed: Callable[[], tuple[str, ...]] = tuple,
 ) -> Obligation:
-    """An obligation that holds if the terms of its refutation cannot hold together.
+    """Return an obligation that holds if the terms of `refutation` are unsatisfiable.
 
-    If the solver finds that they can, or gives up, `executed` tells a counterexample that was
-    executed, line by line, or nothing. With one the obligation fails, whatever the solver said.
+    If the solver returns sat or unknown, `find_counterexample` is called. If that describes an
+    executed counterexample, the obligation fails, even when the solver's result was unknown.
     """
 
     def discharge() -> Answer:
@@ -107,7 +105,10 @@ def about_steps(
     named: tuple[str, Kind, tuple[RuleID, ...]],
     question: Question,
 ) -> Obligation:
-    """A proof about an action, or the initial states; a failing one is told of a small cluster."""
+    """Return an obligation about an action, or the initial states if `action` is None.
+
+    If the proof fails, the answer includes a counterexample from a small scope.
+    """
     return proof(
         *named,
         refutation=lambda: question(system),
@@ -143,13 +144,13 @@ def _as_promised(system: TransitionSystem, theorem: ActionTheorem, prefix: str) 
 
 
 def after_action(system: TransitionSystem, action: Action, claimed: Term) -> list[Term]:
-    """The terms of an action, done where all invariants hold, after which a claim does not."""
+    """Return terms for a step that starts with all invariants true and ends with a claim false."""
     relation = system.relations[action.name]
     return [*system.axioms.values(), system.invariant, relation, z3.Not(claimed)]
 
 
 def valid(refutation: list[Term]) -> Answer:
-    """Whether the terms, one of which denies what is to be proved, cannot hold together."""
+    """Return `holds` if the terms are unsatisfiable, `fails` if satisfiable, or else `unknown`."""
     solver = z3.Solver()
     solver.set("timeout", TIMEOUT_MILLISECONDS)
     solver.add(*refutation)
@@ -162,7 +163,7 @@ def valid(refutation: list[Term]) -> Answer:
 
 
 def everywhere_obligations(specification: Specification, reading: Reading) -> Iterator[Obligation]:
-    """Every theorem about every action, and what copies depend on."""
+    """Yield an obligation for each step theorem and action, then those of noninterference."""
     system = TransitionSystem(specification, reading, unbounded())
     prefix = f"{reading.name}/{specification.name}/theorem"
     for theorem in specification.step_theorems_under(reading):

@@ -1,8 +1,8 @@
-"""The witness run: it takes every action, and meets the premises of everything that is proved.
+"""The witness runs of the `checkpoints` and `calls` systems.
 
-A proof about states that cannot occur says nothing. The witness run is executed, not solved, so
-what it meets is reachable; it is short enough to be read. Readings have different actions, so each
-has a witness run of its own, made of the same chapters.
+A claim whose premises never hold is vacuous. A witness run executes every action and meets the
+premises of every claim, which shows that they are reachable. Readings have different actions, so
+each reading's run is assembled from the segments below.
 """
 
 from clusckpt_spec.readings import Reading
@@ -14,9 +14,9 @@ from clusckpt_spec.system.compiler import Concrete, Instance, Program
 from clusckpt_spec.system.symbols import Scope
 
 SCOPE = Scope(node=2, resource=2, key=3, data=4)
-"""Two nodes, two resources, a key with one below it and one beside it, four data.
+"""Two nodes, two resources, three keys and four data values.
 
-The data are absent, empty, OLD and NEW.
+The keys are a root, its subkey and an unrelated key. The data are absent, empty, OLD and NEW.
 """
 
 N1, N2 = range(2)
@@ -25,7 +25,7 @@ TREE, BRANCH, BESIDE = range(3)
 OLD, NEW = 2, 3
 
 Schedule = tuple[Instance, ...]
-"""Actions with their elements, in order."""
+"""A sequence of actions with their arguments."""
 
 _SET_UP: Schedule = (
     ("write", (N1, TREE, OLD)),
@@ -118,7 +118,7 @@ _IN_EVERY_STATE: Schedule = (
     ("begin_online", (R1,)),
     ("fail_restore", (R1, TREE, BRANCH)),
 )
-"""A list changes in every state; a restore heeds what is blocked in its own tree, and only that."""
+"""Changes a checkpoint list in every resource state, and blocks keys in and outside a tree."""
 
 _OTHER_WAYS: Schedule = (
     ("move", (R2, N2)),
@@ -137,7 +137,7 @@ _OTHER_WAYS: Schedule = (
     ("create", (R1,)),
     ("delete", (R1,)),
 )
-"""What can also happen to the failed and to the deleted: all the ways that guards let through."""
+"""Moves failed and deleted resources, to exercise the remaining branches of the guards."""
 
 
 _ANEW: Schedule = (
@@ -188,7 +188,7 @@ _OFFLINE_WITHOUT_ITS_TREE: Schedule = (
 
 
 def _last_chapters(reading: Reading, *, fatal: bool) -> Schedule:
-    """What is restored again (A3), and offlines with a copy that is lost or a tree that is gone."""
+    """Return the steps for repeated restores (A3), and for offlines without a copy or a tree."""
     again = either_way(reading) and restores(reading)
     return (
         *_ANEW,
@@ -200,7 +200,7 @@ def _last_chapters(reading: Reading, *, fatal: bool) -> Schedule:
 
 
 def checkpoint_witness_run(reading: Reading) -> Schedule:
-    """The run through every action that exists under a reading; the others are left out of it."""
+    """Return a run that executes every action of the `checkpoints` system under a reading."""
     fatal = restores(reading) and reading.failed_restore_is_fatal
     chapters = (
         *_SET_UP,
@@ -236,11 +236,11 @@ DEADLOCK: Schedule = (
     ("issue_other_code", (R1, R1)),
     ("pass_on", (R1, R1)),
 )
-"""An ordinary code that a DLL issues for its own resource: it waits for itself, for ever."""
+"""A resource DLL issues an ordinary control code for its own resource, and waits forever."""
 
 
 def checkpoint_program(reading: Reading) -> tuple[Program, Concrete]:
-    """The small cluster of the witness run and its initial state: empty registries, no conflict."""
+    """Return the compiled `checkpoints` system and its start state, with empty registries."""
     everywhere = ((True, True), (True, True))
     rigid = {
         "under": ((True, True, False), (False, True, False), (False, False, True)),
@@ -259,7 +259,7 @@ def checkpoint_program(reading: Reading) -> tuple[Program, Concrete]:
 
 
 def call_program(reading: Reading) -> tuple[Program, Concrete]:
-    """Two resource DLLs and the cluster service, nobody calling anybody."""
+    """Return the compiled `calls` system and its start state, with no call in progress."""
     program = Program(CALLS, reading, SCOPE, {}, history=True)
     tables = {
         entry.name: program.uniform(entry.name, _zero(entry.range)) for entry in program.symbols
@@ -268,7 +268,7 @@ def call_program(reading: Reading) -> tuple[Program, Concrete]:
 
 
 def run(program: Program, start: Concrete, schedule: Schedule) -> list[Concrete]:
-    """The states of a run, the first included; ValueError if an action may not happen."""
+    """Execute a schedule and return all its states. Raise ValueError if a step is not enabled."""
     states = [start]
     for number, instance in enumerate(schedule, start=1):
         state = program.step(states[-1], instance)

@@ -1,4 +1,4 @@
-"""Witnesses: the witness run meets every action and the premises of every invariant and theorem."""
+"""Check for vacuity: the witness run must execute each action and meet each claim's premises."""
 
 from collections.abc import Callable, Iterator, Mapping
 from functools import cached_property
@@ -37,7 +37,7 @@ from clusckpt_spec.system.lists import LISTS
 from clusckpt_spec.system.system import Specification
 
 Maker = Callable[[Reading], tuple[Program, Concrete]]
-"""Makes the finite instance that a witness run runs on, and its first state."""
+"""Builds the compiled system for a witness run, and its start state."""
 
 WITNESS_RUNS: Mapping[str, tuple[Maker, Callable[[Reading], Schedule]]] = {
     CHECKPOINTS.name: (checkpoint_program, checkpoint_witness_run),
@@ -48,38 +48,38 @@ WITNESS_RUNS: Mapping[str, tuple[Maker, Callable[[Reading], Schedule]]] = {
 
 
 class WitnessRun:
-    """An executed run of one specification, made when it is first asked for."""
+    """The witness run of one specification under one reading, executed lazily."""
 
     def __init__(self, specification: Specification, reading: Reading) -> None:
-        """Take that of a specification; it is executed when its states are first asked for."""
+        """Build the program and the schedule, without executing it."""
         make, schedule = WITNESS_RUNS[specification.name]
         self._made = make(reading)
         self.schedule = schedule(reading)
 
     @property
     def program(self) -> Program:
-        """The finite instance that the witness run runs on."""
+        """The compiled system that executes the run."""
         return self._made[0]
 
     @cached_property
     def states(self) -> list[Concrete]:
-        """The states of the run, the first included."""
+        """The states of the run, including the initial state."""
         return run(self.program, self._made[1], self.schedule)
 
     def shown(self, shows: Shown, story: str) -> Answer:
-        """The answer that the witness run shows something."""
+        """Return a `holds` answer with this run as its evidence."""
         run = recorded(self.program, self._made[1], self.schedule, shows)
         return Answer(Result.HOLDS, (story,), run)
 
     def moments(self, action: Action | None = None) -> Iterator[tuple[int, Concrete, Instance]]:
-        """Step numbers with the state before and the instance, of one action or of all."""
+        """Yield the number, pre-state and instance of each step, or of the steps of one action."""
         for number, instance in enumerate(self.schedule, start=1):
             if action is None or instance[0] == action.name:
                 yield number, self.states[number - 1], instance
 
 
 def witness_obligations(specification: Specification, reading: Reading) -> Iterator[Obligation]:
-    """One witness for each action, each invariant and each theorem of the reading."""
+    """Yield one witness obligation for each action, invariant and theorem of the reading."""
     witness_run = WitnessRun(specification, reading)
     prefix = f"{reading.name}/{specification.name}/witness"
     for action in specification.actions_under(reading):
@@ -165,7 +165,7 @@ def _applies(witness_run: WitnessRun, theorem: ActionTheorem) -> Callable[[], An
 
 
 def _arises(witness_run: WitnessRun, theorem: StepTheorem) -> Callable[[], Answer]:
-    """Where the run meets the premises of a theorem about every action, in a step it is about."""
+    """Return a check that some step to which the theorem applies meets its premises."""
 
     def discharge() -> Answer:
         program = witness_run.program

@@ -1,8 +1,9 @@
-"""Agreement: the reference model and the transition system, held against each other by machine.
+"""Check that the reference model and the transition system allow the same steps.
 
-The two were written independently. An abstraction maps states of the model to states of the
-system; every step of the model must be a run of the system under the labels that the model gives
-its elementary steps, and every step of the system must be one of the model.
+The two were written independently. An abstraction function maps model states to system states. Each
+model step must be a run of the system, using the action names that the model gives its elementary
+steps, and each system step must be a step of the model. Start reading at `comparison`. Other
+packages may use the names in `__all__`; a `Carrier` is a small cluster, or finite scope.
 """
 
 from clusckpt_proofs.agreement.comparison import (

@@ -1,8 +1,8 @@
-"""The abstraction: from states and moves of the model to states and actions of the system.
+"""Map the states and moves of the reference model to states and actions of the transition system.
 
-What it forgets: names beyond their number, the persistent state of a resource, which group a
-resource is in (its owner is the owner of its group), why a key is blocked, and whether a change
-must be captured later or only may.
+The abstraction replaces names with numbers. It drops a resource's persistent state and its group
+(the group's owner becomes the resource's owner), the reason why a key is blocked, and whether a
+pending capture is required or optional.
 """
 
 from collections.abc import Callable
@@ -36,14 +36,14 @@ _STATUS = {
 _DELETED = 4
 
 _MOST_KNOWN = 4096
-"""More states than a carrier has: dozens of steps lead to each, and from it."""
+"""Larger than the state space of any scope. Each state is abstracted dozens of times."""
 
 
 class Abstraction:
-    """The abstraction of one carrier."""
+    """The abstraction function for one finite scope."""
 
     def __init__(self, carrier: Carrier) -> None:
-        """Number the carrier's names and contents as the transition system does."""
+        """Number the scope's names and key contents as the transition system does."""
         self.carrier = carrier
         self._data = {content: number for number, content in enumerate(carrier.data)}
         self._resources = [fold(name) for name in carrier.resource_names]
@@ -51,7 +51,7 @@ class Abstraction:
         self._known = lru_cache(_MOST_KNOWN)(self._tables)
 
     def state(self, state: ClusterState) -> Concrete:
-        """The state of the transition system that a state of the model stands for."""
+        """Return the system state that corresponds to a model state."""
         return self._known(state)
 
     def _tables(self, state: ClusterState) -> Concrete:
@@ -89,9 +89,9 @@ class Abstraction:
         )
 
     def instances(self, move: Move) -> list[Instance]:
-        """The actions of the transition system that a move of the model is, in order.
+        """Return the system actions that correspond to a move of the model, in order.
 
-        A group that changes hands is a move of each of its resources, deleted ones included.
+        Moving a group becomes one move for each of its resources, including deleted ones.
         """
         if move.action not in _GROUP_MOVES:
             return [(move.action, tuple(self._number(one) for one in move.arguments))]
@@ -156,7 +156,7 @@ class Abstraction:
     def _named(
         self, state: ClusterState, names: Callable[[Resource], frozenset[CheckpointName]]
     ) -> Table:
-        """For every resource and root, whether the root is among the names."""
+        """Return a table of whether each root is in `names(resource)`, for each resource."""
         there = (state.resources.get(name) for name in self._resources)
         named = [frozenset() if one is None else names(one) for one in there]
         return tuple(tuple(key in listed for key in self._names) for listed in named)

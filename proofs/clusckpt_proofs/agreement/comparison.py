@@ -1,4 +1,4 @@
-"""The comparison: every state of a carrier, every event, both directions."""
+"""Compare the model and the system in both directions, on every reachable state of a scope."""
 
 from collections import defaultdict
 from collections.abc import Callable, Mapping
@@ -16,7 +16,7 @@ from clusckpt_spec.system.compiler import Concrete, Instance
 
 @dataclass(frozen=True)
 class Disagreement:
-    """A step that one reading of the rules allows and the other does not."""
+    """A step that only one of the reference model and the transition system allows."""
 
     event: AnyEvent | None
     instance: Instance | None
@@ -27,7 +27,7 @@ class Disagreement:
 
 @dataclass(frozen=True)
 class Comparison:
-    """The outcome of an exhaustive comparison; the counts are pinned by tests."""
+    """The result of an exhaustive comparison. Tests assert the exact counts."""
 
     model_states: int
     system_states: int
@@ -38,16 +38,16 @@ class Comparison:
 
 @dataclass(frozen=True)
 class Reached:
-    """What the model does on a carrier, in terms of the transition system."""
+    """The reachable state graph of the model, as states and actions of the transition system."""
 
     successors: Mapping[Concrete, frozenset[Concrete]]
-    """Where the events of the model lead, for each state that it reaches."""
+    """The successors of each reachable state."""
     done: frozenset[tuple[Concrete, Instance]]
-    """The steps that it gives a name to, each with the state before it."""
+    """Each action instance that the model executed, with its pre-state."""
 
 
 def reached(carrier: Carrier) -> Reached:
-    """Explore the model on a carrier on which the two agree."""
+    """Explore the model in a scope in which it agrees with the transition system."""
     explorer = _Explorer(carrier, carrier.rules)
     explorer.explore()
     successors = {state: frozenset(found) for state, found in explorer.reached.items()}
@@ -60,13 +60,13 @@ def compare(
     progress: Callable[[int], None] = lambda _: None,
     behaviour: Behaviour = step,
 ) -> Comparison:
-    """Explore the model on a carrier and compare each step with the transition system.
+    """Explore the model in a finite scope and compare each step with the transition system.
 
     Args:
-        carrier: the small cluster; its reading says which system.
-        rules: another rulebook for the model, to see a planted bug found.
-        progress: told the number of states done so far.
-        behaviour: what takes the place of the model's step, if the bug is none of the rulebook.
+        carrier: the finite scope, which also selects the reading.
+        rules: a replacement rulebook for the model, to test that a planted bug is detected.
+        progress: called with the number of states found so far.
+        behaviour: a replacement for the model's step function, for bugs outside the rulebook.
     """
     return _Explorer(carrier, rules or carrier.rules, progress, behaviour).compare()
 
@@ -77,9 +77,10 @@ def explained(
     outcome: Outcome,
     done: Callable[[tuple[Concrete, Instance]], None] = lambda _: None,
 ) -> tuple[Concrete, str]:
-    """Where the moves of an outcome lead in the system, and why not to the outcome's state.
+    """Replay the moves of a model outcome on the transition system.
 
-    `done` is told each step of the system on the way, with the state before it.
+    Return the state reached and the reason why it does not match the outcome, or "" if it matches.
+    `done` is called with the pre-state and instance of each system step.
     """
     reached = abstraction.state(before)
     for instance in [one for move in outcome.moves for one in abstraction.instances(move)]:
@@ -94,6 +95,8 @@ def explained(
 
 
 class _Explorer:
+    """A depth-first search of the model's states that checks each step against the system."""
+
     def __init__(
         self,
         carrier: Carrier,
@@ -109,7 +112,7 @@ class _Explorer:
         self.model_steps = 0
 
     def compare(self) -> Comparison:
-        """Forward while exploring; backward once everything has been reached."""
+        """Check model steps during the search, and system steps once all states are known."""
         model_states, found = self.explore()
         system_steps, backward = (0, None)
         if found is None and not self.carrier.only_forward:
@@ -119,7 +122,7 @@ class _Explorer:
         )
 
     def explore(self) -> tuple[int, Disagreement | None]:
-        """How many states the model reaches, and the first step that is none of the system."""
+        """Return the number of model states, and the first model step that the system rejects."""
         seen, waiting = {self.carrier.start}, [self.carrier.start]
         found = None
         while waiting and found is None:
@@ -131,7 +134,7 @@ class _Explorer:
     def _forward(
         self, state: ClusterState, seen: set[ClusterState], waiting: list[ClusterState]
     ) -> Disagreement | None:
-        """Every outcome of every event is a run of the system."""
+        """Check that every outcome of every event in `state` is a run of the system."""
         before = self.abstraction.state(state)
         successors = self.reached[before]
         for event in self.carrier.events:
@@ -147,7 +150,7 @@ class _Explorer:
         return None
 
     def _backward(self) -> tuple[int, Disagreement | None]:
-        """Every step of the system is an outcome of some event in a state that it stands for."""
+        """Check that every system step is the outcome of an event in a matching model state."""
         steps = 0
         missing = self.carrier.missing_actions
         for before, successors in self.reached.items():

@@ -1,4 +1,4 @@
-"""Carriers: clusters small enough to compare the two readings of the rules on every state."""
+"""Finite scopes: clusters small enough to compare the model and the system on every state."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -29,7 +29,7 @@ from clusckpt_spec.system.compiler import Program
 from clusckpt_spec.system.symbols import Scope
 
 BACKUP_PATH = "B"
-"""Where the one backup of a carrier goes; the transition system knows only one."""
+"""The path of the only backup. The transition system models a single backup."""
 
 VALUE_NAME = "v"
 
@@ -41,7 +41,7 @@ CREATION = frozenset({"CreateClusterResource"})
 ENDS = frozenset({"FailClusterResource", "DllTerminate"})
 ONLINE = frozenset({"OnlineClusterResource"})
 WRITES = frozenset({"RegCreateKeyEx"})
-"""All that makes a key where keys hold no values."""
+"""The events that create a key, in scopes whose keys have no values."""
 
 _ACTIONS = {
     "BackupClusterDatabase": "backup",
@@ -59,18 +59,18 @@ _ACTIONS = {
     "OnlineClusterResource": "begin_online",
     "RegCreateKeyEx": "write",
 }
-"""The action of the system that each event does, if nothing else does it."""
+"""The system action that becomes impossible when each event is left out."""
 
 
 @dataclass(frozen=True)
 class Carrier:
-    """A cluster of so many nodes and resources with these keys, one resource in each group.
+    """A finite scope: a small cluster, by default with each resource in its own group.
 
-    `contents` counts what a key can hold beside being absent: empty, and values from 1 on.
-    `impossible` pairs resource and node numbers that do not go together; `left_out` names the
-    events that this carrier does without, to stay small. With `one_group`, all resources are in
-    one group and each depends on the one before; the transition system knows neither groups nor
-    dependencies, so it then allows more than the model does.
+    `contents` is the number of values that an existing key can have: empty, then 1, 2 and so on.
+    `impossible` lists the (resource, node) pairs in which the node is not a possible owner.
+    `left_out` names events that are omitted to keep the state space small. With `one_group`, all
+    resources share a group and each depends on the previous one. The transition system has no
+    groups or dependencies, so it then allows more than the model.
     """
 
     name: str
@@ -95,51 +95,51 @@ class Carrier:
 
     @cached_property
     def groups(self) -> list[str]:
-        """The group of each resource: that of resource R1 is GR1."""
+        """The group name of each resource, such as GR1 for R1."""
         return ["G" if self.one_group else f"G{name}" for name in self.resource_names]
 
     @property
     def only_forward(self) -> bool:
-        """Whether the system allows more than the model does, so that one direction is compared.
+        """Whether only model steps are checked, because the system allows more than the model.
 
-        It knows no groups, and other nodes get a tree at any time, not just when it is captured.
+        The system has no groups, and it replicates a tree at any time rather than only on capture.
         """
         return self.one_group or self.reading.product.restore_when == "continuous"
 
     @property
     def missing_actions(self) -> frozenset[str]:
-        """The actions of the system whose events the carrier does without."""
+        """The system actions whose events are left out."""
         return frozenset(_ACTIONS[name] for name in self.left_out if name in _ACTIONS)
 
     def members(self, group: Folded) -> list[int]:
-        """The numbers of the resources of a group."""
+        """Return the numbers of the resources in a group."""
         return [number for number, name in enumerate(self.groups) if fold(name) == group]
 
     @cached_property
     def folded_nodes(self) -> list[Folded]:
-        """The nodes as they are compared."""
+        """The case-folded node names."""
         return [fold(name) for name in self.node_names]
 
     @cached_property
     def paths(self) -> list[FoldedPath]:
-        """The keys as they are compared."""
+        """The parsed and case-folded key paths."""
         return [fold_path(parse_path(key)) for key in self.keys]
 
     @cached_property
     def data(self) -> list[RegistryKey | None]:
-        """What a key can hold, by the number that the transition system gives it."""
+        """The possible contents of a key, indexed by their number in the transition system."""
         values = range(1, self.contents)
         filled = [EMPTY_KEY.with_value(value_of(VALUE_NAME, number)) for number in values]
         return [None, EMPTY_KEY, *filled]
 
     @cached_property
     def rules(self) -> Rulebook:
-        """The rulebook of the carrier's reading."""
+        """The rulebook of the reading."""
         return rulebook(self.reading)
 
     @cached_property
     def program(self) -> Program:
-        """The transition system on this carrier, without history."""
+        """The compiled transition system for this scope, without history variables."""
         scope = Scope(self.nodes, self.resources, len(self.keys), self.contents + 1)
         possible = tuple(
             tuple((resource, node) not in self.impossible for node in range(self.nodes))
@@ -158,7 +158,7 @@ class Carrier:
 
     @cached_property
     def header(self) -> Header:
-        """The cluster at the start: empty registries, every resource offline on N1."""
+        """The initial cluster: empty registries, and every resource offline on N1."""
         groups = tuple(Group(name, owner="N1") for name in sorted(set(self.groups)))
         names = self.resource_names
         resources = tuple(
@@ -175,12 +175,12 @@ class Carrier:
 
     @cached_property
     def start(self) -> ClusterState:
-        """The model's state at the start."""
+        """The initial state of the model."""
         return initial_state(self.header)
 
     @cached_property
     def events(self) -> tuple[AnyEvent, ...]:
-        """Every event of the carrier's alphabet."""
+        """All events of the scope, except those in `left_out`."""
         every = (*self._writes(), *self._requests(), *self._node_events(), *self._internal())
         return tuple(event for event in every if type(event).__name__ not in self.left_out)
 
@@ -240,12 +240,12 @@ class Carrier:
 
 
 _SMALL = HANDLES | COPIES | CREATION
-"""What a carrier that is about something else does without."""
+"""Events that are left out of every scope that does not specifically test them."""
 
 _LIFE = DATABASE | NODES | _SMALL
 
 _AT_REST = _LIFE | ONLINE | ENDS
-"""What a carrier does without whose resources stay offline."""
+"""The events left out of a scope whose resources stay offline."""
 
 CARRIERS: tuple[Carrier, ...] = (
     Carrier("one node, backup", 1, 1, ("A",), 2, left_out=_SMALL),
@@ -290,4 +290,4 @@ CARRIERS: tuple[Carrier, ...] = (
     Carrier("vcs-regrep", 2, 1, ("A",), 1, VCS_REGREP, left_out=_LIFE - HANDLES),
     Carrier("live-pair", 2, 1, ("A",), 2, LIVE_PAIR, left_out=_LIFE),
 )
-"""The carriers on which agreement is checked in every test run."""
+"""The scopes in which agreement is checked in every test run."""

@@ -1,8 +1,8 @@
-"""Runs of the transition system, retold as traces of the reference model.
+"""Convert runs of the transition system to traces of the reference model.
 
-A run says `restore(R1, K1)`; a trace says what anybody could have logged. Each step of the run is
-an event of the model whose outcome is this very step and leads to the same state, so a run that
-can be retold is one that both readings of the rules allow.
+A run has actions such as `restore(R1, K1)`; a trace has events that could have been logged. Each
+action is matched with a model event that takes the same step to the same state, so a run that can
+be converted is allowed by both the system and the model.
 """
 
 from collections.abc import Iterable, Mapping, Sequence
@@ -23,7 +23,7 @@ from clusckpt_spec.system.compiler import Instance, Table
 
 
 def retold(carrier: Carrier, schedule: Iterable[Instance], title: str) -> Trace:
-    """The trace of a run from the carrier's start, with what was returned and what can be seen.
+    """Return the trace of a run from the scope's initial state, with statuses and observations.
 
     Raises:
         ValueError: if the reference model has no event for a step of the run.
@@ -60,7 +60,7 @@ def replayed(
 def _event(
     abstraction: Abstraction, state: ClusterState, waiting: Sequence[Instance], *, exactly: bool
 ) -> tuple[AnyEvent, Outcome, list[Instance]]:
-    """The first event, in the carrier's order, that does the next step, or the next few at once."""
+    """Return the first event that performs the next step, or the next few steps at once."""
     inexact = []
     for event in abstraction.carrier.events:
         for outcome in step(state, event, abstraction.carrier.rules):
@@ -76,7 +76,7 @@ def _event(
 
 
 def _seen(abstraction: Abstraction, state: ClusterState) -> Observation:
-    """The state of every resource, every key of every node, every copy."""
+    """Return an observation of every resource state, registry key and stored copy."""
     carrier = abstraction.carrier
     tables: Mapping[str, Any] = dict(
         zip(
@@ -104,7 +104,7 @@ def _seen(abstraction: Abstraction, state: ClusterState) -> Observation:
 
 
 def _copy(carrier: Carrier, stored: Table, copy: Table, root: str) -> dict[str, ObservedKey] | None:
-    """The copy of a root, key by key; None if there is none."""
+    """Return the stored copy of a root, key by key, or None if there is none."""
     if not stored:
         return None
     below = [at for at, key in enumerate(carrier.keys) if f"{key}\\".startswith(f"{root}\\")]
@@ -112,7 +112,7 @@ def _copy(carrier: Carrier, stored: Table, copy: Table, root: str) -> dict[str, 
 
 
 def _held(data: Table) -> ObservedKey:
-    """What a key is seen to hold: absent, empty, or a value."""
+    """Return the observation of a key that is absent, empty or has a value."""
     if not data:
         return None
     return {VALUE_NAME: data - 1 if data > 1 else None}

@@ -1,4 +1,7 @@
-"""Check your own invariants, and ask whether a state is reachable. Start reading at `checking`."""
+"""Check user-written invariants and reachability queries against the transition system.
+
+Start reading at `checking`. The names in `__all__` are public.
+"""
 
 from clusckpt_proofs.queries.bounded import Bounds
 from clusckpt_proofs.queries.checking import QueryResult, QueryVerdict, check_invariant

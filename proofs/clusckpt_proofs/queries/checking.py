@@ -137,6 +137,8 @@ class _Failure:
 
 
 class _Check:
+    """The checking of one query, with one deadline for all its solver calls."""
+
     def __init__(
         self,
         query: Query,

@@ -28,7 +28,7 @@ class WorkerCrashed(RuntimeError):
 def in_parallel(
     work: Callable[[Portion], Outcome], portions: Sequence[Portion], jobs: int
 ) -> Generator[tuple[int, Outcome], None, None]:
-    """Apply `work` to each portion, and yield `(index, result)` pairs as they complete.
+    """Apply `work` to each task, and yield `(index, result)` pairs as they complete.
 
     With one job or one portion, no process is started and results are yielded in order.
 

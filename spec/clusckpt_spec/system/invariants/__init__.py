@@ -1,4 +1,4 @@
-"""The invariants of the transition system. Read `page` first."""
+"""The invariants of the transition system. Read `published_rules` first."""
 
 from clusckpt_spec.system.clause import Invariant
 from clusckpt_spec.system.invariants.auxiliary import AUXILIARY
