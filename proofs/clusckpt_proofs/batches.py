@@ -17,10 +17,10 @@ from clusckpt_proofs.obligation import Answer, Kind, Obligation, Result, Verdict
 from clusckpt_spec.system.solver import solved
 from clusckpt_spec.system.terms import Term
 
-SHARED_MILLISECONDS = 500
+SHARED_TIMEOUT_MILLISECONDS = 500
 """The timeout of a shared solver, after which the obligation is checked on its own."""
 
-SHARING = (Kind.INITIAL, Kind.STEP, Kind.THEOREM, Kind.PROGRESS)
+SHARED_KINDS = (Kind.INITIAL, Kind.STEP, Kind.THEOREM, Kind.PROGRESS)
 """The kinds that share solvers. A collision schedule has few proofs, and each is faster alone."""
 
 Terms = list[Term]
@@ -37,13 +37,13 @@ class Batch:
 
     def verdict(self, obligation: Obligation) -> Verdict:
         """Discharge an obligation and return its timed verdict."""
-        return self.answered(obligation)[0]
+        return self.discharge(obligation)[0]
 
-    def answered(self, obligation: Obligation) -> tuple[Verdict, Answer]:
+    def discharge(self, obligation: Obligation) -> tuple[Verdict, Answer]:
         """Discharge an obligation and return both the verdict and the underlying answer."""
         start = perf_counter()
         answer = self._answer(obligation)
-        return obligation.judged(answer, perf_counter() - start), answer
+        return obligation.to_verdict(answer, perf_counter() - start), answer
 
     def _answer(self, obligation: Obligation) -> Answer:
         if obligation.refutation is None:
@@ -52,22 +52,22 @@ class Batch:
         key = frozenset(term.get_id() for term in terms)
         if key in self._proved:
             return Answer(Result.HOLDS, (f"same formula and proof as {self._proved[key][0]}",))
-        shared = obligation.kind in SHARING and self._refuted(terms)
+        shared = obligation.kind in SHARED_KINDS and self._is_unsat(terms)
         answer = Answer(Result.HOLDS) if shared else obligation.discharge()
         if answer.result is Result.HOLDS:
             self._proved[key] = obligation.name, terms
         return answer
 
-    def _refuted(self, terms: Terms) -> bool:
+    def _is_unsat(self, terms: Terms) -> bool:
         """Return whether the solver shared for all terms but the last finds them unsatisfiable."""
-        *given, last = terms
-        key = tuple(term.get_id() for term in given)
+        *common, last = terms
+        key = tuple(term.get_id() for term in common)
         if key not in self._solvers:
             solver = z3.Solver()
-            solver.add(*given)
-            self._solvers[key] = solver, given
+            solver.add(*common)
+            self._solvers[key] = solver, common
         solver, _ = self._solvers[key]
-        solver.set("timeout", min(SHARED_MILLISECONDS, unbounded.TIMEOUT_MILLISECONDS))
+        solver.set("timeout", min(SHARED_TIMEOUT_MILLISECONDS, unbounded.TIMEOUT_MILLISECONDS))
         solver.push()
         solver.add(last)
         answer = solved(solver)
@@ -75,7 +75,7 @@ class Batch:
         return bool(answer == z3.unsat)
 
 
-def portions(obligations: Sequence[Obligation]) -> list[list[int]]:
+def plan_batches(obligations: Sequence[Obligation]) -> list[list[int]]:
     """Group the indices of the obligations into batches, with the slowest batches first.
 
     Proofs about one action form a batch across all readings. Executions and finite searches are
@@ -95,7 +95,7 @@ def portions(obligations: Sequence[Obligation]) -> list[list[int]]:
     ]
 
 
-def discharged(obligations: Iterable[Obligation]) -> Iterator[Verdict]:
+def discharge_all(obligations: Iterable[Obligation]) -> Iterator[Verdict]:
     """Yield the verdicts of some obligations, discharged in order as one batch."""
     batch = Batch()
     for obligation in obligations:

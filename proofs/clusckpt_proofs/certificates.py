@@ -17,7 +17,7 @@ import z3
 from clusckpt.files.atomic_write import write_file
 from clusckpt_proofs import smtlib
 from clusckpt_proofs.batches import Batch
-from clusckpt_proofs.engine import PROVED_READINGS, Done, distributed
+from clusckpt_proofs.engine import PROVED_READINGS, ProgressCallback, map_batches
 from clusckpt_proofs.obligation import Answer, Obligation, Result, Verdict
 from clusckpt_proofs.recheck.expectation import fingerprint
 from clusckpt_proofs.recheck.records import (
@@ -31,7 +31,7 @@ from clusckpt_proofs.recheck.records import (
 )
 from clusckpt_spec.readings import Reading
 
-_PLACES: dict[Expected, str] = {
+_PATH_PATTERNS: dict[Expected, str] = {
     "unsat": "unsat/{}.smt2",
     "sat": "sat/{}.smt2",
     "executes": "runs/{}.json",
@@ -41,7 +41,7 @@ OPTION = "--certificates"
 
 
 @dataclass(frozen=True)
-class Certified:
+class CertifiedVerdict:
     """A verdict and its certificate files. There are no files unless the obligation holds."""
 
     verdict: Verdict
@@ -74,7 +74,7 @@ def certify(
     readings: Sequence[Reading] = PROVED_READINGS,
     *,
     jobs: int = 1,
-    done: Done = lambda *_: None,
+    done: ProgressCallback = lambda *_: None,
 ) -> Iterator[Verdict]:
     """Discharge every obligation, write its certificate and yield the verdicts in order.
 
@@ -87,19 +87,19 @@ def certify(
         UnusableInput: if a file cannot be written.
         WorkerCrashed: if a worker process exits unexpectedly.
     """
-    _make(directory)
-    every: list[Certified] = []
-    work = partial(_certified, directory)
-    for one in distributed(work, readings, None, jobs=jobs, done=done):
-        every.append(one)
-        yield one.verdict
-    if all(one.verdict.result is Result.HOLDS for one in every):
-        write_file(directory / MANIFEST, encoded(manifest(every, readings)), OPTION)
+    _create_directories(directory)
+    results: list[CertifiedVerdict] = []
+    work = partial(_certify_batch, directory)
+    for certified in map_batches(work, readings, None, jobs=jobs, done=done):
+        results.append(certified)
+        yield certified.verdict
+    if all(certified.verdict.result is Result.HOLDS for certified in results):
+        write_file(directory / MANIFEST, encode_manifest(build_manifest(results, readings)), OPTION)
 
 
-def manifest(every: Sequence[Certified], readings: Sequence[Reading]) -> Manifest:
+def build_manifest(results: Sequence[CertifiedVerdict], readings: Sequence[Reading]) -> Manifest:
     """Return the manifest of the certified obligations."""
-    files = {file.path: file for one in every for file in one.files}
+    files = {file.path: file for certified in results for file in certified.files}
     return Manifest(
         format=CERTIFICATES_FORMAT,
         generator="clusckpt prove --certificates",
@@ -107,50 +107,50 @@ def manifest(every: Sequence[Certified], readings: Sequence[Reading]) -> Manifes
         readings=tuple(reading.name for reading in readings),
         specification=fingerprint(reading.name for reading in readings),
         files=tuple(files[path] for path in sorted(files)),
-        obligations=tuple(one.certificate for one in every),
+        obligations=tuple(certified.certificate for certified in results),
     )
 
 
-def encoded(written: Manifest) -> bytes:
+def encode_manifest(contents: Manifest) -> bytes:
     """Return the manifest as indented JSON."""
-    return msgspec.json.format(msgspec.json.encode(written), indent=1) + b"\n"
+    return msgspec.json.format(msgspec.json.encode(contents), indent=1) + b"\n"
 
 
-def _make(directory: Path) -> None:
+def _create_directories(directory: Path) -> None:
     if directory.exists() and any(directory.iterdir()):
         message = "folder is not empty; choose a new or empty folder"
         raise FileExistsError(None, message, str(directory))
-    for place in _PLACES.values():
-        (directory / place).parent.mkdir(parents=True, exist_ok=True)
+    for pattern in _PATH_PATTERNS.values():
+        (directory / pattern).parent.mkdir(parents=True, exist_ok=True)
 
 
-def _certified(directory: Path, obligations: Sequence[Obligation]) -> list[Certified]:
+def _certify_batch(directory: Path, obligations: Sequence[Obligation]) -> list[CertifiedVerdict]:
     batch = Batch()
-    found = []
+    results = []
     for obligation in obligations:
-        verdict, answer = batch.answered(obligation)
+        verdict, answer = batch.discharge(obligation)
         holds = verdict.result is Result.HOLDS
-        files = tuple(_files(directory, obligation, answer)) if holds else ()
-        found.append(Certified(verdict, files))
-    return found
+        files = tuple(_write_files(directory, obligation, answer)) if holds else ()
+        results.append(CertifiedVerdict(verdict, files))
+    return results
 
 
-def _files(directory: Path, obligation: Obligation, answer: Answer) -> Iterator[File]:
+def _write_files(directory: Path, obligation: Obligation, answer: Answer) -> Iterator[File]:
     if obligation.refutation is None and answer.run is None:
         raise NoEvidence(obligation.name)
     if obligation.refutation is not None:
         refutation = smtlib.text(obligation.refutation(), "unsat")
-        yield _written(directory, "unsat", refutation.encode())
+        yield _write_once(directory, "unsat", refutation.encode())
     if answer.satisfied:
-        yield _written(directory, "sat", smtlib.text(answer.satisfied, "sat").encode())
+        yield _write_once(directory, "sat", smtlib.text(answer.satisfied, "sat").encode())
     if answer.run is not None:
-        yield _written(directory, "executes", msgspec.json.encode(answer.run) + b"\n")
+        yield _write_once(directory, "executes", msgspec.json.encode(answer.run) + b"\n")
 
 
-def _written(directory: Path, expected: Expected, content: bytes) -> File:
+def _write_once(directory: Path, expected: Expected, content: bytes) -> File:
     """Write a file named after the hash of its content, unless it already exists."""
     digest = sha256(content).hexdigest()
-    path = _PLACES[expected].format(digest[:16])
+    path = _PATH_PATTERNS[expected].format(digest[:16])
     if not (directory / path).exists():
         write_file(directory / path, content, OPTION)
     return File(path=path, sha256=digest, expected=expected)

@@ -13,7 +13,7 @@ from clusckpt_proofs.agreement import Carrier, retold
 from clusckpt_proofs.decode import instance_name
 from clusckpt_proofs.obligation import Answer, Kind, Obligation, Result
 from clusckpt_proofs.recheck.records import Breaks
-from clusckpt_proofs.runs import recorded
+from clusckpt_proofs.runs import record_run
 from clusckpt_proofs.witness_run import Schedule, run
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import MSCS_PAGE, Reading
@@ -21,7 +21,7 @@ from clusckpt_spec.system.actions.restore import restores
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Invariant
 from clusckpt_spec.system.compiler import Concrete, Program
-from clusckpt_spec.system.invariants.published_rules import PAGE
+from clusckpt_spec.system.invariants.published_rules import PUBLISHED_RULES
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import declare
 from clusckpt_spec.system.system import Specification
@@ -42,7 +42,7 @@ _RESTORED: Schedule = (("begin_online", (R1,)), ("restore", (R1, A)))
 _ONLINE: Schedule = (*_RESTORED, ("complete_online", (R1,)))
 _CHANGED: Schedule = (*_SET_UP, *_ONLINE, ("write", (N1, A, NEW)))
 _CRASHED: Schedule = (*_CHANGED, ("crash", (N1,)), ("failover", (R1, N2)), *_RESTORED)
-_ASTRAY: Schedule = (
+_FAILED_RESTORE: Schedule = (
     *_SET_UP,
     ("write", (N1, A, NEW)),
     ("block", (N1, A)),
@@ -57,8 +57,8 @@ RUNS: Mapping[str, Schedule] = {
     "a backup before the capture": (*_CHANGED, ("backup", ())),
     "a crash before the capture": _CRASHED,
     "a change after the restore": (*_SET_UP, *_RESTORED, ("write", (N1, A, NEW))),
-    "a failed restore": _ASTRAY,
-    "online after a failed restore": (*_ASTRAY, ("complete_online", (R1,))),
+    "a failed restore": _FAILED_RESTORE,
+    "online after a failed restore": (*_FAILED_RESTORE, ("complete_online", (R1,))),
     "online again after a crash": (*_CRASHED, ("complete_online", (R1,))),
     "offline before the capture": (*_SAVING, ("complete_offline", (R1,))),
     "online without a restore": (*_SET_UP, ("write", (N1, A, NEW)), *_ONLINE),
@@ -67,7 +67,7 @@ RUNS: Mapping[str, Schedule] = {
 
 
 @dataclass(frozen=True)
-class Refuted:
+class Violation:
     """A run that violates a published rule under a reading that does not guarantee the rule."""
 
     invariant: Invariant
@@ -78,19 +78,19 @@ class Refuted:
     @cached_property
     def states(self) -> list[Concrete]:
         """The states of the run, including the initial state."""
-        program = told_program(self.reading)
+        program = counterexample_program(self.reading)
         return run(program, first_state(program), self.schedule)
 
 
-def told_carrier(reading: Reading) -> Carrier:
+def counterexample_cluster(reading: Reading) -> Carrier:
     """Return the cluster that the runs use: two nodes, one resource and one key."""
     return Carrier(f"counterexamples, {reading.name}", 2, 1, ("A",), 3, reading)
 
 
 @cache
-def told_program(reading: Reading) -> Program:
+def counterexample_program(reading: Reading) -> Program:
     """Return the compiled system for that cluster, with history variables and no conflict."""
-    program = told_carrier(reading).program
+    program = counterexample_cluster(reading).program
     return replace(program, rigid={**program.rigid, "alone": (True,)}, history=True)
 
 
@@ -103,46 +103,48 @@ def first_state(program: Program) -> Concrete:
     return program.concrete(**{**tables, "up": (True, True)})
 
 
-def as_on_the_page(invariant: Invariant, program: Program) -> Term:
+def published_formula(invariant: Invariant, program: Program) -> Term:
     """Return the invariant as stated for `mscs-page`, over the state symbols of a program."""
     return invariant.formula(declare(State, program.state.sorts, MSCS_PAGE))
 
 
-def promised(invariant: Invariant, reading: Reading) -> bool:
+def is_guaranteed(invariant: Invariant, reading: Reading) -> bool:
     """Return whether a reading claims an invariant with exactly the premises of `mscs-page`."""
     if not invariant.when(reading):
         return False
-    program = told_program(reading)
-    return bool(invariant.formula(program.state).eq(as_on_the_page(invariant, program)))
+    program = counterexample_program(reading)
+    return bool(invariant.formula(program.state).eq(published_formula(invariant, program)))
 
 
-def arises(invariant: Invariant, reading: Reading) -> bool:
+def is_applicable(invariant: Invariant, reading: Reading) -> bool:
     """Return false for an invariant about restores under a reading that never restores."""
-    speaks_of_restores = "restored" in invariant.claim(told_program(reading).state).premises
-    return restores(reading) or not speaks_of_restores
+    is_about_restores = (
+        "restored" in invariant.claim(counterexample_program(reading).state).premises
+    )
+    return restores(reading) or not is_about_restores
 
 
-def refuted(invariant: Invariant, reading: Reading) -> Refuted | None:
+def find_violation(invariant: Invariant, reading: Reading) -> Violation | None:
     """Return the first run that violates a published rule under a reading, or None."""
-    program = told_program(reading)
-    holds = program.predicate(as_on_the_page(invariant, program))
+    program = counterexample_program(reading)
+    holds = program.predicate(published_formula(invariant, program))
     for cause in RUNS:
-        found = Refuted(invariant, reading, cause, told(cause, reading))
-        if _possible(found) and not holds(found.states[-1]):
-            return found
+        candidate = Violation(invariant, reading, cause, schedule_for(cause, reading))
+        if _is_executable(candidate) and not holds(candidate.states[-1]):
+            return candidate
     return None
 
 
-def told(cause: str, reading: Reading) -> Schedule:
+def schedule_for(cause: str, reading: Reading) -> Schedule:
     """Return a run. Under continuous replication, its restores are replaced by replication."""
     if restores(reading):
         return RUNS[cause]
     replicated = {"add_checkpoint": (("replicate", (R1, A, N2)),)}
     return tuple(
-        each
+        step
         for instance in RUNS[cause]
         if instance[0] != "restore"
-        for each in (instance, *replicated.get(instance[0], ()))
+        for step in (instance, *replicated.get(instance[0], ()))
     )
 
 
@@ -150,42 +152,44 @@ def counterexample_obligations(
     specification: Specification, reading: Reading
 ) -> Iterator[Obligation]:
     """Yield an obligation for each published rule that a reading does not guarantee as stated."""
-    for invariant in PAGE if specification is CHECKPOINTS else ():
-        if not promised(invariant, reading) and arises(invariant, reading):
+    for invariant in PUBLISHED_RULES if specification is CHECKPOINTS else ():
+        if not is_guaranteed(invariant, reading) and is_applicable(invariant, reading):
             name = f"{reading.name}/{specification.name}/counterexample/{invariant.name}"
             yield Obligation(
-                name, Kind.COUNTEREXAMPLE, invariant.rules, partial(_shown, invariant, reading)
+                name, Kind.COUNTEREXAMPLE, invariant.rules, partial(_discharge, invariant, reading)
             )
 
 
-def _shown(invariant: Invariant, reading: Reading) -> Answer:
+def _discharge(invariant: Invariant, reading: Reading) -> Answer:
     """Find the counterexample, and return an answer that lists its steps."""
-    found = refuted(invariant, reading)
-    if found is None:
-        story = f"the invariant is not proved under {reading.name}, and no counterexample is known"
-        return Answer(Result.FAILS, (story,))
-    program = told_program(reading)
-    told = (instance_name(program, instance) for instance in found.schedule)
+    violation = find_violation(invariant, reading)
+    if violation is None:
+        message = (
+            f"the invariant is not proved under {reading.name}, and no counterexample is known"
+        )
+        return Answer(Result.FAILS, (message,))
+    program = counterexample_program(reading)
+    step_names = (instance_name(program, instance) for instance in violation.schedule)
     shows = Breaks(invariant=invariant.name)
-    record = recorded(program, found.states[0], found.schedule, shows)
-    return Answer(Result.HOLDS, (f"counterexample: {found.cause}", *told), record)
+    record = record_run(program, violation.states[0], violation.schedule, shows)
+    return Answer(Result.HOLDS, (f"counterexample: {violation.cause}", *step_names), record)
 
 
-def _possible(found: Refuted) -> bool:
-    existing = {action.name for action in CHECKPOINTS.actions_under(found.reading)}
-    if not existing.issuperset(name for name, _ in found.schedule):
+def _is_executable(violation: Violation) -> bool:
+    existing = {action.name for action in CHECKPOINTS.actions_under(violation.reading)}
+    if not existing.issuperset(name for name, _ in violation.schedule):
         return False
     try:
-        return bool(found.states)
+        return bool(violation.states)
     except ValueError:
         return False
 
 
-def told_as_traces(reading: Reading) -> Iterator[tuple[Refuted, Trace]]:
+def told_as_traces(reading: Reading) -> Iterator[tuple[Violation, Trace]]:
     """Yield each counterexample of a reading, with its run as a trace of the reference model."""
-    for invariant in PAGE:
-        if not promised(invariant, reading) and arises(invariant, reading):
-            found = refuted(invariant, reading)
-            if found is not None:
-                title = f"{invariant.name} is not guaranteed by {reading.name}: {found.cause}"
-                yield found, retold(told_carrier(reading), found.schedule, title)
+    for invariant in PUBLISHED_RULES:
+        if not is_guaranteed(invariant, reading) and is_applicable(invariant, reading):
+            violation = find_violation(invariant, reading)
+            if violation is not None:
+                title = f"{invariant.name} is not guaranteed by {reading.name}: {violation.cause}"
+                yield violation, retold(counterexample_cluster(reading), violation.schedule, title)

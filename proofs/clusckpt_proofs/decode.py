@@ -10,7 +10,7 @@ from dataclasses import dataclass
 import z3
 
 from clusckpt_proofs.recheck.records import Breaks, Run
-from clusckpt_proofs.runs import recorded
+from clusckpt_proofs.runs import record_run
 from clusckpt_spec.system.clause import Action, Invariant
 from clusckpt_spec.system.compiler import Concrete, Instance, Program, Table, element_number
 from clusckpt_spec.system.symbols import STATUS, Declaration, Role, Symbols, declarations
@@ -18,8 +18,8 @@ from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term, elements
 
 _PREFIXES = {"node": "N", "resource": "R", "key": "K"}
-_STATUS: tuple[str, ...] = tuple(
-    STATUS.constructor(at).name().replace("_", " ") for at in range(STATUS.num_constructors())
+_STATUS_NAMES: tuple[str, ...] = tuple(
+    STATUS.constructor(index).name().replace("_", " ") for index in range(STATUS.num_constructors())
 )
 
 
@@ -28,7 +28,7 @@ def element_name(sort: str, number: Table, rigid: Mapping[str, Table]) -> str:
     if sort == "bool":
         return "true" if number else "false"
     if sort == "status":
-        return _STATUS[number]
+        return _STATUS_NAMES[number]
     if sort == "data":
         constants = {rigid[name]: name for name in ("absent", "empty") if name in rigid}
         return constants.get(number, f"D{number}")
@@ -39,11 +39,11 @@ def instance_name(program: Program, instance: Instance) -> str:
     """Format an action with its arguments, such as `move(R1, N2)`."""
     name, arguments = instance
     action = next(entry for entry in program.specification.actions if entry.name == name)
-    shown = [
+    names = [
         element_name(sort, number, program.rigid)
         for (_, sort), number in zip(action.parameters, arguments, strict=True)
     ]
-    return f"{name}({', '.join(shown)})"
+    return f"{name}({', '.join(names)})"
 
 
 def differences(program: Program, before: Concrete, after: Concrete) -> Iterator[str]:
@@ -53,17 +53,17 @@ def differences(program: Program, before: Concrete, after: Concrete) -> Iterator
 
 
 def _differences(
-    program: Program, entry: Declaration, at: tuple[int, ...], old: Table, new: Table
+    program: Program, entry: Declaration, indices: tuple[int, ...], old: Table, new: Table
 ) -> Iterator[str]:
     if old == new:
         return
-    if len(at) < len(entry.domain):
+    if len(indices) < len(entry.domain):
         for number, (old_part, new_part) in enumerate(zip(old, new, strict=True)):
-            yield from _differences(program, entry, (*at, number), old_part, new_part)
+            yield from _differences(program, entry, (*indices, number), old_part, new_part)
         return
     elements = ", ".join(
         element_name(sort, number, program.rigid)
-        for sort, number in zip(entry.domain, at, strict=True)
+        for sort, number in zip(entry.domain, indices, strict=True)
     )
     was, now = (element_name(entry.range, value, program.rigid) for value in (old, new))
     yield f"{entry.name}({elements}): {was} -> {now}"
@@ -83,14 +83,14 @@ class Counterexample:
     after: Concrete
     satisfied: tuple[Term, ...] = ()
 
-    def breaks(self, invariant: Invariant, premise: str) -> bool:
+    def violates(self, invariant: Invariant, premise: str) -> bool:
         """Return whether the invariant without `premise` holds before the step but not after it."""
         weakened = invariant.formula(self.program.state, without=premise)
         holds = self.program.predicate(weakened)
         return not holds(self.after) and (self.instance is None or holds(self.before))
 
     @property
-    def story(self) -> tuple[str, ...]:
+    def description(self) -> tuple[str, ...]:
         """The lines that describe the action and its changes."""
         if self.instance is None:
             return ("counterexample: an initial state",)
@@ -99,7 +99,7 @@ class Counterexample:
 
     def run(self, invariant: Invariant, premise: str) -> Run:
         """Return the step as a recorded run that violates the invariant without `premise`."""
-        return recorded(
+        return record_run(
             self.program,
             self.before,
             () if self.instance is None else (self.instance,),
@@ -134,7 +134,7 @@ def decode(system: TransitionSystem, action: Action | None, model: z3.ModelRef) 
     before = program.concrete(**tables)
     if action is None:
         return Counterexample(program, before, None, before)
-    arguments = tuple(_number(model, constant) for constant in action.arguments(system.sorts))
+    arguments = tuple(_evaluate(model, constant) for constant in action.arguments(system.sorts))
     after = program.step(before, (action.name, arguments))
     if after is None:
         message = f"the solver's step {action.name}{arguments} is not enabled when executed"
@@ -150,11 +150,11 @@ def _table(
     state: Symbols, entry: Declaration, model: z3.ModelRef, chosen: tuple[Term, ...]
 ) -> Table:
     if len(chosen) == len(entry.domain):
-        return _number(model, getattr(state, entry.name)(*chosen))
+        return _evaluate(model, getattr(state, entry.name)(*chosen))
     sort = state.sorts.named(entry.domain[len(chosen)])
     return tuple(_table(state, entry, model, (*chosen, element)) for element in elements(sort))
 
 
-def _number(model: z3.ModelRef, term: Term) -> Table:
+def _evaluate(model: z3.ModelRef, term: Term) -> Table:
     value = model.eval(term, model_completion=True)
     return z3.is_true(value) if z3.is_bool(value) else element_number(value)

@@ -5,13 +5,13 @@ from dataclasses import dataclass
 from functools import lru_cache, partial
 from typing import TypeVar
 
-from clusckpt_proofs.batches import discharged, portions
+from clusckpt_proofs.batches import discharge_all, plan_batches
 from clusckpt_proofs.counterexamples import counterexample_obligations
 from clusckpt_proofs.liveness import progress_obligations
 from clusckpt_proofs.obligation import Obligation, Verdict
 from clusckpt_proofs.premises import needed_obligations
 from clusckpt_proofs.schedules import schedule_obligations
-from clusckpt_proofs.unbounded import everywhere_obligations, unbounded_obligations
+from clusckpt_proofs.unbounded import step_theorem_obligations, unbounded_obligations
 from clusckpt_proofs.witnesses import witness_obligations
 from clusckpt_spec.readings import READINGS, Reading
 from clusckpt_spec.register.record import RuleID
@@ -24,9 +24,9 @@ from clusckpt_spec.system.workers import in_parallel
 PROVED_READINGS: tuple[Reading, ...] = tuple(READINGS.values())
 """The readings that the transition system covers, which are all the built-in ones."""
 
-SOURCES = (
+GENERATORS = (
     unbounded_obligations,
-    everywhere_obligations,
+    step_theorem_obligations,
     progress_obligations,
     schedule_obligations,
     counterexample_obligations,
@@ -37,7 +37,7 @@ SOURCES = (
 
 Outcome = TypeVar("Outcome")
 
-Done = Callable[[int, int], None]
+ProgressCallback = Callable[[int, int], None]
 """Called with the number of newly discharged obligations and the total number."""
 
 
@@ -45,14 +45,14 @@ def obligations(
     readings: Sequence[Reading] = PROVED_READINGS, only: RuleID | None = None
 ) -> list[Obligation]:
     """Return all obligations, or only those of one rule."""
-    found = [
+    generated = [
         obligation
         for reading in readings
         for specification in (CHECKPOINTS, CALLS, LISTS, CONTAINERS)
-        for source in SOURCES
-        for obligation in source(specification, reading)
+        for generate in GENERATORS
+        for obligation in generate(specification, reading)
     ]
-    return [entry for entry in found if only is None or only in entry.rules]
+    return [entry for entry in generated if only is None or only in entry.rules]
 
 
 def prove(
@@ -60,7 +60,7 @@ def prove(
     only: RuleID | None = None,
     *,
     jobs: int = 1,
-    done: Done = lambda *_: None,
+    done: ProgressCallback = lambda *_: None,
 ) -> Iterator[Verdict]:
     """Discharge all obligations, or those of one rule, and yield the verdicts in order.
 
@@ -70,42 +70,42 @@ def prove(
     Raises:
         WorkerCrashed: if a worker process exits unexpectedly.
     """
-    yield from distributed(_verdicts, readings, only, jobs=jobs, done=done)
+    yield from map_batches(_verdicts, readings, only, jobs=jobs, done=done)
 
 
-def distributed(
+def map_batches(
     work: Callable[[Sequence[Obligation]], list[Outcome]],
     readings: Sequence[Reading],
     only: RuleID | None,
     *,
     jobs: int,
-    done: Done,
+    done: ProgressCallback,
 ) -> Iterator[Outcome]:
     """Apply `work` to each batch of obligations, and yield the outcomes in obligation order.
 
     Workers receive readings by name, so custom readings are proved in the current process.
     """
-    waiting = obligations(readings, only)
-    planned = portions(waiting)
+    selected = obligations(readings, only)
+    batches = plan_batches(selected)
     if jobs > 1 and all(reading in PROVED_READINGS for reading in readings):
         names = tuple(reading.name for reading in readings)
-        orders = [_Order(names, only, tuple(positions)) for positions in planned]
-        outcomes = in_parallel(partial(_worked, work), orders, jobs)
+        requests = [_BatchRequest(names, only, tuple(positions)) for positions in batches]
+        outcomes = in_parallel(partial(_run_batch, work), requests, jobs)
     else:
-        chosen = [[waiting[position] for position in positions] for positions in planned]
-        outcomes = in_parallel(work, chosen, 1)
+        tasks = [[selected[position] for position in positions] for positions in batches]
+        outcomes = in_parallel(work, tasks, 1)
     ready: dict[int, Outcome] = {}
-    following = 0
-    for number, found in outcomes:
-        ready.update(zip(planned[number], found, strict=True))
-        done(len(found), len(waiting))
-        while following in ready:
-            yield ready.pop(following)
-            following += 1
+    next_position = 0
+    for number, results in outcomes:
+        ready.update(zip(batches[number], results, strict=True))
+        done(len(results), len(selected))
+        while next_position in ready:
+            yield ready.pop(next_position)
+            next_position += 1
 
 
 @dataclass(frozen=True)
-class _Order:
+class _BatchRequest:
     """Identifies a batch. Z3 terms cannot be pickled, so a worker rebuilds the obligations."""
 
     readings: tuple[str, ...]
@@ -113,15 +113,17 @@ class _Order:
     positions: tuple[int, ...]
 
 
-def _worked(work: Callable[[Sequence[Obligation]], list[Outcome]], order: _Order) -> list[Outcome]:
-    made = _made(order.readings, order.only)
-    return work([made[position] for position in order.positions])
+def _run_batch(
+    work: Callable[[Sequence[Obligation]], list[Outcome]], request: _BatchRequest
+) -> list[Outcome]:
+    selected = _cached_obligations(request.readings, request.only)
+    return work([selected[position] for position in request.positions])
 
 
 @lru_cache(maxsize=1)
-def _made(readings: tuple[str, ...], only: RuleID | None) -> list[Obligation]:
+def _cached_obligations(readings: tuple[str, ...], only: RuleID | None) -> list[Obligation]:
     return obligations([READINGS[name] for name in readings], only)
 
 
-def _verdicts(chosen: Sequence[Obligation]) -> list[Verdict]:
-    return list(discharged(chosen))
+def _verdicts(batch: Sequence[Obligation]) -> list[Verdict]:
+    return list(discharge_all(batch))

@@ -3,8 +3,7 @@
 from collections.abc import Iterator
 from dataclasses import dataclass
 
-from clusckpt_proofs.decode import differences as changed
-from clusckpt_proofs.decode import element_name, instance_name
+from clusckpt_proofs.decode import differences, element_name, instance_name
 from clusckpt_proofs.obligation import Obligation, Result
 from clusckpt_proofs.recheck.execution import Executed, executed, named
 from clusckpt_proofs.recheck.records import Applies, Breaks, Happens, Met, Run, Stuck
@@ -42,33 +41,33 @@ def explained(obligation: Obligation) -> Explanation:
     if answer.run is None:
         says = answer.story or ("Proved for any number of nodes, resources and keys.",)
         return Explanation(obligation.name, answer.result, rules, says, (), "")
-    done = executed(answer.run)
-    says, ending = _told(done, answer.run)
-    rows = (_start(done, answer.run), *_steps(done))
+    execution = executed(answer.run)
+    says, ending = _statement_and_ending(execution, answer.run)
+    rows = (_start_row(execution, answer.run), *_step_rows(execution))
     return Explanation(obligation.name, answer.result, rules, says, rows, ending)
 
 
-def _steps(done: Executed) -> Iterator[Row]:
-    for number, instance in enumerate(done.schedule, start=1):
-        before, after = done.states[number - 1 : number + 1]
-        changes = tuple(changed(done.program, before, after)) or ("no change",)
-        yield Row(f"{number}. {instance_name(done.program, instance)}", changes)
+def _step_rows(execution: Executed) -> Iterator[Row]:
+    for number, instance in enumerate(execution.schedule, start=1):
+        before, after = execution.states[number - 1 : number + 1]
+        changes = tuple(differences(execution.program, before, after)) or ("no change",)
+        yield Row(f"{number}. {instance_name(execution.program, instance)}", changes)
 
 
-def _start(done: Executed, run: Run) -> Row:
+def _start_row(execution: Executed, run: Run) -> Row:
     """Describe the first state. For a counterexample to induction, list the relevant facts."""
     if run.start == "initial":
         return Row("start", ("an initial state",))
     if not isinstance(run.shows, Breaks):
         return Row("start", ("a state that satisfies all invariants",))
-    claim = named(run.shows.invariant, done.program.specification.invariants)
-    spoken_of = mentioned(claim.formula(done.program.state))
-    return Row("start", tuple(facts(done.program, done.states[0], spoken_of)))
+    claim = named(run.shows.invariant, execution.program.specification.invariants)
+    symbols = mentioned(claim.formula(execution.program.state))
+    return Row("start", tuple(facts(execution.program, execution.states[0], symbols)))
 
 
-def _told(done: Executed, run: Run) -> tuple[tuple[str, ...], str]:
+def _statement_and_ending(execution: Executed, run: Run) -> tuple[tuple[str, ...], str]:
     """Return the statement of the obligation, and a sentence on what the run demonstrates."""
-    specification = done.program.specification
+    specification = execution.program.specification
     match run.shows:
         case Breaks(invariant=name, without=premise):
             claim = named(name, specification.invariants)
@@ -96,23 +95,27 @@ def _told(done: Executed, run: Run) -> tuple[tuple[str, ...], str]:
             ), f"The action {name} is not enabled in the final state."
 
 
-def facts(program: Program, state: Concrete, spoken_of: frozenset[str]) -> Iterator[str]:
+def facts(program: Program, state: Concrete, symbols: frozenset[str]) -> Iterator[str]:
     """Yield the table entries of the given symbols, omitting those that are false or absent."""
     names = [entry.name for entry in program.symbols]
     tables = {**program.rigid, **dict(zip(names, state, strict=True))}
     for entry in declarations(program.specification.state_type):
-        if entry.name in spoken_of and (entry.domain or entry.range == "bool"):
-            yield from _true(program, entry, (), tables[entry.name])
+        if entry.name in symbols and (entry.domain or entry.range == "bool"):
+            yield from _table_facts(program, entry, (), tables[entry.name])
 
 
-def _true(program: Program, entry: Declaration, at: tuple[int, ...], table: Table) -> Iterator[str]:
-    if len(at) < len(entry.domain):
+def _table_facts(
+    program: Program, entry: Declaration, indices: tuple[int, ...], table: Table
+) -> Iterator[str]:
+    if len(indices) < len(entry.domain):
         for number, part in enumerate(table):
-            yield from _true(program, entry, (*at, number), part)
+            yield from _table_facts(program, entry, (*indices, number), part)
         return
     rigid = program.rigid
     value = element_name(entry.range, table, rigid)
-    elements = (element_name(*one, rigid) for one in zip(entry.domain, at, strict=True))
+    elements = (
+        element_name(*element, rigid) for element in zip(entry.domain, indices, strict=True)
+    )
     applied = f"{entry.name}({', '.join(elements)})"
     if entry.range == "bool" and table:
         yield applied

@@ -26,15 +26,15 @@ def progress_obligations(specification: Specification, reading: Reading) -> Iter
         system = TransitionSystem(specification, reading, unbounded())
         for progress in PROGRESS:
             if progress.when(reading):
-                yield from promise_obligations(system, progress)
+                yield from wf1_obligations(system, progress)
 
 
-def promise_obligations(system: TransitionSystem, progress: Progress) -> Iterator[Obligation]:
+def wf1_obligations(system: TransitionSystem, progress: Progress) -> Iterator[Obligation]:
     """Yield the WF1 premises of one liveness property: enabled, reached and stable."""
-    yield from _Promise(system, progress).obligations()
+    yield from _LivenessProof(system, progress).obligations()
 
 
-class _Promise:
+class _LivenessProof:
     """The WF1 premises of one liveness property, for arbitrary values of its variables."""
 
     def __init__(self, system: TransitionSystem, progress: Progress) -> None:
@@ -44,35 +44,35 @@ class _Promise:
 
     def obligations(self) -> Iterator[Obligation]:
         """Yield `enabled`, `reached`, and one `stable` obligation for each action."""
-        yield self._named("enabled", self._enabled)
-        yield self._named("reached", self._reached)
+        yield self._obligation("enabled", self._enabled)
+        yield self._obligation("reached", self._reached)
         for action in self.system.specification.actions_under(self.system.reading):
             yield self._stable(action)
 
-    def _named(self, name: str, refutation: Refutation) -> Obligation:
+    def _obligation(self, name: str, refutation: Refutation) -> Obligation:
         return proof(f"{self.prefix}/{name}", Kind.PROGRESS, self.progress.rules, refutation)
 
-    def _given(self) -> list[Term]:
+    def _assumptions(self) -> list[Term]:
         waiting = self.progress.waiting(self.system.before, *self.elements)
         return [*self.system.axioms.values(), self.system.invariant, waiting]
 
-    def _helpful(self) -> Step:
+    def _helpful_step(self) -> Step:
         helpful = self.progress.helpful
         return helpful.clause(self.system.before, *self.elements[: len(helpful.parameters)])
 
     def _enabled(self) -> list[Term]:
-        return [*self._given(), Not(self._helpful().guard)]
+        return [*self._assumptions(), Not(self._helpful_step().guard)]
 
     def _reached(self) -> list[Term]:
-        step, after = self._helpful(), self.system.after
-        done = [step.guard, *equalities(step.after, after)]
-        return [*self._given(), *done, Not(self.progress.goal(after, *self.elements))]
+        step, after = self._helpful_step(), self.system.after
+        transition = [step.guard, *equalities(step.after, after)]
+        return [*self._assumptions(), *transition, Not(self.progress.goal(after, *self.elements))]
 
     def _stable(self, action: Action) -> Obligation:
         def refutation() -> list[Term]:
             after = self.system.after
-            waits_on = self.progress.waiting(after, *self.elements)
-            kept = Or(waits_on, self.progress.goal(after, *self.elements))
-            return [*self._given(), self.system.relations[action.name], Not(kept)]
+            still_waiting = self.progress.waiting(after, *self.elements)
+            stable = Or(still_waiting, self.progress.goal(after, *self.elements))
+            return [*self._assumptions(), self.system.relations[action.name], Not(stable)]
 
-        return self._named(f"stable/{action.name}", refutation)
+        return self._obligation(f"stable/{action.name}", refutation)

@@ -74,9 +74,9 @@ class Obligation:
         """Discharge the obligation and return its timed verdict."""
         start = perf_counter()
         answer = self.discharge()
-        return self.judged(answer, perf_counter() - start)
+        return self.to_verdict(answer, perf_counter() - start)
 
-    def judged(self, answer: Answer, seconds: float) -> "Verdict":
+    def to_verdict(self, answer: Answer, seconds: float) -> "Verdict":
         """Combine an answer with the name, kind and rules of this obligation."""
         return Verdict(self.name, self.kind, self.rules, answer.result, seconds, answer.story)
 

@@ -42,22 +42,25 @@ class FiniteSystem:
         return z3.Context()
 
     @cached_property
-    def lawful(self) -> Term:
+    def assumptions(self) -> Term:
         """The axioms and all invariants, over the pre-state."""
-        lawful = z3.And(*self.system.axioms.values(), self.system.invariant)
-        return _simple(lawful, self._context)
+        conjunction = z3.And(*self.system.axioms.values(), self.system.invariant)
+        return _ground_and_simplify(conjunction, self._context)
 
     @cached_property
     def relations(self) -> list[tuple[Action, Term]]:
         """Each action with its transition relation."""
         relations = self.system.relations
         actions = self.system.specification.actions_under(self.system.reading)
-        return [(action, _simple(relations[action.name], self._context)) for action in actions]
+        return [
+            (action, _ground_and_simplify(relations[action.name], self._context))
+            for action in actions
+        ]
 
     @cached_property
     def initial(self) -> Term:
         """The initial condition, over the pre-state."""
-        return _simple(self.system.initial, self._context)
+        return _ground_and_simplify(self.system.initial, self._context)
 
     def counterexample(self, invariant: Invariant, premise: str) -> Counterexample | str | None:
         """Return a step or an initial state that violates the invariant without `premise`.
@@ -65,44 +68,46 @@ class FiniteSystem:
         Return None if there is none, or the solver's reason if its result is unknown.
         """
         before, after = self.system.before, self.system.after
-        denial = z3.Not(invariant.formula(after, without=premise))
-        solver, asked = self._asked(denial, invariant.formula(before, without=premise))
+        negation = z3.Not(invariant.formula(after, without=premise))
+        solver, asserted = self._new_solver(negation, invariant.formula(before, without=premise))
         for action, relation in self.relations:
             solver.push()
             solver.add(relation.translate(solver.ctx))
             answer = solved(solver)
             if answer == z3.sat:
-                return self._decoded(action, solver, (*asked, relation))
+                return self._decode(action, solver, (*asserted, relation))
             if answer == z3.unknown:
                 return str(solver.reason_unknown())
             solver.pop()
-        return self._initially(invariant, premise)
+        return self._initial_counterexample(invariant, premise)
 
-    def _initially(self, invariant: Invariant, premise: str) -> Counterexample | str | None:
+    def _initial_counterexample(
+        self, invariant: Invariant, premise: str
+    ) -> Counterexample | str | None:
         """Like `counterexample`, for initial states only."""
-        denial = z3.Not(invariant.formula(self.system.before, without=premise))
-        solver, asked = self._asked(denial)
+        negation = z3.Not(invariant.formula(self.system.before, without=premise))
+        solver, asserted = self._new_solver(negation)
         solver.add(self.initial.translate(solver.ctx))
         answer = solved(solver)
         if answer == z3.unknown:
             return str(solver.reason_unknown())
-        found = answer == z3.sat
-        return self._decoded(None, solver, (*asked, self.initial)) if found else None
+        satisfiable = answer == z3.sat
+        return self._decode(None, solver, (*asserted, self.initial)) if satisfiable else None
 
-    def _asked(self, *further: Term) -> tuple[z3.Solver, tuple[Term, ...]]:
+    def _new_solver(self, *terms: Term) -> tuple[z3.Solver, tuple[Term, ...]]:
         """Return a fresh solver with the assumptions and `terms`, and the asserted terms."""
         solver = z3.Solver(ctx=z3.Context())
         solver.set("timeout", TIMEOUT_MILLISECONDS)
-        simple = tuple(_simple(term, solver.ctx) for term in further)
-        solver.add(self.lawful.translate(solver.ctx), *simple)
+        grounded = tuple(_ground_and_simplify(term, solver.ctx) for term in terms)
+        solver.add(self.assumptions.translate(solver.ctx), *grounded)
         # A term keeps its context alive, which takes megabytes, so move it to the main context.
-        return solver, (self.lawful, *(term.translate(z3.main_ctx()) for term in simple))
+        return solver, (self.assumptions, *(term.translate(z3.main_ctx()) for term in grounded))
 
-    def _decoded(
+    def _decode(
         self, action: Action | None, solver: z3.Solver, satisfied: tuple[Term, ...]
     ) -> Counterexample:
-        found = decode(self.system, action, solver.model().translate(z3.main_ctx()))
-        return replace(found, satisfied=satisfied)
+        counterexample = decode(self.system, action, solver.model().translate(z3.main_ctx()))
+        return replace(counterexample, satisfied=satisfied)
 
 
 def needed_obligations(specification: Specification, reading: Reading) -> Iterator[Obligation]:
@@ -113,24 +118,26 @@ def needed_obligations(specification: Specification, reading: Reading) -> Iterat
         for premise in invariant.claim(finite.system.before).premises:
             name = f"{prefix}/{invariant.name}/{premise}"
             yield Obligation(
-                name, Kind.NEEDED, invariant.rules, _needed(finite, invariant, premise)
+                name, Kind.NEEDED, invariant.rules, _necessity_check(finite, invariant, premise)
             )
 
 
-def _needed(finite: FiniteSystem, invariant: Invariant, premise: str) -> Callable[[], Answer]:
+def _necessity_check(
+    finite: FiniteSystem, invariant: Invariant, premise: str
+) -> Callable[[], Answer]:
     def discharge() -> Answer:
-        found = finite.counterexample(invariant, premise)
-        if isinstance(found, str):
-            return Answer(Result.UNKNOWN, (f"the solver returned unknown: {found}",))
-        if found is None:
+        example = finite.counterexample(invariant, premise)
+        if isinstance(example, str):
+            return Answer(Result.UNKNOWN, (f"the solver returned unknown: {example}",))
+        if example is None:
             return Answer(Result.FAILS, (f"the premise {premise!r} is not needed",))
-        if not found.breaks(invariant, premise):
+        if not example.violates(invariant, premise):
             return Answer(Result.FAILS, ("execution did not confirm the counterexample",))
-        run = found.run(invariant, premise)
-        return Answer(Result.HOLDS, found.story, run, found.satisfied)
+        run = example.run(invariant, premise)
+        return Answer(Result.HOLDS, example.description, run, example.satisfied)
 
     return discharge
 
 
-def _simple(term: Term, context: z3.Context) -> Term:
+def _ground_and_simplify(term: Term, context: z3.Context) -> Term:
     return z3.simplify(ground(term).translate(context))

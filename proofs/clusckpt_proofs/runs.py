@@ -8,7 +8,7 @@ from clusckpt_proofs.recheck.records import Run, Shown, Sizes, Step
 from clusckpt_spec.system.compiler import Concrete, Instance, Program
 
 
-def recorded(
+def record_run(
     program: Program,
     state: Concrete,
     schedule: Iterable[Instance],

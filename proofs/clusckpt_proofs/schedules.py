@@ -27,10 +27,10 @@ def schedule_obligations(specification: Specification, reading: Reading) -> Iter
     """Yield the obligations of the schedule, for each choice of resources that must move first."""
     if specification is CHECKPOINTS:
         for movers in MOVERS:
-            yield from _Played(Collision(reading, unbounded(), movers)).obligations()
+            yield from _ScheduleProof(Collision(reading, unbounded(), movers)).obligations()
 
 
-class _Played:
+class _ScheduleProof:
     """The collision schedule for one case, unrolled over symbolic states."""
 
     def __init__(self, collision: Collision) -> None:
@@ -50,7 +50,7 @@ class _Played:
         """The symbols of each state. Those of the first state have no suffix."""
         sorts, reading = self.collision.sorts, self.collision.reading
         numbers = range(len(self.collision.schedule) + 1)
-        return [declare(State, sorts, reading, f"_{at}" if at else "") for at in numbers]
+        return [declare(State, sorts, reading, f"_{index}" if index else "") for index in numbers]
 
     @cached_property
     def steps(self) -> list[Step]:
@@ -62,7 +62,7 @@ class _Played:
         ]
 
     @cached_property
-    def frames(self) -> list[list[Term]]:
+    def transitions(self) -> list[list[Term]]:
         """The guard and the update equations of each step."""
         pairs = zip(self.steps, self.states[1:], strict=True)
         return [[step.guard, *equalities(step.after, after)] for step, after in pairs]
@@ -72,9 +72,9 @@ class _Played:
 
         def refutation() -> list[Term]:
             if part is None:
-                return [*self._until(number), Not(self.steps[number].guard)]
+                return [*self._unrolled(number), Not(self.steps[number].guard)]
             goal = self.collision.goal(self.states[0], self.states[-1])
-            return [*self._until(number), Not(goal[part])]
+            return [*self._unrolled(number), Not(goal[part])]
 
         return proof(f"{self.prefix}/{name}", Kind.COLLISION, (COLLISION_RULE,), refutation)
 
@@ -88,6 +88,6 @@ class _Played:
             *self.collision.premises(first).values(),
         ]
 
-    def _until(self, number: int) -> list[Term]:
+    def _unrolled(self, number: int) -> list[Term]:
         """Return the start conditions and the first `number` transitions."""
-        return [*self.start, *chain.from_iterable(self.frames[:number])]
+        return [*self.start, *chain.from_iterable(self.transitions[:number])]

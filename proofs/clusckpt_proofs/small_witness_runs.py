@@ -11,16 +11,16 @@ from clusckpt_spec.system.actions.restore import restores
 from clusckpt_spec.system.compiler import Concrete, Program, Table
 from clusckpt_spec.system.containers import CONTAINERS
 from clusckpt_spec.system.lists import LISTS
-from clusckpt_spec.system.lists.codes import deletes_every_kind
+from clusckpt_spec.system.lists.codes import deletes_in_every_view
 from clusckpt_spec.system.system import Specification
 
 PATH, OTHER_CASE, ALIAS = range(3)
 r"""Three names, such as Software\X, SOFTWARE\x and Software\Wow6432Node\X."""
 
-BOX, OTHER_BOX = range(2)
+CONTAINER, OTHER_CONTAINER = range(2)
 """Two key containers."""
 
-FIXED, OLD, NEW = range(3)
+NOT_EXPORTABLE, OLD, NEW = range(3)
 """The keys of a container: one value that is not exportable and two that are."""
 
 _ROOTS: Schedule = (
@@ -41,7 +41,7 @@ _ROOTS: Schedule = (
     ("refuse_listed_root", (R2, OTHER_CASE)),
     ("list_root_32bit", (R2, ALIAS)),
 )
-_OF_EVERY_KIND: Schedule = (
+_DELETE_IN_EVERY_VIEW: Schedule = (
     ("unlist_root", (R1, OTHER_CASE)),
     ("unlist_root", (R2, OTHER_CASE)),
 )
@@ -62,36 +62,36 @@ _CONTAINERS: Schedule = (
 )
 
 _FIRST_COPY: Schedule = (
-    ("refuse_crypto_checkpoint", (R1, BOX)),
-    ("generate_keys", (N1, BOX, FIXED)),
-    ("refuse_crypto_checkpoint", (R1, BOX)),
-    ("generate_keys", (N1, BOX, OLD)),
-    ("add_crypto_checkpoint", (R1, BOX)),
-    ("remove_crypto_checkpoint", (R1, BOX)),
-    ("add_crypto_checkpoint", (R1, BOX)),
+    ("refuse_crypto_checkpoint", (R1, CONTAINER)),
+    ("generate_keys", (N1, CONTAINER, NOT_EXPORTABLE)),
+    ("refuse_crypto_checkpoint", (R1, CONTAINER)),
+    ("generate_keys", (N1, CONTAINER, OLD)),
+    ("add_crypto_checkpoint", (R1, CONTAINER)),
+    ("remove_crypto_checkpoint", (R1, CONTAINER)),
+    ("add_crypto_checkpoint", (R1, CONTAINER)),
 )
-_BESIDE: Schedule = (
-    ("generate_keys", (N1, OTHER_BOX, OLD)),
+_SECOND_RESOURCE: Schedule = (
+    ("generate_keys", (N1, OTHER_CONTAINER, OLD)),
     ("accept_online", (R2,)),
     ("run_online", (R2,)),
-    ("add_crypto_checkpoint", (R2, OTHER_BOX)),
+    ("add_crypto_checkpoint", (R2, OTHER_CONTAINER)),
 )
 _TO_ONLINE: Schedule = (
     ("accept_online", (R1,)),
-    ("restore_container", (R1, BOX)),
+    ("restore_container", (R1, CONTAINER)),
     ("run_online", (R1,)),
 )
 _TO_OFFLINE: Schedule = (
-    ("generate_keys", (N1, BOX, NEW)),
+    ("generate_keys", (N1, CONTAINER, NEW)),
     ("accept_offline", (R1,)),
-    ("save_container", (R1, BOX)),
-    ("generate_keys", (N1, OTHER_BOX, NEW)),
+    ("save_container", (R1, CONTAINER)),
+    ("generate_keys", (N1, OTHER_CONTAINER, NEW)),
     ("run_offline", (R1,)),
 )
 _ONLINE_WITHOUT_KEYS: Schedule = (
     ("move_resource", (R1, N2)),
     ("accept_online", (R1,)),
-    ("fail_container_restore", (R1, BOX)),
+    ("fail_container_restore", (R1, CONTAINER)),
     ("run_online", (R1,)),
     ("accept_offline", (R1,)),
     ("run_offline", (R1,)),
@@ -99,27 +99,27 @@ _ONLINE_WITHOUT_KEYS: Schedule = (
 )
 _TO_ANOTHER_NODE: Schedule = (
     ("move_resource", (R1, N2)),
-    ("replicate_container", (R1, BOX, N1)),
+    ("replicate_container", (R1, CONTAINER, N1)),
     *_TO_ONLINE,
     ("stop_node", (N2,)),
     ("fail_over", (R1, N1)),
 )
 _FAILED_ONLINE: Schedule = (
     ("accept_online", (R1,)),
-    ("fail_container_restore", (R1, BOX)),
+    ("fail_container_restore", (R1, CONTAINER)),
 )
-_ANEW: Schedule = (
-    ("remove_crypto_checkpoint", (R1, BOX)),
-    ("add_crypto_checkpoint", (R1, BOX)),
+_REMOVE_AND_ADD: Schedule = (
+    ("remove_crypto_checkpoint", (R1, CONTAINER)),
+    ("add_crypto_checkpoint", (R1, CONTAINER)),
 )
 _FAILURES: Schedule = (
     *_TO_ONLINE,
-    *_ANEW,
+    *_REMOVE_AND_ADD,
     ("accept_offline", (R1,)),
-    *_ANEW,
+    *_REMOVE_AND_ADD,
     ("run_terminate", (R1,)),
     ("accept_online", (R1,)),
-    *_ANEW,
+    *_REMOVE_AND_ADD,
     ("fail_resource", (R1,)),
     ("start_node", (N2,)),
     ("move_resource", (R1, N2)),
@@ -131,8 +131,8 @@ _FAILURES: Schedule = (
     ("accept_offline", (R1,)),
     ("fail_resource", (R1,)),
 )
-_TO_THE_END: Schedule = (
-    ("remove_crypto_checkpoint", (R1, BOX)),
+_DELETE_AND_CREATE: Schedule = (
+    ("remove_crypto_checkpoint", (R1, CONTAINER)),
     ("delete_resource", (R1,)),
     ("create_resource", (R1,)),
     ("start_node", (N2,)),
@@ -144,26 +144,26 @@ _TO_THE_END: Schedule = (
 
 def list_witness_run(reading: Reading) -> Schedule:
     """Return a run that executes every action of the `lists` system under a reading."""
-    every = deletes_every_kind(reading)
-    chapters = (*_ROOTS, *(_OF_EVERY_KIND if every else ()), *_CONTAINERS)
-    return _existing(LISTS, chapters, reading)
+    every_view = deletes_in_every_view(reading)
+    steps = (*_ROOTS, *(_DELETE_IN_EVERY_VIEW if every_view else ()), *_CONTAINERS)
+    return _without_missing_actions(LISTS, steps, reading)
 
 
 def container_witness_run(reading: Reading) -> Schedule:
     """Return a run that executes every action of the `containers` system under a reading."""
     fatal = restores(reading) and reading.failed_restore_is_fatal
-    chapters = (
+    steps = (
         *_FIRST_COPY,
-        *_BESIDE,
+        *_SECOND_RESOURCE,
         *_TO_ONLINE,
         *_TO_OFFLINE,
         *(() if fatal else _ONLINE_WITHOUT_KEYS),
         *_TO_ANOTHER_NODE,
         *(_FAILED_ONLINE if fatal else ()),
         *_FAILURES,
-        *_TO_THE_END,
+        *_DELETE_AND_CREATE,
     )
-    return _existing(CONTAINERS, chapters, reading)
+    return _without_missing_actions(CONTAINERS, steps, reading)
 
 
 def list_program(reading: Reading) -> tuple[Program, Concrete]:
@@ -189,7 +189,9 @@ def container_program(reading: Reading) -> tuple[Program, Concrete]:
     return _start(program, {"active": (True, True), "keys": program.uniform("keys", OLD)})
 
 
-def _existing(specification: Specification, schedule: Schedule, reading: Reading) -> Schedule:
+def _without_missing_actions(
+    specification: Specification, schedule: Schedule, reading: Reading
+) -> Schedule:
     existing = {action.name for action in specification.actions_under(reading)}
     return tuple(instance for instance in schedule if instance[0] in existing)
 

@@ -41,15 +41,15 @@ def text(terms: Sequence[Term], expected: str) -> str:
     (assert (not flag))
     (check-sat)
     """
-    every = [_term(term, ()) for term in terms]
-    whole = _with("", every)
+    fragments = [_term(term, ()) for term in terms]
+    combined = _combine("", fragments)
     head = [f"; clusckpt: the answer is {expected}", "(set-logic ALL)"]
-    asserted = [f"(assert {one.text})" for one in every]
-    return "\n".join([*head, *whole.sorts, *whole.functions, *asserted, "(check-sat)"]) + "\n"
+    asserted = [f"(assert {fragment.text})" for fragment in fragments]
+    return "\n".join([*head, *combined.sorts, *combined.functions, *asserted, "(check-sat)"]) + "\n"
 
 
 @dataclass(frozen=True)
-class _Written:
+class _Fragment:
     """A piece of SMT-LIB text and the declarations that it needs."""
 
     text: str
@@ -57,65 +57,65 @@ class _Written:
     functions: tuple[str, ...] = ()
 
 
-def _with(written: str, parts: Sequence[_Written]) -> _Written:
+def _combine(source: str, parts: Sequence[_Fragment]) -> _Fragment:
     """Return `source` with the declarations of its parts, in order of first use."""
-    sorts = {line: None for one in parts for line in one.sorts}
-    functions = {line: None for one in parts for line in one.functions}
-    return _Written(written, tuple(sorts), tuple(functions))
+    sorts = {line: None for part in parts for line in part.sorts}
+    functions = {line: None for part in parts for line in part.functions}
+    return _Fragment(source, tuple(sorts), tuple(functions))
 
 
 @memoized
-def _term(term: Term, enclosing: tuple[str, ...]) -> _Written:
+def _term(term: Term, enclosing: tuple[str, ...]) -> _Fragment:
     if z3.is_quantifier(term):
         return _quantified(term, enclosing)
     if z3.is_var(term):
-        return _Written(enclosing[-1 - z3.get_var_index(term)])
+        return _Fragment(enclosing[-1 - z3.get_var_index(term)])
     parts = [_head(term.decl()), *(_term(part, enclosing) for part in term.children())]
     if len(parts) == 1:
         return parts[0]
-    return _with(f"({' '.join(one.text for one in parts)})", parts)
+    return _combine(f"({' '.join(fragment.text for fragment in parts)})", parts)
 
 
 @memoized
-def _head(declaration: z3.FuncDeclRef) -> _Written:
+def _head(declaration: z3.FuncDeclRef) -> _Fragment:
     kind, name = declaration.kind(), str(declaration.name())
     if kind in _OPERATORS:
-        return _Written(_OPERATORS[kind])
+        return _Fragment(_OPERATORS[kind])
     if kind not in _NAMED:
         message = f"operator {name!r} is not supported in certificates"
         raise ValueError(message)
-    domain = [_sort(declaration.domain(at)) for at in range(declaration.arity())]
+    domain = [_sort(declaration.domain(index)) for index in range(declaration.arity())]
     target = _sort(declaration.range())
-    head = _with(name, [*domain, target])
+    head = _combine(name, [*domain, target])
     if kind == z3.Z3_OP_DT_CONSTRUCTOR:
         return head
-    declared = f"(declare-fun {name} ({' '.join(one.text for one in domain)}) {target.text})"
-    return _Written(name, head.sorts, (declared,))
+    declared = f"(declare-fun {name} ({' '.join(sort.text for sort in domain)}) {target.text})"
+    return _Fragment(name, head.sorts, (declared,))
 
 
-def _quantified(term: Term, enclosing: tuple[str, ...]) -> _Written:
+def _quantified(term: Term, enclosing: tuple[str, ...]) -> _Fragment:
     names: tuple[str, ...] = ()
-    for at in range(term.num_vars()):
-        names += (_unlike((*enclosing, *names), term.var_name(at)),)
-    sorts = [_sort(term.var_sort(at)) for at in range(term.num_vars())]
+    for index in range(term.num_vars()):
+        names += (_fresh_name((*enclosing, *names), term.var_name(index)),)
+    sorts = [_sort(term.var_sort(index)) for index in range(term.num_vars())]
     bound = " ".join(f"({name} {sort.text})" for name, sort in zip(names, sorts, strict=True))
     quantifier = "forall" if term.is_forall() else "exists"
     body = _term(term.body(), (*enclosing, *names))
-    return _with(f"({quantifier} ({bound}) {body.text})", [*sorts, body])
+    return _combine(f"({quantifier} ({bound}) {body.text})", [*sorts, body])
 
 
 @memoized
-def _sort(sort: Sort) -> _Written:
+def _sort(sort: Sort) -> _Fragment:
     name = str(sort.name())
     if sort.kind() == z3.Z3_DATATYPE_SORT:
-        elements = (sort.constructor(at).name() for at in range(sort.num_constructors()))
+        elements = (sort.constructor(index).name() for index in range(sort.num_constructors()))
         listed = " ".join(f"({element})" for element in elements)
-        return _Written(name, (f"(declare-datatypes (({name} 0)) (({listed})))",))
+        return _Fragment(name, (f"(declare-datatypes (({name} 0)) (({listed})))",))
     if sort.kind() == z3.Z3_UNINTERPRETED_SORT:
-        return _Written(name, (f"(declare-sort {name} 0)",))
-    return _Written(name)
+        return _Fragment(name, (f"(declare-sort {name} 0)",))
+    return _Fragment(name)
 
 
-def _unlike(taken: Sequence[str], name: str) -> str:
+def _fresh_name(taken: Sequence[str], name: str) -> str:
     """Return `name`, with underscores appended until it is not in `taken`."""
-    return name if name not in taken else _unlike(taken, f"{name}_")
+    return name if name not in taken else _fresh_name(taken, f"{name}_")

@@ -20,7 +20,7 @@ Edge = tuple[str, str]
 
 
 @dataclass(frozen=True)
-class _Bound:
+class _BoundVariable:
     """A bound variable: the sorts that its Skolem term depends on, or its own sort if universal."""
 
     depends_on: frozenset[str]
@@ -30,7 +30,7 @@ def sort_graph(system: TransitionSystem) -> "nx.DiGraph[str]":
     """Return the sort graph of a system's symbols and asserted formulas."""
     graph: nx.DiGraph[str] = nx.DiGraph()
     graph.add_edges_from(_symbol_edges(system))
-    for formula in asserted(system):
+    for formula in asserted_formulas(system):
         graph.add_edges_from(quantifier_edges(formula))
     return graph
 
@@ -51,7 +51,7 @@ def sort_cycle(system: TransitionSystem, formula: Term) -> list[str]:
     return cycle + cycle[:1]
 
 
-def asserted(system: TransitionSystem) -> Iterator[Term]:
+def asserted_formulas(system: TransitionSystem) -> Iterator[Term]:
     """Yield every formula that an obligation asserts."""
     specification, after = system.specification, system.after
     yield from system.axioms.values()
@@ -69,7 +69,7 @@ def quantifier_edges(formula: Term) -> Iterator[Edge]:
     yield from _edges(formula, (), positive=True)
 
 
-def _edges(term: Term, bound: tuple[_Bound, ...], *, positive: bool) -> Iterator[Edge]:
+def _edges(term: Term, bound: tuple[_BoundVariable, ...], *, positive: bool) -> Iterator[Edge]:
     if not has_quantifier(term):
         return
     if z3.is_quantifier(term):
@@ -89,25 +89,29 @@ def _edges(term: Term, bound: tuple[_Bound, ...], *, positive: bool) -> Iterator
             yield from _edges(part, bound, positive=False)
 
 
-def _quantifier_edges(term: Term, bound: tuple[_Bound, ...], *, positive: bool) -> Iterator[Edge]:
-    sorts = [str(term.var_sort(at)) for at in range(term.num_vars())]
+def _quantifier_edges(
+    term: Term, bound: tuple[_BoundVariable, ...], *, positive: bool
+) -> Iterator[Edge]:
+    sorts = [str(term.var_sort(index)) for index in range(term.num_vars())]
     if term.is_forall() == positive:
-        inner = tuple(_Bound(frozenset({sort})) for sort in sorts)
+        inner = tuple(_BoundVariable(frozenset({sort})) for sort in sorts)
     else:
-        depends_on = frozenset().union(*(bound[-1 - at].depends_on for at in _free(term)))
+        depends_on = frozenset().union(
+            *(bound[-1 - index].depends_on for index in _free_indices(term))
+        )
         yield from ((source, target) for source in depends_on for target in sorts)
-        inner = (_Bound(depends_on),) * len(sorts)
+        inner = (_BoundVariable(depends_on),) * len(sorts)
     yield from _edges(term.body(), bound + inner, positive=positive)
 
 
-def _free(term: Term, depth: int = 0) -> set[int]:
+def _free_indices(term: Term, depth: int = 0) -> set[int]:
     """Return the de Bruijn indices of the free variables of a term."""
     if z3.is_var(term):
         index = z3.get_var_index(term)
         return {index - depth} if index >= depth else set()
     if z3.is_quantifier(term):
-        return _free(term.body(), depth + term.num_vars())
-    return set().union(*(_free(part, depth) for part in term.children()))
+        return _free_indices(term.body(), depth + term.num_vars())
+    return set().union(*(_free_indices(part, depth) for part in term.children()))
 
 
 def _symbol_edges(system: TransitionSystem) -> Iterator[Edge]:

@@ -23,7 +23,7 @@ from clusckpt_spec.system.symbols import Scope, Sorts, declare, enumerated, unbo
 from clusckpt_spec.system.system import Specification, TransitionSystem
 from clusckpt_spec.system.terms import Term, ground
 
-Question = Callable[[TransitionSystem], list[Term]]
+RefutationBuilder = Callable[[TransitionSystem], list[Term]]
 """Builds the refutation of a claim over the sorts of the given system."""
 
 SCOPES: Final = (
@@ -38,7 +38,7 @@ SEARCH_MILLISECONDS = 5_000
 
 
 def small_counterexample(
-    system: TransitionSystem, action: Action | None, question: Question
+    system: TransitionSystem, action: Action | None, build: RefutationBuilder
 ) -> tuple[str, ...]:
     """Describe a counterexample in a small scope. Return no lines if none is found.
 
@@ -51,9 +51,9 @@ def small_counterexample(
         small = TransitionSystem(system.specification, system.reading, enumerated(scope))
         solver = z3.Solver()
         solver.set("timeout", SEARCH_MILLISECONDS)
-        solver.add(*(z3.simplify(ground(term)) for term in question(small)))
+        solver.add(*(z3.simplify(ground(term)) for term in build(small)))
         if solved(solver) == z3.sat:
-            return decode(small, action, solver.model()).story
+            return decode(small, action, solver.model()).description
     return ()
 
 
@@ -71,11 +71,11 @@ def unbounded_obligations(
     system = TransitionSystem(specification, reading, sorts or unbounded())
     prefix = f"{reading.name}/{specification.name}"
     for invariant in specification.invariants_under(reading):
-        yield _initially(system, invariant, prefix)
+        yield _initiation(system, invariant, prefix)
         for action in specification.actions_under(reading):
-            yield _preserved(system, action, invariant, prefix)
+            yield _consecution(system, action, invariant, prefix)
     for theorem in specification.theorems_under(reading):
-        yield _as_promised(system, theorem, prefix)
+        yield _action_theorem(system, theorem, prefix)
 
 
 def proof(
@@ -83,7 +83,7 @@ def proof(
     kind: Kind,
     rules: tuple[RuleID, ...],
     refutation: Refutation,
-    executed: Callable[[], tuple[str, ...]] = tuple,
+    find_counterexample: Callable[[], tuple[str, ...]] = tuple,
 ) -> Obligation:
     """Return an obligation that holds if the terms of `refutation` are unsatisfiable.
 
@@ -92,55 +92,55 @@ def proof(
     """
 
     def discharge() -> Answer:
-        answer = valid(refutation())
-        story = () if answer.result is Result.HOLDS else executed()
-        return Answer(Result.FAILS, (*answer.story, *story)) if story else answer
+        answer = check_unsat(refutation())
+        lines = () if answer.result is Result.HOLDS else find_counterexample()
+        return Answer(Result.FAILS, (*answer.story, *lines)) if lines else answer
 
     return Obligation(name, kind, rules, discharge, refutation)
 
 
-def about_steps(
+def step_obligation(
     system: TransitionSystem,
     action: Action | None,
-    named: tuple[str, Kind, tuple[RuleID, ...]],
-    question: Question,
+    identity: tuple[str, Kind, tuple[RuleID, ...]],
+    build: RefutationBuilder,
 ) -> Obligation:
     """Return an obligation about an action, or the initial states if `action` is None.
 
     If the proof fails, the answer includes a counterexample from a small scope.
     """
     return proof(
-        *named,
-        refutation=lambda: question(system),
-        executed=lambda: small_counterexample(system, action, question),
+        *identity,
+        refutation=lambda: build(system),
+        find_counterexample=lambda: small_counterexample(system, action, build),
     )
 
 
-def _initially(system: TransitionSystem, invariant: Invariant, prefix: str) -> Obligation:
-    def question(over: TransitionSystem) -> list[Term]:
-        refuted = z3.Not(invariant.formula(over.before))
-        return [*over.axioms.values(), over.initial, refuted]
+def _initiation(system: TransitionSystem, invariant: Invariant, prefix: str) -> Obligation:
+    def build(over: TransitionSystem) -> list[Term]:
+        negation = z3.Not(invariant.formula(over.before))
+        return [*over.axioms.values(), over.initial, negation]
 
     name = f"{prefix}/initial/{invariant.name}"
-    return about_steps(system, None, (name, Kind.INITIAL, invariant.rules), question)
+    return step_obligation(system, None, (name, Kind.INITIAL, invariant.rules), build)
 
 
-def _preserved(
+def _consecution(
     system: TransitionSystem, action: Action, invariant: Invariant, prefix: str
 ) -> Obligation:
-    def question(over: TransitionSystem) -> list[Term]:
+    def build(over: TransitionSystem) -> list[Term]:
         return after_action(over, action, over.invariants_after[invariant.name])
 
     name = f"{prefix}/step/{invariant.name}/{action.name}"
-    return about_steps(system, action, (name, Kind.STEP, invariant.rules), question)
+    return step_obligation(system, action, (name, Kind.STEP, invariant.rules), build)
 
 
-def _as_promised(system: TransitionSystem, theorem: ActionTheorem, prefix: str) -> Obligation:
-    def question(over: TransitionSystem) -> list[Term]:
+def _action_theorem(system: TransitionSystem, theorem: ActionTheorem, prefix: str) -> Obligation:
+    def build(over: TransitionSystem) -> list[Term]:
         return after_action(over, theorem.action, theorem.claim(over.before, over.after).formula())
 
     name = f"{prefix}/theorem/{theorem.name}"
-    return about_steps(system, theorem.action, (name, Kind.THEOREM, theorem.rules), question)
+    return step_obligation(system, theorem.action, (name, Kind.THEOREM, theorem.rules), build)
 
 
 def after_action(system: TransitionSystem, action: Action, claimed: Term) -> list[Term]:
@@ -149,7 +149,7 @@ def after_action(system: TransitionSystem, action: Action, claimed: Term) -> lis
     return [*system.axioms.values(), system.invariant, relation, z3.Not(claimed)]
 
 
-def valid(refutation: list[Term]) -> Answer:
+def check_unsat(refutation: list[Term]) -> Answer:
     """Return `holds` if the terms are unsatisfiable, `fails` if satisfiable, or else `unknown`."""
     solver = z3.Solver()
     solver.set("timeout", TIMEOUT_MILLISECONDS)
@@ -162,31 +162,33 @@ def valid(refutation: list[Term]) -> Answer:
     return Answer(Result.UNKNOWN, (f"the solver returned unknown: {solver.reason_unknown()}",))
 
 
-def everywhere_obligations(specification: Specification, reading: Reading) -> Iterator[Obligation]:
+def step_theorem_obligations(
+    specification: Specification, reading: Reading
+) -> Iterator[Obligation]:
     """Yield an obligation for each step theorem and action, then those of noninterference."""
     system = TransitionSystem(specification, reading, unbounded())
     prefix = f"{reading.name}/{specification.name}/theorem"
     for theorem in specification.step_theorems_under(reading):
-        for action in specification.concerned(theorem, reading):
-            yield _throughout(system, theorem, action, f"{prefix}/{theorem.name}/{action.name}")
+        for action in specification.actions_for(theorem, reading):
+            yield _step_theorem(system, theorem, action, f"{prefix}/{theorem.name}/{action.name}")
     if specification is CHECKPOINTS:
         for action in specification.actions_under(reading):
-            yield _independent(system, action, f"{prefix}/{INDEPENDENCE}/{action.name}")
+            yield _noninterference(system, action, f"{prefix}/{INDEPENDENCE}/{action.name}")
 
 
-def _throughout(
+def _step_theorem(
     system: TransitionSystem, theorem: StepTheorem, action: Action, name: str
 ) -> Obligation:
-    def question(over: TransitionSystem) -> list[Term]:
+    def build(over: TransitionSystem) -> list[Term]:
         return after_action(over, action, theorem.claim(over.before, over.after).formula())
 
-    return about_steps(system, action, (name, Kind.THEOREM, theorem.rules), question)
+    return step_obligation(system, action, (name, Kind.THEOREM, theorem.rules), build)
 
 
-def _independent(system: TransitionSystem, action: Action, name: str) -> Obligation:
+def _noninterference(system: TransitionSystem, action: Action, name: str) -> Obligation:
     def refutation() -> list[Term]:
         state = declare(State, system.sorts, system.reading)
-        refuted = z3.Not(independent(state, twin(state), action))
-        return [*system.axioms.values(), refuted]
+        negation = z3.Not(independent(state, twin(state), action))
+        return [*system.axioms.values(), negation]
 
     return proof(name, Kind.THEOREM, RULES, refutation)

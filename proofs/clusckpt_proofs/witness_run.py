@@ -8,7 +8,7 @@ each reading's run is assembled from the segments below.
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.actions.restore import missing_is_fatal, restores
 from clusckpt_spec.system.calls import CALLS
-from clusckpt_spec.system.capture import either_way
+from clusckpt_spec.system.capture import may_capture_while_pending
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.compiler import Concrete, Instance, Program
 from clusckpt_spec.system.symbols import Scope
@@ -21,7 +21,7 @@ The keys are a root, its subkey and an unrelated key. The data are absent, empty
 
 N1, N2 = range(2)
 R1, R2 = range(2)
-TREE, BRANCH, BESIDE = range(3)
+TREE, SUBKEY, UNRELATED = range(3)
 OLD, NEW = 2, 3
 
 Schedule = tuple[Instance, ...]
@@ -29,19 +29,19 @@ Schedule = tuple[Instance, ...]
 
 _SET_UP: Schedule = (
     ("write", (N1, TREE, OLD)),
-    ("write", (N1, BRANCH, OLD)),
+    ("write", (N1, SUBKEY, OLD)),
     ("add_checkpoint", (R1, TREE)),
-    ("add_checkpoint", (R1, BRANCH)),
-    ("write", (N1, BESIDE, OLD)),
-    ("add_checkpoint", (R2, BESIDE)),
+    ("add_checkpoint", (R1, SUBKEY)),
+    ("write", (N1, UNRELATED, OLD)),
+    ("add_checkpoint", (R2, UNRELATED)),
     ("begin_online", (R2,)),
-    ("restore", (R2, BESIDE)),
+    ("restore", (R2, UNRELATED)),
     ("complete_online", (R2,)),
 )
 _ONLINE: Schedule = (
     ("begin_online", (R1,)),
     ("restore", (R1, TREE)),
-    ("restore", (R1, BRANCH)),
+    ("restore", (R1, SUBKEY)),
     ("complete_online", (R1,)),
 )
 _OFFLINE: Schedule = (
@@ -52,11 +52,11 @@ _OFFLINE: Schedule = (
     ("replicate", (R1, TREE, N2)),
     ("begin_offline", (R1,)),
     ("save", (R1, TREE)),
-    ("save", (R1, BRANCH)),
+    ("save", (R1, SUBKEY)),
     ("complete_offline", (R1,)),
 )
 _TO_THE_OTHER_NODE: Schedule = (
-    ("write", (N1, BRANCH, NEW)),
+    ("write", (N1, SUBKEY, NEW)),
     ("move", (R1, N2)),
     *_ONLINE,
     ("write", (N2, TREE, OLD)),
@@ -70,19 +70,23 @@ _FAILED_RESTORE: Schedule = (
     ("block", (N1, TREE)),
     ("fail_restore", (R1, TREE, TREE)),
 )
-_ONLINE_ALL_THE_SAME: Schedule = (
-    ("restore", (R1, BRANCH)),
+_ONLINE_DESPITE_FAILURE: Schedule = (
+    ("restore", (R1, SUBKEY)),
     ("complete_online", (R1,)),
     ("fail", (R1,)),
 )
 _LOST_COPY: Schedule = (
     ("unblock", (N1, TREE)),
-    ("lose_copy", (R1, BRANCH)),
+    ("lose_copy", (R1, SUBKEY)),
     ("begin_online", (R1,)),
 )
-_MISSED: Schedule = (("miss_copy", (R1, BRANCH)),)
-_NOT_MISSED: Schedule = (("restore", (R1, TREE)), ("complete_online", (R1,)), ("fail", (R1,)))
-_TO_THE_END: Schedule = (
+_MISSING_COPY_FAILS: Schedule = (("miss_copy", (R1, SUBKEY)),)
+_MISSING_COPY_IGNORED: Schedule = (
+    ("restore", (R1, TREE)),
+    ("complete_online", (R1,)),
+    ("fail", (R1,)),
+)
+_REMAINING_ACTIONS: Schedule = (
     ("recreate", (R1,)),
     *_ONLINE,
     ("begin_offline", (R1,)),
@@ -90,37 +94,40 @@ _TO_THE_END: Schedule = (
     ("begin_online", (R1,)),
     ("fail", (R1,)),
     ("join", (N2,)),
-    ("remove_checkpoint", (R1, BRANCH)),
+    ("remove_checkpoint", (R1, SUBKEY)),
     ("delete", (R1,)),
     ("create", (R1,)),
     ("crash", (N2,)),
     ("restore_database", (N1,)),
     ("delete_tree", (N1, TREE)),
 )
-_AGAIN: Schedule = (("remove_checkpoint", (R2, BESIDE)), ("add_checkpoint", (R2, BESIDE)))
+_REMOVE_AND_ADD: Schedule = (
+    ("remove_checkpoint", (R2, UNRELATED)),
+    ("add_checkpoint", (R2, UNRELATED)),
+)
 _IN_EVERY_STATE: Schedule = (
     ("backup", ()),
     ("join", (N2,)),
     ("write", (N1, TREE, OLD)),
-    ("write", (N1, BRANCH, OLD)),
-    ("block", (N1, BRANCH)),
-    *_AGAIN,
+    ("write", (N1, SUBKEY, OLD)),
+    ("block", (N1, SUBKEY)),
+    *_REMOVE_AND_ADD,
     ("begin_online", (R2,)),
-    *_AGAIN,
-    ("restore", (R2, BESIDE)),
+    *_REMOVE_AND_ADD,
+    ("restore", (R2, UNRELATED)),
     ("complete_online", (R2,)),
-    *_AGAIN,
-    ("lose_copy", (R2, BESIDE)),
-    *_AGAIN,
+    *_REMOVE_AND_ADD,
+    ("lose_copy", (R2, UNRELATED)),
+    *_REMOVE_AND_ADD,
     ("begin_offline", (R2,)),
-    *_AGAIN,
+    *_REMOVE_AND_ADD,
     ("fail", (R2,)),
     ("begin_online", (R1,)),
-    ("fail_restore", (R1, TREE, BRANCH)),
+    ("fail_restore", (R1, TREE, SUBKEY)),
 )
 """Changes a checkpoint list in every resource state, and blocks keys in and outside a tree."""
 
-_OTHER_WAYS: Schedule = (
+_FAILED_AND_DELETED: Schedule = (
     ("move", (R2, N2)),
     ("crash", (N2,)),
     ("failover", (R2, N1)),
@@ -140,21 +147,21 @@ _OTHER_WAYS: Schedule = (
 """Moves failed and deleted resources, to exercise the remaining branches of the guards."""
 
 
-_ANEW: Schedule = (
+_RECREATED_RESOURCE: Schedule = (
     ("create", (R1,)),
     ("delete_tree", (N2, TREE)),
     ("write", (N2, TREE, OLD)),
-    ("write", (N2, BRANCH, OLD)),
+    ("write", (N2, SUBKEY, OLD)),
     ("add_checkpoint", (R1, TREE)),
     ("replicate", (R1, TREE, N1)),
     ("begin_online", (R1,)),
     ("replicate", (R1, TREE, N1)),
     ("restore", (R1, TREE)),
 )
-_CHANGED_IN_BETWEEN: Schedule = (
-    ("write", (N2, BRANCH, NEW)),
+_CHANGED_WHILE_PENDING: Schedule = (
+    ("write", (N2, SUBKEY, NEW)),
     ("restore", (R1, TREE)),
-    ("write", (N2, BRANCH, NEW)),
+    ("write", (N2, SUBKEY, NEW)),
     ("block", (N2, TREE)),
     ("fail_restore", (R1, TREE, TREE)),
     ("unblock", (N2, TREE)),
@@ -187,13 +194,13 @@ _OFFLINE_WITHOUT_ITS_TREE: Schedule = (
 )
 
 
-def _last_chapters(reading: Reading, *, fatal: bool) -> Schedule:
+def _final_segments(reading: Reading, *, fatal: bool) -> Schedule:
     """Return the steps for repeated restores (A3), and for offlines without a copy or a tree."""
-    again = either_way(reading) and restores(reading)
+    restores_again = may_capture_while_pending(reading) and restores(reading)
     return (
-        *_ANEW,
-        *(_CHANGED_IN_BETWEEN if again else ()),
-        *(_FROM_FAILED if again and fatal else ()),
+        *_RECREATED_RESOURCE,
+        *(_CHANGED_WHILE_PENDING if restores_again else ()),
+        *(_FROM_FAILED if restores_again and fatal else ()),
         *_OFFLINE_WITHOUT_A_COPY,
         *_OFFLINE_WITHOUT_ITS_TREE,
     )
@@ -202,23 +209,23 @@ def _last_chapters(reading: Reading, *, fatal: bool) -> Schedule:
 def checkpoint_witness_run(reading: Reading) -> Schedule:
     """Return a run that executes every action of the `checkpoints` system under a reading."""
     fatal = restores(reading) and reading.failed_restore_is_fatal
-    chapters = (
+    steps = (
         *_SET_UP,
         *_ONLINE,
         *_OFFLINE,
         *_TO_THE_OTHER_NODE,
         *_FAILED_RESTORE,
-        *(() if fatal else _ONLINE_ALL_THE_SAME),
+        *(() if fatal else _ONLINE_DESPITE_FAILURE),
         *_LOST_COPY,
-        *(_MISSED if missing_is_fatal(reading) else _NOT_MISSED),
-        *_TO_THE_END,
+        *(_MISSING_COPY_FAILS if missing_is_fatal(reading) else _MISSING_COPY_IGNORED),
+        *_REMAINING_ACTIONS,
         *_IN_EVERY_STATE,
         *(() if fatal else (("fail", (R1,)),)),
-        *_OTHER_WAYS,
-        *_last_chapters(reading, fatal=fatal),
+        *_FAILED_AND_DELETED,
+        *_final_segments(reading, fatal=fatal),
     )
     existing = {action.name for action in CHECKPOINTS.actions_under(reading)}
-    return tuple(instance for instance in chapters if instance[0] in existing)
+    return tuple(instance for instance in steps if instance[0] in existing)
 
 
 CALL_WITNESS_RUN: Schedule = (

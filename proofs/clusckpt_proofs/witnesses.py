@@ -9,7 +9,7 @@ import z3
 from clusckpt_proofs.decode import element_name, instance_name
 from clusckpt_proofs.obligation import Answer, Kind, Obligation, Result
 from clusckpt_proofs.recheck.records import Applies, Happens, Met, Shown, Stuck
-from clusckpt_proofs.runs import recorded
+from clusckpt_proofs.runs import record_run
 from clusckpt_proofs.small_witness_runs import (
     container_program,
     container_witness_run,
@@ -36,10 +36,10 @@ from clusckpt_spec.system.containers import CONTAINERS
 from clusckpt_spec.system.lists import LISTS
 from clusckpt_spec.system.system import Specification
 
-Maker = Callable[[Reading], tuple[Program, Concrete]]
+ProgramFactory = Callable[[Reading], tuple[Program, Concrete]]
 """Builds the compiled system for a witness run, and its start state."""
 
-WITNESS_RUNS: Mapping[str, tuple[Maker, Callable[[Reading], Schedule]]] = {
+WITNESS_RUNS: Mapping[str, tuple[ProgramFactory, Callable[[Reading], Schedule]]] = {
     CHECKPOINTS.name: (checkpoint_program, checkpoint_witness_run),
     CALLS.name: (call_program, lambda _: CALL_WITNESS_RUN),
     LISTS.name: (list_program, list_witness_run),
@@ -53,25 +53,20 @@ class WitnessRun:
     def __init__(self, specification: Specification, reading: Reading) -> None:
         """Build the program and the schedule, without executing it."""
         make, schedule = WITNESS_RUNS[specification.name]
-        self._made = make(reading)
+        self.program, self._start = make(reading)
         self.schedule = schedule(reading)
-
-    @property
-    def program(self) -> Program:
-        """The compiled system that executes the run."""
-        return self._made[0]
 
     @cached_property
     def states(self) -> list[Concrete]:
         """The states of the run, including the initial state."""
-        return run(self.program, self._made[1], self.schedule)
+        return run(self.program, self._start, self.schedule)
 
-    def shown(self, shows: Shown, story: str) -> Answer:
+    def answer(self, shows: Shown, message: str) -> Answer:
         """Return a `holds` answer with this run as its evidence."""
-        run = recorded(self.program, self._made[1], self.schedule, shows)
-        return Answer(Result.HOLDS, (story,), run)
+        run = record_run(self.program, self._start, self.schedule, shows)
+        return Answer(Result.HOLDS, (message,), run)
 
-    def moments(self, action: Action | None = None) -> Iterator[tuple[int, Concrete, Instance]]:
+    def steps(self, action: Action | None = None) -> Iterator[tuple[int, Concrete, Instance]]:
         """Yield the number, pre-state and instance of each step, or of the steps of one action."""
         for number, instance in enumerate(self.schedule, start=1):
             if action is None or instance[0] == action.name:
@@ -84,25 +79,31 @@ def witness_obligations(specification: Specification, reading: Reading) -> Itera
     prefix = f"{reading.name}/{specification.name}/witness"
     for action in specification.actions_under(reading):
         yield Obligation(
-            f"{prefix}/{action.name}", Kind.WITNESS, action.rules, _happens(witness_run, action)
+            f"{prefix}/{action.name}",
+            Kind.WITNESS,
+            action.rules,
+            _action_witness(witness_run, action),
         )
     for invariant in specification.invariants_under(reading):
         yield Obligation(
             f"{prefix}/{invariant.name}",
             Kind.WITNESS,
             invariant.rules,
-            _met(witness_run, invariant),
+            _invariant_witness(witness_run, invariant),
         )
     for theorem in specification.theorems_under(reading):
         yield Obligation(
-            f"{prefix}/{theorem.name}", Kind.WITNESS, theorem.rules, _applies(witness_run, theorem)
-        )
-    for everywhere in specification.step_theorems_under(reading):
-        yield Obligation(
-            f"{prefix}/{everywhere.name}",
+            f"{prefix}/{theorem.name}",
             Kind.WITNESS,
-            everywhere.rules,
-            _arises(witness_run, everywhere),
+            theorem.rules,
+            _theorem_witness(witness_run, theorem),
+        )
+    for step_theorem in specification.step_theorems_under(reading):
+        yield Obligation(
+            f"{prefix}/{step_theorem.name}",
+            Kind.WITNESS,
+            step_theorem.rules,
+            _step_theorem_witness(witness_run, step_theorem),
         )
     if specification is CALLS:
         yield Obligation(
@@ -113,19 +114,19 @@ def witness_obligations(specification: Specification, reading: Reading) -> Itera
         )
 
 
-def _happens(witness_run: WitnessRun, action: Action) -> Callable[[], Answer]:
+def _action_witness(witness_run: WitnessRun, action: Action) -> Callable[[], Answer]:
     def discharge() -> Answer:
-        for number, _, instance in witness_run.moments(action):
-            story = (
+        for number, _, instance in witness_run.steps(action):
+            message = (
                 f"step {number} of the witness run: {instance_name(witness_run.program, instance)}"
             )
-            return witness_run.shown(Happens(action=action.name, step=number), story)
+            return witness_run.answer(Happens(action=action.name, step=number), message)
         return _not_found(f"the witness run never executes {action.name}")
 
     return discharge
 
 
-def _met(witness_run: WitnessRun, invariant: Invariant) -> Callable[[], Answer]:
+def _invariant_witness(witness_run: WitnessRun, invariant: Invariant) -> Callable[[], Answer]:
     def discharge() -> Answer:
         premises = z3.And(*invariant.claim(witness_run.program.state).premises.values())
         names = [name for name, _ in invariant.variables]
@@ -134,29 +135,31 @@ def _met(witness_run: WitnessRun, invariant: Invariant) -> Callable[[], Answer]:
         for number, state in enumerate(witness_run.states):
             for chosen in product(*sizes):
                 if met(state, *chosen):
-                    whom = _named(witness_run, invariant, chosen)
+                    bindings = _format_bindings(witness_run, invariant, chosen)
                     shows = Met(invariant=invariant.name, elements=chosen, step=number)
-                    return witness_run.shown(
-                        shows, f"after step {number} of the witness run, for {whom}"
+                    return witness_run.answer(
+                        shows, f"after step {number} of the witness run, for {bindings}"
                     )
         return _not_found("the premises never hold in the witness run")
 
     return discharge
 
 
-def _applies(witness_run: WitnessRun, theorem: ActionTheorem) -> Callable[[], Answer]:
+def _theorem_witness(witness_run: WitnessRun, theorem: ActionTheorem) -> Callable[[], Answer]:
     def discharge() -> Answer:
         program = witness_run.program
         premises = z3.And(*theorem.claim(program.state, program.next_state).premises.values())
         names = [name for name, _ in (*theorem.action.parameters, *theorem.variables)]
         met = program.predicate(premises, *names)
         sizes = [range(program.size(sort)) for _, sort in theorem.variables]
-        for number, state, instance in witness_run.moments(theorem.action):
+        for number, state, instance in witness_run.steps(theorem.action):
             for chosen in product(*sizes):
                 if met(state, *instance[1], *chosen):
-                    whom = _named(witness_run, theorem, chosen)
+                    bindings = _format_bindings(witness_run, theorem, chosen)
                     shows = Applies(theorem=theorem.name, elements=chosen, step=number)
-                    return witness_run.shown(shows, f"step {number} of the witness run, for {whom}")
+                    return witness_run.answer(
+                        shows, f"step {number} of the witness run, for {bindings}"
+                    )
         return _not_found(
             f"the premises never hold when the witness run executes {theorem.action.name}"
         )
@@ -164,7 +167,7 @@ def _applies(witness_run: WitnessRun, theorem: ActionTheorem) -> Callable[[], An
     return discharge
 
 
-def _arises(witness_run: WitnessRun, theorem: StepTheorem) -> Callable[[], Answer]:
+def _step_theorem_witness(witness_run: WitnessRun, theorem: StepTheorem) -> Callable[[], Answer]:
     """Return a check that some step to which the theorem applies meets its premises."""
 
     def discharge() -> Answer:
@@ -172,13 +175,15 @@ def _arises(witness_run: WitnessRun, theorem: StepTheorem) -> Callable[[], Answe
         premises = z3.And(*theorem.claim(program.state, program.next_state).premises.values())
         met = program.step_predicate(premises, *(name for name, _ in theorem.variables))
         sizes = [range(witness_run.program.size(sort)) for _, sort in theorem.variables]
-        left_out = {action.name for action in theorem.except_for}
-        for number, state, instance in witness_run.moments():
-            for chosen in product(*sizes) if instance[0] not in left_out else ():
+        excluded = {action.name for action in theorem.except_for}
+        for number, state, instance in witness_run.steps():
+            for chosen in product(*sizes) if instance[0] not in excluded else ():
                 if met(state, witness_run.states[number], *chosen):
-                    whom = _named(witness_run, theorem, chosen)
+                    bindings = _format_bindings(witness_run, theorem, chosen)
                     shows = Applies(theorem=theorem.name, elements=chosen, step=number)
-                    return witness_run.shown(shows, f"step {number} of the witness run, for {whom}")
+                    return witness_run.answer(
+                        shows, f"step {number} of the witness run, for {bindings}"
+                    )
         return _not_found("the premises never hold in the witness run")
 
     return discharge
@@ -189,12 +194,12 @@ def _deadlock(reading: Reading) -> Answer:
     stuck = run(program, start, DEADLOCK)[-1]
     if program.step(stuck, ("answer", (R1, R1))) is not None:
         return _not_found("no deadlock: the forwarded control code can still return")
-    shown = recorded(program, start, DEADLOCK, Stuck(action="answer", elements=(R1, R1)))
-    story = " ; ".join(instance_name(program, instance) for instance in DEADLOCK)
-    return Answer(Result.HOLDS, (story,), shown)
+    record = record_run(program, start, DEADLOCK, Stuck(action="answer", elements=(R1, R1)))
+    message = " ; ".join(instance_name(program, instance) for instance in DEADLOCK)
+    return Answer(Result.HOLDS, (message,), record)
 
 
-def _named(
+def _format_bindings(
     witness_run: WitnessRun, claim: Invariant | ActionTheorem | StepTheorem, chosen: tuple[int, ...]
 ) -> str:
     return ", ".join(
@@ -203,5 +208,5 @@ def _named(
     )
 
 
-def _not_found(story: str) -> Answer:
-    return Answer(Result.FAILS, (story,))
+def _not_found(message: str) -> Answer:
+    return Answer(Result.FAILS, (message,))

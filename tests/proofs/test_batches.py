@@ -4,7 +4,7 @@ import pytest
 from z3 import Bool, Not
 
 from clusckpt_proofs import Kind, Obligation, Result, obligations, unbounded
-from clusckpt_proofs.batches import Batch, discharged, portions
+from clusckpt_proofs.batches import Batch, discharge_all, plan_batches
 from clusckpt_proofs.unbounded import proof, unbounded_obligations
 from clusckpt_spec.readings import KB174070, MSCS_PAGE
 from clusckpt_spec.register import RuleID
@@ -22,7 +22,7 @@ def _step(name: str, *terms: Term) -> Obligation:
 def test_together_is_as_alone() -> None:
     """Every obligation of the calls has the same result in a batch as by itself."""
     chosen = list(unbounded_obligations(CALLS, MSCS_PAGE))
-    together = list(discharged(chosen))
+    together = list(discharge_all(chosen))
 
     assert [one.name for one in together] == [one.name for one in chosen]
     assert [one.result for one in together] == [one.verdict().result for one in chosen]
@@ -49,7 +49,7 @@ def test_the_same_terms_are_proved_once() -> None:
     first, second = (
         next(iter(unbounded_obligations(CALLS, reading))) for reading in (MSCS_PAGE, KB174070)
     )
-    _, shared = discharged([first, second])
+    _, shared = discharge_all([first, second])
 
     assert shared.result is Result.HOLDS
     assert shared.story == (f"same formula and proof as {first.name}",)
@@ -58,7 +58,7 @@ def test_the_same_terms_are_proved_once() -> None:
 def test_other_terms_are_not_shared() -> None:
     """A proof is not shared by an obligation of which one term differs."""
     flag, other = Bool("flag"), Bool("other")
-    first, second = discharged([_step("one", flag, Not(flag)), _step("two", other, Not(other))])
+    first, second = discharge_all([_step("one", flag, Not(flag)), _step("two", other, Not(other))])
 
     assert first.result is second.result is Result.HOLDS
     assert second.story == ()
@@ -68,13 +68,13 @@ def test_out_of_time_is_unknown(monkeypatch: pytest.MonkeyPatch) -> None:
     """In a batch too, a solver that gets no time answers unknown."""
     monkeypatch.setattr(unbounded, "TIMEOUT_MILLISECONDS", 100)
 
-    assert [one.result for one in discharged([undecided()])] == [Result.UNKNOWN]
+    assert [one.result for one in discharge_all([undecided()])] == [Result.UNKNOWN]
 
 
 def test_every_obligation_is_in_one_portion() -> None:
     """Portions share the obligations out: each is in one, and none is in two."""
     every = obligations([MSCS_PAGE, KB174070])
-    planned = portions(every)
+    planned = plan_batches(every)
 
     assert sorted(position for some in planned for position in some) == list(range(len(every)))
     assert len(planned) > 2
@@ -87,4 +87,4 @@ def test_proofs_of_an_action_go_together() -> None:
     both = {number for number, one in enumerate(every) if one.name.endswith(ending)}
 
     assert len(both) == 2
-    assert any(both <= set(some) for some in portions(every))
+    assert any(both <= set(some) for some in plan_batches(every))

@@ -6,10 +6,10 @@ from clusckpt.core.rules import rulebook
 from clusckpt.oracle import VerdictKind, replay
 from clusckpt_proofs.counterexamples import (
     RUNS,
-    arises,
     counterexample_obligations,
-    promised,
-    refuted,
+    find_violation,
+    is_applicable,
+    is_guaranteed,
     told_as_traces,
 )
 from clusckpt_proofs.obligation import Result
@@ -17,10 +17,10 @@ from clusckpt_spec.readings import KB174070, LIVE_PAIR, MSCS_PAGE, READINGS, Rea
 from clusckpt_spec.readings import WINDOWS_OBSERVED as OBSERVED
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
-from clusckpt_spec.system.invariants.published_rules import PAGE
+from clusckpt_spec.system.invariants.published_rules import PUBLISHED_RULES
 
 EVERY = READINGS.values()
-CLAIMS = {one.name: one for one in PAGE}
+CLAIMS = {one.name: one for one in PUBLISHED_RULES}
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-OFFLINE-OVERWRITTEN", "CKPT-RESTORE-BEFORE-ONLINE")
@@ -28,7 +28,11 @@ CLAIMS = {one.name: one for one in PAGE}
 def test_every_rule_is_promised_or_broken(reading: Reading) -> None:
     """No rule of the page is left open: it is proved as it stands, or there is a counterexample."""
     verdicts = [one.verdict() for one in counterexample_obligations(CHECKPOINTS, reading)]
-    open_ones = [one.name for one in PAGE if not promised(one, reading) and arises(one, reading)]
+    open_ones = [
+        one.name
+        for one in PUBLISHED_RULES
+        if not is_guaranteed(one, reading) and is_applicable(one, reading)
+    ]
 
     assert [one.result for one in verdicts] == [Result.HOLDS] * len(open_ones)
     assert list(counterexample_obligations(CALLS, reading)) == []
@@ -37,8 +41,8 @@ def test_every_rule_is_promised_or_broken(reading: Reading) -> None:
 @pytest.mark.parametrize("reading", [MSCS_PAGE, KB174070], ids=lambda one: one.name)
 def test_immediate_capture_breaks_nothing(reading: Reading) -> None:
     """Under the page and KB174070 every rule is promised, and none of the runs breaks one."""
-    assert all(promised(one, reading) for one in PAGE)
-    assert [one.name for one in PAGE if refuted(one, reading)] == []
+    assert all(is_guaranteed(one, reading) for one in PUBLISHED_RULES)
+    assert [one.name for one in PUBLISHED_RULES if find_violation(one, reading)] == []
 
 
 @pytest.mark.parametrize(
@@ -52,7 +56,7 @@ def test_immediate_capture_breaks_nothing(reading: Reading) -> None:
 )
 def test_what_breaks_a_rule(name: str, reading: Reading, cause: str) -> None:
     """The run that is shown is the first that breaks the rule, under a name that says why."""
-    found = refuted(CLAIMS[name], reading)
+    found = find_violation(CLAIMS[name], reading)
 
     assert found is not None
     assert found.cause == cause
@@ -63,8 +67,8 @@ def test_every_run_serves() -> None:
     serving = {
         found.cause
         for reading in EVERY
-        for one in PAGE
-        if (found := refuted(one, reading)) is not None
+        for one in PUBLISHED_RULES
+        if (found := find_violation(one, reading)) is not None
     }
 
     assert serving <= set(RUNS)

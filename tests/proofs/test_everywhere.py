@@ -6,7 +6,7 @@ import pytest
 import z3
 
 from clusckpt_proofs.obligation import Result
-from clusckpt_proofs.unbounded import everywhere_obligations, valid
+from clusckpt_proofs.unbounded import check_unsat, step_theorem_obligations
 from clusckpt_spec.readings import LIVE_PAIR, MSCS_PAGE, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.system.actions.ownership import join
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
@@ -22,7 +22,7 @@ from clusckpt_spec.system.terms import Term
 @pytest.mark.parametrize("reading", [MSCS_PAGE, WINDOWS_OBSERVED], ids=lambda one: one.name)
 def test_they_hold_for_every_action(reading: Reading) -> None:
     """No action copies a mixture, changes a stranger's key, or skips a state."""
-    verdicts = [one.verdict() for one in everywhere_obligations(CHECKPOINTS, reading)]
+    verdicts = [one.verdict() for one in step_theorem_obligations(CHECKPOINTS, reading)]
 
     assert verdicts
     assert [one.name for one in verdicts if one.result is not Result.HOLDS] == []
@@ -30,7 +30,7 @@ def test_they_hold_for_every_action(reading: Reading) -> None:
 
 def test_each_speaks_of_every_action_but_its_exceptions() -> None:
     """An action is left out of a theorem only if the theorem names it."""
-    names = {one.name for one in everywhere_obligations(CHECKPOINTS, LIVE_PAIR)}
+    names = {one.name for one in step_theorem_obligations(CHECKPOINTS, LIVE_PAIR)}
     actions = {one.name for one in CHECKPOINTS.actions_under(LIVE_PAIR)}
     about = {
         name.rsplit("/", 1)[1] for name in names if "/registry_changes_under_roots_only/" in name
@@ -86,7 +86,7 @@ def test_a_faulty_action_breaks_them(faulty: Action, theorem: str) -> None:
     specification = replace(CHECKPOINTS, actions=(faulty,))
     system = TransitionSystem(specification, MSCS_PAGE, unbounded())
     refuted = z3.Not(claim.claim(system.before, system.after).formula())
-    answer = valid([*system.axioms.values(), system.relations[faulty.name], refuted])
+    answer = check_unsat([*system.axioms.values(), system.relations[faulty.name], refuted])
 
     assert answer.result is Result.FAILS
 
@@ -98,4 +98,4 @@ def test_what_a_copy_depends_on(one: Action, expected: Result) -> None:
     state = declare(State, unbounded(), MSCS_PAGE)
     axioms = CHECKPOINTS.axioms(state).values()
 
-    assert valid([*axioms, z3.Not(independent(state, twin(state), one))]).result is expected
+    assert check_unsat([*axioms, z3.Not(independent(state, twin(state), one))]).result is expected

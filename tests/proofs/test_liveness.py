@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 import z3
 
-from clusckpt_proofs.liveness import progress_obligations, promise_obligations
+from clusckpt_proofs.liveness import progress_obligations, wf1_obligations
 from clusckpt_proofs.obligation import Kind, Result
 from clusckpt_proofs.witness_run import BESIDE, N1, OLD, R2, checkpoint_program, run
 from clusckpt_spec.ambiguities.record import AmbiguityID
@@ -13,7 +13,7 @@ from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Step, action
-from clusckpt_spec.system.progress import captured_in_the_end, comes
+from clusckpt_spec.system.progress import captured_in_the_end, captures_eventually
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import bound, unbounded
 from clusckpt_spec.system.system import TransitionSystem
@@ -25,7 +25,7 @@ NEW = 3
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-KB-CAPTURE-ONLINE")
 def test_it_is_promised_where_captures_wait() -> None:
     """The readings with delayed capture promise it; where none waits, there is no need to."""
-    promising = {name for name, one in READINGS.items() if comes(one)}
+    promising = {name for name, one in READINGS.items() if captures_eventually(one)}
 
     assert promising == {"ms-cmrp", "windows-observed", "vcs-regrep", "live-pair"}
     assert list(progress_obligations(CHECKPOINTS, MSCS_PAGE)) == []
@@ -36,7 +36,7 @@ def test_optional_captures_are_not_promised() -> None:
     """A reading under which a capture may never come promises nothing (A1)."""
     choices = {**WINDOWS_OBSERVED.choices, AmbiguityID.A1: "optional"}
 
-    assert not comes(replace(WINDOWS_OBSERVED, choices=choices))
+    assert not captures_eventually(replace(WINDOWS_OBSERVED, choices=choices))
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-KB-CAPTURE-ONLINE")
@@ -66,7 +66,7 @@ def test_a_forgotten_change_is_found() -> None:
     """An action that ends the waiting without a capture is not let through."""
     specification = replace(CHECKPOINTS, actions=(*CHECKPOINTS.actions, forgets))
     system = TransitionSystem(specification, WINDOWS_OBSERVED, unbounded())
-    promised = promise_obligations(system, captured_in_the_end)
+    promised = wf1_obligations(system, captured_in_the_end)
     wanting = [one for one in promised if one.verdict().result is not Result.HOLDS]
 
     assert [one.name.rsplit("/", 1)[1] for one in wanting] == ["forgets"]

@@ -40,7 +40,7 @@ def test_a_needed_premise_has_a_counterexample(finite: FiniteSystem) -> None:
     found = finite.counterexample(STORED, "stored")
 
     assert isinstance(found, Counterexample)
-    assert found.breaks(STORED, "stored")
+    assert found.violates(STORED, "stored")
 
 
 def test_a_premise_that_is_not_needed_has_none(finite: FiniteSystem) -> None:
@@ -53,7 +53,7 @@ def test_a_counterexample_is_checked(finite: FiniteSystem) -> None:
     found = finite.counterexample(STORED, "stored")
 
     assert isinstance(found, Counterexample)
-    assert not found.breaks(STORED, "covered")
+    assert not found.violates(STORED, "covered")
 
 
 def test_no_time_is_unknown(monkeypatch: pytest.MonkeyPatch) -> None:

@@ -5,7 +5,7 @@ import z3
 
 from clusckpt_proofs.obligation import Kind, Result
 from clusckpt_proofs.schedules import schedule_obligations
-from clusckpt_proofs.unbounded import valid
+from clusckpt_proofs.unbounded import check_unsat
 from clusckpt_proofs.witness_run import run
 from clusckpt_spec.readings import LIVE_PAIR, MSCS_PAGE, READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.system.calls import CALLS
@@ -55,7 +55,7 @@ def test_its_premises_are_a_conflict(movers: tuple[str, ...]) -> None:
     claimed = conflict(state, *(collision.elements[name] for name in names))
     assumed = [*CHECKPOINTS.axioms(state).values(), *collision.premises(state).values()]
 
-    assert valid([*assumed, z3.Not(claimed)]).result is Result.HOLDS
+    assert check_unsat([*assumed, z3.Not(claimed)]).result is Result.HOLDS
 
 
 ELEMENTS = {

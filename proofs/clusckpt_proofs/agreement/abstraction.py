@@ -35,7 +35,7 @@ _STATUS = {
 }
 _DELETED = 4
 
-_MOST_KNOWN = 4096
+_MAX_CACHED_STATES = 4096
 """Larger than the state space of any scope. Each state is abstracted dozens of times."""
 
 
@@ -48,11 +48,11 @@ class Abstraction:
         self._data = {content: number for number, content in enumerate(carrier.data)}
         self._resources = [fold(name) for name in carrier.resource_names]
         self._names = [CheckpointName(CheckpointKind.REGISTRY, fold(key)) for key in carrier.keys]
-        self._known = lru_cache(_MOST_KNOWN)(self._tables)
+        self._cached_tables = lru_cache(_MAX_CACHED_STATES)(self._tables)
 
     def state(self, state: ClusterState) -> Concrete:
         """Return the system state that corresponds to a model state."""
-        return self._known(state)
+        return self._cached_tables(state)
 
     def _tables(self, state: ClusterState) -> Concrete:
         backup = state.backups.get(fold(BACKUP_PATH))
@@ -76,11 +76,11 @@ class Abstraction:
                 tuple(blocked(state.nodes[node], path) for path in self.carrier.paths)
                 for node in self.carrier.folded_nodes
             ),
-            restored=self._named(state, lambda resource: resource.restored),
-            saved=self._named(state, lambda resource: resource.saved),
-            dirty=self._named(state, lambda resource: resource.dirty | resource.doubtful),
+            restored=self._root_flags(state, lambda resource: resource.restored),
+            saved=self._root_flags(state, lambda resource: resource.saved),
+            dirty=self._root_flags(state, lambda resource: resource.dirty | resource.doubtful),
             snapshot=self._copies(HashTrieMap(snapshots)),
-            severed=self._named(state, lambda resource: resource.severed),
+            severed=self._root_flags(state, lambda resource: resource.severed),
             backed_up=fold(BACKUP_PATH) in state.backups,
             backup_exists=tuple(name in backup.resources for name in self._resources),
             backup_checkpoint=self._lists(backup.resources),
@@ -94,7 +94,7 @@ class Abstraction:
         Moving a group becomes one move for each of its resources, including deleted ones.
         """
         if move.action not in _GROUP_MOVES:
-            return [(move.action, tuple(self._number(one) for one in move.arguments))]
+            return [(move.action, tuple(self._number(argument) for argument in move.arguments))]
         group, node = move.arguments
         return [
             (move.action, (resource, self._number(node)))
@@ -140,26 +140,26 @@ class Abstraction:
     def _copies(self, copies: Copies) -> Table:
         return tuple(
             tuple(
-                tuple(self._copied(copies, name, root, path) for path in self.carrier.paths)
+                tuple(self._copy_content(copies, name, root, path) for path in self.carrier.paths)
                 for root in range(len(self._names))
             )
             for name in self._resources
         )
 
-    def _copied(self, copies: Copies, name: Folded, root: int, path: FoldedPath) -> int:
+    def _copy_content(self, copies: Copies, name: Folded, root: int, path: FoldedPath) -> int:
         copy = copies.get((name, self._names[root]))
         top = self.carrier.paths[root]
         if not isinstance(copy, RegistryKey) or path[: len(top)] != top:
             return self._data[None]
         return self._content(copy, path[len(top) :])
 
-    def _named(
+    def _root_flags(
         self, state: ClusterState, names: Callable[[Resource], frozenset[CheckpointName]]
     ) -> Table:
         """Return a table of whether each root is in `names(resource)`, for each resource."""
-        there = (state.resources.get(name) for name in self._resources)
-        named = [frozenset() if one is None else names(one) for one in there]
-        return tuple(tuple(key in listed for key in self._names) for listed in named)
+        resources = (state.resources.get(name) for name in self._resources)
+        flagged = [frozenset() if resource is None else names(resource) for resource in resources]
+        return tuple(tuple(key in listed for key in self._names) for listed in flagged)
 
 
 _GROUP_MOVES = frozenset({"move", "failover"})

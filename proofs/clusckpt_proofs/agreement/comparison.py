@@ -50,7 +50,7 @@ def reached(carrier: Carrier) -> Reached:
     """Explore the model in a scope in which it agrees with the transition system."""
     explorer = _Explorer(carrier, carrier.rules)
     explorer.explore()
-    successors = {state: frozenset(found) for state, found in explorer.reached.items()}
+    successors = {state: frozenset(targets) for state, targets in explorer.reached.items()}
     return Reached(successors, frozenset(explorer.done))
 
 
@@ -82,16 +82,16 @@ def explained(
     Return the state reached and the reason why it does not match the outcome, or "" if it matches.
     `done` is called with the pre-state and instance of each system step.
     """
-    reached = abstraction.state(before)
-    for instance in [one for move in outcome.moves for one in abstraction.instances(move)]:
-        further = abstraction.carrier.program.step(reached, instance)
-        if further is None:
-            return reached, f"the transition system does not allow {instance}"
-        done((reached, instance))
-        reached = further
-    if reached != abstraction.state(outcome.state):
-        return reached, "the transition system reaches a different state"
-    return reached, ""
+    current = abstraction.state(before)
+    for instance in [action for move in outcome.moves for action in abstraction.instances(move)]:
+        successor = abstraction.carrier.program.step(current, instance)
+        if successor is None:
+            return current, f"the transition system does not allow {instance}"
+        done((current, instance))
+        current = successor
+    if current != abstraction.state(outcome.state):
+        return current, "the transition system reaches a different state"
+    return current, ""
 
 
 class _Explorer:
@@ -113,26 +113,26 @@ class _Explorer:
 
     def compare(self) -> Comparison:
         """Check model steps during the search, and system steps once all states are known."""
-        model_states, found = self.explore()
+        model_states, forward = self.explore()
         system_steps, backward = (0, None)
-        if found is None and not self.carrier.only_forward:
+        if forward is None and not self.carrier.only_forward:
             system_steps, backward = self._backward()
         return Comparison(
-            model_states, len(self.reached), self.model_steps, system_steps, found or backward
+            model_states, len(self.reached), self.model_steps, system_steps, forward or backward
         )
 
     def explore(self) -> tuple[int, Disagreement | None]:
         """Return the number of model states, and the first model step that the system rejects."""
-        seen, waiting = {self.carrier.start}, [self.carrier.start]
-        found = None
-        while waiting and found is None:
-            state = waiting.pop()
+        seen, stack = {self.carrier.start}, [self.carrier.start]
+        disagreement = None
+        while stack and disagreement is None:
+            state = stack.pop()
             self.progress(len(seen))
-            found = self._forward(state, seen, waiting)
-        return len(seen), found
+            disagreement = self._forward(state, seen, stack)
+        return len(seen), disagreement
 
     def _forward(
-        self, state: ClusterState, seen: set[ClusterState], waiting: list[ClusterState]
+        self, state: ClusterState, seen: set[ClusterState], stack: list[ClusterState]
     ) -> Disagreement | None:
         """Check that every outcome of every event in `state` is a run of the system."""
         before = self.abstraction.state(state)
@@ -146,7 +146,7 @@ class _Explorer:
                 successors.add(after)
                 if outcome.state not in seen:
                     seen.add(outcome.state)
-                    waiting.append(outcome.state)
+                    stack.append(outcome.state)
         return None
 
     def _backward(self) -> tuple[int, Disagreement | None]:

@@ -165,7 +165,7 @@ class Carrier:
             Resource(
                 name,
                 group=self.groups[number],
-                possible_owners=self._possible(number),
+                possible_owners=self._possible_owners(number),
                 dependencies=(names[number - 1],) if self.one_group and number else (),
             )
             for number, name in enumerate(names)
@@ -181,10 +181,10 @@ class Carrier:
     @cached_property
     def events(self) -> tuple[AnyEvent, ...]:
         """All events of the scope, except those in `left_out`."""
-        every = (*self._writes(), *self._requests(), *self._node_events(), *self._internal())
-        return tuple(event for event in every if type(event).__name__ not in self.left_out)
+        candidates = (*self._writes(), *self._requests(), *self._node_events(), *self._internal())
+        return tuple(event for event in candidates if type(event).__name__ not in self.left_out)
 
-    def _possible(self, resource: int) -> tuple[str, ...]:
+    def _possible_owners(self, resource: int) -> tuple[str, ...]:
         numbered = enumerate(self.node_names)
         return tuple(name for node, name in numbered if (resource, node) not in self.impossible)
 
@@ -239,17 +239,17 @@ class Carrier:
         yield events.CaptureDelayPasses()
 
 
-_SMALL = HANDLES | COPIES | CREATION
+_RARE = HANDLES | COPIES | CREATION
 """Events that are left out of every scope that does not specifically test them."""
 
-_LIFE = DATABASE | NODES | _SMALL
+_BEYOND_LIFECYCLE = DATABASE | NODES | _RARE
 
-_AT_REST = _LIFE | ONLINE | ENDS
+_AT_REST = _BEYOND_LIFECYCLE | ONLINE | ENDS
 """The events left out of a scope whose resources stay offline."""
 
 CARRIERS: tuple[Carrier, ...] = (
-    Carrier("one node, backup", 1, 1, ("A",), 2, left_out=_SMALL),
-    Carrier("two nodes, one key", 2, 1, ("A",), 2, left_out=DATABASE | _SMALL),
+    Carrier("one node, backup", 1, 1, ("A",), 2, left_out=_RARE),
+    Carrier("two nodes, one key", 2, 1, ("A",), 2, left_out=DATABASE | _RARE),
     Carrier(
         "one possible owner",
         2,
@@ -257,16 +257,20 @@ CARRIERS: tuple[Carrier, ...] = (
         ("A",),
         1,
         impossible=frozenset({(0, 1)}),
-        left_out=_SMALL | ENDS,
+        left_out=_RARE | ENDS,
     ),
-    Carrier("nested roots", 1, 1, ("A", "A\\B"), 1, left_out=DATABASE | _SMALL),
-    Carrier("a key beside nested ones", 1, 1, ("A", "A\\B", "C"), 1, left_out=_LIFE | ENDS),
-    Carrier("nested roots on two nodes", 2, 1, ("A", "A\\B"), 1, left_out=_LIFE),
-    Carrier("nested roots, saved", 1, 1, ("A", "A\\B"), 2, KB174070, left_out=_LIFE),
-    Carrier("shared root", 1, 2, ("A",), 2, left_out=_LIFE),
-    Carrier("nested roots of two resources", 1, 2, ("A", "A\\B"), 1, left_out=_LIFE | ENDS),
-    Carrier("open handles", 1, 1, ("A", "A\\B"), 1, left_out=_LIFE - HANDLES),
-    Carrier("lost copies", 2, 1, ("A",), 2, left_out=_LIFE - COPIES - CREATION),
+    Carrier("nested roots", 1, 1, ("A", "A\\B"), 1, left_out=DATABASE | _RARE),
+    Carrier(
+        "a key beside nested ones", 1, 1, ("A", "A\\B", "C"), 1, left_out=_BEYOND_LIFECYCLE | ENDS
+    ),
+    Carrier("nested roots on two nodes", 2, 1, ("A", "A\\B"), 1, left_out=_BEYOND_LIFECYCLE),
+    Carrier("nested roots, saved", 1, 1, ("A", "A\\B"), 2, KB174070, left_out=_BEYOND_LIFECYCLE),
+    Carrier("shared root", 1, 2, ("A",), 2, left_out=_BEYOND_LIFECYCLE),
+    Carrier(
+        "nested roots of two resources", 1, 2, ("A", "A\\B"), 1, left_out=_BEYOND_LIFECYCLE | ENDS
+    ),
+    Carrier("open handles", 1, 1, ("A", "A\\B"), 1, left_out=_BEYOND_LIFECYCLE - HANDLES),
+    Carrier("lost copies", 2, 1, ("A",), 2, left_out=_BEYOND_LIFECYCLE - COPIES - CREATION),
     Carrier("open handles on two nodes", 2, 1, ("A",), 2, left_out=_AT_REST - HANDLES),
     Carrier(
         "lost copies of nested roots",
@@ -278,16 +282,24 @@ CARRIERS: tuple[Carrier, ...] = (
     ),
     Carrier("lost copies of two resources", 1, 2, ("A",), 1, left_out=_AT_REST - COPIES),
     Carrier("failover of two resources", 2, 2, ("A",), 1, left_out=(_AT_REST | WRITES) - NODES),
-    Carrier("one group", 2, 2, ("A",), 1, left_out=_LIFE, one_group=True),
-    Carrier("ms-cmrp, one key", 2, 1, ("A",), 2, MS_CMRP, left_out=DATABASE | _SMALL),
+    Carrier("one group", 2, 2, ("A",), 1, left_out=_BEYOND_LIFECYCLE, one_group=True),
+    Carrier("ms-cmrp, one key", 2, 1, ("A",), 2, MS_CMRP, left_out=DATABASE | _RARE),
     Carrier("ms-cmrp, hindrances", 1, 1, ("A",), 2, MS_CMRP, left_out=DATABASE | NODES),
-    Carrier("ms-cmrp, shared root", 1, 2, ("A",), 1, MS_CMRP, left_out=_LIFE),
-    Carrier("observed, one key", 2, 1, ("A",), 2, WINDOWS_OBSERVED, left_out=DATABASE | _SMALL),
+    Carrier("ms-cmrp, shared root", 1, 2, ("A",), 1, MS_CMRP, left_out=_BEYOND_LIFECYCLE),
+    Carrier("observed, one key", 2, 1, ("A",), 2, WINDOWS_OBSERVED, left_out=DATABASE | _RARE),
     Carrier("observed, hindrances", 1, 1, ("A",), 2, WINDOWS_OBSERVED, left_out=DATABASE | NODES),
-    Carrier("observed, nested roots", 1, 1, ("A", "A\\B"), 1, WINDOWS_OBSERVED, left_out=_LIFE),
-    Carrier("observed, shared root", 1, 2, ("A",), 1, WINDOWS_OBSERVED, left_out=_LIFE),
-    Carrier("observed, backup", 1, 1, ("A",), 1, WINDOWS_OBSERVED, left_out=_SMALL),
-    Carrier("vcs-regrep", 2, 1, ("A",), 1, VCS_REGREP, left_out=_LIFE - HANDLES),
-    Carrier("live-pair", 2, 1, ("A",), 2, LIVE_PAIR, left_out=_LIFE),
+    Carrier(
+        "observed, nested roots",
+        1,
+        1,
+        ("A", "A\\B"),
+        1,
+        WINDOWS_OBSERVED,
+        left_out=_BEYOND_LIFECYCLE,
+    ),
+    Carrier("observed, shared root", 1, 2, ("A",), 1, WINDOWS_OBSERVED, left_out=_BEYOND_LIFECYCLE),
+    Carrier("observed, backup", 1, 1, ("A",), 1, WINDOWS_OBSERVED, left_out=_RARE),
+    Carrier("vcs-regrep", 2, 1, ("A",), 1, VCS_REGREP, left_out=_BEYOND_LIFECYCLE - HANDLES),
+    Carrier("live-pair", 2, 1, ("A",), 2, LIVE_PAIR, left_out=_BEYOND_LIFECYCLE),
 )
 """The scopes in which agreement is checked in every test run."""

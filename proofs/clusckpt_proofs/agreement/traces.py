@@ -28,10 +28,10 @@ def retold(carrier: Carrier, schedule: Iterable[Instance], title: str) -> Trace:
     Raises:
         ValueError: if the reference model has no event for a step of the run.
     """
-    return replayed(carrier, schedule, title, exactly=True)[0]
+    return replay_on_model(carrier, schedule, title, exactly=True)[0]
 
 
-def replayed(
+def replay_on_model(
     carrier: Carrier, schedule: Iterable[Instance], title: str, *, exactly: bool
 ) -> tuple[Trace, tuple[Instance, ...]]:
     """Return the trace of a run, and the steps that its events took.
@@ -44,38 +44,40 @@ def replayed(
     """
     abstraction, state = Abstraction(carrier), carrier.start
     lines: list[TraceLine] = []
-    waiting, taken = list(schedule), list[Instance]()
-    while waiting:
-        event, outcome, instances = _event(abstraction, state, waiting, exactly=exactly)
+    remaining, taken = list(schedule), list[Instance]()
+    while remaining:
+        event, outcome, instances = _matching_event(abstraction, state, remaining, exactly=exactly)
         state = outcome.state
         taken += instances
-        for instance in instances[instances.index(waiting[0]) :]:
-            if instance in waiting:
-                waiting.remove(instance)
+        for instance in instances[instances.index(remaining[0]) :]:
+            if instance in remaining:
+                remaining.remove(instance)
         status = None if outcome.status is Status.UNSPECIFIED_FAILURE else outcome.status.name
-        lines.append(TraceLine(len(lines) + 2, event, status, _seen(abstraction, state)))
+        lines.append(TraceLine(len(lines) + 2, event, status, _observe(abstraction, state)))
     return Trace(replace(carrier.header, title=title), tuple(lines)), tuple(taken)
 
 
-def _event(
-    abstraction: Abstraction, state: ClusterState, waiting: Sequence[Instance], *, exactly: bool
+def _matching_event(
+    abstraction: Abstraction, state: ClusterState, remaining: Sequence[Instance], *, exactly: bool
 ) -> tuple[AnyEvent, Outcome, list[Instance]]:
     """Return the first event that performs the next step, or the next few steps at once."""
     inexact = []
     for event in abstraction.carrier.events:
         for outcome in step(state, event, abstraction.carrier.rules):
-            instances = [one for move in outcome.moves for one in abstraction.instances(move)]
-            if waiting[0] in instances and not explained(abstraction, state, outcome)[1]:
-                if instances == list(waiting[: len(instances)]):
+            instances = [
+                instance for move in outcome.moves for instance in abstraction.instances(move)
+            ]
+            if remaining[0] in instances and not explained(abstraction, state, outcome)[1]:
+                if instances == list(remaining[: len(instances)]):
                     return event, outcome, instances
                 inexact.append((event, outcome, instances))
     if inexact and not exactly:
-        return min(inexact, key=lambda found: (len(found[2]), found[2]))
-    message = f"the reference model has no event for {waiting[0]}"
+        return min(inexact, key=lambda match: (len(match[2]), match[2]))
+    message = f"the reference model has no event for {remaining[0]}"
     raise ValueError(message)
 
 
-def _seen(abstraction: Abstraction, state: ClusterState) -> Observation:
+def _observe(abstraction: Abstraction, state: ClusterState) -> Observation:
     """Return an observation of every resource state, registry key and stored copy."""
     carrier = abstraction.carrier
     tables: Mapping[str, Any] = dict(
@@ -88,30 +90,36 @@ def _seen(abstraction: Abstraction, state: ClusterState) -> Observation:
     trees = zip(carrier.node_names, tables["registry"], strict=True)
     names = enumerate(carrier.resource_names)
     return Observation(
-        states={one.name: state_label(one.state) for one in state.resources.values()},
+        states={
+            resource.name: state_label(resource.state) for resource in state.resources.values()
+        },
         registry={
-            node: {key: _held(data) for key, data in zip(carrier.keys, tree, strict=True)}
+            node: {key: _observed_key(data) for key, data in zip(carrier.keys, tree, strict=True)}
             for node, tree in trees
         },
         stored={
             name: {
-                root: _copy(carrier, tables["stored"][number][at], tables["copy"][number][at], root)
-                for at, root in enumerate(carrier.keys)
+                root: _observed_copy(
+                    carrier, tables["stored"][number][index], tables["copy"][number][index], root
+                )
+                for index, root in enumerate(carrier.keys)
             }
             for number, name in names
         },
     )
 
 
-def _copy(carrier: Carrier, stored: Table, copy: Table, root: str) -> dict[str, ObservedKey] | None:
+def _observed_copy(
+    carrier: Carrier, stored: Table, copy: Table, root: str
+) -> dict[str, ObservedKey] | None:
     """Return the stored copy of a root, key by key, or None if there is none."""
     if not stored:
         return None
-    below = [at for at, key in enumerate(carrier.keys) if f"{key}\\".startswith(f"{root}\\")]
-    return {carrier.keys[at]: _held(copy[at]) for at in below}
+    below = [index for index, key in enumerate(carrier.keys) if f"{key}\\".startswith(f"{root}\\")]
+    return {carrier.keys[index]: _observed_key(copy[index]) for index in below}
 
 
-def _held(data: Table) -> ObservedKey:
+def _observed_key(data: Table) -> ObservedKey:
     """Return the observation of a key that is absent, empty or has a value."""
     if not data:
         return None

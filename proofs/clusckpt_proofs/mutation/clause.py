@@ -14,7 +14,7 @@ from typing import Any
 import z3
 
 from clusckpt_spec.system.clause import Action
-from clusckpt_spec.system.symbols import Symbol, Symbols, changing, variables
+from clusckpt_spec.system.symbols import Symbol, Symbols, mutable_symbols, variables
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term
 
@@ -110,14 +110,14 @@ def straight(system: TransitionSystem, action: Action) -> Clause:
     step = action.clause(before, *action.arguments(system.sorts))
     final = {
         entry.name: str(getattr(step.after, entry.name).name())
-        for entry in changing(type(system.before))
+        for entry in mutable_symbols(type(system.before))
     }
     return Clause(action, step.guard, tuple(definitions), final)
 
 
 def _recording(state: Symbols, definitions: list[Definition]) -> Symbols:
     """The same state, whose updates are written down as definitions."""
-    entries = {entry.name: entry for entry in changing(type(state))}
+    entries = {entry.name: entry for entry in mutable_symbols(type(state))}
 
     def updated(self: Symbols, **symbols: Symbol) -> Symbols:
         named: dict[str, Any] = {}

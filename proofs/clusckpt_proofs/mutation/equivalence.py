@@ -10,7 +10,7 @@ import z3
 
 from clusckpt_proofs.mutation.clause import FREE, Clause, Definition
 from clusckpt_proofs.mutation.mutants import GUARD, Mutant
-from clusckpt_spec.system.symbols import changing, variables
+from clusckpt_spec.system.symbols import mutable_symbols, variables
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term
 
@@ -24,7 +24,7 @@ def relation(system: TransitionSystem, clause: Clause) -> Term:
 
 
 def _equations(system: TransitionSystem, clause: Clause) -> Iterator[Term]:
-    for entry in changing(type(system.before)):
+    for entry in mutable_symbols(type(system.before)):
         name = clause.final[entry.name]
         if name.endswith(FREE):
             continue
@@ -82,7 +82,7 @@ def _differences(
 
 def _after(system: TransitionSystem, original: Clause, mutant: Clause) -> Iterator[Term]:
     """For each symbol, that some element tells the states after the two clauses apart."""
-    for entry in changing(type(system.before)):
+    for entry in mutable_symbols(type(system.before)):
         bound = variables(system.sorts, entry)
         # Constants of their own, so that each symbol may differ elsewhere.
         fresh = [z3.FreshConst(one.sort()) for one in bound]

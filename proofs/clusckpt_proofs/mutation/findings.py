@@ -11,7 +11,7 @@ from clusckpt_proofs.mutation.harness import Bench
 from clusckpt_proofs.mutation.interpretation import Interpretation
 from clusckpt_proofs.mutation.tasks import Task, drawn, judge_of
 from clusckpt_spec.system.compiler import Table
-from clusckpt_spec.system.symbols import Declaration, Role, changing, declarations
+from clusckpt_spec.system.symbols import Declaration, Role, declarations, mutable_symbols
 from clusckpt_spec.system.terms import Term
 
 _IDLE = (False, "false", "absent", "offline")
@@ -50,7 +50,7 @@ def _worlds(bench: Bench, mutant: Clause, case: Case) -> tuple[Interpretation, I
 def _unlike(
     bench: Bench, original: Interpretation, mutated: Interpretation, case: Case
 ) -> Iterator[str]:
-    for entry in changing(bench.instance.system.specification.state_type):
+    for entry in mutable_symbols(bench.instance.system.specification.state_type):
         for place in places(entry.domain, case.scope):
             old, new = (
                 _number(world.cell(entry.name + "_next", entry.range.capitalize(), place))

@@ -19,7 +19,7 @@ from clusckpt_proofs.mutation.finite import (
 )
 from clusckpt_proofs.mutation.interpretation import Interpretation
 from clusckpt_spec.system.clause import Action, ActionTheorem, StepTheorem
-from clusckpt_spec.system.symbols import bound, changing
+from clusckpt_spec.system.symbols import bound, mutable_symbols
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term
 
@@ -40,7 +40,7 @@ def claims(system: TransitionSystem, action: Action) -> dict[str, Term]:
     about += [
         entry
         for entry in specification.step_theorems_under(system.reading)
-        if action in specification.concerned(entry, system.reading)
+        if action in specification.actions_for(entry, system.reading)
     ]
     for entry in about:
         formula = entry.claim(system.before, after).formula()
@@ -168,7 +168,7 @@ class Bench:
         return found
 
     def _after(self) -> Iterator[tuple[str, str, tuple[int, ...]]]:
-        for entry in changing(self.instance.system.specification.state_type):
+        for entry in mutable_symbols(self.instance.system.specification.state_type):
             for place in places(entry.domain, self.instance.scope):
                 yield entry.name + "_next", entry.range.capitalize(), place
 

@@ -109,7 +109,7 @@ def _cases(witness_run: WitnessRun, action: Action) -> Iterator[Case]:
     program = witness_run.program
     names = [entry.name for entry in program.symbols]
     parameters = [name for name, _ in action.parameters]
-    for _, state, (_, elements) in witness_run.moments(action):
+    for _, state, (_, elements) in witness_run.steps(action):
         tables = {**program.rigid, **dict(zip(names, state, strict=True))}
         yield Case(tables, dict(zip(parameters, elements, strict=True)), program.scope)
 

@@ -18,7 +18,7 @@ from clusckpt_spec.system.clause import Action, equalities
 from clusckpt_spec.system.compiler import Concrete, Instance, Program, Table
 from clusckpt_spec.system.solver import solved
 from clusckpt_spec.system.state import State
-from clusckpt_spec.system.symbols import Role, Scope, bound, changing
+from clusckpt_spec.system.symbols import Role, Scope, bound, mutable_symbols
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term, mentioned
 
@@ -115,14 +115,14 @@ class Encoding:
         self.searched = -1
         state = self._system.before
         resource, node = bound(state, "resource", "r")[0], bound(state, "node", "n")[0]
-        plain = self._encoded(
+        plain = self._encode(
             z3.ForAll([resource, node], cast("State", state).possible(resource, node))
         )
-        target, step = self._encoded(goal), self._transition
-        path = [self._encoded(self._system.initial, *self._system.axioms.values()), *self._one_hot]
+        target, step = self._encode(goal), self._transition
+        path = [self._encode(self._system.initial, *self._system.axioms.values()), *self._one_hot]
         step = z3.And(step, *self._one_hot)
         for depth in range(steps + 1):
-            terms = [*path, self._at(target, depth)]
+            terms = [*path, self._at_depth(target, depth)]
             solver = _solver(*terms)
             if is_satisfiable(solver, deadline):
                 # A run without restrictions on owners is easier to read.
@@ -133,34 +133,34 @@ class Encoding:
                             next(
                                 action
                                 for action in self._actions
-                                if _is_set(model, action.name, "!", at)
+                                if _is_set(model, action.name, "!", index)
                             )
-                            for at in range(depth)
+                            for index in range(depth)
                         ]
-                        yield self._decoded(model, chosen)
+                        yield self._decode(model, chosen)
                         candidate.add(
                             z3.Or(
                                 [
-                                    z3.Not(_bit(action.name, "!", at))
-                                    for at, action in enumerate(chosen)
+                                    z3.Not(_bit(action.name, "!", index))
+                                    for index, action in enumerate(chosen)
                                 ]
                             )
                         )
                 return
             self.searched = depth
-            path.append(self._at(step, depth))
+            path.append(self._at_depth(step, depth))
 
     def step_satisfying(
         self, terms: Iterable[Term], action: Action, deadline: float
     ) -> FiniteRun | None:
         """Return a state and an instance of the action in which all the terms hold, if any."""
-        solver = _solver(self._encoded(*terms), *self._one_hot)
-        return self._decoded(solver.model(), [action]) if is_satisfiable(solver, deadline) else None
+        solver = _solver(self._encode(*terms), *self._one_hot)
+        return self._decode(solver.model(), [action]) if is_satisfiable(solver, deadline) else None
 
     @cached_property
     def _transition(self) -> Term:
         before, after = self._system.before, self._system.after
-        names = [symbol.name for symbol in changing(State)]
+        names = [symbol.name for symbol in mutable_symbols(State)]
         steps = {
             action.name: action.clause(before, *action.arguments(before.sorts))
             for action in self._actions
@@ -174,7 +174,7 @@ class Encoding:
         effects = [
             z3.Implies(
                 _bit(name, "!"),
-                self._encoded(
+                self._encode(
                     step.guard,
                     *(term for symbol, term in updates[name].items() if symbol in needed),
                 ),
@@ -183,7 +183,7 @@ class Encoding:
         ]
         return z3.And(_exactly_one([_bit(name, "!") for name in steps]), *effects)
 
-    def _encoded(self, *terms: Term) -> Term:
+    def _encode(self, *terms: Term) -> Term:
         return z3.And([self._terms.formula(term) for term in terms])
 
     def _leaf(self, name: str, sort: str, arguments: tuple[int, ...]) -> Value:
@@ -197,17 +197,17 @@ class Encoding:
         self._one_hot.append(_exactly_one(bits))
         return tuple(bits)
 
-    def _at(self, term: Term, depth: int) -> Term:
+    def _at_depth(self, term: Term, depth: int) -> Term:
         return z3.substitute(term, *((_bit(*entry), _bit(*entry, depth)) for entry in self._bits))
 
-    def _decoded(self, model: z3.ModelRef, actions: Iterable[Action]) -> FiniteRun:
+    def _decode(self, model: z3.ModelRef, actions: Iterable[Action]) -> FiniteRun:
         def table(
-            name: str, sorts: tuple[str, ...], at: tuple[int, ...] = (), depth: int = 0
+            name: str, sorts: tuple[str, ...], index: tuple[int, ...] = (), depth: int = 0
         ) -> Table:
             values = range(self._sizes.get(sorts[0].capitalize(), 1))
             if sorts[1:]:
-                return tuple(table(name, sorts[1:], (*at, value)) for value in values)
-            chosen = [value for value in values if _is_set(model, name, f"{at}{value}", depth)]
+                return tuple(table(name, sorts[1:], (*index, value)) for value in values)
+            chosen = [value for value in values if _is_set(model, name, f"{index}{value}", depth)]
             return bool(chosen) if sorts[0] == "bool" else min(chosen, default=0)
 
         tables = {

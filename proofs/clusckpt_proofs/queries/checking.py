@@ -198,18 +198,18 @@ class _Check:
         # The first test needs no induction; what it cannot show at once is left to the others.
         if self._solve([*axioms, system.invariant, z3.Not(formula)], _FIRST_TRY) is False:
             return None
-        if (found := self._solve([*axioms, system.initial, z3.Not(formula)])) is not False:
-            return _Failure(None, bool(found))
+        if (satisfiable := self._solve([*axioms, system.initial, z3.Not(formula)])) is not False:
+            return _Failure(None, bool(satisfiable))
         primed = in_next_state(system, formula)
         for action in CHECKPOINTS.actions_under(system.reading):
             terms = [*after_action(system, action, primed), formula, *assumed]
-            if (found := self._solve(terms, _FIRST_TRY)) is False:
+            if (satisfiable := self._solve(terms, _FIRST_TRY)) is False:
                 continue
             example = (
                 self._example(terms, action) if all(map(is_finite, (formula, *assumed))) else None
             )
-            if (found := found or bool(example) or self._solve(terms)) is not False:
-                return _Failure(action, bool(found), example)
+            if (satisfiable := satisfiable or bool(example) or self._solve(terms)) is not False:
+                return _Failure(action, bool(satisfiable), example)
         return None
 
     def _solve(self, terms: Sequence[Term], seconds: float = math.inf) -> bool | None:

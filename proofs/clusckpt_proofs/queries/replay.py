@@ -10,7 +10,7 @@ import msgspec
 from clusckpt.files.errors import UnusableInput
 from clusckpt.oracle.api import checked_header
 from clusckpt_proofs.agreement.scope import VALUE_NAME, Carrier
-from clusckpt_proofs.agreement.traces import replayed
+from clusckpt_proofs.agreement.traces import replay_on_model
 from clusckpt_proofs.decode import differences, instance_name
 from clusckpt_proofs.explanation import facts
 from clusckpt_proofs.mutation.evaluation import Reader
@@ -73,7 +73,7 @@ def trace_of(run: FiniteRun, formula: Term, title: str) -> Trace | None:
     )
     try:
         checked_header(title, cluster.header)
-        trace, steps = replayed(cluster, run.steps, title, exactly=False)
+        trace, steps = replay_on_model(cluster, run.steps, title, exactly=False)
         return trace if violates(replace(run, steps=steps), formula) else None
     except (ValueError, UnusableInput):
         return None

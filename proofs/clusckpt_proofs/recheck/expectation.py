@@ -90,7 +90,7 @@ def _promised(system: TransitionSystem) -> Iterator[tuple[str, CalledFor]]:
         refutation = partial(_otherwise, system, claim)
         yield claim.name, CalledFor("theorem", claim.rules, refutation)
     for everywhere in system.specification.step_theorems_under(system.reading):
-        for action in system.specification.concerned(everywhere, system.reading):
+        for action in system.specification.actions_for(everywhere, system.reading):
             refutation = partial(_otherwise_somewhere, system, action, everywhere)
             yield (
                 f"{everywhere.name}/{action.name}",

@@ -17,7 +17,7 @@ from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action, Invariant, Step, equalities
 from clusckpt_spec.system.collision import COLLISION_RULE, MOVERS, Collision
 from clusckpt_spec.system.independence import INDEPENDENCE, RULES, independent, twin
-from clusckpt_spec.system.invariants.published_rules import PAGE
+from clusckpt_spec.system.invariants.published_rules import PUBLISHED_RULES
 from clusckpt_spec.system.progress import PROGRESS, Progress
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import declare
@@ -138,7 +138,7 @@ def _harmless(collision: Collision, part: str) -> list[Term]:
 
 
 def _counterexamples(system: TransitionSystem) -> Named:
-    for claim in PAGE:
+    for claim in PUBLISHED_RULES:
         if not _promised(system, claim) and _arises(system, claim):
             shows = partial(_shows_broken, claim.name)
             yield claim.name, CalledFor("counterexample", claim.rules, shows=shows)

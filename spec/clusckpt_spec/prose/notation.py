@@ -3,7 +3,7 @@
 The one subtle fact: what a clause leaves unsaid is unchanged, so only the symbols that it changes
 are printed, each with a prime for what it is afterwards. The history that follows every action in
 the same way is printed once (`clause_of_usual_history`), and with an action only where it differs:
-its terms are compared with those that `recorded` gives for that action.
+its terms are compared with those that `with_history` gives for that action.
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -19,9 +19,16 @@ from clusckpt_spec.prose.layout import WIDTH, equation, flat, indented, lines
 from clusckpt_spec.prose.predicates import PRIME, changes, changes_in_words, in_words, words
 from clusckpt_spec.readings import MSCS_PAGE, Reading
 from clusckpt_spec.system.clause import Action, ActionTheorem, Claim, Invariant, StepTheorem
-from clusckpt_spec.system.history import recorded
+from clusckpt_spec.system.history import with_history
 from clusckpt_spec.system.state import State
-from clusckpt_spec.system.symbols import Role, Symbols, changing, declarations, declare, unbounded
+from clusckpt_spec.system.symbols import (
+    Role,
+    Symbols,
+    declarations,
+    declare,
+    mutable_symbols,
+    unbounded,
+)
 from clusckpt_spec.system.terms import Term
 
 _ACTION_MARGIN: Final = len("then  ")
@@ -137,7 +144,7 @@ def unusual(before: Symbols, after: Symbols) -> tuple[str, ...]:
     found = changes(before, after, usual)
     return tuple(
         entry.name
-        for entry in changing(type(before))
+        for entry in mutable_symbols(type(before))
         if entry.role is Role.HISTORY
         and entry.name in found
         and not (entry.name in usual and usual[entry.name].body.eq(found[entry.name].body))
@@ -146,9 +153,9 @@ def unusual(before: Symbols, after: Symbols) -> tuple[str, ...]:
 
 def _recorded(before: State, after: State) -> Mapping[str, Definition]:
     """The usual history of a step, whatever its own history is."""
-    names = [entry.name for entry in changing(State) if entry.role is Role.HISTORY]
+    names = [entry.name for entry in mutable_symbols(State) if entry.role is Role.HISTORY]
     plain = replace(after, **{name: getattr(before, name) for name in names})
-    history = recorded(before, plain)
+    history = with_history(before, plain)
     return {name: one for name, one in changes(before, history).items() if name in names}
 
 

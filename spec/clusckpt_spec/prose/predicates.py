@@ -20,7 +20,7 @@ from clusckpt_spec.system.containers import state as containers
 from clusckpt_spec.system.containers.state import ContainerState
 from clusckpt_spec.system.lists.state import ListState, native_entry, registry_entry
 from clusckpt_spec.system.state import State
-from clusckpt_spec.system.symbols import Symbols, changing, declare, unbounded, variables
+from clusckpt_spec.system.symbols import Symbols, declare, mutable_symbols, unbounded, variables
 from clusckpt_spec.system.terms import Term
 
 PRIME: Final = "\N{PRIME}"
@@ -90,7 +90,7 @@ def changes(
     """
     primed = declare(type(before), before.sorts, before.reading, PRIME)
     found = {}
-    for entry in changing(type(before)):
+    for entry in mutable_symbols(type(before)):
         symbol = getattr(after, entry.name)
         if entry.name in also or symbol is not getattr(before, entry.name):
             parameters = variables(before.sorts, entry)

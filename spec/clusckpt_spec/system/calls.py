@@ -51,13 +51,13 @@ def call_entry_point(s: CallState, resource: Term) -> Step:
 @action(RuleID.NOT_PASSED_TO_DLL, resource="resource", target="resource")
 def issue_checkpoint_code(s: CallState, resource: Term, target: Term) -> Step:
     """A resource DLL issues a checkpoint code from inside an entry point, and waits."""
-    return _issued(s, resource, target, about_checkpoints=True)
+    return _issue_code(s, resource, target, about_checkpoints=True)
 
 
 @action(RuleID.NOT_PASSED_TO_DLL, resource="resource", target="resource")
 def issue_other_code(s: CallState, resource: Term, target: Term) -> Step:
     """A resource DLL issues any other control code from inside an entry point, and waits."""
-    return _issued(s, resource, target, about_checkpoints=False)
+    return _issue_code(s, resource, target, about_checkpoints=False)
 
 
 @action(RuleID.NOT_PASSED_TO_DLL, resource="resource", target="resource")
@@ -97,7 +97,7 @@ def answerable(s: CallState, resource: Term, target: Term) -> Term:
     return And(s.request(resource, target), free)
 
 
-def _issued(s: CallState, resource: Term, target: Term, *, about_checkpoints: bool) -> Step:
+def _issue_code(s: CallState, resource: Term, target: Term, *, about_checkpoints: bool) -> Step:
     (x,) = bound(s, "resource", "x")
     chosen = BoolVal(about_checkpoints)
     after = s.updated(

@@ -25,16 +25,14 @@ def axioms(s: State) -> Mapping[str, Term]:
 
 def forest(s: State) -> Mapping[str, Term]:
     """Keys form a forest: a partial order in which the ancestors of a key form a chain."""
-    i, j, k = every = bound(s, "key", "i j k")
+    i, j, k = keys = bound(s, "key", "i j k")
     both_ways = And(s.under(j, k), s.under(k, j))
     return {
         "reflexive": ForAll([k], s.under(k, k)),
         "antisymmetric": ForAll([j, k], Implies(both_ways, j == k)),
-        "transitive": ForAll(
-            list(every), Implies(And(s.under(i, j), s.under(j, k)), s.under(i, k))
-        ),
+        "transitive": ForAll(list(keys), Implies(And(s.under(i, j), s.under(j, k)), s.under(i, k))),
         "chain above": ForAll(
-            list(every), Implies(And(s.under(i, k), s.under(j, k)), overlap(s, i, j))
+            list(keys), Implies(And(s.under(i, k), s.under(j, k)), overlap(s, i, j))
         ),
         "absent is not empty": s.absent() != s.empty(),
     }
@@ -66,7 +64,7 @@ def initial(s: State) -> Mapping[str, Term]:
     (n,) = bound(s, "node", "n")
     j, k, p = bound(s, "key", "j k p")
     is_tree = Implies(And(exists(s, n, k), s.under(j, k)), exists(s, n, j))
-    none = Not(Or(s.checkpoint(r, p), s.stored(r, p), _under_way(s, r, p)))
+    none = Not(Or(s.checkpoint(r, p), s.stored(r, p), _in_progress(s, r, p)))
     none_in_backup = Not(Or(s.backup_checkpoint(r, p), s.backup_stored(r, p)))
     no_copy = And(s.copy(r, p, k) == s.absent(), s.backup_copy(r, p, k) == s.absent())
     return {
@@ -91,7 +89,7 @@ def _restored_before(s: State, n: Term, p: Term, k: Term, r: Term, x: Term) -> T
     return Or(s.origin(n, k, x), carried, s.diverged(r, p))
 
 
-def _under_way(s: State, r: Term, p: Term) -> Term:
+def _in_progress(s: State, r: Term, p: Term) -> Term:
     return Or(s.restored(r, p), s.saved(r, p), s.dirty(r, p), s.severed(r, p))
 
 

@@ -17,7 +17,7 @@ import z3
 
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
-from clusckpt_spec.system.symbols import Sorts, Symbols, bound, changing, variables
+from clusckpt_spec.system.symbols import Sorts, Symbols, bound, mutable_symbols, variables
 from clusckpt_spec.system.terms import Term, memoized
 
 
@@ -58,7 +58,7 @@ class Action:
 def equalities(left: Symbols, right: Symbols) -> list[Term]:
     """Return one equation per mutable symbol, stating that two states agree on it."""
     terms = []
-    for entry in changing(type(left)):
+    for entry in mutable_symbols(type(left)):
         bound = variables(left.sorts, entry)
         sides = getattr(right, entry.name)(*bound), getattr(left, entry.name)(*bound)
         terms.append(_equation(*sides, *bound))

@@ -42,7 +42,7 @@ _SORTS = {
 
 
 @dataclass(frozen=True)
-class Planned:
+class PlannedStep:
     """One step of a schedule: an action and the names of its arguments."""
 
     action: Action
@@ -73,34 +73,37 @@ class Collision:
         return "shared" if restores(self.reading) else "source"
 
     @property
-    def schedule(self) -> tuple[Planned, ...]:
+    def schedule(self) -> tuple[PlannedStep, ...]:
         """The steps, in order."""
         hosts = {"loser": "shared", "winner": self.host}
         return (
-            *(Planned(move, (one, hosts[one])) for one in self.movers),
-            Planned(add_checkpoint, ("winner", "other_root")),
-            Planned(write, ("shared", "contested", "ours")),
-            Planned(add_checkpoint, ("loser", "own_root")),
+            *(PlannedStep(move, (mover, hosts[mover])) for mover in self.movers),
+            PlannedStep(add_checkpoint, ("winner", "other_root")),
+            PlannedStep(write, ("shared", "contested", "ours")),
+            PlannedStep(add_checkpoint, ("loser", "own_root")),
             *self._online(),
         )
 
-    def _online(self) -> tuple[Planned, ...]:
-        begin, complete = Planned(begin_online, ("loser",)), Planned(complete_online, ("loser",))
+    def _online(self) -> tuple[PlannedStep, ...]:
+        begin, complete = (
+            PlannedStep(begin_online, ("loser",)),
+            PlannedStep(complete_online, ("loser",)),
+        )
         if not restores(self.reading):
-            return (begin, complete, Planned(replicate, ("winner", "other_root", "shared")))
+            return (begin, complete, PlannedStep(replicate, ("winner", "other_root", "shared")))
         return (
             begin,
-            Planned(restore, ("loser", "own_root")),
+            PlannedStep(restore, ("loser", "own_root")),
             complete,
-            Planned(begin_online, ("winner",)),
-            Planned(restore, ("winner", "other_root")),
+            PlannedStep(begin_online, ("winner",)),
+            PlannedStep(restore, ("winner", "other_root")),
         )
 
     def premises(self, s: State) -> Mapping[str, Term]:
         """The assumptions about the first state, in addition to the initial condition."""
         e = SimpleNamespace(**self.elements)
         host = self.elements[self.host]
-        found = {
+        premises = {
             "two resources": e.loser != e.winner,
             "roots": And(s.claims(e.loser, e.own_root), s.claims(e.winner, e.other_root)),
             "one key": And(s.under(e.own_root, e.contested), s.under(e.other_root, e.contested)),
@@ -114,8 +117,8 @@ class Collision:
             "owners": And(*self._owners(s)),
         }
         if not restores(self.reading):
-            found["another node"] = And(e.source != e.shared, s.possible(e.winner, e.source))
-        return found
+            premises["another node"] = And(e.source != e.shared, s.possible(e.winner, e.source))
+        return premises
 
     def goal(self, start: State, end: State) -> Mapping[str, Term]:
         """`loser` is online with the data of `winner` instead of its own."""
@@ -132,8 +135,11 @@ class Collision:
 
     def _owners(self, s: State) -> list[Term]:
         hosts = {"loser": "shared", "winner": self.host}
-        owned = {one: s.owner(self.elements[one]) == self.elements[hosts[one]] for one in hosts}
-        return [Not(there) if one in self.movers else there for one, there in owned.items()]
+        owned = {role: s.owner(self.elements[role]) == self.elements[hosts[role]] for role in hosts}
+        return [
+            Not(is_hosted) if role in self.movers else is_hosted
+            for role, is_hosted in owned.items()
+        ]
 
 
 MOVERS: tuple[tuple[str, ...], ...] = ((), ("loser",), ("winner",), ("loser", "winner"))

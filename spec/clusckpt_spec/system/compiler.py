@@ -85,19 +85,21 @@ def _source(term: Term, enclosing: tuple[str, ...]) -> str:
 def element_number(term: Term) -> int:
     """The position of an element in its enumerated sort."""
     sort = term.sort()
-    names = [sort.constructor(at).name() for at in range(sort.num_constructors())]
+    names = [sort.constructor(index).name() for index in range(sort.num_constructors())]
     return names.index(term.decl().name())
 
 
 def _quantified(term: Term, enclosing: tuple[str, ...]) -> str:
-    inner = tuple(f"{term.var_name(at)}_{len(enclosing) + at}" for at in range(term.num_vars()))
+    inner = tuple(
+        f"{term.var_name(index)}_{len(enclosing) + index}" for index in range(term.num_vars())
+    )
     body = _source(term.body(), enclosing + inner)
-    for at, name in reversed(list(enumerate(inner))):
-        body = _for_each("all" if term.is_forall() else "any", name, term.var_sort(at), body)
+    for index, name in reversed(list(enumerate(inner))):
+        body = _for_each("all" if term.is_forall() else "any", name, term.var_sort(index), body)
     return body
 
 
-LONGEST_UNROLLED: Final = 1_000
+MAX_UNROLLED_LENGTH: Final = 1_000
 """The maximum characters in an unrolled loop, which runs faster but compiles more slowly."""
 
 _UNROLLED = {"all": (" and ", ""), "any": (" or ", ""), "tuple": (", ", ",")}
@@ -106,7 +108,7 @@ _UNROLLED = {"all": (" and ", ""), "any": (" or ", ""), "tuple": (", ", ",")}
 def _for_each(function: str, variable: str, sort: Sort, body: str) -> str:
     """Source text for `all`, `any` or `tuple` of a body over the elements of a sort."""
     size = sort.num_constructors()
-    if size > 1 and size * len(body) > LONGEST_UNROLLED:
+    if size > 1 and size * len(body) > MAX_UNROLLED_LENGTH:
         return f"{function}({body} for {variable} in range({size}))"
     around = re.split(rf"\b{variable}\b", body)
     between, end = _UNROLLED[function]
@@ -185,14 +187,14 @@ class Program:
 
     def steps(self, concrete: Concrete) -> Iterator[tuple[Instance, Concrete]]:
         """Yield every enabled action with its post-state."""
-        for instance, function in self._every_function:
+        for instance, function in self._instance_functions:
             after = function(concrete, *instance[1])
             if after is not None:
                 yield instance, after
 
     def predicate(self, formula: Term, *names: str) -> Callable[..., bool]:
         """Compile a formula over the symbols of `state` and the constants in `names`."""
-        return self._evaluated(self.compilation.code(names, source(formula)))
+        return self._load(self.compilation.code(names, source(formula)))
 
     @property
     def next_state(self) -> Symbols:
@@ -202,17 +204,17 @@ class Program:
 
     def step_predicate(self, formula: Term, *names: str) -> Callable[..., bool]:
         """Compile a formula over `state`, `next_state` and the constants in `names`."""
-        return self._evaluated(self.compilation.code(names, source(formula), ("", _NEXT)))
+        return self._load(self.compilation.code(names, source(formula), ("", _NEXT)))
 
     @cached_property
     def _function(self) -> Callable[[str], Callable[..., Concrete | None]]:
-        return cache(lambda name: self._evaluated(self.compilation.action(name)))
+        return cache(lambda name: self._load(self.compilation.action(name)))
 
     @cached_property
-    def _every_function(self) -> list[tuple[Instance, Callable[..., Concrete | None]]]:
+    def _instance_functions(self) -> list[tuple[Instance, Callable[..., Concrete | None]]]:
         return [(instance, self._function(instance[0])) for instance in self.instances]
 
-    def _evaluated(self, code: CodeType) -> Callable[..., Any]:
+    def _load(self, code: CodeType) -> Callable[..., Any]:
         names = dict(self.rigid)
         exec(code, names)  # noqa: S102 - compiled from clauses, never from input data
         function: Callable[..., Any] = names["clause"]
@@ -235,7 +237,7 @@ class Compilation:
     def action(self, name: str) -> CodeType:
         """Return code that computes an action's post-state, or None if its guard is false."""
         if name not in self._compiled:
-            self._compiled[name] = self._translated(self._actions[name])
+            self._compiled[name] = self._compile_action(self._actions[name])
         return self._compiled[name]
 
     def code(self, names: tuple[str, ...], body: str, marks: tuple[str, ...] = ("",)) -> CodeType:
@@ -247,7 +249,7 @@ class Compilation:
         ]
         return compile("\n  ".join([head, *unpacked, f"return {body}"]), "<clause>", "exec")
 
-    def _translated(self, action: Action) -> CodeType:
+    def _compile_action(self, action: Action) -> CodeType:
         step = action.clause(self.state, *action.arguments(self.sorts))
         names = tuple(name for name, _ in action.parameters)
         tables = [self._table(step.after, entry) for entry in self.symbols]

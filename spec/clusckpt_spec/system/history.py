@@ -12,7 +12,7 @@ from collections.abc import Callable
 
 from z3 import And, Exists, If, Or
 
-from clusckpt_spec.system.capture import Changed, watched
+from clusckpt_spec.system.capture import RootPredicate, changed_while_online
 from clusckpt_spec.system.state import State, exists, online, running
 from clusckpt_spec.system.symbols import bound
 from clusckpt_spec.system.terms import Term
@@ -21,22 +21,22 @@ Keys = Callable[[Term], Term]
 """A set of keys, as a predicate."""
 
 
-def left_there(s: State, after: State, n: Term, changed: Changed, touched: Keys) -> State:
+def with_own_data(s: State, after: State, n: Term, changed: RootPredicate, touched: Keys) -> State:
     """Return `after` with `mine` updated for a write to the keys `touched` on node `n`.
 
     If the root did not exist before the write, the update covers the entire tree.
     """
 
     def rewritten(r: Term, p: Term, k: Term) -> Term:
-        anew = Or(touched(k), s.registry(n, p) == s.absent())
-        return And(watched(s, after, n, changed, r, p), s.under(p, k), anew)
+        replaced = Or(touched(k), s.registry(n, p) == s.absent())
+        return And(changed_while_online(s, after, n, changed, r, p), s.under(p, k), replaced)
 
     return after.updated(
         mine=lambda r, p, k: If(rewritten(r, p, k), after.registry(n, k), s.mine(r, p, k))
     )
 
 
-def recorded(s: State, after: State) -> State:
+def with_history(s: State, after: State) -> State:
     """Return `after` with the history updates that all actions share."""
 
     def last_seen(r: Term, p: Term, k: Term) -> Term:
@@ -49,14 +49,14 @@ def recorded(s: State, after: State) -> State:
         return And(s.unchanged(r, p, k), after.checkpoint(r, p), same)
 
     return after.updated(
-        inconsistent=lambda r: Or(s.inconsistent(r), disagreement(after, r)),
+        inconsistent=lambda r: Or(s.inconsistent(r), copies_disagree(after, r)),
         seen=last_seen,
         unchanged=still_unchanged,
         diverged=lambda r, p: And(after.diverged(r, p), running(after, r)),
     )
 
 
-def disagreement(s: State, r: Term) -> Term:
+def copies_disagree(s: State, r: Term) -> Term:
     """Two stored copies of `r` have different data for a key that both cover (A22)."""
     p, q, k = bound(s, "key", "p q k")
     both = And(s.stored(r, p), s.stored(r, q), s.under(p, k), s.under(q, k))

@@ -30,7 +30,7 @@ def twin(s: State) -> State:
     )
 
 
-def alike(s: State, other: State, r: Term) -> Term:
+def same_owner_registry(s: State, other: State, r: Term) -> Term:
     """The owner of a resource has the same registry in both states."""
     (k,) = bound(s, "key", "k")
     n = s.owner(r)
@@ -46,7 +46,7 @@ def independent(s: State, other: State, action: Action) -> Term:
     """
     r, p, k = _elements(s)
     arguments = action.arguments(s.sorts)
-    one, two = action.clause(s, *arguments), action.clause(other, *arguments)
+    step, twin_step = action.clause(s, *arguments), action.clause(other, *arguments)
     n = s.owner(r)
     compared = {
         "copy": (r, p, k),
@@ -56,10 +56,10 @@ def independent(s: State, other: State, action: Action) -> Term:
         **dict.fromkeys(("checkpoint", "stored", "restored", "saved", "dirty"), (r, p)),
     }
     same = [
-        getattr(one.after, name)(*where) == getattr(two.after, name)(*where)
+        getattr(step.after, name)(*where) == getattr(twin_step.after, name)(*where)
         for name, where in compared.items()
     ]
-    return Implies(And(one.guard, two.guard, alike(s, other, r)), And(*same))
+    return Implies(And(step.guard, twin_step.guard, same_owner_registry(s, other, r)), And(*same))
 
 
 def _elements(s: State) -> tuple[Term, Term, Term]:

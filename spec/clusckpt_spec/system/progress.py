@@ -21,7 +21,7 @@ from clusckpt_spec.system.actions.checkpoints import (
     store_snapshot,
     take_snapshot,
 )
-from clusckpt_spec.system.capture import followed, may_wait
+from clusckpt_spec.system.capture import may_leave_pending, still_monitored
 from clusckpt_spec.system.clause import Action
 from clusckpt_spec.system.state import State, exists, in_flight, online
 from clusckpt_spec.system.symbols import Symbols, bound
@@ -47,13 +47,13 @@ class Progress:
         return tuple(bound(s, sort, name)[0] for name, sort in self.variables)
 
 
-def comes(reading: Reading) -> bool:
+def captures_eventually(reading: Reading) -> bool:
     """Whether a pending capture is guaranteed to happen eventually (A1)."""
-    return may_wait(reading) and reading.captures_eventually
+    return may_leave_pending(reading) and reading.captures_eventually
 
 
-def _waits(s: State, r: Term, p: Term) -> Term:
-    return And(online(s, r), s.dirty(r, p), exists(s, s.owner(r), p), *followed(s, r, p))
+def _awaits_capture(s: State, r: Term, p: Term) -> Term:
+    return And(online(s, r), s.dirty(r, p), exists(s, s.owner(r), p), *still_monitored(s, r, p))
 
 
 def _captured(s: State, r: Term, p: Term) -> Term:
@@ -75,15 +75,15 @@ captured_in_the_end = Progress(
     ),
     rules=(RuleID.CAPTURE_ONLINE, RuleID.KB_CAPTURE_ONLINE),
     variables=(("r", "resource"), ("p", "key")),
-    waiting=_waits,
+    waiting=_awaits_capture,
     goal=_captured,
     helpful=capture,
-    when=comes,
+    when=captures_eventually,
 )
 
 
 def _awaits_read(s: State, r: Term, p: Term) -> Term:
-    return And(_waits(s, r, p), Not(in_flight(s, r, p)))
+    return And(_awaits_capture(s, r, p), Not(in_flight(s, r, p)))
 
 
 def _read(s: State, r: Term, p: Term) -> Term:

@@ -7,7 +7,7 @@ from typing import Final
 
 import z3
 
-LOOKS_UP_AFTER_S: Final = 0.1
+POLL_INTERVAL_S: Final = 0.1
 """The polling interval in seconds. On Windows, Ctrl-C does not interrupt a blocking wait."""
 
 
@@ -20,22 +20,22 @@ def solved(solver: z3.Solver | z3.Optimize) -> z3.CheckSatResult:
     if signal.getsignal(signal.SIGINT) is signal.SIG_IGN:
         return solver.check()  # the parent process handles Ctrl-C
     solver.set(ctrl_c=False)
-    found: Future[z3.CheckSatResult] = Future()
+    result: Future[z3.CheckSatResult] = Future()
 
-    def ask() -> None:
+    def check() -> None:
         try:
-            found.set_result(solver.check())
+            result.set_result(solver.check())
         except Exception as error:  # noqa: BLE001 - re-raised below, or the wait never ends
-            found.set_exception(error)
+            result.set_exception(error)
 
-    asking = Thread(target=ask)
-    asking.start()
+    thread = Thread(target=check)
+    thread.start()
     try:
-        while asking.is_alive():
-            asking.join(LOOKS_UP_AFTER_S)
+        while thread.is_alive():
+            thread.join(POLL_INTERVAL_S)
     except KeyboardInterrupt:
-        while asking.is_alive():  # repeat: Z3 ignores an interrupt sent before the check starts
+        while thread.is_alive():  # repeat: Z3 ignores an interrupt sent before the check starts
             solver.ctx.interrupt()
-            asking.join(LOOKS_UP_AFTER_S)
+            thread.join(POLL_INTERVAL_S)
         raise
-    return found.result()
+    return result.result()

@@ -17,10 +17,10 @@ from clusckpt_spec.system.actions.checkpoints import (
     store_snapshot,
 )
 from clusckpt_spec.system.actions.database import backup, restore_database
-from clusckpt_spec.system.actions.lifecycle import begin_offline, delete, save, saves_in_between
+from clusckpt_spec.system.actions.lifecycle import begin_offline, delete, save, saves_while_pending
 from clusckpt_spec.system.actions.registry import delete_tree, write
 from clusckpt_spec.system.actions.restore import fail_restore, restore, restores
-from clusckpt_spec.system.capture import delayed
+from clusckpt_spec.system.capture import delays_capture
 from clusckpt_spec.system.clause import Claim, step_theorem
 from clusckpt_spec.system.state import (
     State,
@@ -67,7 +67,7 @@ def copy_is_some_past_tree(s: State, t: State, r: Term, p: Term) -> Claim:
     )
 
 
-@step_theorem(RuleID.CAPTURE_ONLINE, when=delayed, r="resource", p="key")
+@step_theorem(RuleID.CAPTURE_ONLINE, when=delays_capture, r="resource", p="key")
 def snapshot_is_newer_than_the_copy(s: State, t: State, r: Term, p: Term) -> Claim:
     """A snapshot is the owner's tree at one moment; no copy is stored while it is in flight.
 
@@ -95,7 +95,7 @@ def copies_rest_with_their_resource(s: State, t: State, r: Term, p: Term, k: Ter
     return Claim({"at rest": Not(running(s, r))}, same)
 
 
-def never_follows(reading: Reading) -> bool:
+def ignores_recreated_root(reading: Reading) -> bool:
     """Whether a root recreated while its resource is online is never captured (A45)."""
     return reading.ignores_recreated_root
 
@@ -103,7 +103,7 @@ def never_follows(reading: Reading) -> bool:
 @step_theorem(
     RuleID.ROOT_DELETED,
     except_for=(remove_checkpoint, lose_copy, recreate, restore_database),
-    when=never_follows,
+    when=ignores_recreated_root,
     r="resource",
     p="key",
     k="key",
@@ -169,7 +169,7 @@ def restored_until_offline(s: State, t: State, r: Term, p: Term) -> Claim:
 
 
 @step_theorem(
-    RuleID.KB_SAVE_AT_OFFLINE, except_for=(save,), when=saves_in_between, r="resource", p="key"
+    RuleID.KB_SAVE_AT_OFFLINE, except_for=(save,), when=saves_while_pending, r="resource", p="key"
 )
 def saved_until_offline(s: State, t: State, r: Term, p: Term) -> Claim:
     """A root stays marked saved while its resource is offline pending and its copy exists."""
@@ -186,16 +186,16 @@ def saved_until_offline(s: State, t: State, r: Term, p: Term) -> Claim:
 )
 def states_follow_one_another(s: State, t: State, r: Term) -> Claim:
     """A resource changes state only by a documented transition; a crash takes it offline."""
-    was, then = s.status(r), t.status(r)
-    ways = Or(
-        And(resting(s, r), Or(then == ONLINE_PENDING, then == DELETED)),
-        And(pending(s, r), Or(then == ONLINE, then == FAILED)),
-        And(online(s, r), Or(then == OFFLINE_PENDING, then == FAILED)),
-        And(stopping(s, r), Or(then == OFFLINE, then == FAILED)),
-        And(running(s, r), then == OFFLINE, Not(t.up(s.owner(r)))),
-        And(was == DELETED, then == OFFLINE),
+    old, new = s.status(r), t.status(r)
+    transitions = Or(
+        And(resting(s, r), Or(new == ONLINE_PENDING, new == DELETED)),
+        And(pending(s, r), Or(new == ONLINE, new == FAILED)),
+        And(online(s, r), Or(new == OFFLINE_PENDING, new == FAILED)),
+        And(stopping(s, r), Or(new == OFFLINE, new == FAILED)),
+        And(running(s, r), new == OFFLINE, Not(t.up(s.owner(r)))),
+        And(old == DELETED, new == OFFLINE),
     )
-    return Claim({"changed": then != was}, ways)
+    return Claim({"changed": new != old}, transitions)
 
 
 @step_theorem(RuleID.IN_BACKUP, except_for=(backup,), r="resource", p="key", k="key")

@@ -136,7 +136,9 @@ StateType = TypeVar("StateType", bound=Symbols)
 def declarations(state_type: type[Symbols]) -> tuple[Declaration, ...]:
     """Return the symbols of a state type, in declaration order."""
     return tuple(
-        _declaration(one.name, **one.metadata) for one in fields(state_type) if one.metadata
+        _declaration(member.name, **member.metadata)
+        for member in fields(state_type)
+        if member.metadata
     )
 
 
@@ -148,7 +150,7 @@ def _declaration(name: str, role: Role, signature: str, meaning: str) -> Declara
 
 
 @memoized
-def changing(state_type: type[Symbols]) -> tuple[Declaration, ...]:
+def mutable_symbols(state_type: type[Symbols]) -> tuple[Declaration, ...]:
     """Return the mutable (non-rigid) symbols of a state type."""
     return tuple(entry for entry in declarations(state_type) if entry.role is not Role.RIGID)
 

@@ -42,10 +42,10 @@ class Specification:
         """The step theorems claimed under a reading."""
         return tuple(entry for entry in self.step_theorems if entry.when(reading))
 
-    def concerned(self, theorem: StepTheorem, reading: Reading) -> tuple[Action, ...]:
+    def actions_for(self, theorem: StepTheorem, reading: Reading) -> tuple[Action, ...]:
         """The actions that a step theorem applies to under a reading."""
-        every = self.actions_under(reading)
-        return tuple(action for action in every if action not in theorem.except_for)
+        actions = self.actions_under(reading)
+        return tuple(action for action in actions if action not in theorem.except_for)
 
 
 @dataclass(frozen=True)
@@ -79,14 +79,14 @@ class TransitionSystem:
     @cached_property
     def invariant(self) -> Term:
         """The conjunction of all invariants, over `before`."""
-        promised = self.specification.invariants_under(self.reading)
-        return z3.And(*(entry.formula(self.before) for entry in promised))
+        invariants = self.specification.invariants_under(self.reading)
+        return z3.And(*(entry.formula(self.before) for entry in invariants))
 
     @cached_property
     def invariants_after(self) -> Mapping[str, Term]:
         """Each invariant over `after`, by name."""
-        promised = self.specification.invariants_under(self.reading)
-        return {entry.name: entry.formula(self.after) for entry in promised}
+        invariants = self.specification.invariants_under(self.reading)
+        return {entry.name: entry.formula(self.after) for entry in invariants}
 
     @cached_property
     def relations(self) -> Mapping[str, Term]:

@@ -20,7 +20,7 @@ Sort = Any
 Arguments = TypeVarTuple("Arguments")
 Answer = TypeVar("Answer")
 
-MOST_MEMOIZED: Final = 50_000
+MAX_MEMOIZED: Final = 50_000
 """The maximum number of cached results per function. A full cache is cleared."""
 
 
@@ -33,20 +33,25 @@ def memoized(function: Callable[[*Arguments], Answer]) -> Callable[[*Arguments],
     >>> children(z3.Not(z3.Bool("b")))
     [b]
     """
-    known: dict[object, tuple[Answer, object]] = {}
+    cache: dict[object, tuple[Answer, object]] = {}
 
     @wraps(function)
-    def remembering(*arguments: *Arguments) -> Answer:
+    def wrapper(*arguments: *Arguments) -> Answer:
         # Equal Z3 terms share an address. The cache keeps them alive, so it is not reused.
-        key = tuple([one.ast.value if isinstance(one, z3.AstRef) else (one,) for one in arguments])
-        found = known.get(key)
-        if found is None:
-            if len(known) >= MOST_MEMOIZED:
-                known.clear()
-            found = known[key] = function(*arguments), arguments
-        return found[0]
+        key = tuple(
+            [
+                argument.ast.value if isinstance(argument, z3.AstRef) else (argument,)
+                for argument in arguments
+            ]
+        )
+        entry = cache.get(key)
+        if entry is None:
+            if len(cache) >= MAX_MEMOIZED:
+                cache.clear()
+            entry = cache[key] = function(*arguments), arguments
+        return entry[0]
 
-    return remembering
+    return wrapper
 
 
 @memoized
@@ -70,11 +75,11 @@ def ground(term: Term) -> Term:
     if not z3.is_quantifier(term):
         return term.decl()(*map(ground, term.children()))
     body = term.body()
-    choices = product(*(elements(term.var_sort(at)) for at in range(term.num_vars())))
+    choices = product(*(elements(term.var_sort(index)) for index in range(term.num_vars())))
     # De Bruijn indices count from the innermost variable, so the last one comes first.
     instances = [z3.substitute_vars(body, *reversed(choice)) for choice in choices]
     if has_quantifier(body):
-        instances = [ground(one) for one in instances]
+        instances = [ground(instance) for instance in instances]
     return z3.And(*instances) if term.is_forall() else z3.Or(*instances)
 
 

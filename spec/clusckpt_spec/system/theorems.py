@@ -15,8 +15,8 @@ from clusckpt_spec.system.actions.lifecycle import (
     begin_offline,
     complete_offline,
     delete,
-    saves_at_once,
-    saves_in_between,
+    saves_at_request,
+    saves_while_pending,
 )
 from clusckpt_spec.system.actions.ownership import crash
 from clusckpt_spec.system.actions.restore import (
@@ -25,14 +25,14 @@ from clusckpt_spec.system.actions.restore import (
     missing_is_fatal,
     restore,
 )
-from clusckpt_spec.system.capture import exact, severs
+from clusckpt_spec.system.capture import keeps_copies_current, may_stop_monitoring
 from clusckpt_spec.system.clause import Claim, theorem
 from clusckpt_spec.system.invariants.auxiliary import not_replicated_over
 from clusckpt_spec.system.invariants.published_rules import (
-    at_once,
     consistent,
+    not_dirty,
     not_diverged,
-    nothing_waits,
+    unless_pending,
 )
 from clusckpt_spec.system.state import State, exists, online, running
 from clusckpt_spec.system.symbols import DELETED
@@ -41,7 +41,7 @@ from clusckpt_spec.system.terms import Term
 
 def not_severed(s: State, r: Term, p: Term) -> Mapping[str, Term]:
     """For readings that may not monitor a recreated root, the premise that it is original (A45)."""
-    return {"not made anew": Not(s.severed(r, p))} if severs(s.reading) else {}
+    return {"not made anew": Not(s.severed(r, p))} if may_stop_monitoring(s.reading) else {}
 
 
 @theorem(RuleID.KB_CAPTURE_AT_ADD, RuleID.ADD_REGISTRY, about=add_checkpoint, k="key")
@@ -80,8 +80,8 @@ def failed_restore_changes_no_data(
 @theorem(RuleID.RESTORE_BEFORE_ONLINE, about=complete_online, when=missing_is_fatal, p="key")
 def online_needs_every_copy(s: State, t: State, resource: Term, p: Term) -> Claim:
     """If a missing copy is fatal, coming online requires a restored copy of every root (A27)."""
-    there = And(s.stored(resource, p), s.restored(resource, p))
-    return Claim({"listed": s.checkpoint(resource, p)}, there)
+    available = And(s.stored(resource, p), s.restored(resource, p))
+    return Claim({"listed": s.checkpoint(resource, p)}, available)
 
 
 @theorem(RuleID.INSTANCES, about=restore, r="resource", p="key", k="key")
@@ -113,17 +113,19 @@ def crash_loses_only_what_waits(s: State, t: State, node: Term, r: Term, p: Term
         {
             "hosted there": And(online(s, r), s.owner(r) == node),
             "stored": s.stored(r, p),
-            **at_once(s, "root exists", exists(s, node, p)),
+            **unless_pending(s, "root exists", exists(s, node, p)),
             "covered": s.under(p, k),
             **consistent(s, r),
-            **nothing_waits(s, r, p),
+            **not_dirty(s, r, p),
             **not_diverged(s, r, p),
         },
         t.copy(r, p, k) == s.registry(node, k),
     )
 
 
-@theorem(RuleID.KB_SAVE_AT_OFFLINE, about=begin_offline, when=exact, p="key", k="key")
+@theorem(
+    RuleID.KB_SAVE_AT_OFFLINE, about=begin_offline, when=keeps_copies_current, p="key", k="key"
+)
 def offline_finds_all_captured(s: State, t: State, resource: Term, p: Term, k: Term) -> Claim:
     """If every change is captured immediately, going offline loses nothing, even with no save."""
     n = s.owner(resource)
@@ -138,7 +140,7 @@ def offline_finds_all_captured(s: State, t: State, resource: Term, p: Term, k: T
     )
 
 
-@theorem(RuleID.KB_SAVE_AT_OFFLINE, about=begin_offline, when=saves_at_once, p="key", k="key")
+@theorem(RuleID.KB_SAVE_AT_OFFLINE, about=begin_offline, when=saves_at_request, p="key", k="key")
 def offline_saves_every_tree(s: State, t: State, resource: Term, p: Term, k: Term) -> Claim:
     """An orderly offline stores the current tree of each root, even if copies had differed."""
     n = s.owner(resource)
@@ -153,7 +155,7 @@ def offline_saves_every_tree(s: State, t: State, resource: Term, p: Term, k: Ter
     )
 
 
-@theorem(RuleID.KB_SAVE_AT_OFFLINE, about=complete_offline, when=saves_in_between, p="key")
+@theorem(RuleID.KB_SAVE_AT_OFFLINE, about=complete_offline, when=saves_while_pending, p="key")
 def every_tree_was_saved(s: State, t: State, resource: Term, p: Term) -> Claim:
     """An orderly offline completes only after every existing, monitored tree has been saved."""
     return Claim(
@@ -170,7 +172,7 @@ def every_tree_was_saved(s: State, t: State, resource: Term, p: Term) -> Claim:
     RuleID.KB_SAVE_AT_OFFLINE,
     RuleID.ROOT_DELETED,
     about=complete_offline,
-    when=saves_in_between,
+    when=saves_while_pending,
     p="key",
     k="key",
 )
@@ -186,7 +188,9 @@ def tree_that_is_gone_is_not_saved(s: State, t: State, resource: Term, p: Term, 
     )
 
 
-@theorem(RuleID.KB_SAVE_AT_OFFLINE, about=complete_offline, when=saves_in_between, p="key", k="key")
+@theorem(
+    RuleID.KB_SAVE_AT_OFFLINE, about=complete_offline, when=saves_while_pending, p="key", k="key"
+)
 def offline_loses_nothing(s: State, t: State, resource: Term, p: Term, k: Term) -> Claim:
     """After an orderly offline, each copy equals its tree unless that changed after the save.
 
@@ -220,7 +224,7 @@ def backup_takes_everything(s: State, t: State, r: Term, p: Term, k: Term, x: Te
         t.backup_stored(r, p) == s.stored(r, p),
         t.backup_copy(r, p, k) == s.copy(r, p, k),
     )
-    known = And(
+    history = And(
         t.backup_inconsistent(r) == t.inconsistent(r),
         t.backup_seen(r, p, k) == s.seen(r, p, k),
         t.backup_mine(r, p, k) == s.mine(r, p, k),
@@ -228,7 +232,7 @@ def backup_takes_everything(s: State, t: State, r: Term, p: Term, k: Term, x: Te
         t.unchanged(r, p, k) == s.checkpoint(r, p),
     )
     exist = t.backup_exists(r) == (s.status(r) != DELETED)
-    return Claim({}, And(t.backed_up(), exist, lists, known))
+    return Claim({}, And(t.backed_up(), exist, lists, history))
 
 
 @theorem(

@@ -10,7 +10,7 @@ from contextlib import contextmanager, suppress
 from multiprocessing import resource_tracker
 from typing import TypeVar
 
-Portion = TypeVar("Portion")
+Task = TypeVar("Task")
 Outcome = TypeVar("Outcome")
 
 
@@ -26,7 +26,7 @@ class WorkerCrashed(RuntimeError):
 
 
 def in_parallel(
-    work: Callable[[Portion], Outcome], portions: Sequence[Portion], jobs: int
+    work: Callable[[Task], Outcome], tasks: Sequence[Task], jobs: int
 ) -> Generator[tuple[int, Outcome], None, None]:
     """Apply `work` to each task, and yield `(index, result)` pairs as they complete.
 
@@ -35,15 +35,15 @@ def in_parallel(
     Raises:
         WorkerCrashed: if a worker process exits before finishing.
     """
-    if jobs <= 1 or len(portions) <= 1:
-        yield from ((number, work(portion)) for number, portion in enumerate(portions))
+    if jobs <= 1 or len(tasks) <= 1:
+        yield from ((number, work(task)) for number, task in enumerate(tasks))
         return
     try:
-        with _pool(min(side_by_side(jobs), len(portions))) as pool:
+        with _pool(min(side_by_side(jobs), len(tasks))) as pool:
             with uninterrupted():  # the first submission starts all processes
-                waiting = {pool.submit(work, portion): at for at, portion in enumerate(portions)}
-            for done in as_completed(waiting):
-                yield waiting[done], done.result()
+                indices = {pool.submit(work, task): index for index, task in enumerate(tasks)}
+            for future in as_completed(indices):
+                yield indices[future], future.result()
     except BrokenProcessPool:
         raise WorkerCrashed from None
 

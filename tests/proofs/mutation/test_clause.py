@@ -7,7 +7,7 @@ from clusckpt_proofs.mutation.clause import Clause, function_names, straight
 from clusckpt_proofs.mutation.equivalence import expanded
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
-from clusckpt_spec.system.symbols import changing, unbounded, variables
+from clusckpt_spec.system.symbols import mutable_symbols, unbounded, variables
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term
 
@@ -20,7 +20,7 @@ def _final(clause: Clause, symbol: str) -> Term:
     name = clause.final[symbol]
     if name in clause.by_name:
         return expanded(clause, clause.by_name[name].body)
-    entry = next(one for one in changing(type(SYSTEM.before)) if one.name == symbol)
+    entry = next(one for one in mutable_symbols(type(SYSTEM.before)) if one.name == symbol)
     return getattr(SYSTEM.before, name)(*variables(SYSTEM.sorts, entry))
 
 
@@ -39,7 +39,7 @@ def test_written_out_it_is_the_clause(name: str) -> None:
     step = action.clause(SYSTEM.before, *action.arguments(SYSTEM.sorts))
     wrong = [
         entry.name
-        for entry in changing(type(SYSTEM.before))
+        for entry in mutable_symbols(type(SYSTEM.before))
         if _differ(
             getattr(step.after, entry.name)(*variables(SYSTEM.sorts, entry)),
             _final(clause, entry.name),

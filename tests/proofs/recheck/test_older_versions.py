@@ -8,7 +8,7 @@ from pathlib import Path
 import msgspec
 import pytest
 
-from clusckpt_proofs.certificates import encoded
+from clusckpt_proofs.certificates import encode_manifest
 from clusckpt_proofs.recheck.__main__ import main
 from clusckpt_proofs.recheck.directory import load
 from clusckpt_proofs.recheck.older_versions import own_faults
@@ -77,7 +77,7 @@ def test_a_step_of_another_specification_is_found(copy: Path, change: Callable[[
         else one
         for one in manifest.files
     )
-    (copy / MANIFEST).write_bytes(encoded(msgspec.structs.replace(manifest, files=files)))
+    (copy / MANIFEST).write_bytes(encode_manifest(msgspec.structs.replace(manifest, files=files)))
 
     assert any("specification differs" in one for one in _faults(copy, load(copy)))
     assert main([str(copy), "--jobs", "1"]) == 1

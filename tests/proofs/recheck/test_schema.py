@@ -6,7 +6,7 @@ import msgspec
 import pytest
 from jsonschema import Draft202012Validator, ValidationError
 
-from clusckpt_proofs.certificates import encoded
+from clusckpt_proofs.certificates import encode_manifest
 from clusckpt_proofs.recheck.records import File, Manifest, Solver
 from clusckpt_proofs.recheck.schema import SCHEMA_FILE, schema, written
 from clusckpt_proofs.witnesses import witness_obligations
@@ -34,13 +34,13 @@ def test_manifests_and_runs_are_valid() -> None:
     validator = Draft202012Validator(schema())
     run = next(iter(witness_obligations(CALLS, MSCS_PAGE))).discharge().run
 
-    validator.validate(json.loads(encoded(MANIFEST)))
+    validator.validate(json.loads(encode_manifest(MANIFEST)))
     validator.validate(json.loads(msgspec.json.encode(run)))
 
 
 def test_a_path_outside_is_not_valid() -> None:
     """A manifest that points outside its directory is not valid by the schema."""
-    document = json.loads(encoded(MANIFEST))
+    document = json.loads(encode_manifest(MANIFEST))
     document["files"][0]["path"] = "../outside.smt2"
 
     with pytest.raises(ValidationError):

@@ -13,7 +13,7 @@ import msgspec
 import pytest
 
 from clusckpt_proofs import Result
-from clusckpt_proofs.certificates import certify, encoded
+from clusckpt_proofs.certificates import certify, encode_manifest
 from clusckpt_proofs.recheck import coverage
 from clusckpt_proofs.recheck.__main__ import main
 from clusckpt_proofs.recheck.checking import checked
@@ -324,7 +324,7 @@ def test_an_unusable_manifest_has_status_2(
     message: str,
 ) -> None:
     """A manifest of another format, about unknown readings, or with a path outside is not used."""
-    document = msgspec.json.decode(encoded(load(written))) | change
+    document = msgspec.json.decode(encode_manifest(load(written))) | change
     (tmp_path / MANIFEST).write_bytes(msgspec.json.encode(document))
 
     assert main([str(tmp_path)]) == 2

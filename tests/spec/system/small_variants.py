@@ -4,7 +4,7 @@ from collections.abc import Callable
 from dataclasses import replace
 
 from clusckpt_proofs.obligation import Kind, Obligation, Result
-from clusckpt_proofs.unbounded import everywhere_obligations, unbounded_obligations
+from clusckpt_proofs.unbounded import step_theorem_obligations, unbounded_obligations
 from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.readings import MS_CMRP, MSCS_PAGE, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.system.clause import Action, Step
@@ -33,7 +33,7 @@ VARIANTS = (
 def proofs(specification: Specification, reading: Reading) -> list[Obligation]:
     """Every proof of a specification under a reading, for any size."""
     found = unbounded_obligations(specification, reading)
-    return [*found, *everywhere_obligations(specification, reading)]
+    return [*found, *step_theorem_obligations(specification, reading)]
 
 
 def refuted(

@@ -18,7 +18,7 @@ from clusckpt_proofs.witness_run import (
 )
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
-from clusckpt_spec.system.compiler import LONGEST_UNROLLED, Concrete, Program, Table, source
+from clusckpt_spec.system.compiler import MAX_UNROLLED_LENGTH, Concrete, Program, Table, source
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import Scope, Sorts, Symbols, declare, enumerated
 from clusckpt_spec.system.terms import Term, elements, ground
@@ -129,13 +129,15 @@ def test_conjunction_of_nothing_is_true() -> None:
     assert (source(z3.And()), source(z3.Or())) == ("True", "False")
 
 
-@pytest.mark.parametrize("name", ["k_0_edge", "edge" * LONGEST_UNROLLED], ids=["unrolled", "loop"])
+@pytest.mark.parametrize(
+    "name", ["k_0_edge", "edge" * MAX_UNROLLED_LENGTH], ids=["unrolled", "loop"]
+)
 def test_quantifiers_mean_the_same_however_they_are_written(name: str) -> None:
     """On every relation of two keys; a name that begins like a variable stays as it is."""
     key = enumerated(Scope(node=1, resource=1, key=2, data=2)).key
     edge, (k, j) = z3.Function(name, key, key, z3.BoolSort()), z3.Consts("k j", key)
     text = source(z3.ForAll([k], z3.Exists([j], edge(k, j))))
 
-    assert (" for " in text) == (len(name) > LONGEST_UNROLLED)
+    assert (" for " in text) == (len(name) > MAX_UNROLLED_LENGTH)
     for table in product(product((False, True), repeat=2), repeat=2):
         assert eval(text, {name: table}) == all(map(any, table))  # noqa: S307 - made above

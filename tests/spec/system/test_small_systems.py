@@ -62,7 +62,7 @@ def test_every_premise_is_needed(specification: Specification, reading: Reading)
     for invariant in specification.invariants_under(reading):
         for premise in invariant.claim(finite.system.before).premises:
             found = finite.counterexample(invariant, premise)
-            if not isinstance(found, Counterexample) or not found.breaks(invariant, premise):
+            if not isinstance(found, Counterexample) or not found.violates(invariant, premise):
                 not_needed.append((invariant.name, premise))
 
     assert not_needed == []

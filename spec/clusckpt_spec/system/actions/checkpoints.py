@@ -5,14 +5,14 @@ from z3 import And, ForAll, If, Implies, Not, Or
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.capture import (
     capturable,
-    copied,
-    delayed,
-    followed,
-    may_wait,
+    delays_capture,
+    may_leave_pending,
+    still_monitored,
+    with_new_copies,
     without_snapshots,
 )
 from clusckpt_spec.system.clause import Step, action
-from clusckpt_spec.system.history import recorded
+from clusckpt_spec.system.history import with_history
 from clusckpt_spec.system.state import State, exists, in_flight, online, pending
 from clusckpt_spec.system.symbols import DELETED, bound
 from clusckpt_spec.system.terms import Term
@@ -51,7 +51,7 @@ def add_checkpoint(s: State, resource: Term, root: Term) -> Step:
     )
     if s.reading.add_requires_existing_key:
         guard = And(guard, exists(s, node, root))
-    return Step(guard=guard, after=recorded(s, after))
+    return Step(guard=guard, after=with_history(s, after))
 
 
 @action(RuleID.DELETE_REGISTRY, resource="resource", root="key")
@@ -76,7 +76,7 @@ def remove_checkpoint(s: State, resource: Term, root: Term) -> Step:
             s.up(s.owner(resource)),
             s.checkpoint(resource, root),
         ),
-        after=recorded(s, after),
+        after=with_history(s, after),
     )
 
 
@@ -84,7 +84,7 @@ def remove_checkpoint(s: State, resource: Term, root: Term) -> Step:
     RuleID.CAPTURE_ONLINE,
     RuleID.KB_CAPTURE_ONLINE,
     RuleID.ROOT_DELETED,
-    when=may_wait,
+    when=may_leave_pending,
     resource="resource",
     root="key",
 )
@@ -94,12 +94,12 @@ def capture(s: State, resource: Term, root: Term) -> Step:
     Ambiguity A45 decides whether a root that was deleted and recreated is captured.
     """
     node = s.owner(resource)
-    after = copied(s, lambda r, p: And(r == resource, p == root))
+    after = with_new_copies(s, lambda r, p: And(r == resource, p == root))
     guard = And(capturable(s, resource, root), exists(s, node, root))
-    return Step(guard=guard, after=recorded(s, after))
+    return Step(guard=guard, after=with_history(s, after))
 
 
-@action(RuleID.CAPTURE_ONLINE, when=delayed, resource="resource", root="key")
+@action(RuleID.CAPTURE_ONLINE, when=delays_capture, resource="resource", root="key")
 def take_snapshot(s: State, resource: Term, root: Term) -> Step:
     """A capture reads a changed tree to store it later. A root has at most one snapshot (A1)."""
     node = s.owner(resource)
@@ -115,15 +115,15 @@ def take_snapshot(s: State, resource: Term, root: Term) -> Step:
     )
     guard = And(
         s.dirty(resource, root),
-        *(() if s.reading.may_monitor_recreated_root else followed(s, resource, root)),
+        *(() if s.reading.may_monitor_recreated_root else still_monitored(s, resource, root)),
         exists(s, node, root),
         _past_restore(s, resource, root),
         Not(in_flight(s, resource, root)),
     )
-    return Step(guard=guard, after=recorded(s, after))
+    return Step(guard=guard, after=with_history(s, after))
 
 
-@action(RuleID.CAPTURE_ONLINE, when=delayed, resource="resource", root="key")
+@action(RuleID.CAPTURE_ONLINE, when=delays_capture, resource="resource", root="key")
 def store_snapshot(s: State, resource: Term, root: Term) -> Step:
     """The snapshot becomes the stored copy. The root stays dirty if its tree now differs."""
     current = snapshot_is_current(s, resource, root)
@@ -143,7 +143,7 @@ def store_snapshot(s: State, resource: Term, root: Term) -> Step:
     )
     return Step(
         guard=And(in_flight(s, resource, root), _past_restore(s, resource, root)),
-        after=recorded(s, after),
+        after=with_history(s, after),
     )
 
 
@@ -170,7 +170,7 @@ def lose_copy(s: State, resource: Term, root: Term) -> Step:
         restored=lambda r, p: And(s.restored(r, p), kept(r, p)),
         saved=lambda r, p: And(s.saved(r, p), kept(r, p)),
     )
-    return Step(guard=s.stored(resource, root), after=recorded(s, after))
+    return Step(guard=s.stored(resource, root), after=with_history(s, after))
 
 
 @action(RuleID.KB_CAPTURE_AT_ADD, resource="resource")
@@ -184,10 +184,10 @@ def recreate(s: State, resource: Term) -> Step:
     def local(r: Term, p: Term, k: Term, otherwise: Term) -> Term:
         return If(And(remade(r, p), s.under(p, k)), s.registry(node, k), otherwise)
 
-    after = copied(s, remade).updated(
+    after = with_new_copies(s, remade).updated(
         seen=lambda r, p, k: local(r, p, k, s.seen(r, p, k)),
         mine=lambda r, p, k: local(r, p, k, s.mine(r, p, k)),
         copy_origin=lambda r, p, k, x: And(s.copy_origin(r, p, k, x), Not(remade(r, p))),
     )
     guard = And(s.status(resource) != DELETED, s.up(node))
-    return Step(guard=guard, after=recorded(s, after))
+    return Step(guard=guard, after=with_history(s, after))

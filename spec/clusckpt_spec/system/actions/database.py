@@ -5,7 +5,7 @@ from z3 import And, BoolVal, Exists, ForAll, If, Implies
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.capture import without_snapshots
 from clusckpt_spec.system.clause import Step, action
-from clusckpt_spec.system.history import recorded
+from clusckpt_spec.system.history import with_history
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import DELETED, OFFLINE, bound
 from clusckpt_spec.system.terms import Term
@@ -15,7 +15,7 @@ from clusckpt_spec.system.terms import Term
 def backup(s: State) -> Step:
     """The database is backed up with all checkpoints and copies, replacing any older backup."""
     (n,) = bound(s, "node", "n")
-    after = recorded(s, s).updated(
+    after = with_history(s, s).updated(
         backed_up=lambda: BoolVal(True),  # noqa: FBT003 - the z3 constant true
         backup_exists=lambda r: s.status(r) != DELETED,
         backup_checkpoint=s.checkpoint,
@@ -42,7 +42,7 @@ def restore_database(s: State, node: Term) -> Step:
     def nothing(_resource: Term, _root: Term) -> Term:
         return BoolVal(False)  # noqa: FBT003 - the z3 constant false
 
-    restored = recorded(
+    restored = with_history(
         s,
         without_snapshots(s, s.dirty).updated(
             status=lambda r: If(s.backup_exists(r), OFFLINE, DELETED),

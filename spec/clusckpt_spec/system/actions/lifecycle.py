@@ -7,9 +7,14 @@ from z3 import And, Exists, ForAll, If, Implies, Not, Or
 
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
-from clusckpt_spec.system.capture import copied, either_way, followed, without_snapshots
+from clusckpt_spec.system.capture import (
+    may_capture_while_pending,
+    still_monitored,
+    with_new_copies,
+    without_snapshots,
+)
 from clusckpt_spec.system.clause import Step, action
-from clusckpt_spec.system.history import recorded
+from clusckpt_spec.system.history import with_history
 from clusckpt_spec.system.state import State, exists, online, resting, running, stopping
 from clusckpt_spec.system.symbols import (
     DELETED,
@@ -28,11 +33,11 @@ def begin_online(s: State, resource: Term) -> Step:
     n = s.owner(resource)
     return Step(
         guard=And(resting(s, resource), s.up(n), s.possible(resource, n)),
-        after=recorded(s, with_status(s, resource, ONLINE_PENDING)),
+        after=with_history(s, with_status(s, resource, ONLINE_PENDING)),
     )
 
 
-def saves(reading: Reading) -> bool:
+def saves_at_offline(reading: Reading) -> bool:
     """Whether an orderly offline saves every checkpoint (A2)."""
     return reading.saves_at_offline
 
@@ -49,39 +54,39 @@ def begin_offline(s: State, resource: Term) -> Step:
     def saved(r: Term, p: Term) -> Term:
         return And(r == resource, can_be_saved(s, r, p))
 
-    before = copied(s, saved) if saves_at_once(s.reading) else s
+    before = with_new_copies(s, saved) if saves_at_request(s.reading) else s
     after = with_status(before, resource, OFFLINE_PENDING)
-    if either_way(s.reading):
+    if may_capture_while_pending(s.reading):
         after = after.updated(dirty=s.dirty, severed=s.severed, snapshot=s.snapshot)
-    return Step(guard=online(s, resource), after=recorded(s, after))
+    return Step(guard=online(s, resource), after=with_history(s, after))
 
 
 def can_be_saved(s: State, r: Term, p: Term) -> Term:
     """Root `p` of `r` is listed, exists on the owner, and is still monitored (A45)."""
-    return And(s.checkpoint(r, p), exists(s, s.owner(r), p), *followed(s, r, p))
+    return And(s.checkpoint(r, p), exists(s, s.owner(r), p), *still_monitored(s, r, p))
 
 
-def saves_at_once(reading: Reading) -> bool:
+def saves_at_request(reading: Reading) -> bool:
     """Whether all checkpoints are saved when the offline request is accepted (A2, A3)."""
-    return saves(reading) and not either_way(reading)
+    return saves_at_offline(reading) and not may_capture_while_pending(reading)
 
 
-def saves_in_between(reading: Reading) -> bool:
+def saves_while_pending(reading: Reading) -> bool:
     """Whether checkpoints are saved one by one while the resource is offline pending (A2, A3)."""
-    return saves(reading) and either_way(reading)
+    return saves_at_offline(reading) and may_capture_while_pending(reading)
 
 
-@action(RuleID.KB_SAVE_AT_OFFLINE, when=saves_in_between, resource="resource", root="key")
+@action(RuleID.KB_SAVE_AT_OFFLINE, when=saves_while_pending, resource="resource", root="key")
 def save(s: State, resource: Term, root: Term) -> Step:
     """The current tree of one checkpoint is saved while its resource is offline pending."""
 
     def taken(r: Term, p: Term) -> Term:
         return And(r == resource, p == root)
 
-    after = copied(s, taken).updated(saved=lambda r, p: Or(s.saved(r, p), taken(r, p)))
-    there = can_be_saved(s, resource, root)
-    guard = And(stopping(s, resource), there, Not(s.saved(resource, root)))
-    return Step(guard=guard, after=recorded(s, after))
+    after = with_new_copies(s, taken).updated(saved=lambda r, p: Or(s.saved(r, p), taken(r, p)))
+    savable = can_be_saved(s, resource, root)
+    guard = And(stopping(s, resource), savable, Not(s.saved(resource, root)))
+    return Step(guard=guard, after=with_history(s, after))
 
 
 @action(RuleID.OFFLINE_STATES, RuleID.KB_SAVE_AT_OFFLINE, resource="resource")
@@ -89,22 +94,24 @@ def complete_offline(s: State, resource: Term) -> Step:
     """The resource DLL's Offline completes, after every save that the reading requires (A2)."""
     (p,) = bound(s, "key", "p")
     guard = stopping(s, resource)
-    if saves_in_between(s.reading):
-        there = can_be_saved(s, resource, p)
-        guard = And(guard, ForAll([p], Implies(there, s.saved(resource, p))))
-    return Step(guard=guard, after=recorded(s, with_status(s, resource, OFFLINE)))
+    if saves_while_pending(s.reading):
+        savable = can_be_saved(s, resource, p)
+        guard = And(guard, ForAll([p], Implies(savable, s.saved(resource, p))))
+    return Step(guard=guard, after=with_history(s, with_status(s, resource, OFFLINE)))
 
 
 @action(RuleID.OFFLINE_STATES, resource="resource")
 def terminate(s: State, resource: Term) -> Step:
     """The resource DLL's Terminate runs instead of Offline. Nothing more is saved (A2)."""
-    return Step(guard=stopping(s, resource), after=recorded(s, with_status(s, resource, OFFLINE)))
+    return Step(
+        guard=stopping(s, resource), after=with_history(s, with_status(s, resource, OFFLINE))
+    )
 
 
 @action(RuleID.ONLINE_STATES, RuleID.OFFLINE_STATES, resource="resource")
 def fail(s: State, resource: Term) -> Step:
     """A resource that is online, online pending or offline pending fails. Nothing is saved."""
-    return Step(guard=running(s, resource), after=recorded(s, with_status(s, resource, FAILED)))
+    return Step(guard=running(s, resource), after=with_history(s, with_status(s, resource, FAILED)))
 
 
 @action(RuleID.DELETED_WITH_RESOURCE, RuleID.DELETE_STATES, resource="resource")
@@ -120,14 +127,14 @@ def delete(s: State, resource: Term) -> Step:
         copy=lambda r, p, k: If(r == resource, s.absent(), s.copy(r, p, k)),
     )
     guard = And(resting(s, resource), Exists([n], s.up(n)))
-    return Step(guard=guard, after=recorded(s, after))
+    return Step(guard=guard, after=with_history(s, after))
 
 
 @action(RuleID.DELETED_WITH_RESOURCE, resource="resource")
 def create(s: State, resource: Term) -> Step:
     """A deleted resource is created again, offline and without checkpoints."""
     guard = And(s.status(resource) == DELETED, s.up(s.owner(resource)))
-    return Step(guard=guard, after=recorded(s, with_status(s, resource, OFFLINE)))
+    return Step(guard=guard, after=with_history(s, with_status(s, resource, OFFLINE)))
 
 
 def with_status(s: State, resource: Term, status: Term) -> State:

@@ -5,7 +5,7 @@ from z3 import And, If, Not, Or
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.capture import without_snapshots
 from clusckpt_spec.system.clause import Step, action
-from clusckpt_spec.system.history import recorded
+from clusckpt_spec.system.history import with_history
 from clusckpt_spec.system.state import State, resting, running
 from clusckpt_spec.system.symbols import DELETED, OFFLINE
 from clusckpt_spec.system.terms import Term
@@ -19,8 +19,8 @@ def move(s: State, resource: Term, node: Term) -> Step:
     database restore can bring the resource back.
     """
     return Step(
-        guard=And(s.up(s.owner(resource)), _can_take(s, resource, node)),
-        after=recorded(s, _given_to(s, resource, node)),
+        guard=And(s.up(s.owner(resource)), _can_move_to(s, resource, node)),
+        after=with_history(s, _with_owner(s, resource, node)),
     )
 
 
@@ -28,8 +28,8 @@ def move(s: State, resource: Term, node: Term) -> Step:
 def failover(s: State, resource: Term, node: Term) -> Step:
     """A resource whose owner is down moves to an active possible owner."""
     return Step(
-        guard=And(Not(s.up(s.owner(resource))), _can_take(s, resource, node)),
-        after=recorded(s, _given_to(s, resource, node)),
+        guard=And(Not(s.up(s.owner(resource))), _can_move_to(s, resource, node)),
+        after=with_history(s, _with_owner(s, resource, node)),
     )
 
 
@@ -48,20 +48,20 @@ def crash(s: State, node: Term) -> Step:
         dirty=lambda r, p: And(s.dirty(r, p), Not(stopped(r))),
         severed=lambda r, p: And(s.severed(r, p), Not(stopped(r))),
     )
-    return Step(guard=s.up(node), after=recorded(s, after))
+    return Step(guard=s.up(node), after=with_history(s, after))
 
 
 @action(RuleID.FAILOVER, node="node")
 def join(s: State, node: Term) -> Step:
     """A node that was down rejoins the cluster with its registry unchanged."""
     after = s.updated(up=lambda n: Or(s.up(n), n == node))
-    return Step(guard=Not(s.up(node)), after=recorded(s, after))
+    return Step(guard=Not(s.up(node)), after=with_history(s, after))
 
 
-def _can_take(s: State, resource: Term, node: Term) -> Term:
-    fit = And(resting(s, resource), s.possible(resource, node))
-    return And(s.up(node), s.owner(resource) != node, Or(fit, s.status(resource) == DELETED))
+def _can_move_to(s: State, resource: Term, node: Term) -> Term:
+    movable = And(resting(s, resource), s.possible(resource, node))
+    return And(s.up(node), s.owner(resource) != node, Or(movable, s.status(resource) == DELETED))
 
 
-def _given_to(s: State, resource: Term, node: Term) -> State:
+def _with_owner(s: State, resource: Term, node: Term) -> State:
     return s.updated(owner=lambda r: If(r == resource, node, s.owner(r)))

@@ -3,9 +3,14 @@
 from z3 import And, ForAll, If, Implies, Not, Or
 
 from clusckpt_spec.register.record import RuleID
-from clusckpt_spec.system.capture import Changed, captured, changed_between, severs
+from clusckpt_spec.system.capture import (
+    RootPredicate,
+    may_stop_monitoring,
+    with_captures,
+    with_pending_state_change,
+)
 from clusckpt_spec.system.clause import Step, action
-from clusckpt_spec.system.history import Keys, left_there, recorded
+from clusckpt_spec.system.history import Keys, with_history, with_own_data
 from clusckpt_spec.system.state import State, above, exists, online, overlap
 from clusckpt_spec.system.symbols import Symbol, bound
 from clusckpt_spec.system.terms import Term
@@ -25,7 +30,7 @@ def write(s: State, node: Term, key: Term, data: Term) -> Step:
     changes = And(data != s.absent(), data != s.registry(node, key))
     return Step(
         guard=And(changes, ForAll([j], Implies(above(s, j, key), exists(s, node, j)))),
-        after=_changed(
+        after=_with_registry_change(
             s,
             node,
             changed=lambda _, p: s.under(p, key),
@@ -54,14 +59,14 @@ def delete_tree(s: State, node: Term, key: Term) -> Step:
         listed = And(online(s, r), s.owner(r) == node, s.checkpoint(r, p))
         return And(listed, s.under(key, p), exists(s, node, p))
 
-    after = _changed(
+    after = _with_registry_change(
         s,
         node,
         changed=lambda _, p: overlap(s, p, key),
         touched=lambda k: s.under(key, k),
         registry=lambda n, k: If(And(n == node, s.under(key, k)), s.absent(), s.registry(n, k)),
     )
-    if severs(s.reading):
+    if may_stop_monitoring(s.reading):
         after = after.updated(severed=lambda r, p: Or(s.severed(r, p), lost(r, p)))
     return Step(guard=exists(s, node, key), after=after)
 
@@ -71,17 +76,19 @@ def block(s: State, node: Term, key: Term) -> Step:
     """A process opens a key, or its permissions are removed, so it cannot be replaced."""
     after = s.updated(blocked=lambda n, k: Or(s.blocked(n, k), And(n == node, k == key)))
     guard = And(exists(s, node, key), Not(s.blocked(node, key)))
-    return Step(guard=guard, after=recorded(s, after))
+    return Step(guard=guard, after=with_history(s, after))
 
 
 @action(RuleID.RESTORE_BEFORE_ONLINE, node="node", key="key")
 def unblock(s: State, node: Term, key: Term) -> Step:
     """A blocked key on a node becomes replaceable again."""
     after = s.updated(blocked=lambda n, k: And(s.blocked(n, k), Not(And(n == node, k == key))))
-    return Step(guard=s.blocked(node, key), after=recorded(s, after))
+    return Step(guard=s.blocked(node, key), after=with_history(s, after))
 
 
-def _changed(s: State, node: Term, changed: Changed, touched: Keys, registry: Symbol) -> State:
+def _with_registry_change(
+    s: State, node: Term, changed: RootPredicate, touched: Keys, registry: Symbol
+) -> State:
     """Return the state with the new registry, the resulting captures and updated history.
 
     A deleted key has no handles or permissions, so it is not blocked.
@@ -91,5 +98,5 @@ def _changed(s: State, node: Term, changed: Changed, touched: Keys, registry: Sy
         blocked=lambda n, k: And(s.blocked(n, k), registry(n, k) != s.absent()),
         origin=lambda n, k, x: And(s.origin(n, k, x), Not(And(n == node, touched(k)))),
     )
-    after = captured(s, changed_between(s, after, node, changed), node, changed)
-    return recorded(s, left_there(s, after, node, changed, touched))
+    after = with_captures(s, with_pending_state_change(s, after, node, changed), node, changed)
+    return with_history(s, with_own_data(s, after, node, changed, touched))

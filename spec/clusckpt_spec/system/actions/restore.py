@@ -6,14 +6,14 @@ from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.actions.lifecycle import with_status
 from clusckpt_spec.system.capture import (
-    changed_between,
-    diverging,
-    either_way,
-    restored_over,
+    may_capture_while_pending,
+    with_divergence,
+    with_pending_state_change,
+    with_restore_side_effects,
     without_snapshots,
 )
 from clusckpt_spec.system.clause import Step, action
-from clusckpt_spec.system.history import recorded
+from clusckpt_spec.system.history import with_history
 from clusckpt_spec.system.state import State, above, exists, overlap, pending
 from clusckpt_spec.system.symbols import DELETED, FAILED, ONLINE, Symbol, bound
 from clusckpt_spec.system.terms import Term
@@ -60,9 +60,11 @@ def restore(s: State, resource: Term, root: Term) -> Step:
         diverged=lambda r, p: And(s.diverged(r, p), Not(own(r, p))),
         origin=origin_after_restore(s, resource, root, node),
     )
-    after = restored_over(s, changed_between(s, after, node, changed), node, changed)
+    after = with_restore_side_effects(
+        s, with_pending_state_change(s, after, node, changed), node, changed
+    )
     free = ForAll([k], Implies(s.under(root, k), Not(s.blocked(node, k))))
-    return Step(guard=And(_awaits_restore(s, resource, root), free), after=recorded(s, after))
+    return Step(guard=And(_awaits_restore(s, resource, root), free), after=with_history(s, after))
 
 
 def with_copy(s: State, resource: Term, root: Term, node: Term, k: Term) -> Term:
@@ -103,7 +105,7 @@ def fail_restore(s: State, resource: Term, root: Term, key: Term) -> Step:
     if s.reading.failed_restore_is_fatal:
         after = with_status(s, resource, FAILED)
     cause = And(s.under(root, key), s.blocked(s.owner(resource), key))
-    return Step(guard=And(_awaits_restore(s, resource, root), cause), after=recorded(s, after))
+    return Step(guard=And(_awaits_restore(s, resource, root), cause), after=with_history(s, after))
 
 
 def missing_is_fatal(reading: Reading) -> bool:
@@ -117,7 +119,7 @@ def miss_copy(s: State, resource: Term, root: Term) -> Step:
     listed = And(s.checkpoint(resource, root), Not(s.stored(resource, root)))
     return Step(
         guard=And(pending(s, resource), listed),
-        after=recorded(s, with_status(s, resource, FAILED)),
+        after=with_history(s, with_status(s, resource, FAILED)),
     )
 
 
@@ -128,20 +130,20 @@ def complete_online(s: State, resource: Term) -> Step:
     If a stored copy is missing, the resource adopts the tree that is on its owner (A27).
     """
     (p,) = bound(s, "key", "p")
-    waited = s.checkpoint if missing_is_fatal(s.reading) else s.stored
+    required = s.checkpoint if missing_is_fatal(s.reading) else s.stored
 
-    def found(r: Term, p: Term, k: Term) -> Term:
+    def own_data(r: Term, p: Term, k: Term) -> Term:
         missing = And(r == resource, s.checkpoint(r, p), Not(s.stored(r, p)), s.under(p, k))
         return If(missing, s.registry(s.owner(r), k), s.mine(r, p, k))
 
     guard = pending(s, resource)
-    after = s.updated(status=lambda r: If(r == resource, ONLINE, s.status(r)), mine=found)
+    after = s.updated(status=lambda r: If(r == resource, ONLINE, s.status(r)), mine=own_data)
     if restores(s.reading):
-        done = ForAll([p], Implies(waited(resource, p), s.restored(resource, p)))
+        done = ForAll([p], Implies(required(resource, p), s.restored(resource, p)))
         guard = And(guard, done)
     else:
         after = after.updated(diverged=lambda r, p: Or(s.diverged(r, p), r == resource))
-    return Step(guard=guard, after=recorded(s, after))
+    return Step(guard=guard, after=with_history(s, after))
 
 
 def replicates(reading: Reading) -> bool:
@@ -169,14 +171,14 @@ def replicate(s: State, resource: Term, root: Term, node: Term) -> Step:
         ),
         origin=origin_after_restore(s, resource, root, node),
     )
-    after = diverging(s, after, node, changed)
+    after = with_divergence(s, after, node, changed)
     guard = And(s.status(resource) != DELETED, s.stored(resource, root), other)
-    return Step(guard=guard, after=recorded(s, after))
+    return Step(guard=guard, after=with_history(s, after))
 
 
 def _awaits_restore(s: State, resource: Term, root: Term) -> Term:
     """The copy is not yet restored or, if A3 allows it, the tree changed after its restore."""
     waits = Not(s.restored(resource, root))
-    if either_way(s.reading):
+    if may_capture_while_pending(s.reading):
         waits = Or(waits, s.dirty(resource, root))
     return And(pending(s, resource), s.stored(resource, root), waits)

@@ -22,7 +22,7 @@ from clusckpt_spec.system.symbols import DELETED, FAILED
 from clusckpt_spec.system.terms import Term
 
 
-def overwritten(reading: Reading) -> bool:
+def overwrites_pending_changes(reading: Reading) -> bool:
     """Whether a change while online pending counts as an offline change (A3)."""
     return reading.overwrites_pending_changes
 
@@ -57,7 +57,7 @@ def add_crypto_checkpoint(s: ContainerState, resource: Term, container: Term) ->
         crypto_copy=lambda r, p: If(here(r, p), s.keys(n, container), s.crypto_copy(r, p)),
         crypto_restored=lambda r, p: Or(s.crypto_restored(r, p), And(here(r, p), online(s, r))),
     )
-    guard = And(_answered(s, resource), Not(s.crypto_checkpoint(resource, container)))
+    guard = And(_accepts_control_codes(s, resource), Not(s.crypto_checkpoint(resource, container)))
     return Step(guard=And(guard, can_be_stored(s, n, container)), after=after)
 
 
@@ -74,7 +74,7 @@ def refuse_crypto_checkpoint(s: ContainerState, resource: Term, container: Term)
                 s.crypto_checkpoint(r, p), And(r == resource, p == container)
             )
         )
-    guard = And(_answered(s, resource), Not(s.crypto_checkpoint(resource, container)))
+    guard = And(_accepts_control_codes(s, resource), Not(s.crypto_checkpoint(resource, container)))
     missing = Not(can_be_stored(s, s.host(resource), container))
     return Step(guard=And(guard, missing), after=after)
 
@@ -92,7 +92,7 @@ def remove_crypto_checkpoint(s: ContainerState, resource: Term, container: Term)
         crypto_restored=lambda r, p: And(s.crypto_restored(r, p), kept(r, p)),
         crypto_saved=lambda r, p: And(s.crypto_saved(r, p), kept(r, p)),
     )
-    guard = And(_answered(s, resource), s.crypto_checkpoint(resource, container))
+    guard = And(_accepts_control_codes(s, resource), s.crypto_checkpoint(resource, container))
     return Step(guard=guard, after=after)
 
 
@@ -152,7 +152,7 @@ def replicate_container(s: ContainerState, resource: Term, container: Term, node
     return Step(guard=And(s.crypto_stored(resource, container), other), after=after)
 
 
-def _answered(s: ContainerState, resource: Term) -> Term:
+def _accepts_control_codes(s: ContainerState, resource: Term) -> Term:
     return And(s.phase(resource) != DELETED, s.active(s.host(resource)))
 
 
@@ -175,7 +175,7 @@ def _changed_before_online(
     s: ContainerState, after: ContainerState, node: Term, container: Term
 ) -> ContainerState:
     """Return `after` with the changed container marked as needing another restore (A3)."""
-    if not overwritten(s.reading):
+    if not overwrites_pending_changes(s.reading):
         return after
 
     def again(r: Term, p: Term) -> Term:

@@ -4,10 +4,10 @@ from z3 import And, Not, Or
 
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
-from clusckpt_spec.system.actions.lifecycle import saves_in_between
+from clusckpt_spec.system.actions.lifecycle import saves_while_pending
 from clusckpt_spec.system.actions.restore import replicates, restores
 from clusckpt_spec.system.clause import Claim, invariant
-from clusckpt_spec.system.containers.copies import overwritten
+from clusckpt_spec.system.containers.copies import overwrites_pending_changes
 from clusckpt_spec.system.containers.state import (
     ContainerState,
     online,
@@ -19,17 +19,17 @@ from clusckpt_spec.system.symbols import DELETED
 from clusckpt_spec.system.terms import Term
 
 
-def put_back_until_online(reading: Reading) -> bool:
+def keeps_restored_keys(reading: Reading) -> bool:
     """Whether a restored container keeps the stored keys until the resource is online.
 
     This requires that restore failures are fatal (A25), that a change while online pending is
     overwritten again (A3), and that copies reach a node only by a restore (A31).
     """
     fatal = reading.failed_restore_is_fatal
-    return fatal and overwritten(reading) and not replicates(reading)
+    return fatal and overwrites_pending_changes(reading) and not replicates(reading)
 
 
-def list_unchanged(reading: Reading) -> bool:
+def failed_add_changes_nothing(reading: Reading) -> bool:
     """Whether a failed add leaves the list unchanged (A41)."""
     return reading.failed_add_changes_nothing
 
@@ -50,7 +50,7 @@ def containers_restored_before_online(s: ContainerState, r: Term, p: Term) -> Cl
     RuleID.CRYPTO_CONTAINERS,
     RuleID.RESTORE_BEFORE_ONLINE,
     RuleID.OFFLINE_OVERWRITTEN,
-    when=put_back_until_online,
+    when=keeps_restored_keys,
     r="resource",
     p="key",
 )
@@ -72,7 +72,7 @@ def copies_can_be_exported(s: ContainerState, r: Term, p: Term) -> Claim:
 @invariant(
     RuleID.ADD_CRYPTO,
     RuleID.CRYPTO_CONTAINERS,
-    when=list_unchanged,
+    when=failed_add_changes_nothing,
     r="resource",
     p="key",
 )
@@ -109,7 +109,7 @@ def containers_restored_for_the_running(s: ContainerState, r: Term, p: Term) -> 
 @invariant(
     RuleID.KB_SAVE_AT_OFFLINE,
     RuleID.CRYPTO_CONTAINERS,
-    when=saves_in_between,
+    when=saves_while_pending,
     r="resource",
     p="key",
 )
@@ -121,15 +121,15 @@ def containers_saved_for_the_stopping(s: ContainerState, r: Term, p: Term) -> Cl
     )
 
 
-def saves_nothing_in_between(reading: Reading) -> bool:
+def never_saves_while_pending(reading: Reading) -> bool:
     """Whether the reading has no separate save step while offline pending (A2, A3)."""
-    return not saves_in_between(reading)
+    return not saves_while_pending(reading)
 
 
 @invariant(
     RuleID.KB_SAVE_AT_OFFLINE,
     RuleID.CRYPTO_CONTAINERS,
-    when=saves_nothing_in_between,
+    when=never_saves_while_pending,
     r="resource",
     p="key",
 )

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from z3 import And, Exists, ForAll, If, Implies, Not, Or
 
 from clusckpt_spec.register.record import RuleID
-from clusckpt_spec.system.actions.lifecycle import saves_at_once, saves_in_between
+from clusckpt_spec.system.actions.lifecycle import saves_at_request, saves_while_pending
 from clusckpt_spec.system.actions.restore import missing_is_fatal, restores
 from clusckpt_spec.system.clause import Step, action
 from clusckpt_spec.system.containers.state import (
@@ -32,7 +32,7 @@ from clusckpt_spec.system.symbols import (
 )
 from clusckpt_spec.system.terms import Term
 
-Taken = Callable[[Term, Term], Term]
+ContainerPredicate = Callable[[Term, Term], Term]
 """A predicate over a resource and a container: whether it is saved."""
 
 
@@ -47,10 +47,10 @@ def accept_online(s: ContainerState, resource: Term) -> Step:
 def run_online(s: ContainerState, resource: Term) -> Step:
     """The resource DLL's Online runs, after every restore that the reading requires (A27)."""
     (p,) = bound(s, "key", "p")
-    waited = s.crypto_checkpoint if missing_is_fatal(s.reading) else s.crypto_stored
+    required = s.crypto_checkpoint if missing_is_fatal(s.reading) else s.crypto_stored
     guard = pending(s, resource)
     if restores(s.reading):
-        done = Implies(waited(resource, p), s.crypto_restored(resource, p))
+        done = Implies(required(resource, p), s.crypto_restored(resource, p))
         guard = And(guard, ForAll([p], done))
     after = s.updated(phase=lambda r: If(r == resource, ONLINE, s.phase(r)))
     return Step(guard=guard, after=after)
@@ -63,7 +63,7 @@ def accept_offline(s: ContainerState, resource: Term) -> Step:
     def taken(r: Term, p: Term) -> Term:
         return And(r == resource, s.crypto_checkpoint(r, p))
 
-    before = _stored(s, taken) if saves_at_once(s.reading) else s
+    before = _with_new_copies(s, taken) if saves_at_request(s.reading) else s
     guard = online(s, resource)
     return Step(guard=guard, after=in_phase(before, resource, OFFLINE_PENDING))
 
@@ -71,7 +71,7 @@ def accept_offline(s: ContainerState, resource: Term) -> Step:
 @action(
     RuleID.KB_SAVE_AT_OFFLINE,
     RuleID.CRYPTO_CONTAINERS,
-    when=saves_in_between,
+    when=saves_while_pending,
     resource="resource",
     container="key",
 )
@@ -81,10 +81,12 @@ def save_container(s: ContainerState, resource: Term, container: Term) -> Step:
     def taken(r: Term, p: Term) -> Term:
         return And(r == resource, p == container)
 
-    after = _stored(s, taken).updated(
+    after = _with_new_copies(s, taken).updated(
         crypto_saved=lambda r, p: Or(s.crypto_saved(r, p), taken(r, p))
     )
-    unsaved = And(_there(s, resource, container), Not(s.crypto_saved(resource, container)))
+    unsaved = And(
+        _listed_and_present(s, resource, container), Not(s.crypto_saved(resource, container))
+    )
     return Step(guard=And(stopping(s, resource), unsaved), after=after)
 
 
@@ -93,8 +95,8 @@ def run_offline(s: ContainerState, resource: Term) -> Step:
     """The resource DLL's Offline completes, after every save that the reading requires (A2)."""
     (p,) = bound(s, "key", "p")
     guard = stopping(s, resource)
-    if saves_in_between(s.reading):
-        saved = Implies(_there(s, resource, p), s.crypto_saved(resource, p))
+    if saves_while_pending(s.reading):
+        saved = Implies(_listed_and_present(s, resource, p), s.crypto_saved(resource, p))
         guard = And(guard, ForAll([p], saved))
     return Step(guard=guard, after=in_phase(s, resource, OFFLINE))
 
@@ -115,14 +117,14 @@ def fail_resource(s: ContainerState, resource: Term) -> Step:
 def move_resource(s: ContainerState, resource: Term, node: Term) -> Step:
     """An offline or failed resource moves to another active node. No keys are copied."""
     guard = And(resting(s, resource), s.active(s.host(resource)), s.active(node))
-    return Step(guard=And(guard, s.host(resource) != node), after=_given(s, resource, node))
+    return Step(guard=And(guard, s.host(resource) != node), after=_with_host(s, resource, node))
 
 
 @action(RuleID.FAILOVER, RuleID.CRYPTO_CONTAINERS, resource="resource", node="node")
 def fail_over(s: ContainerState, resource: Term, node: Term) -> Step:
     """A resource whose host is down moves to an active node."""
     guard = And(resting(s, resource), Not(s.active(s.host(resource))), s.active(node))
-    return Step(guard=guard, after=_given(s, resource, node))
+    return Step(guard=guard, after=_with_host(s, resource, node))
 
 
 @action(RuleID.FAILOVER, RuleID.CRYPTO_CONTAINERS, node="node")
@@ -166,11 +168,11 @@ def create_resource(s: ContainerState, resource: Term) -> Step:
     return Step(guard=guard, after=in_phase(s, resource, OFFLINE))
 
 
-def _there(s: ContainerState, r: Term, p: Term) -> Term:
+def _listed_and_present(s: ContainerState, r: Term, p: Term) -> Term:
     return And(s.crypto_checkpoint(r, p), s.has_container(s.host(r), p))
 
 
-def _stored(s: ContainerState, taken: Taken) -> ContainerState:
+def _with_new_copies(s: ContainerState, taken: ContainerPredicate) -> ContainerState:
     """Return `s` with a new copy of each container in `taken` that has exportable keys."""
 
     def good(r: Term, p: Term) -> Term:
@@ -182,5 +184,5 @@ def _stored(s: ContainerState, taken: Taken) -> ContainerState:
     )
 
 
-def _given(s: ContainerState, resource: Term, node: Term) -> ContainerState:
+def _with_host(s: ContainerState, resource: Term, node: Term) -> ContainerState:
     return s.updated(host=lambda r: If(r == resource, node, s.host(r)))

@@ -4,13 +4,13 @@ from z3 import And, BoolVal, Not, Or
 
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
-from clusckpt_spec.system.actions.lifecycle import saves_at_once, saves_in_between
+from clusckpt_spec.system.actions.lifecycle import saves_at_request, saves_while_pending
 from clusckpt_spec.system.clause import Claim, step_theorem
 from clusckpt_spec.system.containers.state import ContainerState, online, stopping
 from clusckpt_spec.system.terms import Term
 
 
-def unwatched(reading: Reading) -> bool:
+def ignores_container_changes(reading: Reading) -> bool:
     """Whether containers are not monitored for changes (A39)."""
     return reading.ignores_container_changes
 
@@ -18,7 +18,7 @@ def unwatched(reading: Reading) -> bool:
 @step_theorem(
     RuleID.CRYPTO_CONTAINERS,
     RuleID.KB_SAVE_AT_OFFLINE,
-    when=unwatched,
+    when=ignores_container_changes,
     r="resource",
     p="key",
 )
@@ -38,9 +38,9 @@ def copies_are_taken_of_the_host(s: ContainerState, t: ContainerState, r: Term, 
 
 def _saving(s: ContainerState, t: ContainerState, r: Term) -> Term:
     """This is a step of going offline in which the reading saves containers."""
-    if saves_at_once(s.reading):
+    if saves_at_request(s.reading):
         return And(online(s, r), stopping(t, r))
-    if saves_in_between(s.reading):
+    if saves_while_pending(s.reading):
         return And(stopping(s, r), stopping(t, r))
     return BoolVal(False)  # noqa: FBT003 - the z3 constant false
 
@@ -48,7 +48,7 @@ def _saving(s: ContainerState, t: ContainerState, r: Term) -> Term:
 @step_theorem(
     RuleID.KB_SAVE_AT_OFFLINE,
     RuleID.CRYPTO_CONTAINERS,
-    when=saves_in_between,
+    when=saves_while_pending,
     r="resource",
     p="key",
 )

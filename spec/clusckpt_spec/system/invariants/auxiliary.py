@@ -5,9 +5,9 @@ from collections.abc import Mapping
 from z3 import And, Not
 
 from clusckpt_spec.register.record import RuleID
-from clusckpt_spec.system.actions.lifecycle import saves_in_between
+from clusckpt_spec.system.actions.lifecycle import saves_while_pending
 from clusckpt_spec.system.actions.restore import restores
-from clusckpt_spec.system.capture import exact
+from clusckpt_spec.system.capture import keeps_copies_current
 from clusckpt_spec.system.clause import Claim, invariant
 from clusckpt_spec.system.state import State, exists, online
 from clusckpt_spec.system.terms import Term
@@ -32,7 +32,7 @@ def seen_while_online(s: State, r: Term, p: Term, k: Term) -> Claim:
     )
 
 
-@invariant(RuleID.KB_SAVE_AT_OFFLINE, when=saves_in_between, r="resource", p="key", k="key")
+@invariant(RuleID.KB_SAVE_AT_OFFLINE, when=saves_while_pending, r="resource", p="key", k="key")
 def saved_is_the_tree(s: State, r: Term, p: Term, k: Term) -> Claim:
     """While offline pending, a saved copy equals the tree unless the tree changed afterwards."""
     return Claim(
@@ -72,7 +72,7 @@ def backup_copies_agree(s: State, r: Term, p: Term, q: Term, k: Term) -> Claim:
     )
 
 
-@invariant(RuleID.RESTORE_DATABASE, when=exact, r="resource", p="key", k="key")
+@invariant(RuleID.RESTORE_DATABASE, when=keeps_copies_current, r="resource", p="key", k="key")
 def backup_is_as_seen_then(s: State, r: Term, p: Term, k: Term) -> Claim:
     """A copy in the backup equals the tree recorded in `seen` at backup time."""
     return Claim(
@@ -85,7 +85,14 @@ def backup_is_as_seen_then(s: State, r: Term, p: Term, k: Term) -> Claim:
     )
 
 
-@invariant(RuleID.RESTORE_DATABASE, RuleID.INSTANCES, when=exact, r="resource", p="key", k="key")
+@invariant(
+    RuleID.RESTORE_DATABASE,
+    RuleID.INSTANCES,
+    when=keeps_copies_current,
+    r="resource",
+    p="key",
+    k="key",
+)
 def backup_holds_own_data(s: State, r: Term, p: Term, k: Term) -> Claim:
     """Without a conflict, a copy in the backup equals the resource's own data at backup time."""
     return Claim(

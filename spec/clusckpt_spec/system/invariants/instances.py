@@ -10,7 +10,7 @@ stale data.
 from z3 import And, Not
 
 from clusckpt_spec.register.record import RuleID
-from clusckpt_spec.system.capture import delayed
+from clusckpt_spec.system.capture import delays_capture
 from clusckpt_spec.system.clause import Claim, invariant
 from clusckpt_spec.system.state import State, overlap, running
 from clusckpt_spec.system.terms import Term
@@ -79,7 +79,7 @@ def backup_is_nobody_elses(s: State, r: Term, p: Term, k: Term, x: Term) -> Clai
     )
 
 
-@invariant(RuleID.INSTANCES, when=delayed, r="resource", p="key", k="key", x="resource")
+@invariant(RuleID.INSTANCES, when=delays_capture, r="resource", p="key", k="key", x="resource")
 def snapshot_is_nobody_elses(s: State, r: Term, p: Term, k: Term, x: Term) -> Claim:
     """Without a conflict, no snapshot contains data that was restored for another resource."""
     return Claim({"no conflict": s.alone(r), "another": x != r}, Not(s.snapshot_origin(r, p, k, x)))

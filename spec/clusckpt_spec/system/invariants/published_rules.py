@@ -12,25 +12,25 @@ from z3 import And, Not
 
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.actions.restore import restores
-from clusckpt_spec.system.capture import exact, faithful, may_wait
+from clusckpt_spec.system.capture import keeps_copies_current, may_leave_pending, never_diverges
 from clusckpt_spec.system.clause import Claim, invariant
 from clusckpt_spec.system.state import State, exists, online, pending
 from clusckpt_spec.system.symbols import DELETED
 from clusckpt_spec.system.terms import Term
 
 
-def nothing_waits(s: State, r: Term, p: Term) -> Mapping[str, Term]:
+def not_dirty(s: State, r: Term, p: Term) -> Mapping[str, Term]:
     """For readings with pending changes, the premise that this tree has none (A1, A3, A24)."""
-    return {"nothing waits": Not(s.dirty(r, p))} if may_wait(s.reading) else {}
+    return {"nothing waits": Not(s.dirty(r, p))} if may_leave_pending(s.reading) else {}
 
 
 def not_diverged(s: State, r: Term, p: Term) -> Mapping[str, Term]:
-    """For readings that are not `faithful`, the premise that this tree has not diverged.
+    """For readings that are not `never_diverges`, the premise that this tree has not diverged.
 
     A tree can diverge through a restore for another resource (A24), a non-fatal restore failure
     (A25), or coming online under a reading that restores nothing at that point.
     """
-    return {} if faithful(s.reading) else {"not diverged": Not(s.diverged(r, p))}
+    return {} if never_diverges(s.reading) else {"not diverged": Not(s.diverged(r, p))}
 
 
 def consistent(s: State, r: Term) -> Mapping[str, Term]:
@@ -38,9 +38,9 @@ def consistent(s: State, r: Term) -> Mapping[str, Term]:
     return {"consistent": Not(s.inconsistent(r))} if restores(s.reading) else {}
 
 
-def at_once(s: State, name: str, premise: Term) -> Mapping[str, Term]:
+def unless_pending(s: State, name: str, premise: Term) -> Mapping[str, Term]:
     """A premise that is needed only under readings with no pending changes."""
-    return {} if may_wait(s.reading) else {name: premise}
+    return {} if may_leave_pending(s.reading) else {name: premise}
 
 
 @invariant(RuleID.CAPTURE_ONLINE, RuleID.KB_CAPTURE_ONLINE, r="resource", p="key", k="key")
@@ -56,10 +56,10 @@ def captured_while_online(s: State, r: Term, p: Term, k: Term) -> Claim:
         {
             "online": online(s, r),
             "stored": s.stored(r, p),
-            **at_once(s, "root exists", exists(s, n, p)),
+            **unless_pending(s, "root exists", exists(s, n, p)),
             "covered": s.under(p, k),
             **consistent(s, r),
-            **nothing_waits(s, r, p),
+            **not_dirty(s, r, p),
             **not_diverged(s, r, p),
         },
         s.copy(r, p, k) == s.registry(n, k),
@@ -67,7 +67,12 @@ def captured_while_online(s: State, r: Term, p: Term, k: Term) -> Claim:
 
 
 @invariant(
-    RuleID.CAPTURE_ONLINE, RuleID.OFFLINE_OVERWRITTEN, when=exact, r="resource", p="key", k="key"
+    RuleID.CAPTURE_ONLINE,
+    RuleID.OFFLINE_OVERWRITTEN,
+    when=keeps_copies_current,
+    r="resource",
+    p="key",
+    k="key",
 )
 def copy_is_as_last_seen(s: State, r: Term, p: Term, k: Term) -> Claim:
     """A copy equals the tree as it last was while online, or when the checkpoint was added."""
@@ -81,7 +86,7 @@ def copy_is_as_last_seen(s: State, r: Term, p: Term, k: Term) -> Claim:
     )
 
 
-@invariant(RuleID.OFFLINE_OVERWRITTEN, when=exact, r="resource", p="key", k="key")
+@invariant(RuleID.OFFLINE_OVERWRITTEN, when=keeps_copies_current, r="resource", p="key", k="key")
 def offline_change_overwritten(s: State, r: Term, p: Term, k: Term) -> Claim:
     """A restored tree equals the tree as it last was while online: offline changes are lost."""
     return Claim(
@@ -123,11 +128,11 @@ def restored_is_the_copy(s: State, r: Term, p: Term, k: Term) -> Claim:
     """
     return Claim(
         {
-            **at_once(s, "coming online", pending(s, r)),
+            **unless_pending(s, "coming online", pending(s, r)),
             "restored": s.restored(r, p),
             "covered": s.under(p, k),
             "consistent": Not(s.inconsistent(r)),
-            **nothing_waits(s, r, p),
+            **not_dirty(s, r, p),
             **not_diverged(s, r, p),
         },
         s.registry(s.owner(r), k) == s.copy(r, p, k),
@@ -153,7 +158,7 @@ def backup_holds_the_checkpoint(s: State, r: Term, p: Term, k: Term) -> Claim:
     )
 
 
-@invariant(RuleID.INSTANCES, when=exact, r="resource", p="key", k="key")
+@invariant(RuleID.INSTANCES, when=keeps_copies_current, r="resource", p="key", k="key")
 def own_data_while_online(s: State, r: Term, p: Term, k: Term) -> Claim:
     """Without a conflict, the trees of an online resource contain its own latest data."""
     n = s.owner(r)
@@ -170,7 +175,7 @@ def own_data_while_online(s: State, r: Term, p: Term, k: Term) -> Claim:
     )
 
 
-@invariant(RuleID.INSTANCES, when=exact, r="resource", p="key", k="key")
+@invariant(RuleID.INSTANCES, when=keeps_copies_current, r="resource", p="key", k="key")
 def own_data_in_copy(s: State, r: Term, p: Term, k: Term) -> Claim:
     """Without a conflict, the stored copies of a resource contain its own latest data."""
     return Claim(
@@ -184,7 +189,7 @@ def own_data_in_copy(s: State, r: Term, p: Term, k: Term) -> Claim:
     )
 
 
-PAGE = (
+PUBLISHED_RULES = (
     captured_while_online,
     copy_is_as_last_seen,
     offline_change_overwritten,

@@ -4,14 +4,20 @@ from z3 import And, Not, Or
 
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
-from clusckpt_spec.system.actions.lifecycle import saves_in_between
-from clusckpt_spec.system.capture import delayed, faithful, immediate, may_wait, severs
+from clusckpt_spec.system.actions.lifecycle import saves_while_pending
+from clusckpt_spec.system.capture import (
+    captures_immediately,
+    delays_capture,
+    may_leave_pending,
+    may_stop_monitoring,
+    never_diverges,
+)
 from clusckpt_spec.system.clause import Claim, invariant
 from clusckpt_spec.system.state import State, exists, online, pending, running, stopping
 from clusckpt_spec.system.terms import Term
 
 
-def add_needs_the_key(reading: Reading) -> bool:
+def add_requires_existing_key(reading: Reading) -> bool:
     """Whether adding a checkpoint fails if the root does not exist (A6)."""
     return reading.add_requires_existing_key
 
@@ -35,7 +41,7 @@ def copy_is_a_tree(s: State, r: Term, p: Term, j: Term, k: Term) -> Claim:
     )
 
 
-@invariant(RuleID.ROOT_DELETED, when=add_needs_the_key, r="resource", p="key")
+@invariant(RuleID.ROOT_DELETED, when=add_requires_existing_key, r="resource", p="key")
 def copy_has_its_root(s: State, r: Term, p: Term) -> Claim:
     """Every stored copy contains its root: an absent tree is never copied."""
     return Claim({"stored": s.stored(r, p)}, s.copy(r, p, p) != s.absent())
@@ -54,7 +60,7 @@ def backup_copy_is_a_tree(s: State, r: Term, p: Term, j: Term, k: Term) -> Claim
     )
 
 
-@invariant(RuleID.IN_BACKUP, when=add_needs_the_key, r="resource", p="key")
+@invariant(RuleID.IN_BACKUP, when=add_requires_existing_key, r="resource", p="key")
 def backup_copy_has_its_root(s: State, r: Term, p: Term) -> Claim:
     """Every copy in the backup contains its root."""
     return Claim({"stored": s.backup_stored(r, p)}, s.backup_copy(r, p, p) != s.absent())
@@ -88,19 +94,19 @@ def restored_only_while_running(s: State, r: Term, p: Term) -> Claim:
     )
 
 
-@invariant(RuleID.CAPTURE_ONLINE, when=may_wait, r="resource", p="key")
+@invariant(RuleID.CAPTURE_ONLINE, when=may_leave_pending, r="resource", p="key")
 def dirty_only_while_running(s: State, r: Term, p: Term) -> Claim:
     """A dirty root is in the checkpoint list, and its resource is running."""
     return Claim({"dirty": s.dirty(r, p)}, And(s.checkpoint(r, p), running(s, r)))
 
 
-@invariant(RuleID.CAPTURE_ONLINE, when=delayed, r="resource", p="key", k="key")
+@invariant(RuleID.CAPTURE_ONLINE, when=delays_capture, r="resource", p="key", k="key")
 def snapshot_only_while_dirty(s: State, r: Term, p: Term, k: Term) -> Claim:
     """Only a dirty root has a snapshot, so none outlives a newer copy, a stop or a removal."""
     return Claim({"held": s.snapshot(r, p, k) != s.absent()}, And(s.dirty(r, p), s.under(p, k)))
 
 
-@invariant(RuleID.CAPTURE_ONLINE, when=delayed, r="resource", p="key", j="key", k="key")
+@invariant(RuleID.CAPTURE_ONLINE, when=delays_capture, r="resource", p="key", j="key", k="key")
 def snapshot_is_a_tree(s: State, r: Term, p: Term, j: Term, k: Term) -> Claim:
     """A snapshot is a tree."""
     return Claim(
@@ -109,48 +115,48 @@ def snapshot_is_a_tree(s: State, r: Term, p: Term, j: Term, k: Term) -> Claim:
     )
 
 
-@invariant(RuleID.CAPTURE_ONLINE, when=immediate, r="resource", p="key", k="key")
+@invariant(RuleID.CAPTURE_ONLINE, when=captures_immediately, r="resource", p="key", k="key")
 def nothing_is_in_flight(s: State, r: Term, p: Term, k: Term) -> Claim:
     """With immediate capture there are no snapshots."""
     return Claim({}, s.snapshot(r, p, k) == s.absent())
 
 
-@invariant(RuleID.ROOT_DELETED, when=severs, r="resource", p="key")
+@invariant(RuleID.ROOT_DELETED, when=may_stop_monitoring, r="resource", p="key")
 def severed_only_while_running(s: State, r: Term, p: Term) -> Claim:
     """A severed root is in the list, and its resource is online or offline pending."""
     awake = Or(online(s, r), stopping(s, r))
     return Claim({"severed": s.severed(r, p)}, And(s.checkpoint(r, p), awake))
 
 
-@invariant(RuleID.KB_SAVE_AT_OFFLINE, when=saves_in_between, r="resource", p="key")
+@invariant(RuleID.KB_SAVE_AT_OFFLINE, when=saves_while_pending, r="resource", p="key")
 def saved_only_while_stopping(s: State, r: Term, p: Term) -> Claim:
     """A root marked saved has a stored copy, and its resource is offline pending."""
     return Claim({"saved": s.saved(r, p)}, And(s.stored(r, p), stopping(s, r)))
 
 
-def nothing_can_wait(reading: Reading) -> bool:
+def never_leaves_pending(reading: Reading) -> bool:
     """Whether the reading never leaves a change pending."""
-    return not may_wait(reading)
+    return not may_leave_pending(reading)
 
 
-def nothing_is_saved_alone(reading: Reading) -> bool:
+def never_saves_while_pending(reading: Reading) -> bool:
     """Whether the reading has no separate save step while offline pending."""
-    return not saves_in_between(reading)
+    return not saves_while_pending(reading)
 
 
-@invariant(RuleID.CAPTURE_ONLINE, when=nothing_can_wait, r="resource", p="key")
+@invariant(RuleID.CAPTURE_ONLINE, when=never_leaves_pending, r="resource", p="key")
 def nothing_waits_to_be_captured(s: State, r: Term, p: Term) -> Claim:
     """If every capture happens in the same step as the change, no root is dirty."""
     return Claim({}, Not(s.dirty(r, p)))
 
 
-@invariant(RuleID.KB_SAVE_AT_OFFLINE, when=nothing_is_saved_alone, r="resource", p="key")
+@invariant(RuleID.KB_SAVE_AT_OFFLINE, when=never_saves_while_pending, r="resource", p="key")
 def nothing_is_saved_in_between(s: State, r: Term, p: Term) -> Claim:
     """If the reading has no separate save step, no root is marked saved."""
     return Claim({}, Not(s.saved(r, p)))
 
 
-@invariant(RuleID.RESTORE_BEFORE_ONLINE, when=faithful, r="resource", p="key")
+@invariant(RuleID.RESTORE_BEFORE_ONLINE, when=never_diverges, r="resource", p="key")
 def nothing_diverges(s: State, r: Term, p: Term) -> Claim:
     """If restore failures are fatal and every change is monitored, no tree diverges."""
     return Claim({}, Not(s.diverged(r, p)))
@@ -177,7 +183,7 @@ def backup_lists_are_sound(s: State, r: Term, p: Term) -> Claim:
     )
 
 
-SHAPE = (
+WELL_FORMEDNESS = (
     registry_is_a_tree,
     copy_is_a_tree,
     copy_has_its_root,

@@ -18,17 +18,17 @@ from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.clause import Step, action
 from clusckpt_spec.system.lists.state import (
     ListState,
-    alike,
-    alike_containers,
     equals_listed_container,
     equals_listed_root,
     native_entry,
     registry_entry,
+    same_container,
+    same_path,
 )
 from clusckpt_spec.system.symbols import Symbol, bound
 from clusckpt_spec.system.terms import Term
 
-Named = Callable[[Term], Term]
+KeyPredicate = Callable[[Term], Term]
 """The keys that a path refers to, as a predicate over native-view paths."""
 
 
@@ -42,7 +42,7 @@ def since_2008(reading: Reading) -> bool:
     return not reading.is_before_2008
 
 
-def deletes_every_kind(reading: Reading) -> bool:
+def deletes_in_every_view(reading: Reading) -> bool:
     """Whether the delete code removes entries made by any of the three add codes (A11)."""
     return reading.deletes_in_every_view
 
@@ -50,11 +50,11 @@ def deletes_every_kind(reading: Reading) -> bool:
 @action(RuleID.ADD_REGISTRY, RuleID.NAMES_CASELESS, resource="resource", path="key")
 def list_root(s: ListState, resource: Term, path: Term) -> Step:
     """The plain add code adds a native-view path that equals no listed path (A13)."""
-    named = _natively(s, path)
-    after = _added(s, resource, path, named).updated(
-        entry_plain=_with(s.entry_plain, resource, path)
+    named = _native_keys(s, path)
+    after = _with_root_keys(s, resource, path, named).updated(
+        entry_plain=_with_entry(s.entry_plain, resource, path)
     )
-    return Step(guard=_free(s, resource, path, alternate=False), after=after)
+    return Step(guard=_can_add(s, resource, path, alternate=False), after=after)
 
 
 @action(
@@ -66,11 +66,11 @@ def list_root(s: ListState, resource: Term, path: Term) -> Step:
 )
 def list_root_64bit(s: ListState, resource: Term, path: Term) -> Step:
     """The 64-bit add code adds a native-view path, like the plain add code (A13)."""
-    named = _natively(s, path)
-    after = _added(s, resource, path, named).updated(
-        entry_64bit=_with(s.entry_64bit, resource, path)
+    named = _native_keys(s, path)
+    after = _with_root_keys(s, resource, path, named).updated(
+        entry_64bit=_with_entry(s.entry_64bit, resource, path)
     )
-    return Step(guard=_free(s, resource, path, alternate=False), after=after)
+    return Step(guard=_can_add(s, resource, path, alternate=False), after=after)
 
 
 @action(
@@ -93,11 +93,11 @@ def list_root_32bit(s: ListState, resource: Term, path: Term) -> Step:
     def here(r: Term, p: Term) -> Term:
         return And(r == resource, p == path)
 
-    after = _added(s, resource, path, named).updated(
+    after = _with_root_keys(s, resource, path, named).updated(
         entry_32bit=lambda r, p: Or(s.entry_32bit(r, p), And(here(r, p), two)),
         entry_plain=lambda r, p: Or(s.entry_plain(r, p), And(here(r, p), Not(two))),
     )
-    guard = _free(s, resource, path, alternate=True)
+    guard = _can_add(s, resource, path, alternate=True)
     if s.reading.refuses_32bit_code_on_x86:
         guard = And(guard, two)
     return Step(guard=guard, after=after)
@@ -118,20 +118,20 @@ def unlist_root(s: ListState, resource: Term, path: Term) -> Step:
     (q,) = bound(s, "key", "q")
 
     def kept(r: Term, p: Term) -> Term:
-        return Not(And(r == resource, alike(s, p, path)))
+        return Not(And(r == resource, same_path(s, p, path)))
 
     def without(entry: Symbol) -> Symbol:
         return lambda r, p: And(entry(r, p), kept(r, p))
 
     covered = registry_entry(s, resource, q)
     after = s.updated(entry_plain=without(s.entry_plain), standing=without(s.standing))
-    if deletes_every_kind(s.reading):
+    if deletes_in_every_view(s.reading):
         after = after.updated(
             entry_64bit=without(s.entry_64bit), entry_32bit=without(s.entry_32bit)
         )
     else:
         covered = s.entry_plain(resource, q)
-    equal = Exists([q], And(covered, alike(s, q, path)))
+    equal = Exists([q], And(covered, same_path(s, q, path)))
     return Step(guard=And(s.present(resource), equal), after=after)
 
 
@@ -164,19 +164,19 @@ def list_roots_of_type(s: ListState) -> Step:
     return Step(guard=BoolVal(True), after=after)  # noqa: FBT003 - the z3 constant true
 
 
-def _natively(s: ListState, path: Term) -> Named:
+def _native_keys(s: ListState, path: Term) -> KeyPredicate:
     return lambda k: s.caseless(path, k)
 
 
-def _free(s: ListState, resource: Term, path: Term, *, alternate: bool) -> Term:
+def _can_add(s: ListState, resource: Term, path: Term, *, alternate: bool) -> Term:
     """No listed path prevents this path from being added (A10)."""
     (q,) = bound(s, "key", "q")
     counts = registry_entry if alternate or common_namespace(s.reading) else native_entry
-    equal = Exists([q], And(counts(s, resource, q), alike(s, q, path)))
+    equal = Exists([q], And(counts(s, resource, q), same_path(s, q, path)))
     return And(s.present(resource), Not(equal))
 
 
-def _added(s: ListState, resource: Term, path: Term, named: Named) -> ListState:
+def _with_root_keys(s: ListState, resource: Term, path: Term, named: KeyPredicate) -> ListState:
     """Record the keys that a new entry refers to. The caller adds the entry to a list."""
 
     def here(r: Term, p: Term) -> Term:
@@ -184,11 +184,11 @@ def _added(s: ListState, resource: Term, path: Term, named: Named) -> ListState:
 
     return s.updated(
         root_of=lambda r, p, k: If(here(r, p), named(k), s.root_of(r, p, k)),
-        standing=_with(s.standing, resource, path),
+        standing=_with_entry(s.standing, resource, path),
     )
 
 
-def _with(entry: Symbol, resource: Term, path: Term) -> Symbol:
+def _with_entry(entry: Symbol, resource: Term, path: Term) -> Symbol:
     return lambda r, p: Or(entry(r, p), And(r == resource, p == path))
 
 
@@ -220,7 +220,7 @@ def unlist_container(s: ListState, resource: Term, name: Term) -> Step:
     """The crypto delete code removes the listed container with a matching name."""
 
     def kept(r: Term, p: Term) -> Term:
-        return Not(And(r == resource, alike_containers(s, p, name)))
+        return Not(And(r == resource, same_container(s, p, name)))
 
     after = s.updated(entry_crypto=lambda r, p: And(s.entry_crypto(r, p), kept(r, p)))
     return Step(

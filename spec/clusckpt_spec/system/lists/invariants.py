@@ -7,10 +7,10 @@ from clusckpt_spec.system.clause import Claim, invariant
 from clusckpt_spec.system.lists.codes import common_namespace
 from clusckpt_spec.system.lists.state import (
     ListState,
-    alike,
-    alike_containers,
     native_entry,
     registry_entry,
+    same_container,
+    same_path,
 )
 from clusckpt_spec.system.terms import Term
 
@@ -29,7 +29,7 @@ def no_root_is_listed_twice(s: ListState, r: Term, p: Term, q: Term) -> Claim:
         {
             "listed": registry_entry(s, r, p),
             "listed too": registry_entry(s, r, q),
-            "equal": alike(s, p, q),
+            "equal": same_path(s, p, q),
         },
         p == q,
     )
@@ -55,7 +55,7 @@ def no_container_is_listed_twice(s: ListState, r: Term, p: Term, q: Term) -> Cla
         {
             "listed": s.entry_crypto(r, p),
             "listed too": s.entry_crypto(r, q),
-            "equal": alike_containers(s, p, q),
+            "equal": same_container(s, p, q),
         },
         p == q,
     )

@@ -100,23 +100,23 @@ def registry_entry(s: ListState, r: Term, p: Term) -> Term:
     return Or(s.entry_plain(r, p), s.entry_64bit(r, p), s.entry_32bit(r, p))
 
 
-def alike(s: ListState, p: Term, q: Term) -> Term:
+def same_path(s: ListState, p: Term, q: Term) -> Term:
     """Two paths compare equal (A9)."""
     return s.caseless(p, q) if s.reading.ignores_path_case else p == q
 
 
-def alike_containers(s: ListState, p: Term, q: Term) -> Term:
+def same_container(s: ListState, p: Term, q: Term) -> Term:
     """Two container names compare equal, as strings or by the container they refer to (A20)."""
-    return alike(s, p, q) if s.reading.default_provider_is_distinct else s.one_container(p, q)
+    return same_path(s, p, q) if s.reading.default_provider_is_distinct else s.one_container(p, q)
 
 
 def equals_listed_root(s: ListState, r: Term, p: Term) -> Term:
     """A path in the list of `r`, in any view, compares equal to `p`."""
     (q,) = bound(s, "key", "q")
-    return Exists([q], And(registry_entry(s, r, q), alike(s, q, p)))
+    return Exists([q], And(registry_entry(s, r, q), same_path(s, q, p)))
 
 
 def equals_listed_container(s: ListState, r: Term, p: Term) -> Term:
     """A container name in the list of `r` compares equal to `p`."""
     (q,) = bound(s, "key", "q")
-    return Exists([q], And(s.entry_crypto(r, q), alike_containers(s, q, p)))
+    return Exists([q], And(s.entry_crypto(r, q), same_container(s, q, p)))

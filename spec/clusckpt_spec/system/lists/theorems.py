@@ -11,7 +11,12 @@ from clusckpt_spec.system.lists.codes import (
     send_extended_crypto_code,
     unlist_root,
 )
-from clusckpt_spec.system.lists.state import ListState, alike, equals_listed_root, registry_entry
+from clusckpt_spec.system.lists.state import (
+    ListState,
+    equals_listed_root,
+    registry_entry,
+    same_path,
+)
 from clusckpt_spec.system.terms import Term
 
 
@@ -27,7 +32,7 @@ def deletion_goes_by_equal_paths(
     s: ListState, t: ListState, resource: Term, path: Term, r: Term, p: Term
 ) -> Claim:
     """The delete code removes exactly the entries that compare equal to the path, in any view."""
-    gone = And(r == resource, alike(s, p, path))
+    gone = And(r == resource, same_path(s, p, path))
     kept = registry_entry(t, r, p) == And(registry_entry(s, r, p), Not(gone))
     return Claim({}, And(equals_listed_root(s, resource, path), kept))
 
