@@ -12,49 +12,44 @@ from clusckpt.core.names import fold
 from clusckpt.importers.backstop import is_title, mentions_checkpoint
 from clusckpt.importers.facts import Facts, Unread
 from clusckpt.importers.pasted_text import PROMPT, uncoloured
-from clusckpt.importers.powershell.checkpoints import is_checkpoint
 from clusckpt.importers.powershell.columns import (
-    LISTED,
     Columns,
     is_dashed,
-    lacking,
-    shown,
-    ways_to_cut,
 )
 from clusckpt.importers.powershell.commands import Asked, asked_by, is_understood
+from clusckpt.importers.powershell.console_lines import (
+    BARE_COMMAND,
+    CONTINUATION,
+    DECLINED,
+    ERROR,
+    ERROR_POSITION,
+    INCOMPLETE,
+    LOGGED_CALL,
+    MARKUP,
+    PARAMETER,
+    TRANSCRIPT_BANNER,
+    command_in_prose,
+    ends_output,
+)
 from clusckpt.importers.powershell.facts_builder import gathered
 from clusckpt.importers.powershell.list_format import Entry, is_property
 from clusckpt.importers.powershell.objects import Given, is_header
 from clusckpt.importers.powershell.outputs import Output, before_a_key, names_a_key
+from clusckpt.importers.powershell.table_rows import (
+    CELL_GAP,
+    CHECKPOINT_COLUMNS,
+    RowParser,
+    row_with_resource,
+)
 from clusckpt.importers.powershell.trimmed_tables import checkpoint_row, with_plain_dashes
-from clusckpt.importers.reader import Contents, Reader, Unclear
+from clusckpt.importers.reader import Contents, Reader
 
-_CONTINUED = re.compile(r">>(?P<command>.*)")
-_COMMAND = re.compile(
-    r"\s*+(?P<command>(?:\$[\w.]++ *+[=|] *+)?+"
-    r"(?:Get-Cluster\w*+|(?:Add|Remove)-ClusterCheckpoint(?= ++[-\u2013'\"$@`]))(?! ?:).*"
-    r"|cluster(?:\.exe)? .* ?/(?:(?:crypto)?check|listowners).*)",
-    re.IGNORECASE,
-)
-"""A command that was copied without its prompt."""
-_NAMED = re.compile(
-    r"(?:\$[\w.]{1,50}+ *+[=|] *+)?+(?P<cmdlet>[A-Za-z]{2,20}+-Cluster\w*+)", re.IGNORECASE
-)
-"""A command in a title, or behind a prompt of somebody's own."""
-_ARGUMENTS = re.compile(r"""(?![,.)]).*(?:[|;"'$*,({]| -\w)""")
-"""What words behind a cmdlet have if they are no prose."""
-_TRACE = re.compile(r"\s*+(?:\+|[0-9]*+ *+\|)")
-"""How an error shows where it happened."""
-_LOGGED = re.compile(r"\s*+\w++\(")
-"""How a transcript logs errors and calls behind a prompt: `TerminatingError(...)`."""
 _SAME_AS = {
     "resource": "Get-ClusterResource",
     "resource group": "Get-ClusterGroup",
     "node": "Get-ClusterNode",
 }
 _DASHED = re.compile(r"^ *+(?:-{2,}+ ++--|\|?+ *+:?+-++:?+ *+\|).*$", re.MULTILINE)
-_CELLS = re.compile(r"\S(?:  +|\|)\S")
-"""What parts the cells of a row, and not the words of a cell that goes on."""
 _NO_TABLE = "the line is not part of a table or list"
 _ONE_COLUMN = re.compile(" *+-{3,}+ *+")
 _TABBED = re.compile(r"^ *+-{2,}+(?:\t-{2,}+)++[ \t\r]*+$", re.MULTILINE)
@@ -71,34 +66,10 @@ _TRIMMED = re.compile(
     r"^[ |]*+Resource[ |]++Name(?:[ |]++Type)?(?:[ |]++Key)?[ |\r]*+\n\s*+\S",
     re.MULTILINE | re.IGNORECASE,
 )
-_CHECKPOINT_COLUMNS = {("resource", "name", "type", "key")[:count] for count in (2, 3, 4)}
 _TITLE_LINES = 3
 """The most lines from a title to its table."""
 _DOUBLE_SPACED = 2
 _RULE = re.compile(r" *+[-=]{2}[-= ]*+")
-_PARAMETER = re.compile(r"\s*+[-\u2013][A-Za-z]{3}")
-_MARKUP = re.compile(r"\s*+(?:[0-9]{1,2}[.)]|PS\b[^>]*+>)?[\s`*-]*+")
-"""What may surround a command that is not part of a sentence: a number, a bullet, a prompt."""
-_DECLINED = re.compile(r".*\[Y\] .*\[N\] .*: *[NL] *", re.IGNORECASE)
-"""The answer No to a request for confirmation."""
-_ERROR = re.compile(r"\s*+(?:\+ (?:CategoryInfo|FullyQualifiedErrorId)\b|[A-Za-z]++-\w++ ?: ?\S)")
-_TRANSCRIPT = re.compile(
-    r"\*{10,}+|(?:Windows )?PowerShell transcript (?:start|end)"
-    r"|Transcript (?:started|stopped), output file is .*"
-    r"|(?:(?:Command s|S)tart time|End time|Username|RunAs User|Configuration Name|Machine"
-    r"|Host Application|Process ID|\w*Versions?|PSEdition|GitCommitId|OS|Platform): .*"
-)
-"""What Start-Transcript writes around commands; its own words, never a row."""
-_INCOMPLETE = re.compile(
-    r"\s*+(?:\+ (?:CategoryInfo|FullyQualifiedErrorId)\b.*|[A-Za-z]++-\w++ ?: ?\S.*|Line \|.*"
-    r"|[^\w.]*+(?:\.{3}|\N{HORIZONTAL ELLIPSIS}|(?:snip\w*+|cut|more)\b)\W*+"
-    r"|\W*+(?:\w++\W++){0,4}?(?:omitted|truncated|skipped|shortened|etc|and so on"
-    r"|gekürzt|ausgelassen|usw|tronqué|omis)\b\W*+"
-    r"|\^C\s*+)",
-    re.IGNORECASE,
-)
-"""What says that something is missing: an error in any language, a mark of what was left out,
-or an interrupt."""
 
 
 def _recognises(contents: Contents) -> bool:
@@ -133,11 +104,6 @@ def _without_tabs(text: str) -> str:
     return text.replace("\t", "|") if _TABBED.search(text) else text.expandtabs()
 
 
-def _ends(line: str) -> bool:
-    """Whether a line ends what stands above it, also without a gap."""
-    return any(kind.fullmatch(line) for kind in (PROMPT, _COMMAND, _TRANSCRIPT, _INCOMPLETE))
-
-
 def _ends_in_a_row(lines: list[str]) -> bool:
     """Whether a file was cut off in a table, in which all lines before the last are as long."""
     table = [*takewhile(str.strip, reversed(lines))]
@@ -157,7 +123,7 @@ class _Reading:
         self._command_lines: list[int] = []
         self._by_contents = False
         self._double_spaced = False
-        self._doubtful: list[tuple[list[Given], int, list[Given]]] = []
+        self._rows = RowParser(self.skipped)
         self._passed: list[tuple[int, str, Output]] = []
         self._columns: Columns | None = None
         self._entry: Entry | None = None
@@ -197,7 +163,7 @@ class _Reading:
             return False
         if self._entry.accepts(line):
             return True
-        if not _ends(line) and self._entry.goes_on(line):
+        if not ends_output(line) and self._entry.goes_on(line):
             self.skipped.add(number)
             return True
         self.outputs[-1].objects.append(self._entry.given())
@@ -208,7 +174,7 @@ class _Reading:
         self._columns, self._apart = Columns.of(header, dashed), False
         self.outputs[-1].tables.append(number)
         squeezed = "  " not in header.strip() and bool(self._columns.starts)
-        self._by_contents = squeezed and self._columns.names in _CHECKPOINT_COLUMNS
+        self._by_contents = squeezed and self._columns.names in CHECKPOINT_COLUMNS
         self._double_spaced = False
         above, text = self._prose
         if number - above <= _TITLE_LINES and is_title(text):
@@ -257,7 +223,9 @@ class _Reading:
         ):
             self._apart = False
             self._take_row(self._columns, number, line)
-        elif not _TRANSCRIPT.fullmatch(line) and not self._is_row_without_header(number, line):
+        elif not TRANSCRIPT_BANNER.fullmatch(line) and not self._is_row_without_header(
+            number, line
+        ):
             self._pass_over(number, line)
 
     def _is_row_without_header(self, number: int, line: str) -> bool:
@@ -276,14 +244,14 @@ class _Reading:
     def _is_command(self, number: int, line: str) -> bool:
         """Whether a line is a command or continues one; it tells where the next output is from."""
         prompt = PROMPT.match(line)
-        if prompt and _LOGGED.match(prompt["command"]):
+        if prompt and LOGGED_CALL.match(prompt["command"]):
             self.outputs[-1].failed = True
             self.outputs[-1].refused |= "Error(" in line
         elif prompt:
             self._begin(number, prompt["command"], prompted=True)
-        elif self._continues or _CONTINUED.match(line) or self._adds_parameters(number, line):
+        elif self._continues or CONTINUATION.match(line) or self._adds_parameters(number, line):
             self._command = f"{self._command.rstrip().removesuffix('`')} {line.removeprefix('>>')}"
-        elif bare := _COMMAND.fullmatch(line):
+        elif bare := BARE_COMMAND.fullmatch(line):
             self._begin(number, bare["command"], prompted=False)
         elif listed := _ALL.match(line):
             cluster = next((one.cluster for one in self.outputs[-1].asked or ()), "") or "."
@@ -310,7 +278,7 @@ class _Reading:
         """Whether a line goes on with the edit above it, as a web page wraps a long command."""
         output = self.outputs[-1]
         is_edit = any(asked.edit for asked in output.asked or ())
-        return is_edit and output.line == number - 1 and _PARAMETER.match(line) is not None
+        return is_edit and output.line == number - 1 and PARAMETER.match(line) is not None
 
     def _begin(self, number: int, command: str, *, prompted: bool) -> None:
         """End the output above: if nothing was in it but what was read, nothing else came."""
@@ -326,92 +294,37 @@ class _Reading:
         Of the ways to cut a row that one is right by which its group is known.
         """
         every = [given for output in self.outputs for given in output.objects]
-        groups = {given.properties.get("ownergroup") for given in every}
         names = {fold(str(given.properties.get("resource"))) for given in every}
         for number, line, output in self._passed:
             if fold(before_a_key(line)) in names:
                 output.failed = True
                 self.unread.append(Unread(number, line, _NO_TABLE))
-        for rows, place, ways in self._doubtful:
-            known = [given for given in ways if given.properties.get("ownergroup") in groups]
-            if len(known) == 1:
-                rows[place] = known[0]
+        self._rows.resolve_ambiguous(every)
 
     def _take_row(self, columns: Columns, number: int, line: str) -> None:
         if columns.pushes:
-            self._take_pushed(columns, number, line)
+            self._rows.add_pushed_row(self.outputs[-1].objects, columns, number, line)
         elif line.strip() in {"...", "\N{HORIZONTAL ELLIPSIS}"}:
             self._refuse(number, line, "the line marks omitted rows")
-        elif self._by_contents and (row := _row_with_resource(line)):
+        elif self._by_contents and (row := row_with_resource(line)):
             self.outputs[-1].objects.append(Given(row, number, line))
         else:
-            self._take_cells(columns, number, line)
-
-    def _take_cells(self, columns: Columns, number: int, line: str) -> None:
-        rows = self.outputs[-1].objects
-        if _is_comment(line):
-            self.skipped.add(number)
-        try:
-            cells = columns.cells(line)
-        except Unclear as unclear:
-            self.skipped.add(number)
-            shifted = columns.names in _CHECKPOINT_COLUMNS and _CELLS.search(line)
-            if shifted and (row := _row_with_resource(line)):
-                self.skipped.discard(number)
-                rows.append(Given(row, number, line))
-            elif not _is_comment(line):
-                if not _CELLS.search(line):
-                    self._doubt_above(columns, number)
-                rows.append(columns.unclear(number, line, str(unclear)))
-            return
-        missing = lacking(cells)
-        if _is_comment(line):
-            if missing is None:
-                rows.append(columns.unclear(number, line, "the line may be a comment or a row"))
-        elif missing is None:
-            rows.append(Given({name: shown(cell) for name, cell in cells.items()}, number, line))
-        else:
-            self._doubt_above(columns, number)
-            self.skipped.add(number)
-            reason = f"the row has no {missing}; it may continue the previous line"
-            rows.append(columns.unclear(number, line, reason))
-
-    def _take_pushed(self, columns: Columns, number: int, line: str) -> None:
-        """Take a row of cluster.exe, in which a long name pushes the cells behind it."""
-        rows = self.outputs[-1].objects
-        ways = [
-            Given(dict(zip(columns.names, cells, strict=True)), number, line)
-            for cells in ways_to_cut(line, columns.starts)
-            if columns.names != LISTED or is_checkpoint(cells[-1])
-        ]
-        if not ways:
-            self._doubt_above(columns, number)
-        elif len(ways) > 1:
-            self._doubtful.append((rows, len(rows), ways))
-        doubt = columns.unclear(number, line, "the row cannot be split into columns unambiguously")
-        rows.append(ways[0] if len(ways) == 1 else doubt)
-
-    def _doubt_above(self, columns: Columns, number: int) -> None:
-        """Give up the row above a line that may continue it, unless a mark ends that row."""
-        rows = self.outputs[-1].objects
-        if rows and rows[-1].line == number - 1 and not rows[-1].text.rstrip().endswith("|"):
-            reason = "the next line may continue the cells of this row"
-            rows[-1] = columns.unclear(number - 1, rows[-1].text, reason)
+            self._rows.add_row(self.outputs[-1].objects, columns, number, line)
 
     def _pass_over(self, number: int, line: str) -> None:
         """Leave out prose, but report what may be a row."""
         self._prompted = False
         output = self.outputs[-1]
-        if _ERROR.match(line) or _DECLINED.fullmatch(line):
+        if ERROR.match(line) or DECLINED.fullmatch(line):
             output.failed = output.refused = True
             return
-        if output.refused and _TRACE.match(line):
+        if output.refused and ERROR_POSITION.match(line):
             return
         self.skipped.add(number)
         self._prose = number, line
-        if _INCOMPLETE.fullmatch(line):
+        if INCOMPLETE.fullmatch(line):
             output.failed = True
-        elif command := _named_in(line):
+        elif command := command_in_prose(line):
             self._begin_in_prose(number, line, command)
         elif "  " in line.strip() and names_a_key(line):
             self._refuse(number, line, _NO_TABLE)
@@ -422,7 +335,7 @@ class _Reading:
         """Take a command that prose names; whether an edit in it was carried out is not known."""
         self._begin(number, command, prompted=False)
         asked = self.outputs[-1].asked or ()
-        if any(one.edit for one in asked) and not _MARKUP.fullmatch(line.replace(command, "")):
+        if any(one.edit for one in asked) and not MARKUP.fullmatch(line.replace(command, "")):
             self.outputs[-1].failed, self.outputs[-1].command = True, line
         elif is_understood(command) and not mentions_checkpoint(line.replace(command, "")):
             self.skipped.discard(number)
@@ -433,36 +346,12 @@ class _Reading:
         self.unread.append(Unread(number, line, reason))
 
 
-def _named_in(line: str) -> str:
-    """The command that a line names whose output may stand below; empty if it names none.
-
-    >>> _named_in("The output of `Get-ClusterCheckpoint -ResourceName A`:")
-    'Get-ClusterCheckpoint -ResourceName A'
-    """
-    found = _NAMED.search(line)
-    if found is None or _TRACE.match(line):
-        return ""
-    in_code = line[: found.start()].endswith("`")
-    command = line[found.start() :].partition("`" if in_code else "\n")[0].rstrip("`*_:. ")
-    arguments = command[found.end() - found.start() :]
-    return command if not arguments or _ARGUMENTS.match(arguments) else ""
-
-
-def _row_with_resource(line: str) -> dict[str, object] | None:
-    row = checkpoint_row(line)
-    return row if row and "resource" in row else None
-
-
 def _has_only_rows(text: str) -> bool:
     """Whether a text is a table of checkpoints without its header and without anything else."""
     rows = (line.strip() for line in text.split("\n") if not _RULE.fullmatch(line.strip()))
     return names_a_key(text) and all(
-        _CELLS.search(row) and _row_with_resource(row) for row in rows if row
+        CELL_GAP.search(row) and row_with_resource(row) for row in rows if row
     )
-
-
-def _is_comment(line: str) -> bool:
-    return line.lstrip().startswith("#")
 
 
 PRINTED = Reader("PowerShell output formatted as tables or lists", _recognises, _read, by_line=True)
