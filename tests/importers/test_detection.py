@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.importers.detection import facts_of, read_facts, readable
+from clusckpt.importers.detection import facts_of, format_names, read_facts
 from clusckpt.importers.reader import Contents
 
 DATA = Path(__file__).parents[1] / "data"
@@ -77,7 +77,7 @@ def test_trace(tmp_path: Path, text: str) -> None:
 def test_no_format(tmp_path: Path, text: str) -> None:
     """What no reader recognises is refused with the formats that can be read."""
     assert refused(tmp_path / "a", text) == (
-        f": got unrecognized file format; allowed: {readable()}; {NEXT}"
+        f": got unrecognized file format; allowed: {format_names()}; {NEXT}"
     )
 
 

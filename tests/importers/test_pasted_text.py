@@ -6,7 +6,7 @@ import pytest
 
 from clusckpt.importers.detection import facts_of
 from clusckpt.importers.facts import Facts
-from clusckpt.importers.pasted_text import plain, unwrapped
+from clusckpt.importers.pasted_text import normalize_text, strip_markup
 from clusckpt.importers.reader import Contents
 
 TABLE = r"""Resource  Name
@@ -85,24 +85,24 @@ def test_a_command_that_goes_on() -> None:
     """The marks that a console writes where a command goes on are no quotes of a mail."""
     console = "PS C:\\> Get-ClusterGroup |\n>> Get-ClusterOwnerNode\n"
 
-    assert unwrapped(console) == console
-    assert unwrapped(quoted(console)) == console
+    assert strip_markup(console) == console
+    assert strip_markup(quoted(console)) == console
 
 
 def test_marks_with_a_margin() -> None:
     """The mark of a quote may be indented, on some lines or on all."""
-    assert unwrapped("> a\n > b\n  >c\n") == "a\nb\nc\n"
+    assert strip_markup("> a\n > b\n  >c\n") == "a\nb\nc\n"
 
 
 def test_a_long_line_that_a_mail_broke() -> None:
     """What a mail program wrapped without a mark is no answer, which stands between gaps."""
-    assert unwrapped("> a\nb\n> c\n\nNo.\n\n> d\n") == "a\nb\nc\n\n\n\nd\n"
+    assert strip_markup("> a\nb\n> c\n\nNo.\n\n> d\n") == "a\nb\nc\n\n\n\nd\n"
 
 
 def test_characters_that_look_like_others() -> None:
     """Blanks of every kind are blanks, and what takes no room is not there."""
-    assert plain("SQL\u00a0Server\u202f(A)\u200b\ufeff") == "SQL Server (A)"
-    assert plain("Größe") == "Größe"
+    assert normalize_text("SQL\u00a0Server\u202f(A)\u200b\ufeff") == "SQL Server (A)"
+    assert normalize_text("Größe") == "Größe"
 
 
 @pytest.mark.parametrize("text", [TABLE, CSV, JSON], ids=["table", "CSV", "JSON"])

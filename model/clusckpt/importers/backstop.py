@@ -83,7 +83,7 @@ class Backstop:
     _reported: dict[bool, list[Unread]] = field(default_factory=lambda: {True: [], False: []})
     _omitted: dict[bool, int] = field(default_factory=lambda: {True: 0, False: 0})
 
-    def take(self, line: int | None, text: str) -> None:
+    def check(self, line: int | None, text: str) -> None:
         """Take text that no reader understood."""
         if not mentions_checkpoint(text):
             return
@@ -94,13 +94,13 @@ class Backstop:
         else:
             self._omitted[blocks] += 1
 
-    def added_to(self, facts: Facts) -> Facts:
+    def add_reports(self, facts: Facts) -> Facts:
         """Return the facts with the mentions; a blocking one leaves no list known as complete."""
         unread = [*facts.unread]
         for blocks, reported in self._reported.items():
             unread += reported
             if omitted := self._omitted[blocks]:
-                unread[-1] = repeated(unread[-1], omitted)
+                unread[-1] = with_repeat_count(unread[-1], omitted)
         facts = replace(facts, unread=tuple(unread))
         return without_complete_lists(facts) if self._reported[True] else facts
 
@@ -122,11 +122,11 @@ def with_overlooked_lines(facts: Facts, text: str, understood: Container[int]) -
             continue
         explains = number <= header or _is_caption(lines, number, understood)
         if not explains or names_checkpoint_subject(line):
-            backstop.take(number, line)
-    return backstop.added_to(facts)
+            backstop.check(number, line)
+    return backstop.add_reports(facts)
 
 
-def repeated(unread: Unread, more: int) -> Unread:
+def with_repeat_count(unread: Unread, more: int) -> Unread:
     """Return the report of a line, extended to cover `more` lines of the same kind."""
     rest = f", and {more} more similar {'line' if more == 1 else 'lines'}" if more else ""
     return replace(unread, reason=f"{unread.reason}{rest}")
@@ -136,9 +136,13 @@ def _is_caption(lines: list[str], number: int, understood: Container[int]) -> bo
     """Whether a line is a few words above an edit that was read, such as "Adding a checkpoint"."""
     caption = lines[number - 1]
     below = enumerate(lines[number : number + 2], number + 1)
-    at, command = next(((at, line) for at, line in below if line.strip()), (0, ""))
+    command_line, command = next(
+        ((command_line, line) for command_line, line in below if line.strip()), (0, "")
+    )
     is_short = len(caption.split()) <= _MAX_CAPTION_WORDS and not _PROBLEM.search(caption.lower())
-    is_edit = at in understood and mentions_checkpoint(command) and could_change_list(command)
+    is_edit = (
+        command_line in understood and mentions_checkpoint(command) and could_change_list(command)
+    )
     return is_short and is_edit and not _CODE.search(caption)
 
 

@@ -7,31 +7,31 @@ from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import CheckpointKind
 from clusckpt.files.key_checks import crypto_fault, key_fault
 from clusckpt.importers.facts import NO_KIND, Kinds, ResourceFacts
-from clusckpt.importers.reader import refuse_fault
+from clusckpt.importers.reader import reject_fault
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
 Checkpoint = RegistryCheckpoint | str
 r"""A registry checkpoint, or a crypto checkpoint as the string `Type\Name\Key`."""
 
 
-def checkpoint(written: str, kind: CheckpointKind) -> Checkpoint:
+def parse_checkpoint(written: str, kind: CheckpointKind) -> Checkpoint:
     r"""Give the checkpoint of a key or of a container; a key stands in the native view (A12).
 
     Raises:
         Unclear: It is written as none in a cluster can be.
 
-    >>> checkpoint(r"Software\Example", CheckpointKind.REGISTRY)
+    >>> parse_checkpoint(r"Software\Example", CheckpointKind.REGISTRY)
     RegistryCheckpoint(key='Software\\Example', view='native')
     """
     if kind is CheckpointKind.CRYPTO:
-        refuse_fault(crypto_fault(written))
+        reject_fault(crypto_fault(written))
         return written
-    refuse_fault(key_fault(written))
+    reject_fault(key_fault(written))
     return RegistryCheckpoint(written)
 
 
 @dataclass(slots=True)
-class Listed:
+class CheckpointList:
     """The checkpoints that a file lists for a resource, each once, in whatever case.
 
     The resource has no others of the kinds in `whole`.
@@ -49,7 +49,7 @@ class Listed:
         """Remove a checkpoint, and return whether it was there."""
         return self._checkpoints.pop(_identity(checkpoint), None) is not None
 
-    def keep(self, checkpoints: Iterable[Checkpoint], kinds: Kinds) -> None:
+    def retain(self, checkpoints: Iterable[Checkpoint], kinds: Kinds) -> None:
         """Of these kinds of checkpoints, keep only some."""
         kept = set(map(_identity, checkpoints))
         for identity in self._checkpoints.keys() - kept:
@@ -59,9 +59,9 @@ class Listed:
 
     def facts(self) -> ResourceFacts:
         """Say what is listed now."""
-        every = self._checkpoints.values()
-        keys = tuple(one for one in every if isinstance(one, RegistryCheckpoint))
-        containers = tuple(one for one in every if isinstance(one, str))
+        entries = self._checkpoints.values()
+        keys = tuple(entry for entry in entries if isinstance(entry, RegistryCheckpoint))
+        containers = tuple(entry for entry in entries if isinstance(entry, str))
         return ResourceFacts(
             self.resource,
             registry_checkpoints=keys,

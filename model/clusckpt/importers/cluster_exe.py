@@ -20,11 +20,11 @@ from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import CheckpointKind
 from clusckpt.files.key_checks import CONTROL_CHARACTER
 from clusckpt.files.messages import quoted
-from clusckpt.importers.checkpoint_list import Listed, checkpoint
+from clusckpt.importers.checkpoint_list import CheckpointList, parse_checkpoint
 from clusckpt.importers.facts import Facts, Unread
-from clusckpt.importers.pasted_text import typed
+from clusckpt.importers.pasted_text import normalize_command
 from clusckpt.importers.powershell.console_text import PRINTED
-from clusckpt.importers.reader import Contents, NothingUsable, Reader, Unclear, refuse_if
+from clusckpt.importers.reader import Contents, NoUsableData, Reader, UnclearInput, reject_if
 
 _PROMPT = re.compile(r"\s*+(?:PS\b[^>]*+>|[A-Za-z]:\\[^>]*+>|@)?+\s*+")
 _PROGRAM = re.compile(r'(?:"[^"]*\\|[^\s"]*\\)?cluster(?:\.exe)?"?\s', re.IGNORECASE)
@@ -32,12 +32,12 @@ _WORD = re.compile(r'(?:"[^"]*+"|[^\s"])++')
 _OPTION = re.compile(
     r"/(?P<change>add|remove)?(?P<crypto>crypto)?check(?:points?)?(?P<given>:.*)?", re.IGNORECASE
 )
-_ABOUT_CHECKPOINTS = re.compile("/(?:add|remove)?(?:crypto)?check", re.IGNORECASE)
+_CHECKPOINT_OPTION = re.compile("/(?:add|remove)?(?:crypto)?check", re.IGNORECASE)
 """What any of these options begins with; most files are done with it."""
-_ONE = '(?:"[^",]++"|[^",]++)'
-_SEVERAL = re.compile(f"{_ONE}(?:,{_ONE})*+")
+_ONE_ARGUMENT = '(?:"[^",]++"|[^",]++)'
+_ARGUMENT_LIST = re.compile(f"{_ONE_ARGUMENT}(?:,{_ONE_ARGUMENT})*+")
 _NEXT_COMMAND = re.compile("[0-9]?[<>&|]")
-_INSTEAD = r"export the cluster database instead: reg.exe export HKLM\Cluster cluster.reg"
+_EXPORT_ADVICE = r"export the cluster database instead: reg.exe export HKLM\Cluster cluster.reg"
 
 
 class _Command(NamedTuple):
@@ -51,20 +51,27 @@ class _Command(NamedTuple):
 
 
 def _commands(text: str) -> Iterator[_Command]:
-    for number, line in enumerate(typed(text).split("\n"), 1):
+    for number, line in enumerate(normalize_command(text).split("\n"), 1):
         prompt = _PROMPT.match(line)
         start = prompt.end() if prompt else 0
         words = _WORD.findall(line, start) if _PROGRAM.match(line, start) else []
-        place = next((at for at in (1, 2) if words[at : at + 1] and _is_res(words[at])), None)
-        if place is None:
+        position = next(
+            (
+                index
+                for index in (1, 2)
+                if words[index : index + 1] and _is_resource_keyword(words[index])
+            ),
+            None,
+        )
+        if position is None:
             continue
-        options = [*filter(None, map(_OPTION.fullmatch, words[place + 1 : place + 3]))]
+        options = [*filter(None, map(_OPTION.fullmatch, words[position + 1 : position + 3]))]
         if options:
-            cluster = _unquoted("".join(words[1:place])).removeprefix("/cluster:").strip(".")
-            yield _Command(number, line.strip(), cluster, words[place + 1 :], options[0])
+            cluster = _unquoted("".join(words[1:position])).removeprefix("/cluster:").strip(".")
+            yield _Command(number, line.strip(), cluster, words[position + 1 :], options[0])
 
 
-def _is_res(word: str) -> bool:
+def _is_resource_keyword(word: str) -> bool:
     return word.lower() in {"res", "resource"}
 
 
@@ -75,79 +82,83 @@ def _unquoted(word: str) -> str:
 def _recognises(contents: Contents) -> bool:
     """Take scripts and consoles; commands that only list are left to who reads the cmdlets."""
     text = contents.text
-    if not _ABOUT_CHECKPOINTS.search(text):
+    if not _CHECKPOINT_OPTION.search(text):
         return False
-    only = "Get-Cluster" not in text
-    return any(only or command.option["change"] for command in _commands(text))
+    no_cmdlets = "Get-Cluster" not in text
+    return any(no_cmdlets or command.option["change"] for command in _commands(text))
 
 
 def _read(contents: Contents) -> Facts:
-    resources: dict[Folded, Listed] = {}
+    resources: dict[Folded, CheckpointList] = {}
     unread: list[Unread] = []
     cluster = ""
-    beside = Facts()
+    printed = Facts()
     try:
-        beside = PRINTED.read(contents) if PRINTED.recognises(contents) else beside
-    except NothingUsable as refusal:  # then no table in it says anything of the cluster
-        beside = Facts(unread=refusal.unread)
-    shown = any(one.registry_checkpoints or one.crypto_checkpoints for one in beside.resources)
+        printed = PRINTED.read(contents) if PRINTED.recognises(contents) else printed
+    except NoUsableData as refusal:  # then no table in it says anything of the cluster
+        printed = Facts(unread=refusal.unread)
+    has_checkpoints = any(
+        resource.registry_checkpoints or resource.crypto_checkpoints
+        for resource in printed.resources
+    )
     for command in _commands(contents.text):
-        if len(_ABOUT_CHECKPOINTS.findall(command.text)) == 1:
+        if len(_CHECKPOINT_OPTION.findall(command.text)) == 1:
             contents.understood.add(command.line)
         else:
             contents.understood.discard(command.line)
-        if shown and not command.option["change"]:
+        if has_checkpoints and not command.option["change"]:
             continue
         cluster = cluster or command.cluster
         try:
             another = command.cluster and fold(command.cluster) != fold(cluster)
-            refuse_if(another, f"the command targets a cluster other than {quoted(cluster)}")
-            _carry_out(command, resources)
-        except Unclear as unclear:
+            reject_if(another, f"the command targets a cluster other than {quoted(cluster)}")
+            _apply(command, resources)
+        except UnclearInput as unclear:
             unread.append(Unread(command.line, command.text, str(unclear)))
-    if not resources and not beside.resources:
+    if not resources and not printed.resources:
         first = unread[0] if unread else Unread(None, "", "no checkpoint command found")
-        came = f"no usable data: {first.reason}"
+        problem = f"no usable data: {first.reason}"
         allowed = "cluster.exe commands that add checkpoints"
-        nothing = NothingUsable(contents.path, first.line, came, allowed, _INSTEAD)
-        nothing.unread = (*beside.unread, *unread)
-        raise nothing
-    listed = tuple(one.facts() for one in resources.values())
+        error = NoUsableData(contents.path, first.line, problem, allowed, _EXPORT_ADVICE)
+        error.unread = (*printed.unread, *unread)
+        raise error
+    listed = tuple(resource.facts() for resource in resources.values())
     return replace(
-        beside,
-        cluster=cluster or beside.cluster,
-        resources=(*beside.resources, *listed),
-        unread=(*beside.unread, *unread),
+        printed,
+        cluster=cluster or printed.cluster,
+        resources=(*printed.resources, *listed),
+        unread=(*printed.unread, *unread),
     )
 
 
-def _carry_out(command: _Command, resources: dict[Folded, Listed]) -> None:
+def _apply(command: _Command, resources: dict[Folded, CheckpointList]) -> None:
     """Add or remove what a command does.
 
     Raises:
         Unclear: It only lists, or what it does is not said by its words alone.
     """
-    refuse_if(not command.option["change"], "the output format of this command is undocumented")
-    refuse_if("%" in command.text, "the command contains a variable")
-    refuse_if(command.text.count('"') % 2, "the command has an unclosed quote")
+    reject_if(not command.option["change"], "the output format of this command is undocumented")
+    reject_if("%" in command.text, "the command contains a variable")
+    reject_if(command.text.count('"') % 2, "the command has an unclosed quote")
     name = _unquoted(command.words[0])
     no_name = not name or name.startswith("/") or CONTROL_CHARACTER.search(name)
-    refuse_if(no_name, "the command names no resource")
+    reject_if(no_name, "the command names no resource")
     more = command.words[2:]
     words = [word for word in ((command.option["given"] or "")[1:], *more) if word]
-    refuse_if(not words, "the command names no checkpoint")
-    refuse_if(
+    reject_if(not words, "the command names no checkpoint")
+    reject_if(
         words[1:] and not _NEXT_COMMAND.match(words[1]), "the argument has spaces outside quotes"
     )
-    refuse_if(
-        not _SEVERAL.fullmatch(words[0]), "the argument has commas or other text outside quotes"
+    reject_if(
+        not _ARGUMENT_LIST.fullmatch(words[0]),
+        "the argument has commas or other text outside quotes",
     )
     kind = CheckpointKind.CRYPTO if command.option["crypto"] else CheckpointKind.REGISTRY
-    checkpoints = [checkpoint(_unquoted(one), kind) for one in words[0].split(",")]
-    listed = resources.setdefault(fold(name), Listed(name))
+    checkpoints = [parse_checkpoint(_unquoted(entry), kind) for entry in words[0].split(",")]
+    listed = resources.setdefault(fold(name), CheckpointList(name))
     change = listed.add if command.option["change"].lower() == "add" else listed.remove
-    for one in checkpoints:
-        change(one)
+    for entry in checkpoints:
+        change(entry)
 
 
 CLUSTER_EXE = Reader("cluster.exe commands", _recognises, _read, by_line=True)

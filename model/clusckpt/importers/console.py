@@ -11,45 +11,45 @@ from clusckpt.importers.facts import Facts
 from clusckpt.importers.hives import registry_facts
 from clusckpt.importers.hives.reg_query import has_reg_query, read_reg_query
 from clusckpt.importers.logs.cluster_log import has_log_lines, read_log_lines
-from clusckpt.importers.pasted_text import uncoloured
+from clusckpt.importers.pasted_text import strip_colours
 from clusckpt.importers.powershell import CSV, PRINTED
-from clusckpt.importers.reader import Contents, NothingUsable, Reader
+from clusckpt.importers.reader import Contents, NoUsableData, Reader
 
-_LISTS = ("groups", "resources", "keys", "unread", "sightings", "owner_lists", "assumed")
+_LIST_FIELDS = ("groups", "resources", "keys", "unread", "sightings", "owner_lists", "assumed")
 
 
 def _recognises(contents: Contents) -> bool:
-    text = uncoloured(contents.text)
+    text = strip_colours(contents.text)
     return has_log_lines(text) or has_reg_query(text)
 
 
 def _read(contents: Contents) -> Facts:
-    lines = uncoloured(contents.text).replace("\r\n", "\n").split("\n")
-    logged, taken = read_log_lines(lines)
-    queried = read_reg_query(_without(lines, taken))
-    parts = [logged, registry_facts(queried.found, contents.path, queried.complete)]
-    taken |= queried.output
-    contents.understood.update(taken, queried.commands)
-    text = "\n".join(_without(lines, taken))
+    lines = strip_colours(contents.text).replace("\r\n", "\n").split("\n")
+    logged, used = read_log_lines(lines)
+    queried = read_reg_query(_blank_lines(lines, used))
+    parts = [logged, registry_facts(queried.export, contents.path, queried.complete)]
+    used |= queried.output
+    contents.understood.update(used, queried.commands)
+    text = "\n".join(_blank_lines(lines, used))
     rest = Contents(contents.path, text.encode("utf-8", "replace"), contents.understood)
     readers = (CLUSTER_EXE, CSV, PRINTED) if text.strip() else ()
     if reader := next((reader for reader in readers if reader.recognises(rest)), None):
         parts.insert(0, _read_rest(reader, rest))
-    return _combined(parts)
+    return _merge(parts)
 
 
 def _read_rest(reader: Reader, rest: Contents) -> Facts:
     try:
         return reader.read(rest)
-    except NothingUsable as refusal:  # such as the labels of events
+    except NoUsableData as refusal:  # such as the labels of events
         return Facts(unread=refusal.unread)
 
 
-def _without(lines: list[str], taken: set[int]) -> list[str]:
-    return ["" if number in taken else line for number, line in enumerate(lines, 1)]
+def _blank_lines(lines: list[str], used: set[int]) -> list[str]:
+    return ["" if number in used else line for number, line in enumerate(lines, 1)]
 
 
-def _combined(parts: list[Facts]) -> Facts:
+def _merge(parts: list[Facts]) -> Facts:
     facts, *others = parts
     for other in others:
         facts = replace(
@@ -59,7 +59,7 @@ def _combined(parts: list[Facts]) -> Facts:
             every_group=facts.every_group or other.every_group,
             every_resource=facts.every_resource or other.every_resource,
             whole=facts.whole | other.whole,
-            **{name: getattr(facts, name) + getattr(other, name) for name in _LISTS},
+            **{name: getattr(facts, name) + getattr(other, name) for name in _LIST_FIELDS},
         )
     return facts
 

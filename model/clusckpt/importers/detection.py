@@ -29,7 +29,7 @@ EVERY_READER: Final[tuple[Reader, ...]] = (
 )
 
 
-HEAD = 64 * 1024
+HEAD_BYTES = 64 * 1024
 """So many bytes show whether a file has a format that is read line by line."""
 
 
@@ -45,7 +45,7 @@ def read_facts(path: str | Path, readers: Iterable[Reader] = EVERY_READER) -> Fa
     """
     readers = tuple(readers)
     with opened(path) as stream:
-        reader = _by_beginning(str(path), stream.read(HEAD), readers)
+        reader = _detect_from_head(str(path), stream.read(HEAD_BYTES), readers)
         if reader is not None and reader.stream is not None:
             stream.seek(0)
             return reader.stream(stream, str(path))
@@ -59,17 +59,17 @@ def facts_of(contents: Contents, readers: Iterable[Reader] = EVERY_READER) -> Fa
         UnusableInput: they have none of the formats, or say nothing usable.
     """
     readers = tuple(readers)
-    reader = _by_beginning(contents.path, contents.raw[:HEAD], readers)
-    reader = reader or _recognising(contents, readers)
+    reader = _detect_from_head(contents.path, contents.raw[:HEAD_BYTES], readers)
+    reader = reader or _detect(contents, readers)
     if reader is None:
-        return _only_mentions(contents, readers)
+        return _report_mentions(contents, readers)
     facts = reader.read(contents)
     if reader.by_line:
         return with_overlooked_lines(facts, contents.text, contents.understood)
     return facts
 
 
-def _only_mentions(contents: Contents, readers: Iterable[Reader]) -> Facts:
+def _report_mentions(contents: Contents, readers: Iterable[Reader]) -> Facts:
     """Report the lines of a text in no known format that mention checkpoints, or refuse it.
 
     Each of them blocks a clean verdict: the file was given for something that was not read.
@@ -81,23 +81,25 @@ def _only_mentions(contents: Contents, readers: Iterable[Reader]) -> Facts:
             contents.path,
             None,
             "unrecognized file format",
-            readable(readers),
+            format_names(readers),
             f"pass a file in one of these formats; {DESCRIPTION}",
         )
     return Facts(unread=tuple(replace(line, decides=True) for line in unread))
 
 
-def readable(readers: Iterable[Reader] = EVERY_READER) -> str:
+def format_names(readers: Iterable[Reader] = EVERY_READER) -> str:
     """The names of formats, for messages."""
-    *others, last = (one.name for one in readers)
+    *others, last = (reader.name for reader in readers)
     return f"{', '.join(others)}, or {last}" if others else last
 
 
-def _by_beginning(path: str, head: bytes, readers: Iterable[Reader]) -> Reader | None:
+def _detect_from_head(path: str, head: bytes, readers: Iterable[Reader]) -> Reader | None:
     """The reader of a binary format, or of one that is read line by line."""
-    return _recognising(Contents(path, head), (one for one in readers if one.binary or one.stream))
+    return _detect(
+        Contents(path, head), (reader for reader in readers if reader.binary or reader.stream)
+    )
 
 
-def _recognising(contents: Contents, readers: Iterable[Reader]) -> Reader | None:
-    binary_first = sorted(readers, key=lambda one: not one.binary)
-    return next((one for one in binary_first if one.recognises(contents)), None)
+def _detect(contents: Contents, readers: Iterable[Reader]) -> Reader | None:
+    binary_first = sorted(readers, key=lambda reader: not reader.binary)
+    return next((reader for reader in binary_first if reader.recognises(contents)), None)

@@ -11,7 +11,7 @@ from clusckpt.files.documents import Document, parse_document
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import escaped, quoted
 from clusckpt.importers.facts import EVERY_KIND, NO_KIND, Facts, GroupFacts, Kinds, ResourceFacts
-from clusckpt.importers.pasted_text import plain
+from clusckpt.importers.pasted_text import normalize_text
 from clusckpt.importers.reader import Contents, Reader
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
@@ -21,7 +21,7 @@ from clusckpt_spec.formats.cluster import (
     Resource,
 )
 
-_OWN_WORDS = ("clusckpt-", "possible_owners", "registry_checkpoints")
+_NATIVE_MARKERS = ("clusckpt-", "possible_owners", "registry_checkpoints")
 """The beginning of the name of each of our formats, and fields by which a cluster is known that was
 written without it; no export of anybody else has them."""
 
@@ -31,13 +31,13 @@ _TRACE = re.compile(r'\s*\{[^\n]*"format"\s*:\s*"clusckpt-trace/')
 def facts_of_cluster(cluster: Cluster) -> Facts:
     """What a cluster says, as any other export would say it."""
     every_resource = "resources" not in cluster.not_known
-    resources = tuple(map(_resource, cluster.resources))
-    whole = EVERY_KIND.intersection(*(one.whole for one in resources))
+    resources = tuple(map(_resource_facts, cluster.resources))
+    whole = EVERY_KIND.intersection(*(resource.whole for resource in resources))
     return Facts(
         cluster=cluster.name,
         nodes=None if "nodes" in cluster.not_known else cluster.nodes,
         platform=cluster.platform,
-        groups=tuple(map(_group, cluster.groups)),
+        groups=tuple(map(_group_facts, cluster.groups)),
         resources=resources,
         every_group=every_resource,
         every_resource=every_resource,
@@ -45,13 +45,13 @@ def facts_of_cluster(cluster: Cluster) -> Facts:
     )
 
 
-def _group(group: Group) -> GroupFacts:
+def _group_facts(group: Group) -> GroupFacts:
     return GroupFacts(
         group.name, owner=group.owner, preferred_owners=group.preferred_owners or None
     )
 
 
-def _resource(resource: Resource) -> ResourceFacts:
+def _resource_facts(resource: Resource) -> ResourceFacts:
     return ResourceFacts(
         name=resource.name,
         id=resource.id,
@@ -64,12 +64,12 @@ def _resource(resource: Resource) -> ResourceFacts:
         registry_checkpoints=resource.registry_checkpoints,
         crypto_checkpoints=resource.crypto_checkpoints,
         views_known="view" not in resource.not_known,
-        whole=_whole(resource),
+        whole=_complete_kinds(resource),
         required_keys=resource.required_keys,
     )
 
 
-def _whole(resource: Resource) -> Kinds:
+def _complete_kinds(resource: Resource) -> Kinds:
     """The kinds of which a resource has no other checkpoints than those that are listed."""
     lists = {
         CheckpointKind.REGISTRY: "registry_checkpoints",
@@ -79,27 +79,30 @@ def _whole(resource: Resource) -> Kinds:
 
 
 def _recognises(contents: Contents) -> bool:
-    return any(word in contents.text for word in _OWN_WORDS)
+    return any(word in contents.text for word in _NATIVE_MARKERS)
 
 
 def _read(contents: Contents) -> Facts:
     """Read a cluster; a trace has nothing to review, and what `clusckpt` writes is no input."""
     if _TRACE.match(contents.text):
-        came, advice = "a trace (clusckpt-trace/1)", f"run: clusckpt check {escaped(contents.path)}"
-        raise UnusableInput(contents.path, None, came, f"a cluster ({CLUSTER_FORMAT})", advice)
+        problem, advice = (
+            "a trace (clusckpt-trace/1)",
+            f"run: clusckpt check {escaped(contents.path)}",
+        )
+        raise UnusableInput(contents.path, None, problem, f"a cluster ({CLUSTER_FORMAT})", advice)
     try:
-        return _with_plain_names(*_parsed(contents.written, contents.path))
+        return _with_plain_names(*_parse(contents.written, contents.path))
     except UnusableInput:
         if contents.text == contents.written:
             raise
-    facts, _ = _parsed(contents.text, contents.path)
+    facts, _ = _parse(contents.text, contents.path)
     lines = enumerate(contents.written.split("\n"), 1)
-    number = next(number for number, line in lines if plain(line) != line)
-    told = "look-alike Unicode characters are read as their plain equivalents"
-    return replace(facts, assumed=(f"{escaped(contents.path)}:{number}: {told}",))
+    number = next(number for number, line in lines if normalize_text(line) != line)
+    note = "look-alike Unicode characters are read as their plain equivalents"
+    return replace(facts, assumed=(f"{escaped(contents.path)}:{number}: {note}",))
 
 
-def _parsed(text: str, path: str) -> tuple[Facts, Document]:
+def _parse(text: str, path: str) -> tuple[Facts, Document]:
     document = parse_document(text, path)
     return facts_of_cluster(parse_cluster(document.content, document)), document
 
@@ -109,35 +112,39 @@ def _with_plain_names(facts: Facts, document: Document) -> Facts:
 
     Nothing is refused for such a character: as it was written, the file may be a sound cluster.
     """
-    keys_named = (key.key for one in facts.resources for key in one.registry_checkpoints)
-    others = (name for one in facts.resources for name in one.crypto_checkpoints)
+    keys_named = (key.key for resource in facts.resources for key in resource.registry_checkpoints)
+    others = (name for resource in facts.resources for name in resource.crypto_checkpoints)
     if all(map(str.isascii, chain(keys_named, others))):
         return facts
     assumed: list[str] = []
 
-    def seen(name: str, *location: str | int) -> str:
-        meant = plain(name)
-        if meant != name:
-            odd = ", ".join(
+    def normalize(name: str, *location: str | int) -> str:
+        normalized = normalize_text(name)
+        if normalized != name:
+            codes = ", ".join(
                 f"U+{ord(letter):04X}"
-                for letter in sorted({*name} - {*meant})
+                for letter in sorted({*name} - {*normalized})
                 if not letter.isascii()
             )
             place = f"{escaped(document.path)}:{document.line_of(('resources', *location))}"
-            assumed.append(f"{place}: {quoted(name)} contains {odd} and is read as {quoted(meant)}")
-        return meant
+            assumed.append(
+                f"{place}: {quoted(name)} contains {codes} and is read as {quoted(normalized)}"
+            )
+        return normalized
 
     resources = []
-    for place, one in enumerate(facts.resources):
+    for place, resource in enumerate(facts.resources):
         keys: dict[Folded, RegistryCheckpoint] = {}
-        for at, key in enumerate(one.registry_checkpoints):
-            name = seen(key.key, place, "registry_checkpoints", at, "key")
+        for index, key in enumerate(resource.registry_checkpoints):
+            name = normalize(key.key, place, "registry_checkpoints", index, "key")
             keys.setdefault(fold(name), RegistryCheckpoint(name, key.view))
-        given = enumerate(one.crypto_checkpoints)
-        names = (seen(name, place, "crypto_checkpoints", at) for at, name in given)
+        given = enumerate(resource.crypto_checkpoints)
+        names = (normalize(name, place, "crypto_checkpoints", index) for index, name in given)
         containers = tuple(dict.fromkeys(names))
-        every = tuple(keys.values())
-        resources.append(replace(one, registry_checkpoints=every, crypto_checkpoints=containers))
+        checkpoints = tuple(keys.values())
+        resources.append(
+            replace(resource, registry_checkpoints=checkpoints, crypto_checkpoints=containers)
+        )
     return replace(facts, resources=tuple(resources), assumed=tuple(assumed))
 
 

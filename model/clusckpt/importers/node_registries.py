@@ -6,14 +6,14 @@ from typing import Final
 
 import msgspec
 
-from clusckpt.core.names import InvalidPath, Path, fold, parse_path
+from clusckpt.core.names import InvalidPath, fold, parse_path
 from clusckpt.core.registry import Value, find
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.facts import ExportedKey, NodeRegistry
 from clusckpt.importers.hives.tree_builder import GrowingKey, grown
 from clusckpt_spec.formats.values import RegistryType
 
-HASHES: Final = "RegistryHashes"
+HASHES_PROPERTY: Final = "RegistryHashes"
 """The property that `Export-ClusterDesign.ps1 -CompareRegistry` adds to its output."""
 
 _TYPES: Final = {
@@ -51,28 +51,28 @@ def hashed_registries(documents: Iterable[object], path: str) -> tuple[NodeRegis
     """
     try:
         return tuple(
-            _registry(node, f"{path}#{number}")
+            _node_registry(node, f"{path}#{number}")
             for number, document in enumerate(documents)
-            if isinstance(document, dict) and HASHES in document
-            for node in msgspec.convert(document[HASHES], list[_HashedNode])
+            if isinstance(document, dict) and HASHES_PROPERTY in document
+            for node in msgspec.convert(document[HASHES_PROPERTY], list[_HashedNode])
         )
     except (ValueError, InvalidPath, msgspec.ValidationError) as error:
-        came, allowed = (
-            f"damaged {HASHES} ({error})",
+        problem, allowed = (
+            f"damaged {HASHES_PROPERTY} ({error})",
             "the unmodified output of Export-ClusterDesign.ps1",
         )
         advice = "run Export-ClusterDesign.ps1 -CompareRegistry again"
-        raise UnusableInput(path, None, came, allowed, advice) from error
+        raise UnusableInput(path, None, problem, allowed, advice) from error
 
 
-def _registry(node: _HashedNode, run: str) -> NodeRegistry:
+def _node_registry(node: _HashedNode, run: str) -> NodeRegistry:
     top = GrowingKey("")
     for name in node.keys:
-        _created(top, parse_path(name))
+        top.opened(parse_path(name))
     for value in node.values:
         kind = _TYPES.get(value.kind, RegistryType.REG_NONE)
         hashed = Value(value.name, kind, bytes.fromhex(value.hash))
-        _created(top, parse_path(value.key)).values[fold(value.name)] = hashed
+        top.opened(parse_path(value.key)).values[fold(value.name)] = hashed
     tree = grown(top)
     roots = () if node.error else map(parse_path, node.roots)
     return NodeRegistry(
@@ -82,12 +82,6 @@ def _registry(node: _HashedNode, run: str) -> NodeRegistry:
         hash_run=run,
         error=node.error,
     )
-
-
-def _created(key: GrowingKey, path: Path) -> GrowingKey:
-    for name in path:
-        key = key.subkeys.setdefault(fold(name), GrowingKey(name))
-    return key
 
 
 def exported_registries(
@@ -124,13 +118,13 @@ def node_of_file(path: str, nodes: Sequence[str]) -> str | None:
             if name and words[start : start + len(name)] == name
         ]
         # "SQL-N1" contains "N1", and names only the first of these two nodes.
-        found = {
+        longest = {
             node
             for start, end, node in spans
             if not any(a <= start and end <= b and b - a > end - start for a, b, _ in spans)
         }
-        if found:
-            return found.pop() if len(found) == 1 else None
+        if longest:
+            return longest.pop() if len(longest) == 1 else None
     return None
 
 

@@ -10,7 +10,7 @@ from clusckpt.files.locations import Fault
 from clusckpt.files.messages import describe
 from clusckpt.files.source_text import decoded_text
 from clusckpt.importers.facts import Facts, Unread
-from clusckpt.importers.pasted_text import plain, unwrapped
+from clusckpt.importers.pasted_text import normalize_text, strip_markup
 
 
 @dataclass(frozen=True)
@@ -31,7 +31,7 @@ class Contents:
         Raises:
             UnusableInput: the bytes are no text, or nothing but blanks.
         """
-        return unwrapped(decoded_text(self.raw, self.path))
+        return strip_markup(decoded_text(self.raw, self.path))
 
     @cached_property
     def text(self) -> str:
@@ -40,7 +40,7 @@ class Contents:
         Raises:
             UnusableInput: the bytes are no text, or nothing but blanks.
         """
-        return plain(self.written)
+        return normalize_text(self.written)
 
 
 @dataclass(frozen=True, slots=True)
@@ -66,26 +66,26 @@ class Reader:
     by_line: bool = False
 
 
-class NothingUsable(UnusableInput):
+class NoUsableData(UnusableInput):
     """A text has no usable object; `unread` is what could not be read in it."""
 
     unread: tuple[Unread, ...] = ()
 
 
-class Unclear(Exception):
+class UnclearInput(Exception):
     """Something that a file does not say for certain; the text is the reason."""
 
 
-def refuse_if(unclear: object, reason: str) -> None:
-    """Raise `Unclear` with the reason if something is so that leaves a doubt."""
-    if unclear:
-        raise Unclear(reason)
+def reject_if(condition: object, reason: str) -> None:
+    """Raise `UnclearInput` with the reason if something is so that leaves a doubt."""
+    if condition:
+        raise UnclearInput(reason)
 
 
-def refuse_fault(fault: Fault | None) -> None:
-    """Raise `Unclear` if a key or container is written as none in a cluster can be."""
+def reject_fault(fault: Fault | None) -> None:
+    """Raise `UnclearInput` if a key or container is written as none in a cluster can be."""
     if fault is not None:
-        raise Unclear(told(fault))
+        raise UnclearInput(told(fault))
 
 
 def told(fault: Fault) -> str:

@@ -8,7 +8,7 @@ from clusckpt.core.registry import RegistryKey, Value, find
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.facts import Unread
 from clusckpt.importers.hives import REG_READER, reg_text
-from clusckpt.importers.hives.reg_text import RegText, read_reg
+from clusckpt.importers.hives.reg_text import RegExport, read_reg
 from clusckpt.importers.hives.reg_writer import reg_file
 from clusckpt.importers.reader import Contents
 from tests.fuzz.outcome import survives
@@ -19,13 +19,13 @@ KEY = "HKEY_LOCAL_MACHINE\\Software\\Acme"
 ROOT = tuple(KEY.split("\\"))
 
 
-def read(*lines: str, version: str = VERSION_5, encoding: str = "utf-16") -> RegText:
+def read(*lines: str, version: str = VERSION_5, encoding: str = "utf-16") -> RegExport:
     """What is read of a file with one key, whose values begin at line 4."""
     text = "\r\n".join([f"{version}[{KEY}]", *lines, ""])
     return read_reg(text.encode(encoding), "acme.reg")
 
 
-def only_value(found: RegText) -> Value:
+def only_value(found: RegExport) -> Value:
     """The one value of the key."""
     assert found.unread == ()
     [value] = (find(found.tree, ROOT) or RegistryKey()).values.values()

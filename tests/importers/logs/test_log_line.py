@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.importers.logs.cluster_log import LogLine, log_line
+from clusckpt.importers.logs.cluster_log import LogLine, parse_log_line
 
 W2000 = "388.4e8::1999/06/09-20:20:57.281"
 W2008 = "00000df4.00000c04::2009/10/17-19:20:47.093"
@@ -28,7 +28,7 @@ def test_each_generation(line: str, level: str, component: str, text: str) -> No
     """KB286052 for Windows 2000; a blog of 2009 (pugazhnetwork) for Windows 2008 R2."""
     thread, _, stamp = line.split(" ", maxsplit=1)[0].partition("::")
 
-    assert log_line(7, line) == LogLine(7, thread, stamp, level, component, text)
+    assert parse_log_line(7, line) == LogLine(7, thread, stamp, level, component, text)
 
 
 @pytest.mark.parametrize(
@@ -43,12 +43,12 @@ def test_each_generation(line: str, level: str, component: str, text: str) -> No
 )
 def test_what_begins_no_entry(line: str) -> None:
     """Lines of Windows NT 4 have no date, and what is cut has no time: neither is an entry."""
-    assert log_line(1, line) is None
+    assert parse_log_line(1, line) is None
 
 
 def test_a_time_that_is_none() -> None:
     """A clock that shows a month 13 is no reason to lose the entry."""
-    entry = log_line(1, "388.4e8::1999/13/09-20:20:57.281 [NM] A")
+    entry = parse_log_line(1, "388.4e8::1999/13/09-20:20:57.281 [NM] A")
 
     assert entry is not None
     assert entry.at is None

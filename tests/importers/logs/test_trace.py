@@ -9,7 +9,7 @@ from clusckpt.core.rules import WINDOWS_OBSERVED_RULES
 from clusckpt.files.trace_file import dump_trace, load_trace
 from clusckpt.importers.facts import Sighting, SightingKind
 from clusckpt.importers.logs.cluster_log import read_log
-from clusckpt.importers.logs.trace import LeftOut, trace_of
+from clusckpt.importers.logs.trace import OmittedSighting, trace_of
 from clusckpt.oracle import VerdictKind, judge, replay
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
@@ -67,7 +67,7 @@ def test_the_published_log_conforms() -> None:
     report = replay(trace.header, trace.lines, WINDOWS_OBSERVED_RULES)
 
     assert left_out == (
-        LeftOut("cluster.log", sightings[0], "the entry names no key or key container"),
+        OmittedSighting("cluster.log", sightings[0], "the entry names no key or key container"),
     )
     assert report.kind is VerdictKind.CONFORMS
     (assumed,) = report.assumed

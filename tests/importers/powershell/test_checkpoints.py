@@ -4,14 +4,14 @@ import pytest
 
 from clusckpt.core.state import CheckpointKind
 from clusckpt.importers.powershell.checkpoints import checkpoint_of, checkpoints_in
-from clusckpt.importers.powershell.objects import Given
-from clusckpt.importers.reader import Unclear
+from clusckpt.importers.powershell.objects import CmdletObject
+from clusckpt.importers.reader import UnclearInput
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
 
-def listed(name: str, provider_type: object = "", key: str = "") -> Given:
+def listed(name: str, provider_type: object = "", key: str = "") -> CmdletObject:
     """An object with all four properties."""
-    return Given({"resource": "R", "name": name, "type": provider_type, "key": key})
+    return CmdletObject({"resource": "R", "name": name, "type": provider_type, "key": key})
 
 
 def test_registry_checkpoint() -> None:
@@ -55,14 +55,14 @@ def test_blank_type(provider: str, number: int) -> None:
             ),
         ),
         (
-            Given({"resource": "R", "name": "Microsoft Base Cryptographic Provider v1.0"}),
+            CmdletObject({"resource": "R", "name": "Microsoft Base Cryptographic Provider v1.0"}),
             "the Name may be a key or a provider, because Type and Key are not shown",
         ),
     ],
 )
-def test_no_checkpoint(given: Given, reason: str) -> None:
+def test_no_checkpoint(given: CmdletObject, reason: str) -> None:
     """Whatever is missing or written wrongly is said."""
-    with pytest.raises(Unclear) as refused:
+    with pytest.raises(UnclearInput) as refused:
         checkpoint_of(given)
 
     assert str(refused.value) == reason
@@ -79,7 +79,7 @@ def test_no_checkpoint(given: Given, reason: str) -> None:
 )
 def test_lists_made_one_text(written: str, keys: list[str]) -> None:
     """A list that people joined for a table is taken apart where the next key begins."""
-    given = Given({"registrycheckpoints": written})
+    given = CmdletObject({"registrycheckpoints": written})
 
     assert checkpoints_in(given, CheckpointKind.REGISTRY) == tuple(map(RegistryCheckpoint, keys))
 
@@ -87,7 +87,7 @@ def test_lists_made_one_text(written: str, keys: list[str]) -> None:
 @pytest.mark.parametrize("written", [r"software\x software\y", r"software\x; y\z"])
 def test_lists_that_cannot_be_taken_apart(written: str) -> None:
     """What may be several keys is never taken for one."""
-    with pytest.raises(Unclear, match=r"may be(?:long)?"):
-        checkpoints_in(Given({"registrycheckpoints": written}), CheckpointKind.REGISTRY)
-    with pytest.raises(Unclear, match="may be several keys"):
+    with pytest.raises(UnclearInput, match=r"may be(?:long)?"):
+        checkpoints_in(CmdletObject({"registrycheckpoints": written}), CheckpointKind.REGISTRY)
+    with pytest.raises(UnclearInput, match="may be several keys"):
         checkpoint_of(listed(r"software\x;software\y"))

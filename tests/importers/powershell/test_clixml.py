@@ -8,7 +8,7 @@ from psrpcore.types import PSCryptoProvider, PSCustomObject, serialize_clixml
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.facts import Facts, GroupFacts, ResourceFacts, Unread
 from clusckpt.importers.powershell import clixml as clixml_tree
-from clusckpt.importers.powershell.clixml import CLIXML, DEPTH_LIMIT, ClixmlTree, unescaped
+from clusckpt.importers.powershell.clixml import CLIXML, DEPTH_LIMIT, ClixmlTree, unescape
 from clusckpt.importers.reader import Contents
 
 NAMES = st.text(st.characters(codec="utf-8"), min_size=1, max_size=6)
@@ -122,7 +122,7 @@ def test_references() -> None:
 )
 def test_escapes(text: str, reason: str) -> None:
     """Escapes are code units of UTF-16, and everything else stays."""
-    assert unescaped(text) == reason
+    assert unescape(text) == reason
 
 
 LAUGHS = '<!DOCTYPE a [<!ENTITY a "ha"><!ENTITY b "&a;&a;">]>\n<Objs><S>&b;</S></Objs>'

@@ -2,9 +2,15 @@
 
 import pytest
 
-from clusckpt.importers.powershell.columns import COLUMN_LIMIT, Columns, is_dashed, lacking, shown
-from clusckpt.importers.powershell.objects import Lost
-from clusckpt.importers.reader import Unclear
+from clusckpt.importers.powershell.columns import (
+    COLUMN_LIMIT,
+    Columns,
+    cell_value,
+    empty_required_column,
+    is_dashed,
+)
+from clusckpt.importers.powershell.objects import LostValue
+from clusckpt.importers.reader import UnclearInput
 
 PRINT_WHOLE = "Format-Table -AutoSize | Out-String -Width 4096"
 
@@ -15,7 +21,7 @@ COLUMNS = Columns.of(HEADER, DASHED)
 
 def refusal(line: str, columns: Columns = COLUMNS) -> str:
     """The reason why a line has no cells."""
-    with pytest.raises(Unclear) as refused:
+    with pytest.raises(UnclearInput) as refused:
         columns.cells(line)
     return str(refused.value)
 
@@ -142,21 +148,21 @@ def test_cut_off(cell: str) -> None:
     """A cell with an ellipsis at one of its ends is cut off, and so is a list."""
     again = "after setting $FormatEnumerationLimit = -1" if "}" in cell else f"with {PRINT_WHOLE}"
 
-    assert shown(f" {cell} ") == Lost(f'is truncated: "{cell}"; print it {again}')
+    assert cell_value(f" {cell} ") == LostValue(f'is truncated: "{cell}"; print it {again}')
 
 
 @pytest.mark.parametrize("cell", ["", r"software\a...b", "{N1, N2}", "a.."])
 def test_complete(cell: str) -> None:
     """Dots in the middle of a key are a part of it."""
-    assert shown(f"{cell}  ") == cell
+    assert cell_value(f"{cell}  ") == cell
 
 
 def test_lacking() -> None:
     """Some columns are never empty in a complete row, and others may be."""
-    assert lacking({"resource": "R", "name": "", "type": ""}) == "Name"
-    assert lacking({"clusterobject": "", "ownernodes": "{}"}) == "ClusterObject"
-    assert lacking({"resource": "R", "name": "P", "type": "", "key": ""}) is None
-    assert lacking({"resource": "R", "dependencyexpression": ""}) is None
+    assert empty_required_column({"resource": "R", "name": "", "type": ""}) == "Name"
+    assert empty_required_column({"clusterobject": "", "ownernodes": "{}"}) == "ClusterObject"
+    assert empty_required_column({"resource": "R", "name": "P", "type": "", "key": ""}) is None
+    assert empty_required_column({"resource": "R", "dependencyexpression": ""}) is None
 
 
 def test_markdown() -> None:

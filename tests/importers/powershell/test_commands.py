@@ -6,7 +6,7 @@ import pytest
 
 from clusckpt.core.state import CheckpointKind
 from clusckpt.importers.facts import EVERY_KIND, Kinds
-from clusckpt.importers.powershell.commands import Asked, asked_by
+from clusckpt.importers.powershell.commands import ParsedCommand, parse_commands
 
 REGISTRY = frozenset({CheckpointKind.REGISTRY})
 
@@ -27,7 +27,7 @@ REGISTRY = frozenset({CheckpointKind.REGISTRY})
 )
 def test_everything(command: str, kinds: Kinds) -> None:
     """Formatting, and going through all groups or resources, leaves nothing out."""
-    (asked,) = asked_by(command)
+    (asked,) = parse_commands(command)
 
     assert (asked.kind, asked.names, asked.checkpoints) == ("checkpoint", (), kinds)
     assert asked.whole
@@ -44,7 +44,7 @@ def test_everything(command: str, kinds: Kinds) -> None:
 )
 def test_some(command: str, of: str, names: tuple[str, ...]) -> None:
     """With names it is everything of the resources or groups that are called so."""
-    (asked,) = asked_by(command)
+    (asked,) = parse_commands(command)
 
     assert (asked.kind, asked.of, asked.names, asked.whole) == ("checkpoint", of, names, True)
 
@@ -75,21 +75,23 @@ def test_some(command: str, of: str, names: tuple[str, ...]) -> None:
 )
 def test_not_everything(command: str) -> None:
     """Filters, variables, wildcards and whatever is not understood may leave something out."""
-    assert not any(one.whole for one in asked_by(command))
+    assert not any(one.whole for one in parse_commands(command))
 
 
 def test_several() -> None:
     """Commands behind each other are told one by one, also if one of them is not understood."""
-    kinds = [(one.kind, one.whole) for one in asked_by("Get-ClusterNode; cls; Get-ClusterGroup")]
+    kinds = [
+        (one.kind, one.whole) for one in parse_commands("Get-ClusterNode; cls; Get-ClusterGroup")
+    ]
 
     assert kinds == [("node", True), (None, False), ("group", True)]
-    assert asked_by("") == asked_by(" ; ") == ()
+    assert parse_commands("") == parse_commands(" ; ") == ()
 
 
 def test_saved_elsewhere() -> None:
     """What goes into a file does not show in the console."""
-    assert asked_by("Get-ClusterNode | Export-Csv a.csv") == (
-        Asked("node", whole=True, prints=False),
+    assert parse_commands("Get-ClusterNode | Export-Csv a.csv") == (
+        ParsedCommand("node", whole=True, prints=False),
     )
 
 
@@ -106,7 +108,7 @@ def test_saved_elsewhere() -> None:
 )
 def test_instances_of_wmi(command: str, kind: str | None, *, whole: bool) -> None:
     """A class of WMI is listed whole, unless something else is asked for."""
-    (asked,) = asked_by(command)
+    (asked,) = parse_commands(command)
 
     assert (asked.kind, asked.whole) == (kind, whole)
 
@@ -114,17 +116,17 @@ def test_instances_of_wmi(command: str, kind: str | None, *, whole: bool) -> Non
 @pytest.mark.parametrize(
     ("command", "asked"),
     [
-        ("cluster.exe node", Asked("node", "node", whole=True)),
-        ("cluster C1 res /status", Asked("resource", "resource", whole=True, cluster="C1")),
-        ("cluster group G /listowners", Asked("owners", "group", ("G",), "group")),
+        ("cluster.exe node", ParsedCommand("node", "node", whole=True)),
+        ("cluster C1 res /status", ParsedCommand("resource", "resource", whole=True, cluster="C1")),
+        ("cluster group G /listowners", ParsedCommand("owners", "group", ("G",), "group")),
         (
             'cluster res "A B" /checkpoints',
-            Asked("checkpoint", "resource", ("A B",), checkpoints=REGISTRY),
+            ParsedCommand("checkpoint", "resource", ("A B",), checkpoints=REGISTRY),
         ),
-        ("cluster res A /priv", Asked()),
-        ("cluster /list", Asked()),
+        ("cluster res A /priv", ParsedCommand()),
+        ("cluster /list", ParsedCommand()),
     ],
 )
-def test_cluster_exe(command: str, asked: Asked) -> None:
+def test_cluster_exe(command: str, asked: ParsedCommand) -> None:
     """What cluster.exe lists is told as what the cmdlets list."""
-    assert asked_by(command) == (replace(asked, cmdlet=asked.kind is None),)
+    assert parse_commands(command) == (replace(asked, cmdlet=asked.kind is None),)

@@ -2,8 +2,8 @@
 
 import pytest
 
-from clusckpt.importers.powershell.objects import named_in
-from clusckpt.importers.reader import Unclear
+from clusckpt.importers.powershell.objects import parse_dependencies
+from clusckpt.importers.reader import UnclearInput
 
 
 @pytest.mark.parametrize(
@@ -19,7 +19,7 @@ from clusckpt.importers.reader import Unclear
 )
 def test_names(expression: str, names: tuple[str, ...]) -> None:
     """Every name counts once, in the order of the expression."""
-    assert named_in(expression) == names
+    assert parse_dependencies(expression) == names
 
 
 @pytest.mark.parametrize(
@@ -28,5 +28,5 @@ def test_names(expression: str, names: tuple[str, ...]) -> None:
 )
 def test_no_expression(expression: str) -> None:
     """A bracket without its pair, a cut expression and other text are refused."""
-    with pytest.raises(Unclear, match="the DependencyExpression cannot be parsed: "):
-        named_in(expression)
+    with pytest.raises(UnclearInput, match="the DependencyExpression cannot be parsed: "):
+        parse_dependencies(expression)

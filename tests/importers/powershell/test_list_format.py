@@ -2,16 +2,16 @@
 
 import pytest
 
-from clusckpt.importers.powershell.list_format import Entry, is_property
-from clusckpt.importers.powershell.objects import Lost
+from clusckpt.importers.powershell.list_format import ListEntry, is_property
+from clusckpt.importers.powershell.objects import LostValue
 
 WHOLE = "; print it after setting $FormatEnumerationLimit = -1"
 
 
-def entry(*lines: str) -> tuple[Entry, list[bool]]:
+def entry(*lines: str) -> tuple[ListEntry, list[bool]]:
     """An entry, and which of the lines it took."""
-    begun = Entry(1, lines[0])
-    return begun, [begun.accepts(line) for line in lines]
+    begun = ListEntry(1, lines[0])
+    return begun, [begun.add_line(line) for line in lines]
 
 
 @pytest.mark.parametrize("line", ["Name : A", "Name       : A", "CSDVersion :", "Name : "])
@@ -31,7 +31,7 @@ def test_entry() -> None:
     begun, taken = entry("Name  : A : B", "State :", "Id : 1", "")
 
     assert taken == [True, True, False, False]
-    assert begun.given().properties == {"name": "A : B", "state": ""}
+    assert begun.to_object().properties == {"name": "A : B", "state": ""}
 
 
 def test_second_object_without_a_gap() -> None:
@@ -44,9 +44,9 @@ def test_long_and_cut_values() -> None:
     begun, taken = entry("Name  : Software\\Very long", "        key", "Nodes : {N1, N2...}")
 
     assert taken == [True, True, True]
-    assert begun.given().properties == {
-        "name": Lost("spans several lines"),
-        "nodes": Lost('is truncated: "{N1, N2...}"' + WHOLE),
+    assert begun.to_object().properties == {
+        "name": LostValue("spans several lines"),
+        "nodes": LostValue('is truncated: "{N1, N2...}"' + WHOLE),
     }
 
 
@@ -54,12 +54,12 @@ def test_lost_line_break() -> None:
     """A value with the next property in it is not used."""
     begun, _ = entry("Name     : software\\x Type     : ", "Key      : ")
 
-    assert begun.given().properties == {"name": Lost("spans several lines"), "key": ""}
+    assert begun.to_object().properties == {"name": LostValue("spans several lines"), "key": ""}
 
 
 def test_values_that_a_mail_program_broke() -> None:
     """What stands below a value without a gap is the rest of it, and no property is."""
     begun, _ = entry("Name  : Software\\Very long")
 
-    assert [begun.goes_on(line) for line in ("", "Id : 1", "key")] == [False, False, True]
-    assert begun.given().properties == {"name": Lost("spans several lines")}
+    assert [begun.add_continuation(line) for line in ("", "Id : 1", "key")] == [False, False, True]
+    assert begun.to_object().properties == {"name": LostValue("spans several lines")}

@@ -38,4 +38,7 @@ def test_objects_inside_objects() -> None:
 
 def test_plain_values() -> None:
     """Values that are no objects are told once for each list."""
-    assert [given.told() for given in objects_in([1, "a", [None]], {})] == ['"1", "a"', '"None"']
+    assert [given.display_text() for given in objects_in([1, "a", [None]], {})] == [
+        '"1", "a"',
+        '"None"',
+    ]

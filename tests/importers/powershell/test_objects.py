@@ -2,8 +2,14 @@
 
 import pytest
 
-from clusckpt.importers.powershell.objects import Given, Lost, given_of, names_of, text_of
-from clusckpt.importers.reader import Unclear
+from clusckpt.importers.powershell.objects import (
+    CmdletObject,
+    LostValue,
+    make_object,
+    node_names_of,
+    text_of,
+)
+from clusckpt.importers.reader import UnclearInput
 
 
 @pytest.mark.parametrize(
@@ -23,13 +29,13 @@ from clusckpt.importers.reader import Unclear
 )
 def test_text(written: object, text: str) -> None:
     """Text, numbers and objects with a name are taken as text."""
-    assert text_of(given_of({"Name": written}), "Name") == text
+    assert text_of(make_object({"Name": written}), "Name") == text
 
 
 @pytest.mark.parametrize(
     ("written", "reason"),
     [
-        (Lost('is truncated: "SQL..."'), 'the Name is truncated: "SQL..."'),
+        (LostValue('is truncated: "SQL..."'), 'the Name is truncated: "SQL..."'),
         (
             "Microsoft.FailoverClusters.PowerShell.ClusterGroup",
             (
@@ -54,8 +60,8 @@ def test_text(written: object, text: str) -> None:
 )
 def test_unclear_text(written: object, reason: str) -> None:
     """What was cut off or not written out is refused with the reason."""
-    with pytest.raises(Unclear) as refused:
-        text_of(given_of({"Name": written}), "Name")
+    with pytest.raises(UnclearInput) as refused:
+        text_of(make_object({"Name": written}), "Name")
 
     assert str(refused.value) == reason
 
@@ -77,7 +83,7 @@ def test_unclear_text(written: object, reason: str) -> None:
 )
 def test_names(written: object, names: tuple[str, ...] | None) -> None:
     """A list of nodes is taken from each way of writing it; none is not the same as not said."""
-    assert names_of(given_of({"OwnerNodes": written}), "OwnerNodes") == names
+    assert node_names_of(make_object({"OwnerNodes": written}), "OwnerNodes") == names
 
 
 @pytest.mark.parametrize(
@@ -93,24 +99,24 @@ def test_names(written: object, names: tuple[str, ...] | None) -> None:
                 '"System.Collections.Specialized.StringCollection"'
             ),
         ),
-        (Lost('is truncated: "{N1, N..."'), 'the OwnerNodes is truncated: "{N1, N..."'),
+        (LostValue('is truncated: "{N1, N..."'), 'the OwnerNodes is truncated: "{N1, N..."'),
     ],
 )
 def test_unclear_names(written: object, reason: str) -> None:
     """A list that was cut or left out is refused."""
-    with pytest.raises(Unclear) as refused:
-        names_of(given_of({"OwnerNodes": written}), "OwnerNodes")
+    with pytest.raises(UnclearInput) as refused:
+        node_names_of(make_object({"OwnerNodes": written}), "OwnerNodes")
 
     assert str(refused.value) == reason
 
 
 def test_printed_names() -> None:
     """In a printed line a blank may be where the list was cut, or the next column."""
-    with pytest.raises(Unclear, match='"N1 N2" in the OwnerNodes is not a single node name'):
-        names_of(Given({"ownernodes": "N1 N2"}, 3, "R  N1 N2"), "OwnerNodes")
+    with pytest.raises(UnclearInput, match='"N1 N2" in the OwnerNodes is not a single node name'):
+        node_names_of(CmdletObject({"ownernodes": "N1 N2"}, 3, "R  N1 N2"), "OwnerNodes")
 
 
 def test_told() -> None:
     """A message shows the line of a printed object, or else its text."""
-    assert Given({"name": "A"}, 3, "A    Online").told() == "A    Online"
-    assert Given({"name": "A", "state": 2, "id": "", "type": "IP"}).told() == "A  IP"
+    assert CmdletObject({"name": "A"}, 3, "A    Online").display_text() == "A    Online"
+    assert CmdletObject({"name": "A", "state": 2, "id": "", "type": "IP"}).display_text() == "A  IP"

@@ -2,8 +2,8 @@
 
 import pytest
 
-from clusckpt.importers.powershell.commands import asked_by
-from clusckpt.importers.powershell.objects import Given
+from clusckpt.importers.powershell.commands import parse_commands
+from clusckpt.importers.powershell.objects import CmdletObject
 from clusckpt.importers.powershell.outputs import owned_kind
 
 
@@ -26,7 +26,7 @@ from clusckpt.importers.powershell.outputs import owned_kind
 )
 def test_command(command: str, kind: str | None) -> None:
     """A command tells if it hands over groups, or resources, and not both."""
-    assert owned_kind(Given({"clusterobject": "SQL"}), asked_by(command)) == kind
+    assert owned_kind(CmdletObject({"clusterobject": "SQL"}), parse_commands(command)) == kind
 
 
 @pytest.mark.parametrize(
@@ -40,4 +40,4 @@ def test_command(command: str, kind: str | None) -> None:
 )
 def test_object(owned: dict[str, object], kind: str | None) -> None:
     """An object that is written out tells by its properties."""
-    assert owned_kind(Given({"clusterobject": owned}), ()) == kind
+    assert owned_kind(CmdletObject({"clusterobject": owned}), ()) == kind

@@ -17,7 +17,7 @@ from clusckpt.importers.facts import ExportedKey, Facts, Unread
 from clusckpt.importers.hives.database import database_facts, is_database
 from clusckpt.importers.hives.hive import read_hive
 from clusckpt.importers.hives.hive_file import SIGNATURE
-from clusckpt.importers.hives.reg_text import RegText, begins_as_reg, read_reg
+from clusckpt.importers.hives.reg_text import RegExport, begins_as_reg, read_reg
 from clusckpt.importers.reader import Contents, Reader
 
 __all__ = ["READERS", "registry_facts"]
@@ -25,7 +25,7 @@ __all__ = ["READERS", "registry_facts"]
 
 _MACHINE = "HKEY_LOCAL_MACHINE"
 _DATABASE = (_MACHINE, "Cluster")
-_SAVED = re.compile(
+_STORED_COPY_PATH = re.compile(
     r"(?:\A|[\\/])(?:\{?([0-9A-F]{8}(?:-[0-9A-F]{4}){3}-[0-9A-F]{12})\}?[\\/])?([0-9A-F]{8})\.CPT\Z",
     re.IGNORECASE,
 )
@@ -39,7 +39,7 @@ def _read_hive(contents: Contents) -> Facts:
     tree = read_hive(contents.raw, contents.path)
     if is_database(tree):
         return database_facts(tree, whole=True)
-    saved = _SAVED.search(contents.path)
+    saved = _STORED_COPY_PATH.search(contents.path)
     resource, number = saved.groups("") if saved else ("", "")
     key = ExportedKey(tree, resource=resource, number=number, file=contents.path)
     return Facts(keys=(key,))
@@ -50,36 +50,36 @@ def _begins_as_reg(contents: Contents) -> bool:
 
 
 def _read_reg(contents: Contents) -> Facts:
-    found = read_reg(contents.raw, contents.path)
-    return registry_facts(found, contents.path, found.exported)
+    export = read_reg(contents.raw, contents.path)
+    return registry_facts(export, contents.path, export.exported)
 
 
-def registry_facts(found: RegText, file: str, complete: Collection[Path]) -> Facts:
+def registry_facts(export: RegExport, file: str, complete: Collection[Path]) -> Facts:
     """Return what the keys in a file say; it has everything below those that are `complete`."""
-    roots = set() if found.unread else set(map(fold_path, complete))
-    database = _database_in(found)
+    roots = set() if export.unread else set(map(fold_path, complete))
+    database = _find_database(export)
     facts = Facts()
     if database is not None:
-        tree = _key(found, database)
+        tree = _tree_at(export, database)
         facts = database_facts(tree, whole=is_database(tree) and _is_below(database, roots))
-    keys, unread = [], [*found.unread, *facts.unread]
-    for path in found.exported:
+    keys, unread = [], [*export.unread, *facts.unread]
+    for path in export.exported:
         if database is not None and lies_under(fold_path(database), fold_path(path)):
             continue
         if fold(path[0]) == _MACHINE:
             whole = _is_below(path, roots)
-            keys.append(ExportedKey(_key(found, path), path[1:], whole=whole, file=file))
+            keys.append(ExportedKey(_tree_at(export, path), path[1:], whole=whole, file=file))
         else:
             reason = f"only keys under {_MACHINE} can be checkpointed"
             unread.append(Unread(None, join_path(path), reason))
     return replace(facts, keys=tuple(keys), unread=tuple(unread))
 
 
-def _database_in(found: RegText) -> Path | None:
+def _find_database(export: RegExport) -> Path | None:
     """Where the cluster database is; a hive may be exported from where somebody loaded it."""
-    if find(found.tree, _DATABASE) is not None:
+    if find(export.tree, _DATABASE) is not None:
         return _DATABASE
-    return next((path for path in found.exported if is_database(_key(found, path))), None)
+    return next((path for path in export.exported if is_database(_tree_at(export, path))), None)
 
 
 def _is_below(key: Path, roots: Container[tuple[Folded, ...]]) -> bool:
@@ -87,8 +87,8 @@ def _is_below(key: Path, roots: Container[tuple[Folded, ...]]) -> bool:
     return any(folded[:length] in roots for length in range(1, len(folded) + 1))
 
 
-def _key(found: RegText, path: Path) -> RegistryKey:
-    return find(found.tree, path) or EMPTY_KEY
+def _tree_at(export: RegExport, path: Path) -> RegistryKey:
+    return find(export.tree, path) or EMPTY_KEY
 
 
 HIVE_READER = Reader("a registry hive", _begins_as_hive, _read_hive, binary=True)

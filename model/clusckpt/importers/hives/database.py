@@ -32,7 +32,7 @@ from clusckpt_spec.formats.values import RegistryType
 _NODES, _GROUPS, _RESOURCES = "Nodes", "Groups", "Resources"
 _NUMBER = re.compile("[0-9A-Fa-f]{8}")
 """What checkpoints are listed under; whether 10 follows 9 or 0000000A does is not published."""
-_LISTS = frozenset(map(fold, ("RegSync", "CryptoSync")))
+_CHECKPOINT_LISTS = frozenset(map(fold, ("RegSync", "CryptoSync")))
 _UNKNOWN_LAYOUT = (
     "this part of the cluster database may list checkpoints in an undocumented layout; list them "
     "with Get-ClusterCheckpoint"
@@ -55,19 +55,21 @@ def database_facts(tree: RegistryKey, *, whole: bool) -> Facts:
         tree: The key HKLM\Cluster.
         whole: Whether the file has everything below it.
     """
-    reading = _Reading(tree, whole)
-    nodes = reading.nodes()
-    groups = reading.groups()
-    resources = tuple(reading.resource(name, key) for name, key in _subkeys(tree, _RESOURCES))
+    parser = _DatabaseParser(tree, whole)
+    nodes = parser.nodes()
+    groups = parser.groups()
+    resources = tuple(parser.resource(name, key) for name, key in _subkeys(tree, _RESOURCES))
     unknown = [*_unknown_checkpoint_data(tree)]
     facts = Facts(
         nodes=nodes if whole else None,
         groups=groups,
         resources=resources,
-        unread=(*reading.unread, *unknown),
+        unread=(*parser.unread, *unknown),
         every_group=whole,
         every_resource=whole,
-        whole=EVERY_KIND.intersection(*(one.whole for one in resources)) if whole else NO_KIND,
+        whole=EVERY_KIND.intersection(*(resource.whole for resource in resources))
+        if whole
+        else NO_KIND,
     )
     return without_complete_lists(facts) if unknown else facts
 
@@ -82,7 +84,7 @@ def _unknown_checkpoint_data(tree: RegistryKey) -> Iterator[Unread]:
         path, key = pending.pop()
         if path[:1] and fold(path[0]) == fold("ResourceTypes"):
             continue
-        if path[2:] and fold(path[0]) == fold(_RESOURCES) and fold(path[2]) in _LISTS:
+        if path[2:] and fold(path[0]) == fold(_RESOURCES) and fold(path[2]) in _CHECKPOINT_LISTS:
             continue
         if path and mentions_checkpoint(path[-1]) and (key.values or key.subkeys):
             yield Unread(None, cut(join_path(("Cluster", *path))), _UNKNOWN_LAYOUT, decides=False)
@@ -109,7 +111,7 @@ def _subkeys(tree: RegistryKey, name: str) -> Iterator[tuple[str, RegistryKey]]:
 
 
 @dataclass(slots=True)
-class _Reading:
+class _DatabaseParser:
     """What has been learnt from a database so far, and what of it could not be read."""
 
     tree: RegistryKey
@@ -132,11 +134,11 @@ class _Reading:
 
     def groups(self) -> tuple[GroupFacts, ...]:
         """All groups; learns which resources are in them."""
-        found = []
+        groups = []
         for identifier, key in _subkeys(self.tree, _GROUPS):
             place = (_GROUPS, identifier)
             group = GroupFacts(self._text(place, key, "Name"), identifier.strip("{}"))
-            found.append(group)
+            groups.append(group)
             for resource in self._list(place, key, "Contains") or ():
                 if find(self.tree, (_RESOURCES, resource)) is None:
                     self._report((*place, "Contains"), f"unknown resource {quoted(resource)}")
@@ -145,7 +147,7 @@ class _Reading:
                     self._report((*place, "Contains"), reason)
                 else:
                     self.group_of[fold(resource)] = group.name or group.id
-        return tuple(found)
+        return tuple(groups)
 
     def resource(self, identifier: str, key: RegistryKey) -> ResourceFacts:
         """One resource with its checkpoints."""
@@ -170,7 +172,7 @@ class _Reading:
         self, place: Path, key: RegistryKey, fault_of: Callable[[str], Fault | None]
     ) -> tuple[list[tuple[str, str]], bool]:
         """The well-formed checkpoints of a list, each with its number, and whether they are all."""
-        found = []
+        checkpoints = []
         values = (find(key, place[-1:]) or EMPTY_KEY).values
         for folded in sorted(values):
             number, text = values[folded].name, text_of(values[folded])
@@ -181,15 +183,15 @@ class _Reading:
             elif fault := fault_of(text):
                 self._report((*place, number), f"invalid checkpoint: {told(fault)}")
             else:
-                found.append((number, text))
-        return found, len(found) == len(values)
+                checkpoints.append((number, text))
+        return checkpoints, len(checkpoints) == len(values)
 
     def _possible_owners(self, place: Path, key: RegistryKey) -> tuple[str, ...] | None:
         """The nodes that can host a resource, or None if one of them is not known."""
         written = self._list(place, key, "PossibleOwners")
         if written is None:
             return None
-        known = [self.node_names.get(fold(one)) for one in written]
+        known = [self.node_names.get(fold(owner)) for owner in written]
         owners = tuple(name for name in known if name)
         if owners and len(owners) == len(known):
             return owners

@@ -12,14 +12,14 @@ from clusckpt.importers.hives.hive_file import Cells, DamagedHive
 from clusckpt.importers.hives.tree_builder import GrowingKey, grown
 
 _VALUE = struct.Struct("<2sHI4sIHxx")
-_PIECES = struct.Struct("<2sHI")
+_BIG_DATA = struct.Struct("<2sHI")
 _OFFSET = struct.Struct("<I")
 
-_IN_PLACE = 0x80000000
+_INLINE_DATA = 0x80000000
 """Set in the size of a content that stands where the offset of its cell would."""
 _LATIN_NAME = 0x0001
-_PIECE_BYTES = 16344
-_FIRST_WITH_PIECES = 4
+_SEGMENT_BYTES = 16344
+_MIN_MINOR_WITH_SEGMENTS = 4
 """From version 1.4 on, a content of more than 16344 bytes is in pieces of this size."""
 
 
@@ -30,12 +30,12 @@ def read_values(cells: Cells, offset: int, count: int) -> dict[Folded, Value]:
         DamagedHive: A value is cut short or there twice, or a size cannot be right.
     """
     values: dict[Folded, Value] = {}
-    for at in read_offsets(cells.take(offset), count):
-        value = _read_value(cells, cells.take(at))
+    for entry in read_offsets(cells.take(offset), count):
+        value = _read_value(cells, cells.take(entry))
         folded = fold(value.name)
         if folded in values:
-            came = f"corrupt hive: duplicate value {quoted(value.name)} in one key"
-            raise DamagedHive(came)
+            problem = f"corrupt hive: duplicate value {quoted(value.name)} in one key"
+            raise DamagedHive(problem)
         values[folded] = value
     return values
 
@@ -47,8 +47,8 @@ def read_offsets(cell: bytes, count: int) -> tuple[int, ...]:
         DamagedHive: There are fewer.
     """
     if count * _OFFSET.size > len(cell):
-        came = f"corrupt hive: a list of {count} entries does not fit in {len(cell)} bytes"
-        raise DamagedHive(came)
+        problem = f"corrupt hive: a list of {count} entries does not fit in {len(cell)} bytes"
+        raise DamagedHive(problem)
     return struct.unpack_from(f"<{count}I", cell)
 
 
@@ -59,38 +59,38 @@ def read_name(raw: bytes, length: int, *, latin: bool) -> str:
         DamagedHive: It is cut short.
     """
     if len(raw) < length or (length % 2 and not latin):
-        came = f"corrupt hive: a name of {length} bytes does not fit in {len(raw)} bytes"
-        raise DamagedHive(came)
+        problem = f"corrupt hive: a name of {length} bytes does not fit in {len(raw)} bytes"
+        raise DamagedHive(problem)
     return raw[:length].decode("latin-1" if latin else "utf-16-le", "surrogatepass")
 
 
 def _read_value(cells: Cells, cell: bytes) -> Value:
     if len(cell) < _VALUE.size or not cell.startswith(b"vk"):
-        came = "corrupt hive: a value list refers to a cell that is not a value"
-        raise DamagedHive(came)
+        problem = "corrupt hive: a value list refers to a cell that is not a value"
+        raise DamagedHive(problem)
     _, name_length, size, place, kind, flags = _VALUE.unpack_from(cell)
     name = read_name(cell[_VALUE.size :], name_length, latin=bool(flags & _LATIN_NAME))
-    if size & _IN_PLACE:
-        size -= _IN_PLACE
+    if size & _INLINE_DATA:
+        size -= _INLINE_DATA
         content = place[:size]
     else:
         content = _read_content(cells, int.from_bytes(place, "little"), size) if size else b""
     if len(content) != size:
-        came = f"corrupt hive: value {quoted(name)} has only {len(content)} of its {size} bytes"
-        raise DamagedHive(came)
+        problem = f"corrupt hive: value {quoted(name)} has only {len(content)} of its {size} bytes"
+        raise DamagedHive(problem)
     return Value(name, kind, content)
 
 
 def _read_content(cells: Cells, offset: int, size: int) -> bytes:
     cell = cells.take(offset)
-    if size <= _PIECE_BYTES or cells.minor < _FIRST_WITH_PIECES:
+    if size <= _SEGMENT_BYTES or cells.minor < _MIN_MINOR_WITH_SEGMENTS:
         return cell[:size]
-    signature, count, list_offset = _PIECES.unpack_from(cell.ljust(_PIECES.size, b"\0"))
-    if (signature, count) != (b"db", -(-size // _PIECE_BYTES)):
-        came = f"corrupt hive: a value of {size} bytes has invalid data segments"
-        raise DamagedHive(came)
-    pieces = read_offsets(cells.take(list_offset), count)
-    return b"".join(cells.take(at)[:_PIECE_BYTES] for at in pieces)[:size]
+    signature, count, list_offset = _BIG_DATA.unpack_from(cell.ljust(_BIG_DATA.size, b"\0"))
+    if (signature, count) != (b"db", -(-size // _SEGMENT_BYTES)):
+        problem = f"corrupt hive: a value of {size} bytes has invalid data segments"
+        raise DamagedHive(problem)
+    segments = read_offsets(cells.take(list_offset), count)
+    return b"".join(cells.take(entry)[:_SEGMENT_BYTES] for entry in segments)[:size]
 
 
 _KEY = struct.Struct("<2sH9xB6xI4xI4xII28xHxx")
@@ -100,7 +100,7 @@ _PREDEFINED = 0x0040
 """A key that stands for another one; it has a handle where others count their values."""
 _LAYER = 0x03
 """Set in a key that changes one of another hive, instead of being one."""
-_FIRST_WITH_LAYERS = 6
+_MIN_MINOR_WITH_LAYERS = 6
 
 
 def read_hive(raw: bytes, path: str) -> RegistryKey:
@@ -116,25 +116,25 @@ def read_hive(raw: bytes, path: str) -> RegistryKey:
     try:
         return _read_tree(Cells(raw))
     except DamagedHive as damage:
-        raise damage.told(path) from damage
+        raise damage.as_input_error(path) from damage
 
 
 def _read_tree(cells: Cells) -> RegistryKey:
-    top, below = _read_key(cells, cells.root)
-    pending = [(top, below, 1)]
+    top, children = _read_key(cells, cells.root)
+    pending = [(top, children, 1)]
     while pending:
-        above, offsets, level = pending.pop()
+        parent, offsets, level = pending.pop()
         if offsets and level > MOST_LEVELS:
-            came = f"a hive with keys more than {MOST_LEVELS} levels deep"
-            raise DamagedHive(came)
+            problem = f"a hive with keys more than {MOST_LEVELS} levels deep"
+            raise DamagedHive(problem)
         for offset in offsets:
-            key, below = _read_key(cells, offset)
+            key, children = _read_key(cells, offset)
             folded = fold(key.name)
-            if folded in above.subkeys:
-                came = f"corrupt hive: duplicate subkey {quoted(key.name)} in one key"
-                raise DamagedHive(came)
-            above.subkeys[folded] = key
-            pending.append((key, below, level + 1))
+            if folded in parent.subkeys:
+                problem = f"corrupt hive: duplicate subkey {quoted(key.name)} in one key"
+                raise DamagedHive(problem)
+            parent.subkeys[folded] = key
+            pending.append((key, children, level + 1))
     return grown(top)
 
 
@@ -142,21 +142,21 @@ def _read_key(cells: Cells, offset: int) -> tuple[GrowingKey, tuple[int, ...]]:
     """A key with its values, and where its subkeys are."""
     cell = cells.take(offset)
     if len(cell) < _KEY.size or not cell.startswith(b"nk"):
-        came = "corrupt hive: a subkey list refers to a cell that is not a key"
-        raise DamagedHive(came)
+        problem = "corrupt hive: a subkey list refers to a cell that is not a key"
+        raise DamagedHive(problem)
     _, flags, layer, subkeys, subkeys_at, values, values_at, name_length = _KEY.unpack_from(cell)
     name = read_name(cell[_KEY.size :], name_length, latin=bool(flags & _LATIN_KEY_NAME))
-    if cells.minor >= _FIRST_WITH_LAYERS and layer & _LAYER:
-        came = f"unsupported layered hive: key {quoted(name)} modifies a key in another hive"
-        raise DamagedHive(came)
+    if cells.minor >= _MIN_MINOR_WITH_LAYERS and layer & _LAYER:
+        problem = f"unsupported layered hive: key {quoted(name)} modifies a key in another hive"
+        raise DamagedHive(problem)
     key = GrowingKey(name)
     if values and not flags & _PREDEFINED:
         key.values = read_values(cells, values_at, values)
-    below = _read_subkeys(cells, subkeys_at) if subkeys else ()
-    if len(below) != subkeys:
-        came = f"corrupt hive: key {quoted(name)} lists {len(below)} of its {subkeys} subkeys"
-        raise DamagedHive(came)
-    return key, below
+    children = _read_subkeys(cells, subkeys_at) if subkeys else ()
+    if len(children) != subkeys:
+        problem = f"corrupt hive: key {quoted(name)} lists {len(children)} of its {subkeys} subkeys"
+        raise DamagedHive(problem)
+    return key, children
 
 
 def _read_subkeys(cells: Cells, offset: int) -> tuple[int, ...]:
@@ -164,14 +164,14 @@ def _read_subkeys(cells: Cells, offset: int) -> tuple[int, ...]:
     signature, entries = _read_list(cells, offset)
     if signature != b"ri":
         return entries
-    found: list[int] = []
-    for at in entries:
-        signature, entries = _read_list(cells, at)
+    offsets: list[int] = []
+    for entry in entries:
+        signature, entries = _read_list(cells, entry)
         if signature == b"ri":
-            came = "corrupt hive: subkey lists are nested more than two levels deep"
-            raise DamagedHive(came)
-        found.extend(entries)
-    return tuple(found)
+            problem = "corrupt hive: subkey lists are nested more than two levels deep"
+            raise DamagedHive(problem)
+        offsets.extend(entries)
+    return tuple(offsets)
 
 
 def _read_list(cells: Cells, offset: int) -> tuple[bytes, tuple[int, ...]]:
@@ -181,7 +181,7 @@ def _read_list(cells: Cells, offset: int) -> tuple[bytes, tuple[int, ...]]:
     if signature in {b"li", b"ri"}:
         return signature, read_offsets(cell[_LIST.size :], count)
     if signature not in {b"lf", b"lh"}:
-        came = "corrupt hive: a key has no subkey list"
-        raise DamagedHive(came)
+        problem = "corrupt hive: a key has no subkey list"
+        raise DamagedHive(problem)
     # Beside each offset stands a hash or the beginning of the name.
     return signature, read_offsets(cell[_LIST.size :], 2 * count)[::2]

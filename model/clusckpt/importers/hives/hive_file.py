@@ -22,7 +22,7 @@ _ADVICE = r"save the hive again on a node, for example: reg save HKLM\Cluster C:
 class DamagedHive(Exception):
     """A hive that cannot be read exactly; its text says what came."""
 
-    def told(self, path: str) -> UnusableInput:
+    def as_input_error(self, path: str) -> UnusableInput:
         """Give the exception that the user sees."""
         return UnusableInput(path, None, str(self), _ALLOWED, _ADVICE)
 
@@ -55,24 +55,24 @@ def read_header(raw: bytes) -> Header:
             to the hive was not finished.
     """
     if len(raw) < HEADER_BYTES or not raw.startswith(SIGNATURE):
-        came = f"no valid hive header in a file of {len(raw)} bytes"
-        raise DamagedHive(came)
+        problem = f"no valid hive header in a file of {len(raw)} bytes"
+        raise DamagedHive(problem)
     _, first, second, major, minor, kind, layout, root, bins_bytes = _FIELDS.unpack_from(raw)
     if _CHECKSUM.unpack_from(raw, _CHECKED.size)[0] != checksum(raw):
-        came = "corrupt hive: wrong header checksum"
-        raise DamagedHive(came)
+        problem = "corrupt hive: wrong header checksum"
+        raise DamagedHive(problem)
     if (major, minor) not in READABLE_VERSIONS or (kind, layout) != (0, 1):
-        came = f"unsupported hive format (version {major}.{minor}, type {kind}.{layout})"
-        raise DamagedHive(came)
+        problem = f"unsupported hive format (version {major}.{minor}, type {kind}.{layout})"
+        raise DamagedHive(problem)
     if first != second:
-        came = "dirty hive: the latest changes are only in its transaction logs"
-        raise DamagedHive(came)
+        problem = "dirty hive: the latest changes are only in its transaction logs"
+        raise DamagedHive(problem)
     if bins_bytes % BIN_ALIGNMENT or bins_bytes > len(raw) - HEADER_BYTES:
-        came = (
+        problem = (
             f"truncated or corrupt hive: the file has {len(raw)} bytes and its header declares "
             f"{HEADER_BYTES + bins_bytes}"
         )
-        raise DamagedHive(came)
+        raise DamagedHive(problem)
     return Header(minor, root, bins_bytes)
 
 
@@ -91,7 +91,7 @@ def checksum(raw: bytes) -> int:
 
 _SIZE = struct.Struct("<i")
 _BIN = struct.Struct("<4sII20x")
-_UNIT = 8
+_CELL_ALIGNMENT = 8
 """Cells begin at multiples of 8 bytes, and are as large as one."""
 
 
@@ -108,7 +108,7 @@ class Cells:
         self.minor = header.minor
         self.root = header.root
         self._raw = raw
-        self._free = bytearray((HEADER_BYTES + header.bins_bytes) // _UNIT)
+        self._unclaimed = bytearray((HEADER_BYTES + header.bins_bytes) // _CELL_ALIGNMENT)
         position, end = HEADER_BYTES, HEADER_BYTES + header.bins_bytes
         while position < end:
             position = self._find_cells(position, end)
@@ -120,11 +120,11 @@ class Cells:
             DamagedHive: No cell in use begins there, or it was taken before.
         """
         position = offset + HEADER_BYTES
-        unit, odd = divmod(position, _UNIT)
-        if odd or unit >= len(self._free) or not self._free[unit]:
-            came = f"corrupt hive: the cell at offset {position} is missing or used twice"
-            raise DamagedHive(came)
-        self._free[unit] = False
+        unit, remainder = divmod(position, _CELL_ALIGNMENT)
+        if remainder or unit >= len(self._unclaimed) or not self._unclaimed[unit]:
+            problem = f"corrupt hive: the cell at offset {position} is missing or used twice"
+            raise DamagedHive(problem)
+        self._unclaimed[unit] = False
         (negative_size,) = _SIZE.unpack_from(self._raw, position)
         return self._raw[position + _SIZE.size : position - negative_size]
 
@@ -134,17 +134,17 @@ class Cells:
         end: int = start + size
         expected = (b"hbin", start - HEADER_BYTES)
         if (signature, offset) != expected or not size or size % BIN_ALIGNMENT or end > limit:
-            came = f"corrupt hive: no valid bin at offset {start}"
-            raise DamagedHive(came)
-        raw, free, size_at = self._raw, self._free, _SIZE.unpack_from
+            problem = f"corrupt hive: no valid bin at offset {start}"
+            raise DamagedHive(problem)
+        raw, unclaimed, size_at = self._raw, self._unclaimed, _SIZE.unpack_from
         position = start + _BIN.size
         while position < end:
             (size,) = size_at(raw, position)
             if size < 0:
-                free[position // _UNIT] = True
+                unclaimed[position // _CELL_ALIGNMENT] = True
                 size = -size
-            if not size or size % _UNIT or size > end - position:
-                came = f"corrupt hive: the cell at offset {position} has invalid size {size}"
-                raise DamagedHive(came)
+            if not size or size % _CELL_ALIGNMENT or size > end - position:
+                problem = f"corrupt hive: the cell at offset {position} has invalid size {size}"
+                raise DamagedHive(problem)
             position += size
         return end

@@ -62,8 +62,8 @@ def differences(live: RegistryKey | None, saved: RegistryKey) -> Differences:
 
     >>> from clusckpt.core.registry import value_of
     >>> port, path = value_of("Port", 80), value_of("Path", "C:\\")
-    >>> found = differences(EMPTY_KEY.with_value(port), EMPTY_KEY.with_value(path))
-    >>> [(one.name, one.live is None, one.saved is None) for one in found.values]
+    >>> changes = differences(EMPTY_KEY.with_value(port), EMPTY_KEY.with_value(path))
+    >>> [(change.name, change.live is None, change.saved is None) for change in changes.values]
     [('Path', True, False), ('Port', False, True)]
     """
     created: list[Path] = [()] if live is None else []
@@ -73,14 +73,14 @@ def differences(live: RegistryKey | None, saved: RegistryKey) -> Differences:
     while pending:
         path, before, after = pending.pop()
         values.extend(_changed_values(path, before or EMPTY_KEY, after or EMPTY_KEY))
-        for name, one, other in _subkeys(before or EMPTY_KEY, after or EMPTY_KEY):
-            pending.append(((*path, name), one, other))
-            if one is None and before is not None:
+        for name, live_key, saved_key in _subkeys(before or EMPTY_KEY, after or EMPTY_KEY):
+            pending.append(((*path, name), live_key, saved_key))
+            if live_key is None and before is not None:
                 created.append((*path, name))
-            if other is None and after is not None:
+            if saved_key is None and after is not None:
                 deleted.append((*path, name))
-    values.sort(key=lambda one: (fold_path(one.key), fold(one.name)))
-    return Differences(_in_order(created), _in_order(deleted), tuple(values))
+    values.sort(key=lambda change: (fold_path(change.key), fold(change.name)))
+    return Differences(_sorted_paths(created), _sorted_paths(deleted), tuple(values))
 
 
 def _changed_values(path: Path, live: RegistryKey, saved: RegistryKey) -> Iterator[ChangedValue]:
@@ -105,7 +105,7 @@ def _subkeys(
         yield name, before and before[1], after and after[1]
 
 
-def _in_order(paths: list[Path]) -> tuple[Path, ...]:
+def _sorted_paths(paths: list[Path]) -> tuple[Path, ...]:
     return tuple(sorted(paths, key=fold_path))
 
 
@@ -136,7 +136,7 @@ class Restores:
 
 
 @dataclass(frozen=True, slots=True)
-class _Listed:
+class _DatabaseEntry:
     """A checkpoint as the cluster database lists it."""
 
     resource: str
@@ -159,61 +159,65 @@ def restores(files: Iterable[Facts]) -> Restores:
     keys = [key for facts in known for key in facts.keys]
     saved = [key for key in keys if key.number]
     live = [key for key in keys if not key.number]
-    listed = _listed(known, saved)
-    by_key = _by_key(live)
+    listed = _database_entries(known, saved)
+    by_key = _index_by_key(live)
     compared: list[Restore] = []
     uncompared: list[Unread] = []
-    for one in saved:
-        entry = listed.get((fold(one.resource), fold(one.number)))
-        found = list(_on_nodes(one, entry, by_key)) if entry else []
-        if not found and len(saved) == len(live) == 1 and not (entry and live[0].key):
-            found = [_assumed(one, entry, live[0])]
-        compared += found
-        if not found:
-            uncompared.append(Unread(None, one.file, _missing(entry)))
+    for stored in saved:
+        entry = listed.get((fold(stored.resource), fold(stored.number)))
+        results = list(_compare_with_exports(stored, entry, by_key)) if entry else []
+        if not results and len(saved) == len(live) == 1 and not (entry and live[0].key):
+            results = [_compare_only_pair(stored, entry, live[0])]
+        compared += results
+        if not results:
+            uncompared.append(Unread(None, stored.file, _missing_input(entry)))
     files_used = {restore.live for restore in compared}
-    unused = dict.fromkeys(one.file for one in live if one.file not in files_used)
+    unused = dict.fromkeys(export.file for export in live if export.file not in files_used)
     reason = "none of the stored copies in the input is for a key in this file"
     uncompared += [Unread(None, file, reason) for file in unused]
     return Restores(tuple(compared), tuple(uncompared))
 
 
-def _listed(
+def _database_entries(
     files: Iterable[Facts], saved: Iterable[ExportedKey]
-) -> dict[tuple[Folded, Folded], _Listed]:
+) -> dict[tuple[Folded, Folded], _DatabaseEntry]:
     """What the database lists, by resource and number, for the resources of saved checkpoints."""
-    wanted = {fold(one.resource) for one in saved}
-    found = {}
-    for resource in (one for facts in files for one in facts.resources if fold(one.id) in wanted):
+    wanted = {fold(stored.resource) for stored in saved}
+    entries = {}
+    for resource in (
+        item for facts in files for item in facts.resources if fold(item.id) in wanted
+    ):
         numbered = zip(resource.checkpoint_numbers, resource.registry_checkpoints, strict=False)
         for number, checkpoint in numbered:
-            entry = _Listed(resource.name or resource.id, parse_path(checkpoint.key))
-            found[fold(resource.id), fold(number)] = entry
-    return found
+            entry = _DatabaseEntry(resource.name or resource.id, parse_path(checkpoint.key))
+            entries[fold(resource.id), fold(number)] = entry
+    return entries
 
 
-def _by_key(live: Iterable[ExportedKey]) -> dict[FoldedPath, list[ExportedKey]]:
+def _index_by_key(live: Iterable[ExportedKey]) -> dict[FoldedPath, list[ExportedKey]]:
     """The live exports by the key with which they begin."""
-    found = defaultdict(list)
-    for one in live:
-        if one.key is not None:
-            found[fold_path(canonical(one.key))].append(one)
-    return dict(found)
+    index = defaultdict(list)
+    for export in live:
+        if export.key is not None:
+            index[fold_path(canonical(export.key))].append(export)
+    return dict(index)
 
 
-def _on_nodes(
-    saved: ExportedKey, entry: _Listed, live: Mapping[FoldedPath, Sequence[ExportedKey]]
+def _compare_with_exports(
+    saved: ExportedKey, entry: _DatabaseEntry, live: Mapping[FoldedPath, Sequence[ExportedKey]]
 ) -> Iterator[Restore]:
     """The checkpoint against every export of its key, or of one above it."""
     wanted = fold_path(canonical(entry.key))
     for length in range(len(wanted) + 1):
-        for there in live.get(wanted[:length], ()):
-            found = differences(find(there.tree, entry.key[length:]), saved.tree)
+        for export in live.get(wanted[:length], ()):
+            changes = differences(find(export.tree, entry.key[length:]), saved.tree)
             name = join_path(entry.key)
-            yield Restore(entry.resource, name, there.file, found, whole=there.whole)
+            yield Restore(entry.resource, name, export.file, changes, whole=export.whole)
 
 
-def _assumed(saved: ExportedKey, entry: _Listed | None, live: ExportedKey) -> Restore:
+def _compare_only_pair(
+    saved: ExportedKey, entry: _DatabaseEntry | None, live: ExportedKey
+) -> Restore:
     """The only checkpoint against the only live key."""
     return Restore(
         entry.resource if entry else saved.resource,
@@ -225,7 +229,7 @@ def _assumed(saved: ExportedKey, entry: _Listed | None, live: ExportedKey) -> Re
     )
 
 
-def _missing(entry: _Listed | None) -> str:
+def _missing_input(entry: _DatabaseEntry | None) -> str:
     """What is needed before a checkpoint can be compared."""
     if entry is None:
         return (
@@ -253,25 +257,25 @@ def rows(restore: Restore) -> Iterator[tuple[str, str, str, str]]:
     >>> row
     ('Software\\Acme', 'Port', 'REG_DWORD 80', 'no such value')
     """
-    found = restore.differences
-    for path in found.created:
-        yield _below(restore.key, path), "", "no such key", "created"
-    for path in found.deleted:
-        yield _below(restore.key, path), "", "there", "deleted"
-    for one in found.values:
-        live, saved = _both(one.live, one.saved)
-        yield _below(restore.key, one.key), one.name or _DEFAULT, live, saved
+    changes = restore.differences
+    for path in changes.created:
+        yield _join_key(restore.key, path), "", "no such key", "created"
+    for path in changes.deleted:
+        yield _join_key(restore.key, path), "", "there", "deleted"
+    for change in changes.values:
+        live, saved = _describe_pair(change.live, change.saved)
+        yield _join_key(restore.key, change.key), change.name or _DEFAULT, live, saved
 
 
-def _below(root: str, path: Path) -> str:
+def _join_key(root: str, path: Path) -> str:
     return SEPARATOR.join((root, *path)) if root else SEPARATOR.join(path)
 
 
-def _both(live: Value | None, saved: Value | None) -> tuple[str, str]:
+def _describe_pair(live: Value | None, saved: Value | None) -> tuple[str, str]:
     if live is None or saved is None:
-        return _described(live), _described(saved)
+        return _describe_optional(live), _describe_optional(saved)
     return described_apart(live, saved)
 
 
-def _described(value: Value | None) -> str:
+def _describe_optional(value: Value | None) -> str:
     return "no such value" if value is None else described(value)

@@ -16,7 +16,7 @@ from clusckpt.core.registry import Value
 from clusckpt.files.messages import cut
 from clusckpt.importers.backstop import mentions_checkpoint
 from clusckpt.importers.facts import Unread
-from clusckpt.importers.hives.reg_text import RegText
+from clusckpt.importers.hives.reg_text import RegExport
 from clusckpt.importers.hives.tree_builder import GrowingKey, grown
 from clusckpt.importers.pasted_text import PROMPT
 from clusckpt_spec.formats.values import RegistryType
@@ -72,13 +72,13 @@ def printed_bytes(kind: str, data: str) -> bytes | None:
 
 
 @dataclass(frozen=True, slots=True)
-class Queried:
+class RegQueryResult:
     """The keys in a text, those of them that are `complete`, and the lines that were used.
 
     `output` are the lines that `reg query` printed, and `commands` the lines that ran it.
     """
 
-    found: RegText
+    export: RegExport
     complete: tuple[Path, ...]
     output: set[int]
     commands: set[int]
@@ -90,17 +90,17 @@ def has_reg_query(text: str) -> bool:
     return marked and bool(read_reg_query(text.replace("\r\n", "\n").split("\n")).output)
 
 
-def read_reg_query(lines: list[str]) -> Queried:
+def read_reg_query(lines: list[str]) -> RegQueryResult:
     r"""Read all output of `reg query` in some lines.
 
-    >>> read_reg_query([r"HKEY_LOCAL_MACHINE\Software\A", "    B    REG_SZ    c"]).found.exported
+    >>> read_reg_query([r"HKEY_LOCAL_MACHINE\Software\A", "    B    REG_SZ    c"]).export.exported
     (('HKEY_LOCAL_MACHINE', 'Software', 'A'),)
     """
-    reading = _Reading()
+    parser = _QueryParser()
     for number, (line, below) in enumerate(zip(lines, [*lines[1:], ""], strict=True), 1):
-        reading.take(number, line, below)
-    found = RegText(grown(reading.top), reading.top.topmost(reading.listed), (*reading.unread,))
-    return Queried(found, (*reading.complete,), reading.output, reading.commands)
+        parser.feed(number, line, below)
+    export = RegExport(grown(parser.top), parser.top.topmost(parser.listed), (*parser.unread,))
+    return RegQueryResult(export, (*parser.complete,), parser.output, parser.commands)
 
 
 def _value_line(line: str) -> re.Match[str] | None:
@@ -108,7 +108,7 @@ def _value_line(line: str) -> re.Match[str] | None:
 
 
 @dataclass(slots=True)
-class _Reading:
+class _QueryParser:
     """The keys so far, and the command and key that the next line belongs to."""
 
     top: GrowingKey = field(default_factory=lambda: GrowingKey(""))
@@ -123,23 +123,23 @@ class _Reading:
     _key: GrowingKey | None = None
     _above: Value | None = None
 
-    def take(self, number: int, line: str, below: str) -> None:
+    def feed(self, number: int, line: str, below: str) -> None:
         prompt = PROMPT.match(line)
         command = _COMMAND.fullmatch(prompt["command"] if prompt else line)
         above, self._above = self._above, None
         if prompt or command or _TRANSCRIPT_END.fullmatch(line):
-            self._begin(number, command)
+            self._begin_command(number, command)
         elif not line.strip():
             return
         elif (key := _KEY.fullmatch(line)) and (self._in_query or self._key or _value_line(below)):
-            self._open(number, key[1].rstrip())
+            self._open_key(number, key[1].rstrip())
             self._padded = line.endswith(" ")  # as a console window pads what is copied from it
         elif self._key is not None and (value := _value_line(line)):
-            self._add(self._key, number, value)
+            self._add_value(self._key, number, value)
         elif _END.fullmatch(line.strip()) or line.strip() == NOT_FOUND:
             self.output.add(number)
         elif self._key is not None and (above or self._in_query or number - 1 in self.output):
-            self._refuse(
+            self._report(
                 number,
                 line,
                 "the line is neither a key nor a value; it may continue the previous line",
@@ -149,18 +149,18 @@ class _Reading:
         else:
             self._key = None
 
-    def _begin(self, number: int, command: re.Match[str] | None) -> None:
+    def _begin_command(self, number: int, command: re.Match[str] | None) -> None:
         recursive = _RECURSIVE.fullmatch(command["arguments"]) if command else None
         self._recursive = recursive["key"].strip("\"'").rstrip(SEPARATOR) if recursive else ""
         self._in_query, self._key = command is not None, None
         if command:
             self.commands.add(number)
 
-    def _open(self, number: int, written: str) -> None:
+    def _open_key(self, number: int, written: str) -> None:
         path = tuple(written.rstrip(SEPARATOR).split(SEPARATOR))
         self._key = None
         if not all(path) or len(path) > MOST_LEVELS:
-            self._refuse(
+            self._report(
                 number, written, f"the key is invalid or has more than {MOST_LEVELS} levels"
             )
             return
@@ -174,7 +174,7 @@ class _Reading:
             self.listed.add(self.top.opened(path[: len(asked)]))
         self._recursive = ""
 
-    def _add(self, key: GrowingKey, number: int, printed: re.Match[str]) -> None:
+    def _add_value(self, key: GrowingKey, number: int, printed: re.Match[str]) -> None:
         self.output.add(number)
         name, data = printed["name"].strip(), printed["data"] or ""
         data = data.rstrip() if self._padded else data
@@ -183,13 +183,13 @@ class _Reading:
             return
         content = printed_bytes(printed["type"], data)
         if content is None:
-            self._refuse(number, printed[0], "the data does not match the value type")
+            self._report(number, printed[0], "the data does not match the value type")
         elif mentions_checkpoint(key.name) and data.endswith(("...", "\N{HORIZONTAL ELLIPSIS}")):
-            self._refuse(number, printed[0], "the value is truncated")
+            self._report(number, printed[0], "the value is truncated")
         else:
             self._above = Value(name, RegistryType[printed["type"]].value, content)
             if key.values.setdefault(fold(name), self._above) != self._above:
-                self._refuse(number, printed[0], _PRINTED_TWICE)
+                self._report(number, printed[0], _PRINTED_TWICE)
 
-    def _refuse(self, number: int, line: str, reason: str) -> None:
+    def _report(self, number: int, line: str, reason: str) -> None:
         self.unread.append(Unread(number, cut(line.strip()), reason))

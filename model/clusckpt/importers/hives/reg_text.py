@@ -56,7 +56,7 @@ def read_text(written: str) -> str:
     return _ESCAPE.sub(r"\1", written)
 
 
-def read_data(written: str, *, one_byte_a_letter: bool) -> tuple[int, bytes]:
+def read_data(written: str, *, single_byte: bool) -> tuple[int, bytes]:
     r"""The type and the bytes of a value that is not written as text.
 
     Args:
@@ -66,9 +66,9 @@ def read_data(written: str, *, one_byte_a_letter: bool) -> tuple[int, bytes]:
     Raises:
         UnclearValue: It is no value, or its letters are in a code page that is not known.
 
-    >>> read_data("dword:00000050", one_byte_a_letter=False)
+    >>> read_data("dword:00000050", single_byte=False)
     (4, b'P\x00\x00\x00')
-    >>> read_data("hex(7):41,00,\\\n  00,00", one_byte_a_letter=False)
+    >>> read_data("hex(7):41,00,\\\n  00,00", single_byte=False)
     (7, b'A\x00\x00\x00')
     """
     data = _DATA.fullmatch(_CONTINUED.sub("", written))
@@ -82,7 +82,7 @@ def read_data(written: str, *, one_byte_a_letter: bool) -> tuple[int, bytes]:
         return RegistryType.REG_DWORD.value, int(data["number"], 16).to_bytes(4, "little")
     kind = int(data["type"] or "3", 16)
     content = bytes.fromhex(data["bytes"].replace(",", " "))
-    if one_byte_a_letter and kind in _TEXTS:
+    if single_byte and kind in _TEXTS:
         if not content.isascii():
             message = "the line has characters from an unknown code page"
             raise UnclearValue(message)
@@ -113,16 +113,16 @@ _LINE = re.compile(
 
 MOST_LINES = 5_000_000
 """The most lines that are read; a short one that names a key takes half a kilobyte of memory."""
-MOST_UNREAD = 10_000
+MAX_UNREAD = 10_000
 """The most lines that are reported: a file with more is no export."""
 
 _NOT_ASCII = re.compile("[^\0-\x7f]")
-_NO_LETTER = re.compile("[\udc80-\udcff]")
+_INVALID_UTF_8 = re.compile("[\udc80-\udcff]")
 """What stands for a byte that is not UTF-8."""
 
 
 @dataclass(frozen=True, slots=True)
-class RegText:
+class RegExport:
     """What a file says is there: one tree, with root keys such as HKEY_LOCAL_MACHINE at its top.
 
     `exported` are the keys with which exports begin: all that is below them is in the file.
@@ -140,10 +140,10 @@ def begins_as_reg(raw: bytes) -> bool:
     (True, False)
     """
     whole_characters = min(_HEADER_BYTES, len(raw) - len(raw) % 2)
-    return _HEADER.match(_decoded(raw[:whole_characters])) is not None
+    return _HEADER.match(_decode(raw[:whole_characters])) is not None
 
 
-def read_reg(raw: bytes, path: str) -> RegText:
+def read_reg(raw: bytes, path: str) -> RegExport:
     r"""Read everything that a `.reg` file says is there.
 
     Args:
@@ -158,58 +158,58 @@ def read_reg(raw: bytes, path: str) -> RegText:
     (('HKEY_LOCAL_MACHINE', 'Software', 'Acme'),)
     """
     try:
-        text = _decoded(raw)
+        text = _decode(raw)
     except UnicodeDecodeError as error:
-        raise _unusable(path, None, "truncated UTF-16 character") from error
+        raise _input_error(path, None, "truncated UTF-16 character") from error
     header = _HEADER.match(text)
     if header is None:
-        raise _unusable(path, 1, "missing .reg file header")
-    reading = _Reading(header[1] == VERSION_4, _unknown_letter(raw, header[1]))
+        raise _input_error(path, 1, "missing .reg file header")
+    parser = _RegParser(header[1] == VERSION_4, _undecodable_pattern(raw, header[1]))
     for line in _LINE.finditer(text, header.end()):
-        reading.take(line)
-        if reading.line > MOST_LINES + 1:
-            raise _unusable(path, reading.line, f"more than {MOST_LINES} lines")
-        if len(reading.unread) > MOST_UNREAD:
-            raise _unusable(path, reading.line, f"more than {MOST_UNREAD} unreadable lines")
-    exported = reading.top.topmost(reading.listed)
+        parser.feed(line)
+        if parser.line > MOST_LINES + 1:
+            raise _input_error(path, parser.line, f"more than {MOST_LINES} lines")
+        if len(parser.unread) > MAX_UNREAD:
+            raise _input_error(path, parser.line, f"more than {MAX_UNREAD} unreadable lines")
+    exported = parser.top.topmost(parser.listed)
     if not exported:
-        raise _unusable(path, None, "no readable key")
-    return RegText(grown(reading.top), exported, tuple(reading.unread))
+        raise _input_error(path, None, "no readable key")
+    return RegExport(grown(parser.top), exported, tuple(parser.unread))
 
 
-def _decoded(raw: bytes) -> str:
+def _decode(raw: bytes) -> str:
     if raw.startswith(_UTF_16):
         return raw.decode("utf-16", "surrogatepass")
     return raw.decode("utf-8-sig", "surrogateescape")
 
 
-def _unknown_letter(raw: bytes, version: str) -> re.Pattern[str] | None:
+def _undecodable_pattern(raw: bytes, version: str) -> re.Pattern[str] | None:
     """What a letter looks like of which the file does not say which one it is."""
     if version == VERSION_4:
         return _NOT_ASCII
-    return None if raw.startswith(_UTF_16) else _NO_LETTER
+    return None if raw.startswith(_UTF_16) else _INVALID_UTF_8
 
 
-def _unusable(path: str, line: int | None, came: str) -> UnusableInput:
+def _input_error(path: str, line: int | None, problem: str) -> UnusableInput:
     allowed = f"a .reg file that begins with {VERSION_5} or {VERSION_4}"
     return UnusableInput(
-        path, line, came, allowed, r"export the key again: reg export HKLM\Cluster FILE"
+        path, line, problem, allowed, r"export the key again: reg export HKLM\Cluster FILE"
     )
 
 
 @dataclass(slots=True)
-class _Reading:
+class _RegParser:
     """What has been read so far, and the key that the next value belongs to."""
 
-    one_byte_a_letter: bool
-    unknown_letter: re.Pattern[str] | None
+    single_byte: bool
+    undecodable: re.Pattern[str] | None
     line: int = 2
     top: GrowingKey = field(default_factory=lambda: GrowingKey(""))
     key: GrowingKey | None = None
     listed: set[GrowingKey] = field(default_factory=set)
     unread: list[Unread] = field(default_factory=list)
 
-    def take(self, line: re.Match[str]) -> None:
+    def feed(self, line: re.Match[str]) -> None:
         """Read one line, or report it."""
         try:
             self._read(line)
@@ -229,11 +229,11 @@ class _Reading:
             return
         if line["key"] is not None:
             self.key = None
-        if self.unknown_letter and self.unknown_letter.search(line[0]):
+        if self.undecodable and self.undecodable.search(line[0]):
             message = "the line has characters from an unknown code page"
             raise UnclearValue(message)
         if line["key"] is not None:
-            self.key = self._opened(line["key"])
+            self.key = self._open_key(line["key"])
         elif self.key is not None:
             value = self._value(line)
             self.key.values[fold(value.name)] = value
@@ -241,7 +241,7 @@ class _Reading:
             message = "the value is not under a readable key"
             raise UnclearValue(message)
 
-    def _opened(self, written: str) -> GrowingKey:
+    def _open_key(self, written: str) -> GrowingKey:
         """The key that a line in brackets names, with all above it."""
         if written.startswith("-"):
             message = "the line deletes a key, which an export never does"
@@ -259,7 +259,7 @@ class _Reading:
         name = read_text(line["name"] or "")
         if line["text"] is None:
             written = line["data"].partition(";")[0].strip()
-            return Value(name, *read_data(written, one_byte_a_letter=self.one_byte_a_letter))
+            return Value(name, *read_data(written, single_byte=self.single_byte))
         if line["rest"].partition(";")[0].strip():
             message = "unexpected characters after the string"
             raise UnclearValue(message)

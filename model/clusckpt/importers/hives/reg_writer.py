@@ -7,7 +7,7 @@ from clusckpt.core.names import SEPARATOR, Path
 from clusckpt.core.registry import RegistryKey, Value
 from clusckpt_spec.formats.values import RegistryType
 
-LINE = 80
+LINE_WIDTH = 80
 CONTINUED = ",\\\r\n  "
 _DWORD_BYTES = 4
 _NOT_IN_QUOTES = re.compile("[\0-\x08\n-\x1f\x85\u2028\u2029\ud800-\udfff]")
@@ -18,7 +18,7 @@ def reg_file(tree: RegistryKey, path: Path) -> bytes:
     lines = ["Windows Registry Editor Version 5.00", ""]
     for place, key in _keys(tree, path):
         lines.append(f"[{SEPARATOR.join(place)}]")
-        lines += [_line(value) for _, value in sorted(key.values.items())]
+        lines += [_format_value(value) for _, value in sorted(key.values.items())]
         lines.append("")
     return "\r\n".join([*lines, ""]).encode("utf-16", "surrogatepass")
 
@@ -29,24 +29,27 @@ def _keys(tree: RegistryKey, path: Path) -> Iterator[tuple[Path, RegistryKey]]:
         yield from _keys(subkey, (*path, name))
 
 
-def _line(value: Value) -> str:
-    name = f'"{_quoted(value.name)}"=' if value.name else "@="
+def _format_value(value: Value) -> str:
+    name = f'"{_escape(value.name)}"=' if value.name else "@="
     if value.type == RegistryType.REG_DWORD and len(value.content) == _DWORD_BYTES:
         return f"{name}dword:{int.from_bytes(value.content, 'little'):08x}"
-    if value.type == RegistryType.REG_SZ and (text := _text(value.content)) is not None:
-        return f'{name}"{_quoted(text)}"'
+    if value.type == RegistryType.REG_SZ and (text := _quotable_text(value.content)) is not None:
+        return f'{name}"{_escape(text)}"'
     kind = "hex:" if value.type == RegistryType.REG_BINARY else f"hex({value.type:x}):"
-    return _wrapped(name + kind, [f"{byte:02x}" for byte in value.content])
+    return _wrap_hex(name + kind, [f"{byte:02x}" for byte in value.content])
 
 
-def _wrapped(begun: str, digits: list[str]) -> str:
+def _wrap_hex(prefix: str, digits: list[str]) -> str:
     """The digits after the begun line; a line that is full goes on in the next one."""
-    first = max(1, (LINE - len(begun)) // len("00,"))
-    lines = [digits[:first], *(digits[at : at + 25] for at in range(first, len(digits), 25))]
-    return begun + CONTINUED.join(",".join(line) for line in lines)
+    first = max(1, (LINE_WIDTH - len(prefix)) // len("00,"))
+    lines = [
+        digits[:first],
+        *(digits[start : start + 25] for start in range(first, len(digits), 25)),
+    ]
+    return prefix + CONTINUED.join(",".join(line) for line in lines)
 
 
-def _text(content: bytes) -> str | None:
+def _quotable_text(content: bytes) -> str | None:
     """The text of a REG_SZ that can be written in quotes; None if it must be written as bytes.
 
     `reg import` reads line by line, and silently drops a value with a line break in its text.
@@ -57,5 +60,5 @@ def _text(content: bytes) -> str | None:
     return None if _NOT_IN_QUOTES.search(text) else text
 
 
-def _quoted(text: str) -> str:
+def _escape(text: str) -> str:
     return text.replace("\\", "\\\\").replace('"', '\\"')

@@ -33,7 +33,7 @@ def text_of(value: Value | None) -> str | None:
     """
     if value is None or value.type != RegistryType.REG_SZ:
         return None
-    return _terminated(value.content)
+    return _terminated_text(value.content)
 
 
 def list_of(value: Value | None) -> tuple[str, ...] | None:
@@ -61,10 +61,10 @@ def described(value: Value) -> str:
     REG_BINARY 00 00 00 00 00 00 00 00 00 00 00 00 00 00 00 00 … (20 bytes)
     """
     kind = _KIND_NAMES.get(value.type, f"type {value.type:#x}")
-    return f"{kind} {_meaning(value) or _bytes(value.content)}"
+    return f"{kind} {_format_typed(value) or _format_bytes(value.content)}"
 
 
-def described_apart(one: Value, other: Value) -> tuple[str, str]:
+def described_apart(first: Value, second: Value) -> tuple[str, str]:
     r"""Describe two values that differ, each so that it does not look like the other.
 
     >>> described_apart(Value("A", 1, b"A\0\0\0"), Value("A", 1, b"B\0\0\0"))
@@ -72,34 +72,37 @@ def described_apart(one: Value, other: Value) -> tuple[str, str]:
     >>> print(described_apart(Value("A", 3, bytes(17)), Value("A", 3, bytes(16) + b"1"))[1])
     REG_BINARY 00 00 00 00 00 00 00 00 00 00 00 00 00 00 00 00 … (17 bytes), with 31 at byte 16
     """
-    shown = described(one), described(other)
+    shown = described(first), described(second)
     if shown[0] != shown[1]:
         return shown
-    sizes = len(one.content), len(other.content)
+    sizes = len(first.content), len(second.content)
     if sizes[0] != sizes[1]:
         return f"{shown[0]} in {sizes[0]} bytes", f"{shown[1]} in {sizes[1]} bytes"
-    pairs = enumerate(zip(one.content, other.content, strict=True))
-    at, (here, there) = next((at, pair) for at, pair in pairs if pair[0] != pair[1])
-    return f"{shown[0]}, with {here:02x} at byte {at}", f"{shown[1]}, with {there:02x} at byte {at}"
+    pairs = enumerate(zip(first.content, second.content, strict=True))
+    offset, (here, there) = next((offset, pair) for offset, pair in pairs if pair[0] != pair[1])
+    return (
+        f"{shown[0]}, with {here:02x} at byte {offset}",
+        f"{shown[1]}, with {there:02x} at byte {offset}",
+    )
 
 
-def _meaning(value: Value) -> str | None:
+def _format_typed(value: Value) -> str | None:
     """The contents as text, a list or a number, if they are exactly that."""
     if order := _NUMBERS.get((value.type, len(value.content))):
         return str(int.from_bytes(value.content, order))
     if value.type in _TEXTS:
-        text = _terminated(value.content)
+        text = _terminated_text(value.content)
         return None if text is None else quoted(text)
     strings = list_of(value)
     return None if strings is None else listed(strings)
 
 
-def _bytes(content: bytes) -> str:
+def _format_bytes(content: bytes) -> str:
     shown = content[:_SHOWN_BYTES].hex(" ")
     return f"{shown} … ({len(content)} bytes)" if len(content) > _SHOWN_BYTES else shown or "empty"
 
 
-def _terminated(content: bytes) -> str | None:
+def _terminated_text(content: bytes) -> str | None:
     """The text that ends with its only terminator."""
     if len(content) % 2:
         return None
@@ -131,15 +134,15 @@ class GrowingKey:
 
     def topmost(self, listed: Container[GrowingKey]) -> tuple[Path, ...]:
         """Return the paths of the listed keys that have no listed key above them."""
-        found = []
+        paths = []
         pending: list[tuple[Path, GrowingKey]] = [((), self)]
         while pending:
             path, key = pending.pop()
             if key in listed:
-                found.append(path)
+                paths.append(path)
             else:
                 pending.extend(((*path, below.name), below) for below in key.subkeys.values())
-        return tuple(found)
+        return tuple(paths)
 
 
 def grown(top: GrowingKey) -> RegistryKey:

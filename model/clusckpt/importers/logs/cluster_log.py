@@ -31,17 +31,22 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.key_checks import spelling_fault
 from clusckpt.importers.backstop import is_title, mentions_checkpoint, names_checkpoint_subject
 from clusckpt.importers.facts import Facts, GroupFacts, ResourceFacts, Sighting, SightingKind
-from clusckpt.importers.logs.collector import Seen, utc
-from clusckpt.importers.logs.decoding import LINE_LIMIT, NO_LETTER, as_text, lines_of
+from clusckpt.importers.logs.collector import LogCollector, parse_log_time
+from clusckpt.importers.logs.decoding import (
+    LINE_LIMIT,
+    REPLACEMENT_CHARACTER,
+    as_text,
+    numbered_lines,
+)
 from clusckpt.importers.logs.event_text import (
-    EventFields,
+    LabelledEventParser,
     begins_entry,
+    collect_text,
     event_in_row,
     is_win_event_output,
-    take_text,
 )
-from clusckpt.importers.logs.messages import is_cut, messages_in
-from clusckpt.importers.pasted_text import PROMPT, plain, uncoloured
+from clusckpt.importers.logs.messages import is_truncated, messages_in
+from clusckpt.importers.pasted_text import PROMPT, normalize_text, strip_colours
 from clusckpt.importers.reader import Contents, Reader
 
 _LINE = re.compile(
@@ -72,25 +77,25 @@ class LogLine:
     @property
     def at(self) -> datetime | None:
         """When it was logged, if that is a moment."""
-        return utc(self.stamp)
+        return parse_log_time(self.stamp)
 
 
-def log_line(number: int, line: str) -> LogLine | None:
+def parse_log_line(number: int, line: str) -> LogLine | None:
     """Read a line that begins an entry; None if it does not.
 
     >>> line = "378.380::1999/06/09-18:00:50.881 [NM] Forming cluster membership."
-    >>> print(log_line(1, line).component, log_line(1, "INFO [Qfs] Created X").level)
+    >>> print(parse_log_line(1, line).component, parse_log_line(1, "INFO [Qfs] Created X").level)
     NM INFO
-    >>> print(log_line(1, "Forming cluster membership."))
+    >>> print(parse_log_line(1, "Forming cluster membership."))
     None
     """
-    found = _LINE.match(line)
-    if found is None:
+    match = _LINE.match(line)
+    if match is None:
         return None
-    thread, stamp, level, component = found.groups("")
+    thread, stamp, level, component = match.groups("")
     if not stamp and not (level and component):
         return None
-    return LogLine(number, thread, stamp, level, component, line[found.end() :])
+    return LogLine(number, thread, stamp, level, component, line[match.end() :])
 
 
 _GUID: Final = "[0-9a-fA-F]{8}(?:-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}"
@@ -104,52 +109,52 @@ _NO_KEY = re.compile(
 _FILE_NOT_FOUND = 2
 
 
-def take_names(seen: Seen, line: LogLine) -> bool:
+def collect_names(collector: LogCollector, line: LogLine) -> bool:
     """Take what the failover manager says of a group or a resource; return whether it names one."""
     if named := _NAME.match(line.text):
         what, identifier, name = named.groups()
-        if NO_LETTER in name:
-            seen.refuse(
+        if REPLACEMENT_CHARACTER in name:
+            collector.report_unread(
                 line.number, line.text, "characters that are invalid in the file's encoding"
             )
         elif what == "Group":
-            seen.name_group(line.number, GroupFacts(name, identifier))
+            collector.add_group(line.number, GroupFacts(name, identifier))
         else:
-            seen.name_resource(line.number, ResourceFacts(name, identifier))
+            collector.add_resource(line.number, ResourceFacts(name, identifier))
     elif contained := _CONTAINS.match(line.text):
         group, resource = contained.groups()
-        seen.name_resource(line.number, ResourceFacts(id=resource, group=group))
+        collector.add_resource(line.number, ResourceFacts(id=resource, group=group))
     return named is not None
 
 
-def take_cluster(seen: Seen, line: LogLine) -> None:
+def collect_cluster_name(collector: LogCollector, line: LogLine) -> None:
     """Take the name of the cluster that a node forms."""
     if formed := _FORMS.match(line.text):
-        seen.cluster = formed[1]
+        collector.cluster = formed[1]
 
 
-def take_missing_key(seen: Seen, line: LogLine) -> bool:
+def collect_missing_key(collector: LogCollector, line: LogLine) -> bool:
     """Take a key that the resource of SQL Server did not find; return whether there is one."""
-    found = _NO_KEY.search(line.text)
-    if found and int(found[2]) == _FILE_NOT_FOUND and not spelling_fault(found[1]):
+    match = _NO_KEY.search(line.text)
+    if match and int(match[2]) == _FILE_NOT_FOUND and not spelling_fault(match[1]):
         kind, status = SightingKind.NOT_FOUND, _FILE_NOT_FOUND
-        seen.see(Sighting(kind, line.number, line.at, about=found[1], status=status))
+        collector.add_sighting(Sighting(kind, line.number, line.at, about=match[1], status=status))
         return True
     return False
 
 
-MOST_OPEN: Final = 1_000
+MAX_OPEN_SAVES: Final = 1_000
 """So many threads are followed at once; the one that began first is given up."""
 
-_LONGEST_TEXT: Final = 1_000
+_MAX_TEXT: Final = 1_000
 
 # Between words there are a few blanks at most; a pattern for any number of them takes minutes for a
 # line that is full of them.
-_BEGUN = re.compile(
+_SAVE_BEGUN = re.compile(
     r"CppRegNotifyThread checkpointing key ([^\n]+?)\s{1,8}to\s{1,8}id\s{1,8}([0-9]{1,9})\b"
 )
-_WRITTEN = re.compile(r"QfsRegSaveKey\s.*,\s+status\s+([0-9]{1,10})\b", re.DOTALL)
-_FAILED = "CppCheckpoint failed to get registry"
+_SAVE_WRITTEN = re.compile(r"QfsRegSaveKey\s.*,\s+status\s+([0-9]{1,10})\b", re.DOTALL)
+_SAVE_FAILED = "CppCheckpoint failed to get registry"
 _SUCCEEDED = 0
 
 
@@ -164,25 +169,25 @@ class _Save:
 
 
 @dataclass(slots=True)
-class Saves:
+class SaveTracker:
     """The saves that threads have begun, by thread."""
 
-    seen: Seen
+    collector: LogCollector
     _open: dict[str, _Save] = field(default_factory=dict)
 
-    def take(self, line: LogLine) -> bool:
+    def feed(self, line: LogLine) -> bool:
         """Take one line of the components CP and Qfs, and return whether it is part of a save."""
-        if begun := _BEGUN.match(line.text):
+        if begun := _SAVE_BEGUN.match(line.text):
             self._end(line.thread)
-            if len(self._open) >= MOST_OPEN:
+            if len(self._open) >= MAX_OPEN_SAVES:
                 self._end(next(iter(self._open)))
-            short = replace(line, text=line.text[:_LONGEST_TEXT])
+            short = replace(line, text=line.text[:_MAX_TEXT])
             self._open[line.thread] = _Save(short, begun[1], int(begun[2]))
         elif line.thread not in self._open:
             return False
-        elif written := _WRITTEN.match(line.text):
+        elif written := _SAVE_WRITTEN.match(line.text):
             self._open[line.thread].status = int(written[1])
-        elif line.text.startswith(_FAILED):
+        elif line.text.startswith(_SAVE_FAILED):
             self._end(line.thread, failed=True)
         else:
             return False
@@ -198,23 +203,27 @@ class Saves:
         if save is None:
             return
         line = save.line
-        if spelling_fault(save.key) or NO_LETTER in save.key:
-            self.seen.refuse(line.number, line.text, "the key in this entry is invalid or garbled")
+        if spelling_fault(save.key) or REPLACEMENT_CHARACTER in save.key:
+            self.collector.report_unread(
+                line.number, line.text, "the key in this entry is invalid or garbled"
+            )
         elif save.status is None and not failed:
             reason = "the log does not show whether this save succeeded"
-            self.seen.refuse(line.number, line.text, reason)
+            self.collector.report_unread(line.number, line.text, reason)
         else:
             written = save.status == _SUCCEEDED
             kind = SightingKind.SAVED if written and not failed else SightingKind.NOT_SAVED
             status = None if written and failed else save.status
-            told = Sighting(kind, line.number, line.at, about=save.key, id=save.id, status=status)
-            self.seen.see(told)
+            sighting = Sighting(
+                kind, line.number, line.at, about=save.key, id=save.id, status=status
+            )
+            self.collector.add_sighting(sighting)
 
 
-MOST_CONTINUED: Final = 100
+MAX_CONTINUATION_LINES: Final = 100
 """An entry goes on over at most so many further lines."""
 
-_HEAD: Final = 64 * 1024
+_HEAD_BYTES: Final = 64 * 1024
 """So many bytes show whether a file is a log."""
 
 
@@ -228,16 +237,16 @@ def read_log(stream: BinaryIO, path: str) -> Facts:
     Raises:
         UnusableInput: there is no entry in it.
 
-    >>> told = b"378.380::1999/06/09-18:00:46.615 [INIT] Attempting to form cluster CLUSTER1\n"
-    >>> read_log(BytesIO(told), "cluster.log").cluster
+    >>> log = b"378.380::1999/06/09-18:00:46.615 [INIT] Attempting to form cluster CLUSTER1\n"
+    >>> read_log(BytesIO(log), "cluster.log").cluster
     'CLUSTER1'
     """
-    reading = _Reading()
+    parser = _LogParser()
     with as_text(stream) as text:
-        for number, line in lines_of(text):
-            reading.take(number, plain(uncoloured(line)))
-    reading.end()
-    if not reading.is_log():
+        for number, line in numbered_lines(text):
+            parser.feed(number, normalize_text(strip_colours(line)))
+    parser.end()
+    if not parser.is_log():
         raise UnusableInput(
             path,
             None,
@@ -245,62 +254,64 @@ def read_log(stream: BinaryIO, path: str) -> Facts:
             "lines such as 378.380::1999/06/09-18:00:46.615 [INIT] …, or Event ID: 1024",
             "generate the log again with Get-ClusterLog, or export the event log as XML",
         )
-    return reading.seen.facts()
+    return parser.collector.facts()
 
 
 def has_log_lines(text: str) -> bool:
     """Return whether a text has a line of a cluster log or an event anywhere."""
     return any(messages_in(text)) or any(
-        _is_of_log(line) or is_win_event_output(line) or event_in_row(line)
+        _is_log_line(line) or is_win_event_output(line) or event_in_row(line)
         for line in text.split("\n")
-        if ":" in line or "===" in line or is_cut(line)
+        if ":" in line or "===" in line or is_truncated(line)
     )
 
 
 def read_log_lines(lines: list[str]) -> tuple[Facts, set[int]]:
     """Read the log lines and events among other text; return their facts and line numbers."""
     passed: set[int] = set()
-    reading = _Reading(Seen(passed=passed))
+    parser = _LogParser(LogCollector(passed=passed))
     for number, line in enumerate(lines, 1):
-        reading.take(number, line)
-    reading.end()
-    return reading.seen.facts(), set(range(1, len(lines) + 1)) - passed
+        parser.feed(number, line)
+    parser.end()
+    return parser.collector.facts(), set(range(1, len(lines) + 1)) - passed
 
 
 @dataclass(slots=True)
-class _Reading:
+class _LogParser:
     """The lines that are being read: of `_entry` or, if there is none, of text between entries."""
 
-    seen: Seen = field(default_factory=Seen)
+    collector: LogCollector = field(default_factory=LogCollector)
     _entries: int = 0
     _in_section: bool = False
     _entry: LogLine | None = None
     _first: int = 0
     _lines: list[str] = field(default_factory=list)
-    _saves: Saves = field(init=False)
-    _fields: EventFields = field(init=False)
+    _saves: SaveTracker = field(init=False)
+    _fields: LabelledEventParser = field(init=False)
 
     def __post_init__(self) -> None:
-        self._saves, self._fields = Saves(self.seen), EventFields(self.seen)
+        self._saves, self._fields = SaveTracker(self.collector), LabelledEventParser(self.collector)
 
     def is_log(self) -> bool:
         """Whether there was an entry or a section."""
         return self._in_section or self._entries + self._fields.entries > 0
 
-    def take(self, number: int, line: str) -> None:
-        entry = log_line(number, line)
+    def feed(self, number: int, line: str) -> None:
+        entry = parse_log_line(number, line)
         if entry is not None:
             self._end_all()
             self._entries += 1
             if len(line) >= LINE_LIMIT:
-                self.seen.refuse(number, line, f"a line of {LINE_LIMIT} characters or more")
+                self.collector.report_unread(
+                    number, line, f"a line of {LINE_LIMIT} characters or more"
+                )
             else:
                 self._entry, self._first, self._lines = entry, number, [line]
         elif _SECTION.fullmatch(line) or PROMPT.match(line):
             self._end_all()
             self._in_section |= _SECTION.fullmatch(line) is not None
-            self.seen.pass_over(number, line)
-        elif self._fields.take(number, line):
+            self.collector.skip(number, line)
+        elif self._fields.feed(number, line):
             self._end_lines()
         else:
             if self._is_full():
@@ -315,10 +326,10 @@ class _Reading:
 
     def _is_full(self) -> bool:
         """Whether the lines so far must be read; a long text is not cut within a message."""
-        if len(self._lines) <= MOST_CONTINUED:
+        if len(self._lines) <= MAX_CONTINUATION_LINES:
             return False
         at_a_gap = not self._lines[-1].strip() or self._lines[-1].rstrip().endswith("subtree.")
-        return self._entry is not None or at_a_gap or len(self._lines) > 2 * MOST_CONTINUED
+        return self._entry is not None or at_a_gap or len(self._lines) > 2 * MAX_CONTINUATION_LINES
 
     def _end_all(self) -> None:
         self._end_lines()
@@ -329,52 +340,54 @@ class _Reading:
         if not lines:
             return
         self._entry, self._lines = None, []
-        if entry is not None and self._take_entry(entry, lines[1:]):
-            self.seen.pass_over_lines(self._first + 1, lines[1:], ())
+        if entry is not None and self._collect_entry(entry, lines[1:]):
+            self.collector.skip_lines(self._first + 1, lines[1:], ())
             return
-        used = take_text(self.seen, self._first, lines)
-        if entry is not None or self._in_section or self.seen.passed is not None:
-            self.seen.pass_over_lines(self._first, lines, used)
+        used = collect_text(self.collector, self._first, lines)
+        if entry is not None or self._in_section or self.collector.passed is not None:
+            self.collector.skip_lines(self._first, lines, used)
             return
         for number, line in enumerate(lines, self._first):
             if number not in used and line.strip():
-                self._refuse_stray(number, line)
+                self._report_stray(number, line)
 
-    def _refuse_stray(self, number: int, line: str) -> None:
+    def _report_stray(self, number: int, line: str) -> None:
         if mentions_checkpoint(line) and not is_title(line):
-            self.seen.pass_over(number, line)
+            self.collector.skip(number, line)
         else:
             reason = "the line is not part of a log entry"
-            self.seen.refuse(number, line, reason, decides=names_checkpoint_subject(line))
+            self.collector.report_unread(
+                number, line, reason, decides=names_checkpoint_subject(line)
+            )
 
-    def _take_entry(self, entry: LogLine, continued: list[str]) -> bool:
+    def _collect_entry(self, entry: LogLine, continued: list[str]) -> bool:
         """Take an entry of the cluster service, and return whether its first line is understood."""
         if continued:
             entry = replace(entry, text="\n".join((entry.text, *continued)))
         if entry.component in {"CP", "Qfs"}:
-            return self._saves.take(entry)
+            return self._saves.feed(entry)
         if entry.component == "FM":
-            return take_names(self.seen, entry)
+            return collect_names(self.collector, entry)
         if entry.component == "INIT":
-            take_cluster(self.seen, entry)
+            collect_cluster_name(self.collector, entry)
         elif "GetRegKeyAccessMask" in entry.text:
-            return take_missing_key(self.seen, entry)
+            return collect_missing_key(self.collector, entry)
         return False
 
 
-def _is_of_log(line: str) -> bool:
+def _is_log_line(line: str) -> bool:
     """Whether a line has a time, a section or a label as only logs write them."""
-    entry = log_line(0, line)
+    entry = parse_log_line(0, line)
     return begins_entry(line) or bool(_SECTION.fullmatch(line) or (entry and entry.stamp))
 
 
 def _recognises(contents: Contents) -> bool:
     """Whether the beginning is that of a log, without the output of other programs."""
-    with as_text(BytesIO(contents.raw[:_HEAD])) as text:
-        lines = [line for _, line in lines_of(text)]
-    is_long = len(contents.raw) >= _HEAD and sum(map(_is_of_log, lines)) > len(lines) // 2
+    with as_text(BytesIO(contents.raw[:_HEAD_BYTES])) as text:
+        lines = [line for _, line in numbered_lines(text)]
+    is_long = len(contents.raw) >= _HEAD_BYTES and sum(map(_is_log_line, lines)) > len(lines) // 2
     mixed = any(PROMPT.match(line) or _CONSOLE.match(line) for line in lines)
-    return any(map(_is_of_log, lines)) and (is_long or not mixed)
+    return any(map(_is_log_line, lines)) and (is_long or not mixed)
 
 
 def _read(contents: Contents) -> Facts:

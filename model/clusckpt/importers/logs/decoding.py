@@ -14,10 +14,10 @@ from clusckpt.files.source_text import encoding_of
 LINE_LIMIT: Final = 32 * 1024
 """So many characters of a line are looked at."""
 
-NO_LETTER: Final = "\N{REPLACEMENT CHARACTER}"
+REPLACEMENT_CHARACTER: Final = "\N{REPLACEMENT CHARACTER}"
 """What stands for bytes that are no text."""
 
-_HEAD: Final = 64
+_HEAD_BYTES: Final = 64
 
 
 @contextmanager
@@ -33,7 +33,7 @@ def as_text(stream: BinaryIO) -> Iterator[TextIO]:
     'a\n'
     """
     buffered = BufferedReader(cast("BufferedReader", stream))
-    text = TextIOWrapper(buffered, encoding_of(buffered.peek(_HEAD)[:_HEAD]), "replace")
+    text = TextIOWrapper(buffered, encoding_of(buffered.peek(_HEAD_BYTES)[:_HEAD_BYTES]), "replace")
     try:
         yield text
     finally:
@@ -41,11 +41,11 @@ def as_text(stream: BinaryIO) -> Iterator[TextIO]:
         buffered.detach()
 
 
-def lines_of(text: TextIO) -> Iterator[tuple[int, str]]:
+def numbered_lines(text: TextIO) -> Iterator[tuple[int, str]]:
     r"""Give each line with its number, at most `LINE_LIMIT` characters of it.
 
     >>> from io import StringIO
-    >>> [(number, len(line)) for number, line in lines_of(StringIO("ab\n" + "c" * 100_000))]
+    >>> [(number, len(line)) for number, line in numbered_lines(StringIO("ab\n" + "c" * 100_000))]
     [(1, 2), (2, 32768)]
     """
     number = 0

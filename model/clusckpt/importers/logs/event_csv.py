@@ -14,12 +14,12 @@ from typing import BinaryIO, Final, TextIO
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.facts import Facts
-from clusckpt.importers.logs.collector import Seen, exported
-from clusckpt.importers.logs.decoding import NO_LETTER, as_text, lines_of
-from clusckpt.importers.logs.events import LoggedEntry, take_entry
+from clusckpt.importers.logs.collector import LogCollector, parse_export_time
+from clusckpt.importers.logs.decoding import REPLACEMENT_CHARACTER, as_text, numbered_lines
+from clusckpt.importers.logs.events import LoggedEntry, collect_entry
 from clusckpt.importers.reader import Contents, Reader
 
-_HEAD: Final = 64 * 1024
+_HEAD_BYTES: Final = 64 * 1024
 _DELIMITERS: Final = (",", ";", "\t")
 _NUMBER = re.compile("[0-9]{1,5}")
 
@@ -28,7 +28,7 @@ Row = tuple[int, list[str]]
 
 
 @dataclass(frozen=True, slots=True)
-class Columns:
+class EventColumns:
     """Where in a row the parts of an event stand, counted from 0; None if nowhere."""
 
     number: int
@@ -38,7 +38,7 @@ class Columns:
     computer: int | None = None
 
 
-VIEWER: Final = Columns(number=3, text=5, source=2, created=1)
+VIEWER: Final = EventColumns(number=3, text=5, source=2, created=1)
 """The columns of the Event Viewer, in every language."""
 
 _VIEWER_NAMES: Final = 5
@@ -51,22 +51,23 @@ _PROPERTIES: Final = {
 }
 
 
-def columns_of(names: list[str]) -> Columns | None:
+def find_columns(names: list[str]) -> EventColumns | None:
     """Find the columns by their names; None if these are no events.
 
-    >>> columns_of(["Message", "Id", "ProviderName"])
-    Columns(number=1, text=0, source=2, created=None, computer=None)
-    >>> columns_of(["Ebene", "Datum und Uhrzeit", "Quelle", "Ereignis-ID", "Kategorie"]) == VIEWER
+    >>> find_columns(["Message", "Id", "ProviderName"])
+    EventColumns(number=1, text=0, source=2, created=None, computer=None)
+    >>> find_columns(["Ebene", "Datum und Uhrzeit", "Quelle", "Ereignis-ID", "Kategorie"]) == VIEWER
     True
     """
     lower = [name.lower() for name in names]
-    found = {
-        part: at
+    positions = {
+        part: index
         for part, known in _PROPERTIES.items()
-        if (at := next((at for at, name in enumerate(lower) if name in known), None)) is not None
+        if (index := next((index for index, name in enumerate(lower) if name in known), None))
+        is not None
     }
-    if "number" in found and "text" in found:
-        return Columns(**found)
+    if "number" in positions and "text" in positions:
+        return EventColumns(**positions)
     return VIEWER if len(names) == _VIEWER_NAMES else None
 
 
@@ -80,56 +81,58 @@ def read_event_csv(stream: BinaryIO, path: str) -> Facts:
     Raises:
         UnusableInput: there is no event in it.
     """
-    seen, events = Seen(), 0
+    collector, events = LogCollector(), 0
     with as_text(stream) as text:
-        columns, rows = _opened(text, seen)
+        columns, rows = _open_rows(text, collector)
         for line, cells in rows:
-            entry = None if columns is None else _entry(columns, line, cells)
+            entry = None if columns is None else _parse_row(columns, line, cells)
             if entry is not None:
                 events += 1
-                if not take_entry(seen, entry):
-                    seen.pass_over(line, entry.text)
+                if not collect_entry(collector, entry):
+                    collector.skip(line, entry.text)
             elif cells:
-                seen.refuse(line, "  ".join(cells), "the row is not an event")
+                collector.report_unread(line, "  ".join(cells), "the row is not an event")
     if not events:
         allowed = "CSV from Event Viewer or Export-Csv that includes the message of each event"
         advice = (
             "export the event log as XML, which identifies the resources in any display language"
         )
         raise UnusableInput(path, None, "CSV without events", allowed, advice)
-    return seen.facts()
+    return collector.facts()
 
 
-def _opened(text: TextIO, seen: Seen) -> tuple[Columns | None, Iterator[Row]]:
+def _open_rows(text: TextIO, collector: LogCollector) -> tuple[EventColumns | None, Iterator[Row]]:
     """The columns that the header names, and the rows below it."""
-    lines = lines_of(text)
+    lines = numbered_lines(text)
     number, header = next(lines, (0, ""))
     if header.startswith("#TYPE "):
         number, header = next(lines, (0, ""))
     for delimiter in _DELIMITERS:
-        columns = columns_of(next(csv.reader([header], delimiter=delimiter), []))
+        columns = find_columns(next(csv.reader([header], delimiter=delimiter), []))
         if columns is not None:
-            return columns, _rows((line for _, line in lines), delimiter, number + 1, seen)
+            return columns, _rows((line for _, line in lines), delimiter, number + 1, collector)
     return None, iter(())
 
 
-def _rows(lines: Iterator[str], delimiter: str, first: int, seen: Seen) -> Iterator[Row]:
+def _rows(
+    lines: Iterator[str], delimiter: str, first: int, collector: LogCollector
+) -> Iterator[Row]:
     rows = csv.reader((f"{line}\n" for line in lines), delimiter=delimiter)
     while True:
         line = first + rows.line_num
         try:
             cells = next(rows, None)
         except csv.Error as error:
-            seen.refuse(line, "", f"invalid CSV ({error})")
+            collector.report_unread(line, "", f"invalid CSV ({error})")
             continue
         if cells is None:
             return
         yield line, cells
 
 
-def _entry(columns: Columns, line: int, cells: list[str]) -> LoggedEntry | None:
-    def cell(at: int | None) -> str:
-        return cells[at].strip() if at is not None and at < len(cells) else ""
+def _parse_row(columns: EventColumns, line: int, cells: list[str]) -> LoggedEntry | None:
+    def cell(index: int | None) -> str:
+        return cells[index].strip() if index is not None and index < len(cells) else ""
 
     number = cell(columns.number)
     if columns.text >= len(cells) or not _NUMBER.fullmatch(number):
@@ -138,23 +141,23 @@ def _entry(columns: Columns, line: int, cells: list[str]) -> LoggedEntry | None:
         line,
         int(number),
         cell(columns.source),
-        exported(cell(columns.created)),
+        parse_export_time(cell(columns.created)),
         cell(columns.computer),
-        text=_certain(cell(columns.text)),
+        text=_mark_lost_characters(cell(columns.text)),
     )
 
 
-def _certain(text: str) -> str:
+def _mark_lost_characters(text: str) -> str:
     """Mark each question mark of an ASCII text: Windows PowerShell writes one for other letters."""
-    return text.replace("?", NO_LETTER) if text.isascii() else text
+    return text.replace("?", REPLACEMENT_CHARACTER) if text.isascii() else text
 
 
 def _recognises(contents: Contents) -> bool:
     """Whether the first row below a header that may be one is an event."""
-    with as_text(BytesIO(contents.raw[:_HEAD])) as text:
-        columns, rows = _opened(text, Seen())
+    with as_text(BytesIO(contents.raw[:_HEAD_BYTES])) as text:
+        columns, rows = _open_rows(text, LogCollector())
         first = next(rows, None)
-        return columns is not None and first is not None and _entry(columns, *first) is not None
+        return columns is not None and first is not None and _parse_row(columns, *first) is not None
 
 
 def _read(contents: Contents) -> Facts:

@@ -10,17 +10,17 @@ import re
 from dataclasses import dataclass, field, replace
 from typing import Final
 
-from clusckpt.importers.logs.collector import Seen, exported, first_time_in
+from clusckpt.importers.logs.collector import LogCollector, first_time_in, parse_export_time
 from clusckpt.importers.logs.events import (
-    ABOUT_CHECKPOINTS,
+    CHECKPOINT_EVENTS,
     SOURCES,
     LoggedEntry,
-    take_entry,
-    take_message,
+    collect_entry,
+    collect_message,
 )
 from clusckpt.importers.logs.messages import messages_in, opens_message
 
-MOST_LINES: Final = 200
+MAX_ENTRY_LINES: Final = 200
 """An entry has at most so many lines; what stands behind them does not belong to it."""
 
 _LABELS: Final = {
@@ -39,7 +39,7 @@ _LABELS: Final = {
 }
 _FIELD_OF: Final = {label: name for name, labels in _LABELS.items() for label in labels}
 _FIELD = re.compile(rf"\s*+({'|'.join(_FIELD_OF)})\s*+:\s*+(.*)", re.IGNORECASE)
-_ONLY_OF_EVENTS: Final = {"event type", "event source", "event id", "log name"}
+_EVENT_ONLY_LABELS: Final = {"event type", "event source", "event id", "log name"}
 _BYTES = re.compile(r"[0-9a-fA-F]{4}:((?:\s+[0-9a-fA-F]{2}){1,16})\b")
 _DATED_ROW = re.compile(
     r"\s*+[0-9][0-9./: APM-]{10,40}?\s++(?:\S++\s++)?(1024|1121|1080)(?!\S)(.*)"
@@ -62,9 +62,9 @@ def begins_entry(line: str) -> bool:
     >>> begins_entry("Event Type: Error"), begins_entry("Date: 4/27/2005")
     (True, False)
     """
-    found = _FIELD.match(line)
-    label, value = (found[1].lower(), found[2].strip().lower()) if found else ("", "")
-    return label in _ONLY_OF_EVENTS or (label == "source" and value in SOURCES)
+    match = _FIELD.match(line)
+    label, value = (match[1].lower(), match[2].strip().lower()) if match else ("", "")
+    return label in _EVENT_ONLY_LABELS or (label == "source" and value in SOURCES)
 
 
 def is_win_event_output(line: str) -> bool:
@@ -87,8 +87,8 @@ def event_in_row(line: str, source: str = "") -> LoggedEntry | None:
     return row and LoggedEntry(0, int(row[1]), "ClusSvc", first_time_in(line), text=row[2].strip())
 
 
-def take_text(
-    seen: Seen, first: int, lines: list[str], labels: LoggedEntry = _NO_LABELS
+def collect_text(
+    collector: LogCollector, first: int, lines: list[str], labels: LoggedEntry = _NO_LABELS
 ) -> set[int]:
     """Take the events in consecutive lines, and return the numbers of the lines that were used.
 
@@ -103,20 +103,20 @@ def take_text(
         start = message.lines.start
         entry = LoggedEntry(first + start, 0) if used or not labels.line else labels
         at = entry.at or first_time_in(lines[start])
-        take_message(seen, replace(entry, at=at, text=lines[start].strip()), message)
+        collect_message(collector, replace(entry, at=at, text=lines[start].strip()), message)
         used.update(first + offset for offset in message.lines)
     for number, line in enumerate(lines, first):
         if number not in used and (row := event_in_row(line, labels.source)):
-            take_entry(seen, replace(row, line=number))
+            collect_entry(collector, replace(row, line=number))
             used.add(number)
     return used
 
 
 @dataclass(slots=True)
-class EventFields:
+class LabelledEventParser:
     """The labelled entry that is being read, if there is one; `entries` counts the events."""
 
-    seen: Seen
+    collector: LogCollector
     entries: int = 0
     _first: int = 0
     _lines: list[str] = field(default_factory=list)
@@ -124,11 +124,11 @@ class EventFields:
     _is_event: bool = False
     _fields: dict[str, dict[int, str]] = field(default_factory=dict)
 
-    def take(self, number: int, line: str) -> bool:
+    def feed(self, number: int, line: str) -> bool:
         """Take a line if it belongs to an entry, and say whether it does."""
-        found = _FIELD.match(line)
-        name = _FIELD_OF.get(found[1].lower(), "") if found else ""
-        if name in self._fields or len(self._lines) >= MOST_LINES:
+        match = _FIELD.match(line)
+        name = _FIELD_OF.get(match[1].lower(), "") if match else ""
+        if name in self._fields or len(self._lines) >= MAX_ENTRY_LINES:
             self.end()
         if not self._lines:
             if not name:
@@ -137,7 +137,7 @@ class EventFields:
         self._lines.append(line)
         self._last = name or self._last
         self._is_event |= begins_entry(line)
-        self._fields.setdefault(self._last, {})[number] = found[2] if found else line
+        self._fields.setdefault(self._last, {})[number] = match[2] if match else line
         return True
 
     def end(self) -> None:
@@ -145,27 +145,27 @@ class EventFields:
         if not self._lines:
             return
         entry = self._entry()
-        used = take_text(self.seen, self._first, self._lines, entry)
-        if not used and entry.id in ABOUT_CHECKPOINTS and (self._is_event or entry.source):
-            used = set(self._paragraph("text")) if take_entry(self.seen, entry) else used
+        used = collect_text(self.collector, self._first, self._lines, entry)
+        if not used and entry.id in CHECKPOINT_EVENTS and (self._is_event or entry.source):
+            used = set(self._paragraph("text")) if collect_entry(self.collector, entry) else used
         elif not used and self._is_event and not entry.id:
             reason = "event log entry without an event ID"
-            self.seen.refuse(self._first, self._lines[0], reason)
+            self.collector.report_unread(self._first, self._lines[0], reason)
         self.entries += bool(used or self._is_event)
-        self.seen.pass_over_lines(self._first, self._lines, used)
+        self.collector.skip_lines(self._first, self._lines, used)
         self._fields, self._lines, self._last, self._is_event = {}, [], "", False
 
     def _entry(self) -> LoggedEntry:
         number = self._value("number")
-        found = _BYTES.search("\n".join(self._fields.get("data", {}).values()))
+        match = _BYTES.search("\n".join(self._fields.get("data", {}).values()))
         return LoggedEntry(
             self._first if number or "text" in self._fields else 0,
             int(number) if re.fullmatch("[0-9]{1,5}", number) else 0,
             self._value("source"),
-            exported(f"{self._value('date')} {self._value('time')}"),
+            parse_export_time(f"{self._value('date')} {self._value('time')}"),
             self._value("computer"),
             text="\n".join(self._paragraph("text").values()),
-            data=bytes.fromhex("".join(found[1].split())) if found else b"",
+            data=bytes.fromhex("".join(match[1].split())) if match else b"",
         )
 
     def _value(self, name: str) -> str:

@@ -15,12 +15,12 @@ from xml.parsers import expat
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.backstop import mentions_checkpoint
 from clusckpt.importers.facts import Facts
-from clusckpt.importers.logs.collector import Seen, exported
+from clusckpt.importers.logs.collector import LogCollector, parse_export_time
 from clusckpt.importers.logs.decoding import as_text
-from clusckpt.importers.logs.events import ABOUT_CHECKPOINTS, LoggedEntry, take_entry
+from clusckpt.importers.logs.events import CHECKPOINT_EVENTS, LoggedEntry, collect_entry
 from clusckpt.importers.reader import Contents, Reader
 
-LONGEST_EVENT: Final = 1024 * 1024
+MAX_EVENT_LENGTH: Final = 1024 * 1024
 """The most characters of one event; the event log itself takes 64 KiB."""
 
 _CHUNK: Final = 64 * 1024
@@ -41,70 +41,74 @@ def read_event_xml(stream: BinaryIO, path: str) -> Facts:
     Raises:
         UnusableInput: there is no whole event in it.
     """
-    seen, events = Seen(), 0
+    collector, events = LogCollector(), 0
     with as_text(stream) as text:
-        for line, event in _events(text, seen):
+        for line, event in _events(text, collector):
             events += 1
             number = _NUMBER.search(event)
             if number is None:
-                seen.refuse(line, event, "event without an event ID")
-            elif int(number[1]) in ABOUT_CHECKPOINTS or mentions_checkpoint(event):
-                _take(seen, line, int(number[1]), event)
+                collector.report_unread(line, event, "event without an event ID")
+            elif int(number[1]) in CHECKPOINT_EVENTS or mentions_checkpoint(event):
+                _collect_event(collector, line, int(number[1]), event)
     if not events:
         allowed = "XML from Event Viewer or from wevtutil qe System /f:xml"
         advice = "export the event log again, and copy the complete file"
         raise UnusableInput(path, None, "XML without a complete event", allowed, advice)
-    return seen.facts()
+    return collector.facts()
 
 
-def _events(text: TextIO, seen: Seen) -> Iterator[tuple[int, str]]:
+def _events(text: TextIO, collector: LogCollector) -> Iterator[tuple[int, str]]:
     """Every `Event` element with its line; what is too long or never ends is refused."""
-    line, waiting = 1, ""
+    line, buffer = 1, ""
     while chunk := text.read(_CHUNK):
-        searched = max(len(waiting) - len(_END), 0)
-        waiting += chunk
-        while (end := waiting.find(_END, searched)) >= 0:
-            event, waiting = waiting[: end + len(_END)], waiting[end + len(_END) :]
+        searched = max(len(buffer) - len(_END), 0)
+        buffer += chunk
+        while (end := buffer.find(_END, searched)) >= 0:
+            event, buffer = buffer[: end + len(_END)], buffer[end + len(_END) :]
             searched = 0
             if begin := _BEGIN.search(event):
                 yield line + event.count("\n", 0, begin.start()), event[begin.start() :]
             line += event.count("\n")
-        if len(waiting) > LONGEST_EVENT:
-            seen.refuse(line, waiting, f"an event longer than {LONGEST_EVENT} characters")
-            line, waiting = line + waiting.count("\n"), ""
-    if begin := _BEGIN.search(waiting):
-        seen.refuse(line, waiting[begin.start() :], "truncated event at the end of the file")
+        if len(buffer) > MAX_EVENT_LENGTH:
+            collector.report_unread(
+                line, buffer, f"an event longer than {MAX_EVENT_LENGTH} characters"
+            )
+            line, buffer = line + buffer.count("\n"), ""
+    if begin := _BEGIN.search(buffer):
+        collector.report_unread(
+            line, buffer[begin.start() :], "truncated event at the end of the file"
+        )
 
 
-def _take(seen: Seen, line: int, number: int, event: str) -> None:
-    parts = _Parts()
+def _collect_event(collector: LogCollector, line: int, number: int, event: str) -> None:
+    parsed = _EventParser()
     try:
-        parts.parse(event)
+        parsed.parse(event)
     except expat.ExpatError as error:
         reason = f"invalid XML in an event ({expat.ErrorString(error.code)})"
-        seen.refuse(line, event, reason)
+        collector.report_unread(line, event, reason)
         return
-    text = "".join(parts.texts.get("Message", ()))
-    computer, data = (parts.texts.get(name, [""])[0] for name in ("Computer", "Binary"))
-    taken = take_entry(
-        seen,
+    text = "".join(parsed.texts.get("Message", ()))
+    computer, data = (parsed.texts.get(name, [""])[0] for name in ("Computer", "Binary"))
+    taken = collect_entry(
+        collector,
         LoggedEntry(
             line,
             number,
-            parts.source,
-            exported(parts.created),
+            parsed.source,
+            parse_export_time(parsed.created),
             computer,
-            tuple(parts.texts.get("Data", ())),
+            tuple(parsed.texts.get("Data", ())),
             text,
             bytes.fromhex(data) if re.fullmatch("(?:[0-9a-fA-F]{2})*", data) else b"",
         ),
     )
     if not taken:
-        seen.pass_over(line, text or " ".join(parts.texts.get("Data", ())))
+        collector.skip(line, text or " ".join(parsed.texts.get("Data", ())))
 
 
 @dataclass(slots=True)
-class _Parts:
+class _EventParser:
     """What an event says, by the elements that hold it."""
 
     source: str = ""
@@ -122,7 +126,7 @@ class _Parts:
         parser.buffer_text = True
         parser.StartElementHandler = self._start
         parser.EndElementHandler = self._end
-        parser.CharacterDataHandler = self._take
+        parser.CharacterDataHandler = self._add_text
         parser.Parse(event, True)  # noqa: FBT003 - the parser takes no keywords
 
     def _start(self, tag: str, attributes: dict[str, str]) -> None:
@@ -137,7 +141,7 @@ class _Parts:
     def _end(self, _tag: str) -> None:
         self._inside = ""
 
-    def _take(self, text: str) -> None:
+    def _add_text(self, text: str) -> None:
         if self._inside:
             self.texts[self._inside][-1] += text
 

@@ -15,12 +15,18 @@ from clusckpt.core.rules.capture import SAVE_FAILED
 from clusckpt.core.steps.restore import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
 from clusckpt.files.key_checks import spelling_fault
 from clusckpt.importers.facts import Sighting, SightingKind
-from clusckpt.importers.logs.collector import Seen
-from clusckpt.importers.logs.decoding import NO_LETTER
-from clusckpt.importers.logs.messages import Message, bare, is_cut, messages_in, opens_message
-from clusckpt.importers.pasted_text import plain
+from clusckpt.importers.logs.collector import LogCollector
+from clusckpt.importers.logs.decoding import REPLACEMENT_CHARACTER
+from clusckpt.importers.logs.messages import (
+    Message,
+    bare_name,
+    is_truncated,
+    messages_in,
+    opens_message,
+)
+from clusckpt.importers.pasted_text import normalize_text
 
-ABOUT_CHECKPOINTS: Final = {REGISTRY_RESTORE_FAILED, CRYPTO_RESTORE_FAILED, SAVE_FAILED}
+CHECKPOINT_EVENTS: Final = {REGISTRY_RESTORE_FAILED, CRYPTO_RESTORE_FAILED, SAVE_FAILED}
 """The numbers of the events that are read; others are not about checkpoints."""
 
 SOURCES: Final = {"clussvc", "failoverclustering", "microsoft-windows-failoverclustering"}
@@ -29,11 +35,11 @@ SOURCES: Final = {"clussvc", "failoverclustering", "microsoft-windows-failovercl
 ROOT_DELETED: Final = 1018
 """ERROR_KEY_DELETED: the key that should be saved is marked for deletion."""
 
-_NAMES: Final = 2
+_NAME_COUNT: Final = 2
 """A resource, and its key or container."""
 
-_PRINT_WHOLE = "print it with Format-List | Out-String -Width 4096"
-_SAY_MORE = "export the event log as XML, which stores names separately from the message"
+_PRINT_IN_FULL = "print it with Format-List | Out-String -Width 4096"
+_EXPORT_AS_XML = "export the event log as XML, which stores names separately from the message"
 
 
 @dataclass(frozen=True, slots=True)
@@ -50,63 +56,65 @@ class LoggedEntry:
     data: bytes = b""
 
 
-def take_entry(seen: Seen, entry: LoggedEntry) -> bool:
+def collect_entry(collector: LogCollector, entry: LoggedEntry) -> bool:
     r"""Add what an entry says of a checkpoint, and return whether it is one of these events.
 
-    >>> seen = Seen()
-    >>> take_entry(seen, LoggedEntry(1, 1024, "ClusSvc", strings=("SQL", "Software\\Acme")))
+    >>> collector = LogCollector()
+    >>> collect_entry(collector, LoggedEntry(1, 1024, "ClusSvc", strings=("SQL", "Software\\Acme")))
     True
-    >>> [(one.kind.value, one.resource) for one in seen.facts().sightings]
+    >>> [(sighting.kind.value, sighting.resource) for sighting in collector.facts().sightings]
     [('not restored', 'SQL')]
     """
-    if message := next(messages_in(plain(entry.text)), None):
-        take_message(seen, entry, message)
-    elif entry.id not in ABOUT_CHECKPOINTS:
+    if message := next(messages_in(normalize_text(entry.text)), None):
+        collect_message(collector, entry, message)
+    elif entry.id not in CHECKPOINT_EVENTS:
         return False
     elif entry.source.lower() in SOURCES or opens_message(entry.id, entry.text):
-        take_message(seen, entry, Message(entry.id, range(0)))
+        collect_message(collector, entry, Message(entry.id, range(0)))
     elif not entry.source:
-        seen.refuse(entry.line, entry.text, f"event {entry.id} has no source")
+        collector.report_unread(entry.line, entry.text, f"event {entry.id} has no source")
     else:
         return False
     return True
 
 
-def take_message(seen: Seen, entry: LoggedEntry, message: Message) -> None:
+def collect_message(collector: LogCollector, entry: LoggedEntry, message: Message) -> None:
     """Add the event that has this message, whatever number and source its entry shows."""
     entry = replace(entry, id=message.event)
     if entry.id == SAVE_FAILED:
-        _take_save(seen, entry)
+        _collect_save(collector, entry)
     else:
-        _take_restore(seen, entry, message)
+        _collect_restore(collector, entry, message)
 
 
-def _take_save(seen: Seen, entry: LoggedEntry) -> None:
+def _collect_save(collector: LogCollector, entry: LoggedEntry) -> None:
     status = int.from_bytes(entry.data[:4], "little") if entry.data else None
     if status is None and entry.strings and re.fullmatch("[0-9]{1,9}", entry.strings[0]):
         status = int(entry.strings[0])
     kind = SightingKind.NOT_SAVED if status == ROOT_DELETED else SightingKind.NOT_WRITTEN
-    seen.see(_sighting(kind, entry, status=status))
+    collector.add_sighting(_sighting(kind, entry, status=status))
 
 
-def _take_restore(seen: Seen, entry: LoggedEntry, message: Message) -> None:
+def _collect_restore(collector: LogCollector, entry: LoggedEntry, message: Message) -> None:
     resource, about = message.resource, message.about
-    if len(entry.strings) >= _NAMES:
-        resource, about = map(bare, entry.strings[:_NAMES])
+    if len(entry.strings) >= _NAME_COUNT:
+        resource, about = map(bare_name, entry.strings[:_NAME_COUNT])
     is_key = entry.id == REGISTRY_RESTORE_FAILED
     text = entry.text or " ".join(entry.strings)
-    if NO_LETTER in resource + about or (is_key and about and spelling_fault(about)):
+    if REPLACEMENT_CHARACTER in resource + about or (is_key and about and spelling_fault(about)):
         resource = about = ""
-    elif not about and (resource or is_cut(entry.text)):
-        seen.refuse(
-            entry.line, text, f"event {entry.id} is truncated; {_PRINT_WHOLE}", decides=False
+    elif not about and (resource or is_truncated(entry.text)):
+        collector.report_unread(
+            entry.line, text, f"event {entry.id} is truncated; {_PRINT_IN_FULL}", decides=False
         )
-        seen.see(_sighting(SightingKind.NOT_RESTORED, entry, resource))
+        collector.add_sighting(_sighting(SightingKind.NOT_RESTORED, entry, resource))
         return
     if not resource:
-        reason = f"the resource name in event {entry.id} is missing or ambiguous; {_SAY_MORE}"
-        seen.refuse(entry.line, text, reason)
-    seen.see(_sighting(SightingKind.NOT_RESTORED, entry, resource, about if resource else ""))
+        reason = f"the resource name in event {entry.id} is missing or ambiguous; {_EXPORT_AS_XML}"
+        collector.report_unread(entry.line, text, reason)
+    collector.add_sighting(
+        _sighting(SightingKind.NOT_RESTORED, entry, resource, about if resource else "")
+    )
 
 
 def _sighting(

@@ -14,7 +14,7 @@ from clusckpt.importers.facts import Sighting, SightingKind
 from clusckpt.importers.logs.events import ROOT_DELETED
 from clusckpt_spec.register import RuleID
 
-EVENTS = "Microsoft's system-events reference"
+EVENTS_REFERENCE = "Microsoft's system-events reference"
 
 KEEP_THE_KEY = (
     "In scripts, set values with Set-ItemProperty, and call New-Item only if Test-Path finds no "
@@ -36,60 +36,62 @@ class Meaning:
     rule: RuleID | None = None
 
 
-def meaning_of(seen: Sighting) -> Meaning | None:
+def meaning_of(sighting: Sighting) -> Meaning | None:
     r"""Say what a sighting means; None if it means nothing further.
 
-    >>> seen = Sighting(SightingKind.NOT_RESTORED, node="N1", resource="SQL", about="Software\\A")
-    >>> print(meaning_of(seen).sentence)
+    >>> sighting = Sighting(SightingKind.NOT_RESTORED, node="N1", resource="SQL", about="Software\\A")
+    >>> print(meaning_of(sighting).sentence)
     The key "Software\A" of "SQL" could not be restored on N1; "SQL" may run with old settings.
     """
-    match seen.kind:
-        case SightingKind.NOT_RESTORED if seen.event == CRYPTO_RESTORE_FAILED:
-            return _container_not_restored(seen)
+    match sighting.kind:
+        case SightingKind.NOT_RESTORED if sighting.event == CRYPTO_RESTORE_FAILED:
+            return _container_not_restored(sighting)
         case SightingKind.NOT_RESTORED:
-            return _key_not_restored(seen)
-        case SightingKind.NOT_SAVED if seen.status == ROOT_DELETED:
-            return _root_deleted(seen)
+            return _key_not_restored(sighting)
+        case SightingKind.NOT_SAVED if sighting.status == ROOT_DELETED:
+            return _root_deleted(sighting)
         case SightingKind.NOT_SAVED | SightingKind.NOT_WRITTEN:
-            return _not_written(seen)
+            return _not_written(sighting)
         case SightingKind.NOT_FOUND:
-            return _not_found(seen)
+            return _not_found(sighting)
         case SightingKind.SAVED:
             return None
 
 
-def _key_not_restored(seen: Sighting) -> Meaning:
-    resource = quoted(seen.resource) if seen.resource else "the resource"
-    key = f"The key {quoted(seen.about)}" if seen.about else "A registry checkpoint"
+def _key_not_restored(sighting: Sighting) -> Meaning:
+    resource = quoted(sighting.resource) if sighting.resource else "the resource"
+    key = f"The key {quoted(sighting.about)}" if sighting.about else "A registry checkpoint"
     return Meaning(
-        f"{key} of {resource} could not be restored{_place(seen)}; {resource} may run with old "
-        "settings.",
+        f"{key} of {resource} could not be restored{_on_node(sighting)}; {resource} may run "
+        "with old settings.",
         "On that node, find the process that holds a key in this tree open, and check that the "
         "Cluster service has write access to the tree. Then correct the settings while the "
         "resource is online: if it goes offline first, the old settings overwrite the good stored "
         "copy.",
-        f"event 1024, {EVENTS}; KB310327; KB316772; KB192493; KB174070",
+        f"event 1024, {EVENTS_REFERENCE}; KB310327; KB316772; KB192493; KB174070",
         RuleID.RESTORE_BEFORE_ONLINE,
     )
 
 
-def _container_not_restored(seen: Sighting) -> Meaning:
-    resource = quoted(seen.resource) if seen.resource else "the resource"
-    container = f"The key container {quoted(seen.about)}" if seen.about else "A key container"
+def _container_not_restored(sighting: Sighting) -> Meaning:
+    resource = quoted(sighting.resource) if sighting.resource else "the resource"
+    container = (
+        f"The key container {quoted(sighting.about)}" if sighting.about else "A key container"
+    )
     return Meaning(
-        f"{container} of {resource} could not be restored{_place(seen)}; {resource} may be unable "
-        "to decrypt its settings.",
+        f"{container} of {resource} could not be restored{_on_node(sighting)}; {resource} "
+        "may be unable to decrypt its settings.",
         "On that node, check that the Cluster service has write access to the container. Check "
         "that its cryptographic provider uses the same key length on every node.",
-        f"event 1121, {EVENTS}; KB311799",
+        f"event 1121, {EVENTS_REFERENCE}; KB311799",
         RuleID.CRYPTO_CONTAINERS,
     )
 
 
-def _root_deleted(seen: Sighting) -> Meaning:
-    key = f"The key {quoted(seen.about)}" if seen.about else "The root key of a checkpoint"
+def _root_deleted(sighting: Sighting) -> Meaning:
+    key = f"The key {quoted(sighting.about)}" if sighting.about else "The root key of a checkpoint"
     return Meaning(
-        f"{key} was deleted{_place(seen)} while its resource was online, so it cannot be "
+        f"{key} was deleted{_on_node(sighting)} while its resource was online, so it cannot be "
         "captured. According to the rules, the last good stored copy is kept and is restored when "
         "the resource next comes online.",
         "A recreated key is not captured. If the key was recreated, note its values. Then take "
@@ -100,23 +102,27 @@ def _root_deleted(seen: Sighting) -> Meaning:
     )
 
 
-def _not_written(seen: Sighting) -> Meaning:
-    status = f" (status {seen.status})" if seen.status is not None else ""
-    if seen.about:
-        sentence = f"The key {quoted(seen.about)} could not be saved{_place(seen)}{status}"
+def _not_written(sighting: Sighting) -> Meaning:
+    status = f" (status {sighting.status})" if sighting.status is not None else ""
+    if sighting.about:
+        sentence = (
+            f"The key {quoted(sighting.about)} could not be saved{_on_node(sighting)}{status}"
+        )
     else:
-        sentence = f"The Cluster service could not write one of its files{_place(seen)}{status}"
+        sentence = (
+            f"The Cluster service could not write one of its files{_on_node(sighting)}{status}"
+        )
     return Meaning(
         f"{sentence}; unsaved settings are lost when their group moves.",
         "Check the free space and health of the quorum disk, and of the disk that holds the "
         "temporary files of the Cluster service.",
-        f"event 1080, {EVENTS}; KB251284",
+        f"event 1080, {EVENTS_REFERENCE}; KB251284",
     )
 
 
-def _not_found(seen: Sighting) -> Meaning:
+def _not_found(sighting: Sighting) -> Meaning:
     return Meaning(
-        f"A SQL Server resource could not find its key {quoted(seen.about)}. This can happen "
+        f"A SQL Server resource could not find its key {quoted(sighting.about)}. This can happen "
         "after a checkpoint with incorrect contents is restored.",
         "Take the resource offline, remove the checkpoint, correct the key, add the checkpoint "
         "again, and bring the resource online.",
@@ -125,8 +131,8 @@ def _not_found(seen: Sighting) -> Meaning:
     )
 
 
-def _place(seen: Sighting) -> str:
-    return f" on {cut(seen.node)}" if seen.node else ""
+def _on_node(sighting: Sighting) -> str:
+    return f" on {cut(sighting.node)}" if sighting.node else ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -145,7 +151,9 @@ class LogFinding:
         often = "once" if self.times == 1 else f"{self.times} times"
         if self.first is None or self.last is None:
             return often
-        first, last = (f"{one:%Y-%m-%d %H:%M:%S %Z}".strip() for one in (self.first, self.last))
+        first, last = (
+            f"{moment:%Y-%m-%d %H:%M:%S %Z}".strip() for moment in (self.first, self.last)
+        )
         return f"{often}, at {first}" if first == last else f"{often}, from {first} to {last}"
 
 
@@ -156,26 +164,26 @@ def log_findings(sightings: Iterable[Sighting]) -> tuple[LogFinding, ...]:
         sightings: of one log, in order.
 
     >>> from clusckpt.importers.facts import SightingKind
-    >>> seen = Sighting(SightingKind.NOT_SAVED, 9, times=20, about="Software\\Acme", status=1018)
-    >>> (finding,) = log_findings([seen])
+    >>> sighting = Sighting(SightingKind.NOT_SAVED, 9, times=20, about="Software\\Acme", status=1018)
+    >>> (finding,) = log_findings([sighting])
     >>> print(finding.meaning.rule, "-", finding.when, "-", finding.meaning.source[:18])
     CKPT-ROOT-DELETED - 20 times - KB897666; KB914148
     """
-    found: dict[Meaning, LogFinding] = {}
-    for one in sightings:
-        meaning = meaning_of(one)
+    findings: dict[Meaning, LogFinding] = {}
+    for sighting in sightings:
+        meaning = meaning_of(sighting)
         if meaning is not None:
-            fresh = LogFinding(meaning, one.line, one.times, one.at, one.last)
-            known = found.get(meaning)
-            found[meaning] = fresh if known is None else _joined(known, fresh)
-    return tuple(found.values())
+            fresh = LogFinding(meaning, sighting.line, sighting.times, sighting.at, sighting.last)
+            known = findings.get(meaning)
+            findings[meaning] = fresh if known is None else _merge(known, fresh)
+    return tuple(findings.values())
 
 
-def _joined(known: LogFinding, more: LogFinding) -> LogFinding:
+def _merge(known: LogFinding, more: LogFinding) -> LogFinding:
     """One finding seen at two times; of which no time is known, none is told."""
     moments = known.first, known.last, more.first, more.last
-    told = [moment for moment in moments if moment is not None]
+    timestamps = [moment for moment in moments if moment is not None]
     times = known.times + more.times
-    if len(told) < len(moments) or len({one.tzinfo is None for one in told}) > 1:
+    if len(timestamps) < len(moments) or len({moment.tzinfo is None for moment in timestamps}) > 1:
         return replace(known, times=times, first=None, last=None)
-    return replace(known, times=times, first=min(told), last=max(told))
+    return replace(known, times=times, first=min(timestamps), last=max(timestamps))

@@ -26,7 +26,7 @@ _SQUEEZED: Final = tuple(words.replace(" ", "") for words in _OPENINGS.values())
 """The openings without blanks, for a quick test of each line of a large log."""
 
 
-def _wrapped(words: str) -> str:
+def _wrappable(words: str) -> str:
     """Return a pattern for words with line breaks anywhere: consoles also break inside a word."""
     return r"\s*+".join(map(re.escape, words.replace(" ", "")))
 
@@ -35,19 +35,19 @@ def _pattern(pattern: str) -> re.Pattern[str]:
     return re.compile(pattern, re.IGNORECASE | re.DOTALL)
 
 
-_OPENING = _pattern("|".join(f"({_wrapped(words)})" for words in _OPENINGS.values()))
+_OPENING = _pattern("|".join(f"({_wrappable(words)})" for words in _OPENINGS.values()))
 _FAILURES: Final = {
-    REGISTRY_RESTORE_FAILED: _pattern(_wrapped("could not be restored")),
-    CRYPTO_RESTORE_FAILED: _pattern(_wrapped("could not be successfully applied")),
+    REGISTRY_RESTORE_FAILED: _pattern(_wrappable("could not be restored")),
+    CRYPTO_RESTORE_FAILED: _pattern(_wrappable("could not be successfully applied")),
 }
 _SUBJECTS: Final = {
     REGISTRY_RESTORE_FAILED: _pattern(
-        rf"\s*+{_wrapped('to registry key')}\s*+(?:"
-        rf"(.+?)\.\s*+(?:{_wrapped('The resource')}|(?<=\s)T[a-z ]{{0,12}}\Z)"
+        rf"\s*+{_wrappable('to registry key')}\s*+(?:"
+        rf"(.+?)\.\s*+(?:{_wrappable('The resource')}|(?<=\s)T[a-z ]{{0,12}}\Z)"
         r"|([^\n]+?)(?:\.[ \t\r\"]*+(?:\n|\Z)|[ \t\r]*+\n\s*+\Z))"
     ),
     CRYPTO_RESTORE_FAILED: _pattern(
-        rf"\s*+{_wrapped('to the container name')}\s*+(.+?){_wrapped('on this node')}"
+        rf"\s*+{_wrappable('to the container name')}\s*+(.+?){_wrappable('on this node')}"
     ),
 }
 """The key ends before the next sentence or, if that was left out, at the end of its line."""
@@ -56,7 +56,7 @@ _RESOURCE_BEFORE_CUT = _pattern(r"\s*+('[^\n]+'(?= |\Z)|[^\n]+?(?= could))")
 _QUOTES = re.compile(r"['\"\u2018\u201c](.*)['\"\u2019\u201d]")
 _JSON_ESCAPE = re.compile(r"(?<!\\)\\u(00[2-7][0-9a-f])")
 _XML_ESCAPE = re.compile("&(?:apos|quot|amp|#39);")
-_HIVE = _pattern(rf"\A(?:{_wrapped('HKEY_LOCAL_MACHINE')}|HKLM)\\+")
+_HIVE = _pattern(rf"\A(?:{_wrappable('HKEY_LOCAL_MACHINE')}|HKLM)\\+")
 _END = _pattern(r"(?<=subtree)|\n[ \t\r]*+(?:\n|\Z)")
 _WORDS: Final = (
     " The registry checkpoint for cluster resource could not be restored to registry key. The "
@@ -93,11 +93,11 @@ def messages_in(text: str) -> Iterator[Message]:
         counted_to = opening.start()
         end = min(following.start() if following else len(text), opening.end() + _MAX_MESSAGE)
         event = [*_OPENINGS][(opening.lastindex or 1) - 1]
-        if message := _message(event, opening, end, line):
+        if message := _parse_message(event, opening, end, line):
             yield message
 
 
-def is_cut(text: str) -> bool:
+def is_truncated(text: str) -> bool:
     """Return whether a table has cut a text off."""
     return _CUT.search(text) is not None
 
@@ -112,10 +112,10 @@ def opens_message(event: int, text: str) -> bool:
     return bool(shown) and _OPENINGS[event].startswith(shown)
 
 
-def bare(name: str) -> str:
+def bare_name(name: str) -> str:
     r"""Take a name out of its quotes, and a key out of the hive that every checkpoint is in.
 
-    >>> bare(r"'SQL'"), bare(r"HKEY_LOCAL_MACHINE\\Software\Acme")
+    >>> bare_name(r"'SQL'"), bare_name(r"HKEY_LOCAL_MACHINE\\Software\Acme")
     ('SQL', 'Software\\Acme')
     """
     name = name.strip()
@@ -124,25 +124,27 @@ def bare(name: str) -> str:
     return _HIVE.sub("", name).lstrip("\\")
 
 
-def _message(event: int, opening: re.Match[str], end: int, line: int) -> Message | None:
+def _parse_message(event: int, opening: re.Match[str], end: int, line: int) -> Message | None:
     """Read the message that follows an opening; None if the sentence is about something else."""
     text = opening.string
     cut = _CUT.search(text, opening.end(), end)
     rest = text[opening.end() : cut.start()] if cut else f"{text[opening.end() : end]}\n"
-    parts = (0, "", "") if event == SAVE_FAILED else _parts(event, rest, is_cut=cut is not None)
+    parts = (
+        (0, "", "") if event == SAVE_FAILED else _split_message(event, rest, is_cut=cut is not None)
+    )
     if parts is None:
         return None
     length, *wrapped = parts
     before = text[max(opening.start() - _MAX_MESSAGE, 0) : opening.start()].rpartition("\n")[2]
     lines = _END.split(before + opening[0] + rest, maxsplit=1)[0].replace("\r", "").split("\n")
-    resource, about = (bare(_unescaped(_joined(name, lines))) for name in wrapped)
+    resource, about = (bare_name(_unescape(_unwrap_name(name, lines))) for name in wrapped)
     if resource == "%1":  # the template in the documentation
         return None
     breaks = (opening[0] + rest[:length].rstrip()).count("\n")
     return Message(event, range(line, line + breaks + 1), resource, about)
 
 
-def _parts(event: int, rest: str, *, is_cut: bool) -> tuple[int, str, str] | None:
+def _split_message(event: int, rest: str, *, is_cut: bool) -> tuple[int, str, str] | None:
     """Return the length of the text after an opening, its resource, and its key or container."""
     if failure := _FAILURES[event].search(rest):
         resource, subject = rest[: failure.start()], _SUBJECTS[event].match(rest, failure.end())
@@ -155,7 +157,7 @@ def _parts(event: int, rest: str, *, is_cut: bool) -> tuple[int, str, str] | Non
     return len(rest), named[1] if named else "", ""
 
 
-def _joined(name: str, lines: list[str]) -> str:
+def _unwrap_name(name: str, lines: list[str]) -> str:
     """Join the parts of a name that is wrapped over some of the lines of a message.
 
     A break replaces a blank, unless a console broke every full line, the break is next to a
@@ -165,7 +167,7 @@ def _joined(name: str, lines: list[str]) -> str:
     if not parts or not lines[1:]:
         return " ".join((joined, *parts))
     width = max(map(len, lines))
-    at_full_lines = _is_broken_anywhere(lines)
+    at_full_lines = _is_hard_wrapped(lines)
     previous = joined
     for part in parts:
         line = next((line for line in lines if line.endswith(previous)), "")
@@ -182,7 +184,7 @@ def _joined(name: str, lines: list[str]) -> str:
     return joined
 
 
-def _is_broken_anywhere(lines: list[str]) -> bool:
+def _is_hard_wrapped(lines: list[str]) -> bool:
     """Whether lines were broken where they were full, and not between words."""
     if len({len(line) for line in lines[:-1]}) > 1 or lines[1].startswith("  "):
         return False
@@ -192,7 +194,7 @@ def _is_broken_anywhere(lines: list[str]) -> bool:
     return len(breaks) > 1 or f" {''.join(breaks[0])} " in _WORDS
 
 
-def _unescaped(name: str) -> str:
+def _unescape(name: str) -> str:
     """Undo the escapes of JSON and XML; no key has two backslashes in a row."""
     name = _JSON_ESCAPE.sub(lambda escape: chr(int(escape[1], 16)), name).replace("\\\\", "\\")
     return _XML_ESCAPE.sub(lambda escape: html.unescape(escape[0]), name)

@@ -36,7 +36,7 @@ from clusckpt_spec.formats.values import WrittenTree
 
 
 @dataclass(frozen=True, slots=True)
-class Placed:
+class MatchedSighting:
     """A sighting with its resource and its checkpoint."""
 
     sighting: Sighting
@@ -45,7 +45,7 @@ class Placed:
 
 
 @dataclass(frozen=True, slots=True)
-class LeftOut:
+class OmittedSighting:
     """A sighting that belongs to no checkpoint of the cluster for certain, and why.
 
     `log` is the name of the log that it is from.
@@ -56,7 +56,7 @@ class LeftOut:
     reason: str
 
 
-class Places:
+class CheckpointIndex:
     """The checkpoints of a cluster, by what a log may call them."""
 
     def __init__(self, cluster: Cluster) -> None:
@@ -71,7 +71,7 @@ class Places:
                 for name in {given, given.split("\\", 2)[-1]}:
                     self._named[fold(name)].append((resource, crypto_checkpoint(given)))
 
-    def place(self, sighting: Sighting) -> Placed | str:
+    def match(self, sighting: Sighting) -> MatchedSighting | str:
         """Find the one checkpoint that a sighting is about, or say why there is none."""
         if sighting.kind in (SightingKind.NOT_WRITTEN, SightingKind.NOT_FOUND):
             return "the entry may not concern the stored copy of a checkpoint"
@@ -80,17 +80,19 @@ class Places:
         if sighting.node and fold(sighting.node) not in self._nodes:
             return f"the cluster has no node {quoted(sighting.node)}"
         about, owner = quoted(sighting.about), fold(sighting.resource)
-        found = [one for one in self._named.get(fold(sighting.about), ()) if _is_of(one[0], owner)]
-        if not found:
+        candidates = [
+            pair for pair in self._named.get(fold(sighting.about), ()) if _has_name(pair[0], owner)
+        ]
+        if not candidates:
             of = f" of {quoted(sighting.resource)}" if owner else ""
             return f"the cluster has no checkpoint {about}{of}"
-        if len(found) > 1:
-            names = listed(resource.name for resource, _ in found)
+        if len(candidates) > 1:
+            names = listed(resource.name for resource, _ in candidates)
             return f"{about} is checkpointed by several resources: {names}"
-        return Placed(sighting, *found[0])
+        return MatchedSighting(sighting, *candidates[0])
 
 
-def _is_of(resource: Resource, name: Folded) -> bool:
+def _has_name(resource: Resource, name: Folded) -> bool:
     """Whether a resource has this name or identifier; any has, if none is told."""
     return not name or name in {fold(resource.name), fold(resource.id)}
 
@@ -101,21 +103,21 @@ NOT_LOGGED: Final[tuple[Missing, ...]] = ("registry", "lifecycle", "ownership", 
 SKEW: Final = 300.0
 """Seconds. Clocks of one domain agree so far, or nobody could log on (Kerberos)."""
 
-_LONGEST_CLOCK: Final = 255
+_MAX_CLOCK_NAME: Final = 255
 
 
 @dataclass(frozen=True, slots=True)
-class _Step:
+class _Occurrence:
     """A sighting when it was first or when it was last seen, by the clock of a node or a log."""
 
-    placed: Placed
+    matched: MatchedSighting
     at: datetime | None
     clock: str
 
 
 def trace_of(
     cluster: Cluster, logs: Mapping[str, Iterable[Sighting]], skew: float = SKEW
-) -> tuple[Trace, tuple[LeftOut, ...]]:
+) -> tuple[Trace, tuple[OmittedSighting, ...]]:
     r"""Retell what logs say of a cluster; what belongs to none of its checkpoints is left out.
 
     A sighting that was repeated stands there twice: when it was first and when it was last seen.
@@ -129,75 +131,85 @@ def trace_of(
     >>> from clusckpt_spec.formats.cluster import Group, RegistryCheckpoint, Resource
     >>> sql = Resource("SQL", "G", registry_checkpoints=(RegistryCheckpoint("Software\\Acme"),))
     >>> cluster = Cluster("clusckpt-cluster/1", ("N1",), (Group("G"),), (sql,))
-    >>> seen = Sighting(SightingKind.NOT_RESTORED, node="N1", about="Software\\Acme", event=1024)
-    >>> [line.event for line in trace_of(cluster, {"System.xml": [seen]})[0].lines]
+    >>> entry = Sighting(SightingKind.NOT_RESTORED, node="N1", about="Software\\Acme", event=1024)
+    >>> [line.event for line in trace_of(cluster, {"System.xml": [entry]})[0].lines]
     [RestoreCheckpoint(resource='SQL', checkpoint='Software\\Acme')]
     """
-    places, steps, left_out = Places(cluster), list[_Step](), list[LeftOut]()
+    index, occurrences, omitted = (
+        CheckpointIndex(cluster),
+        list[_Occurrence](),
+        list[OmittedSighting](),
+    )
     for name, log in logs.items():
         for sighting in log:
-            found = _told(sighting, places, alone=len(logs) == 1)
-            if isinstance(found, str):
-                left_out.append(LeftOut(name, sighting, found))
+            result = _match_for_trace(sighting, index, alone=len(logs) == 1)
+            if isinstance(result, str):
+                omitted.append(OmittedSighting(name, sighting, result))
                 continue
-            clock = sighting.node or escaped(name)[-_LONGEST_CLOCK:]
-            steps.append(_Step(found, sighting.at, clock))
+            clock = sighting.node or escaped(name)[-_MAX_CLOCK_NAME:]
+            occurrences.append(_Occurrence(result, sighting.at, clock))
             if sighting.times > 1:
-                steps.append(_Step(found, sighting.last, clock))
-    lines = tuple(_lines(steps))
+                occurrences.append(_Occurrence(result, sighting.last, clock))
+    lines = tuple(_lines(occurrences))
     several = len({line.clock for line in lines}) > 1
-    known = [step.placed for step in steps]
-    return Trace(_header(cluster, known, skew if several else None), lines), tuple(left_out)
+    known = [occurrence.matched for occurrence in occurrences]
+    return Trace(_header(cluster, known, skew if several else None), lines), tuple(omitted)
 
 
-def _told(sighting: Sighting, places: Places, *, alone: bool) -> Placed | str:
+def _match_for_trace(
+    sighting: Sighting, index: CheckpointIndex, *, alone: bool
+) -> MatchedSighting | str:
     """Place a sighting, or say why nobody knows what it means or when it was."""
     if sighting.kind is SightingKind.NOT_SAVED and sighting.status not in {None, ROOT_DELETED}:
         return f"no published rule explains status {sighting.status}"
-    found = places.place(sighting)
-    if isinstance(found, Placed) and not alone and not (sighting.at and sighting.at.tzinfo):
+    result = index.match(sighting)
+    if (
+        isinstance(result, MatchedSighting)
+        and not alone
+        and not (sighting.at and sighting.at.tzinfo)
+    ):
         return "the entry has no time zone, so it cannot be ordered relative to the other logs"
-    return found
+    return result
 
 
-def _lines(steps: list[_Step]) -> Iterator[TraceLine]:
+def _lines(occurrences: list[_Occurrence]) -> Iterator[TraceLine]:
     """The lines in the order of time, or as they stand if the time of one is not known."""
-    moments = [step.at for step in steps if step.at is not None]
+    moments = [occurrence.at for occurrence in occurrences if occurrence.at is not None]
     zoned = {moment.tzinfo is not None for moment in moments}
-    if len(moments) < len(steps) or len(zoned) != 1:
-        for number, step in enumerate(steps, 2):
-            yield TraceLine(number, _event(step.placed), None, _observed(step.placed))
+    if len(moments) < len(occurrences) or len(zoned) != 1:
+        for number, occurrence in enumerate(occurrences, 2):
+            yield TraceLine(number, _event(occurrence.matched), None, _observed(occurrence.matched))
         return
     start = min(moments)
-    timed = sorted(zip(moments, steps, strict=True), key=lambda pair: pair[0])
-    for number, (moment, step) in enumerate(timed, 2):
+    timed = sorted(zip(moments, occurrences, strict=True), key=lambda pair: pair[0])
+    for number, (moment, occurrence) in enumerate(timed, 2):
         at = (moment - start).total_seconds()
-        event, seen = _event(step.placed), _observed(step.placed)
-        yield TraceLine(number, event, None, seen, at, step.clock)
+        event, observed = _event(occurrence.matched), _observed(occurrence.matched)
+        yield TraceLine(number, event, None, observed, at, occurrence.clock)
 
 
-def _event(placed: Placed) -> CaptureCheckpoint | RestoreCheckpoint:
-    restored = placed.sighting.kind is SightingKind.NOT_RESTORED
+def _event(matched: MatchedSighting) -> CaptureCheckpoint | RestoreCheckpoint:
+    restored = matched.sighting.kind is SightingKind.NOT_RESTORED
     tried = RestoreCheckpoint if restored else CaptureCheckpoint
-    return tried(placed.resource.name, placed.checkpoint.given)
+    return tried(matched.resource.name, matched.checkpoint.given)
 
 
-def _observed(placed: Placed) -> Observation:
+def _observed(matched: MatchedSighting) -> Observation:
     """What was seen: the node that owned the resource, and if it failed, the event that says so."""
-    resource, given, node = placed.resource, placed.checkpoint.given, placed.sighting.node
+    resource, given, node = matched.resource, matched.checkpoint.given, matched.sighting.node
     owners = {resource.group: node} if node else {}
-    if placed.sighting.kind is SightingKind.SAVED:
+    if matched.sighting.kind is SightingKind.SAVED:
         return Observation(owners=owners)
     number = SAVE_FAILED
-    if placed.sighting.kind is SightingKind.NOT_RESTORED:
-        registry = placed.checkpoint.name.kind is CheckpointKind.REGISTRY
+    if matched.sighting.kind is SightingKind.NOT_RESTORED:
+        registry = matched.checkpoint.name.kind is CheckpointKind.REGISTRY
         number = REGISTRY_RESTORE_FAILED if registry else CRYPTO_RESTORE_FAILED
     return Observation(owners=owners, logged=(LoggedEvent(number, resource.name, given),))
 
 
-def _header(cluster: Cluster, known: Iterable[Placed], skew: float | None) -> Header:
+def _header(cluster: Cluster, known: Iterable[MatchedSighting], skew: float | None) -> Header:
     """The header: at the start every node has each key and container, with contents unknown."""
-    checkpoints = [placed.checkpoint for placed in known]
+    checkpoints = [matched.checkpoint for matched in known]
     keys: WrittenTree = {join_path(entry.root): {} for entry in checkpoints if entry.root}
     containers = {entry.given: "initial contents" for entry in checkpoints if not entry.root}
     return Header(

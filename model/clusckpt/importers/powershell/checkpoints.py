@@ -17,19 +17,19 @@ from clusckpt.core.containers import DEFAULT_PROVIDERS, TYPE_NOT_SHOWN
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import CheckpointKind
 from clusckpt.files.messages import quoted
-from clusckpt.importers.checkpoint_list import Checkpoint, Listed, checkpoint
+from clusckpt.importers.checkpoint_list import Checkpoint, CheckpointList, parse_checkpoint
 from clusckpt.importers.facts import NO_KIND, Kinds, ResourceFacts
-from clusckpt.importers.powershell.commands import Asked
-from clusckpt.importers.powershell.objects import Given, text_of, texts_of
-from clusckpt.importers.powershell.outputs import Shown
-from clusckpt.importers.reader import Unclear, refuse_if
+from clusckpt.importers.powershell.commands import ParsedCommand
+from clusckpt.importers.powershell.objects import CmdletObject, text_of, texts_of
+from clusckpt.importers.powershell.outputs import ShownObjects
+from clusckpt.importers.reader import UnclearInput, reject_if
 
-LISTS: Final = {
+WMI_LIST_PROPERTIES: Final = {
     CheckpointKind.REGISTRY: "RegistryCheckpoints",
     CheckpointKind.CRYPTO: "CryptoCheckpoints",
 }
 """The properties of MSCluster_Resource, the WMI class, that list checkpoints by kind."""
-_BEGINS = {
+_PREFIXES = {
     CheckpointKind.REGISTRY: re.compile(r"(?:SOFTWARE|SYSTEM)\\", re.IGNORECASE),
     CheckpointKind.CRYPTO: re.compile(r"[0-9]+\\"),
 }
@@ -39,7 +39,7 @@ _JOINED = re.compile(r"(?<!\s)\s*+[,;|]\s*+")
 """What people write between names when they make one text of a list, for a table."""
 _BLANK = re.compile(r"\s+")
 """What ConvertTo-Json writes there where it goes no deeper."""
-_TYPES = {fold(provider): number for number, provider in DEFAULT_PROVIDERS.items()} | {
+_PROVIDER_TYPES = {fold(provider): number for number, provider in DEFAULT_PROVIDERS.items()} | {
     fold("Microsoft Base Cryptographic Provider v1.0"): 1,
     fold("Microsoft Enhanced Cryptographic Provider v1.0"): 1,
     fold("Microsoft Base DSS and Diffie-Hellman Cryptographic Provider"): 13,
@@ -53,7 +53,7 @@ _DECIMAL = re.compile(r"([0-9]+)(?:\.0+)?")
 """A whole number; programs that read a column of numbers with gaps write it with a fraction."""
 
 
-def checkpoint_of(given: Given) -> Checkpoint:
+def checkpoint_of(obj: CmdletObject) -> Checkpoint:
     r"""Give the registry checkpoint, or the crypto checkpoint as `Type\Name\Key`.
 
     Its view is not shown (A12), so a key stands as a native one.
@@ -61,26 +61,26 @@ def checkpoint_of(given: Given) -> Checkpoint:
     Raises:
         Unclear: It is not shown completely, or is none that a cluster can have.
 
-    >>> checkpoint_of(Given({"resource": "R", "name": r"Software\Example"}))
+    >>> checkpoint_of(CmdletObject({"resource": "R", "name": r"Software\Example"}))
     RegistryCheckpoint(key='Software\\Example', view='native')
-    >>> checkpoint_of(Given({"resource": "R", "name": "P", "type": 1, "key": "K"}))
+    >>> checkpoint_of(CmdletObject({"resource": "R", "name": "P", "type": 1, "key": "K"}))
     '1\\P\\K'
     """
-    name, provider_type, key = (text_of(given, column) for column in ("Name", "Type", "Key"))
+    name, provider_type, key = (text_of(obj, column) for column in ("Name", "Type", "Key"))
     if provider_type or key:
         return _crypto_checkpoint(name, provider_type, key)
-    refuse_if(not name, "the object has no Name")
-    if "key" not in given.properties:
-        refuse_if(
+    reject_if(not name, "the object has no Name")
+    if "key" not in obj.properties:
+        reject_if(
             "\\" not in name,
             "the Name may be a key or a provider, because Type and Key are not shown",
         )
         name = name[1:-1] if _IN_QUOTES.fullmatch(name) else name
-        if _BEGINS[CheckpointKind.CRYPTO].match(name):
-            return checkpoint(name, CheckpointKind.CRYPTO)
-    several = _begins_again(_JOINED, name, CheckpointKind.REGISTRY)
-    refuse_if(several, f"the Name may be several keys: {quoted(name)}")
-    return checkpoint(name, CheckpointKind.REGISTRY)
+        if _PREFIXES[CheckpointKind.CRYPTO].match(name):
+            return parse_checkpoint(name, CheckpointKind.CRYPTO)
+    several = _has_second_checkpoint(_JOINED, name, CheckpointKind.REGISTRY)
+    reject_if(several, f"the Name may be several keys: {quoted(name)}")
+    return parse_checkpoint(name, CheckpointKind.REGISTRY)
 
 
 def is_checkpoint(written: str) -> bool:
@@ -89,124 +89,130 @@ def is_checkpoint(written: str) -> bool:
     >>> is_checkpoint(r"'Software\A'"), is_checkpoint(r"1\P\K"), is_checkpoint("Server")
     (True, True, False)
     """
-    return any(begins.match(written.lstrip("\"'")) for begins in _BEGINS.values())
+    return any(begins.match(written.lstrip("\"'")) for begins in _PREFIXES.values())
 
 
-def checkpoints_in(given: Given, kind: CheckpointKind) -> tuple[Checkpoint, ...] | None:
+def checkpoints_in(obj: CmdletObject, kind: CheckpointKind) -> tuple[Checkpoint, ...] | None:
     r"""Give all checkpoints of a kind that a resource lists itself, as WMI does; None if none does.
 
     Raises:
         Unclear: The list is cut off, or what it lists cannot be told apart.
 
-    >>> checkpoints_in(Given({"cryptocheckpoints": r"{1\P\A, 1\P\B}"}), CheckpointKind.CRYPTO)
+    >>> checkpoints_in(CmdletObject({"cryptocheckpoints": r"{1\P\A, 1\P\B}"}), CheckpointKind.CRYPTO)
     ('1\\P\\A', '1\\P\\B')
     """
-    listed = texts_of(given, LISTS[kind])
+    listed = texts_of(obj, WMI_LIST_PROPERTIES[kind])
     if listed is None:
         return None
-    written = given.properties[LISTS[kind].lower()]
+    written = obj.properties[WMI_LIST_PROPERTIES[kind].lower()]
     if isinstance(written, str) and not written.lstrip().startswith("{"):
-        listed = tuple(one for joined in listed for one in _JOINED.split(joined))
-        several = next((one for one in listed if _begins_again(_BLANK, one, kind)), None)
-        refuse_if(several, f"{quoted(several or '')} may be several names")
+        listed = tuple(entry for joined in listed for entry in _JOINED.split(joined))
+        several = next(
+            (entry for entry in listed if _has_second_checkpoint(_BLANK, entry, kind)), None
+        )
+        reject_if(several, f"{quoted(several or '')} may be several names")
     if not isinstance(written, list):
-        doubtful = next((one for one in listed[1:] if not _BEGINS[kind].match(one)), None)
-        refuse_if(doubtful, f"{quoted(doubtful or '')} may be part of the name before the comma")
-    return tuple(checkpoint(one, kind) for one in listed)
+        doubtful = next((entry for entry in listed[1:] if not _PREFIXES[kind].match(entry)), None)
+        reject_if(doubtful, f"{quoted(doubtful or '')} may be part of the name before the comma")
+    return tuple(parse_checkpoint(entry, kind) for entry in listed)
 
 
-def _begins_again(separator: re.Pattern[str], written: str, kind: CheckpointKind) -> bool:
+def _has_second_checkpoint(separator: re.Pattern[str], written: str, kind: CheckpointKind) -> bool:
     """Whether another checkpoint may begin behind a separator."""
-    return any(_BEGINS[kind].match(written, one.end()) for one in separator.finditer(written))
+    return any(_PREFIXES[kind].match(written, match.end()) for match in separator.finditer(written))
 
 
 def _crypto_checkpoint(name: str, provider_type: str, key: str) -> Checkpoint:
-    refuse_if(not key, "the object has a Type but no Key")
-    refuse_if("\\" in name, "the object has a Key, but its Name is not a provider")
-    refuse_if(not provider_type and not name, "the object has a Key but no Name or Type")
-    provider_type = provider_type or str(_TYPES.get(fold(name), TYPE_NOT_SHOWN))
+    reject_if(not key, "the object has a Type but no Key")
+    reject_if("\\" in name, "the object has a Key, but its Name is not a provider")
+    reject_if(not provider_type and not name, "the object has a Key but no Name or Type")
+    provider_type = provider_type or str(_PROVIDER_TYPES.get(fold(name), TYPE_NOT_SHOWN))
     decimal = _DECIMAL.fullmatch(provider_type)
     if not decimal:
         reason = f"the Type is not a decimal provider type: {quoted(provider_type)}"
-        raise Unclear(reason)
-    return checkpoint(f"{decimal[1]}\\{name}\\{key}", CheckpointKind.CRYPTO)
+        raise UnclearInput(reason)
+    return parse_checkpoint(f"{decimal[1]}\\{name}\\{key}", CheckpointKind.CRYPTO)
 
 
-class Listings:
+class CheckpointLists:
     """The lists so far, as they are after the latest command."""
 
     def __init__(self) -> None:
         """Begin without any."""
-        self._listed: dict[Folded, Listed] = {}
-        self._whole: list[tuple[int, Asked, Shown]] = []
+        self._listed: dict[Folded, CheckpointList] = {}
+        self._complete_listings: list[tuple[int, ParsedCommand, ShownObjects]] = []
         self._doubts: list[tuple[int, Folded, Kinds]] = []
-        self._now: dict[Folded, list[Checkpoint]] = {}
+        self._current: dict[Folded, list[Checkpoint]] = {}
         self._time = 0
         self._adding = False
 
     def begin(self, *, adding: bool) -> None:
         """Begin the output of the next command, which may add what no list before it has."""
         self._time += 1
-        self._now = {}
+        self._current = {}
         self._adding = adding
 
     def add(self, name: str, *checkpoints: Checkpoint, whole: Kinds = NO_KIND) -> None:
         """Add checkpoints of a resource, which has no others of the kinds in `whole`."""
-        resource = self._listed.setdefault(fold(name), Listed(name))
+        resource = self._listed.setdefault(fold(name), CheckpointList(name))
         resource.whole |= whole
-        self._now.setdefault(fold(name), []).extend(checkpoints)
-        for one in checkpoints:
-            resource.add(one)
+        self._current.setdefault(fold(name), []).extend(checkpoints)
+        for entry in checkpoints:
+            resource.add(entry)
 
     def remove(self, name: str, checkpoint: Checkpoint) -> bool:
         """Take a checkpoint away that a command removed, and return whether it was listed."""
         resource = self._listed.get(fold(name))
         return resource is not None and resource.remove(checkpoint)
 
-    def lose(self, name: str, kinds: Kinds) -> None:
+    def mark_lost(self, name: str, kinds: Kinds) -> None:
         """Remember that a checkpoint of one of these kinds could not be read."""
         if self._adding:
             self._doubts.append((self._time, fold(name), kinds))
 
-    def complete(self, asked: Asked, shown: Shown) -> None:
+    def mark_complete(self, command: ParsedCommand, shown: ShownObjects) -> None:
         """Remember that a command listed everything, apart from what could not be read.
 
         What an earlier one listed, and this one does not, is there no more; but a list of nothing
         may as well be one that was not copied.
         """
-        self._whole.append((self._time, asked, shown))
+        self._complete_listings.append((self._time, command, shown))
         if not shown.names:
             return
-        kinds = asked.checkpoints - shown.lost.get(None, NO_KIND)
-        for name in self._listed.keys() & shown.names if asked.names else self._listed:
+        kinds = command.checkpoints - shown.lost.get(None, NO_KIND)
+        for name in self._listed.keys() & shown.names if command.names else self._listed:
             gone = kinds - shown.lost.get(name, NO_KIND)
-            self._listed[name].keep(self._now.get(name, ()), gone)
+            self._listed[name].retain(self._current.get(name, ()), gone)
 
-    def settle(self, resources: Iterable[ResourceFacts]) -> Kinds:
+    def complete_kinds(self, resources: Iterable[ResourceFacts]) -> Kinds:
         """Say of which kinds no resource has others, now that all resources are known."""
         every, known = NO_KIND, [*resources]
-        for time, asked, shown in self._whole:
+        for time, command, shown in self._complete_listings:
             lost = dict(shown.lost)
             for _, name, kinds in (doubt for doubt in self._doubts if doubt[0] > time):
                 lost[name or None] = lost.get(name or None, NO_KIND) | kinds
-            kinds = asked.checkpoints - lost.get(None, NO_KIND)
-            for resource in _listed_for(asked, shown, known if lost or asked.of == "group" else ()):
+            kinds = command.checkpoints - lost.get(None, NO_KIND)
+            for resource in _covered_resources(
+                command, shown, known if lost or command.of == "group" else ()
+            ):
                 self.add(resource, whole=kinds - lost.get(fold(resource), NO_KIND))
-            if not asked.names:
+            if not command.names:
                 every |= kinds.difference(*lost.values())
         return every
 
     def facts(self) -> tuple[ResourceFacts, ...]:
         """Say what is listed, by resource."""
-        return tuple(one.facts() for one in self._listed.values())
+        return tuple(checkpoints.facts() for checkpoints in self._listed.values())
 
 
-def _listed_for(asked: Asked, shown: Shown, known: Iterable[ResourceFacts]) -> Iterator[str]:
+def _covered_resources(
+    command: ParsedCommand, shown: ShownObjects, known: Iterable[ResourceFacts]
+) -> Iterator[str]:
     """The resources whose checkpoints a command lists, with those that have none."""
-    if asked.of == "resource":
-        yield from asked.names
+    if command.of == "resource":
+        yield from command.names
     yield from shown.names.values()
-    groups = set(map(fold, asked.names))
-    for one in known:
-        if not groups or fold(one.group or "") in groups:
-            yield one.name
+    groups = set(map(fold, command.names))
+    for resource in known:
+        if not groups or fold(resource.group or "") in groups:
+            yield resource.name

@@ -17,20 +17,20 @@ from xml.parsers import expat
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.syntax import SURROGATE
 from clusckpt.importers.facts import Facts
-from clusckpt.importers.powershell.facts_builder import gathered
+from clusckpt.importers.powershell.facts_builder import build_facts
 from clusckpt.importers.powershell.nested_objects import objects_in
-from clusckpt.importers.powershell.objects import Lost
-from clusckpt.importers.powershell.outputs import Output
+from clusckpt.importers.powershell.objects import LostValue
+from clusckpt.importers.powershell.outputs import CommandOutput
 from clusckpt.importers.reader import Contents, Reader
 
 _ESCAPED = re.compile("(?:_[xX][0-9A-Fa-f]{4}_)+")
 _UNIT = re.compile("[0-9A-Fa-f]{4}")
 
 
-def unescaped(text: str) -> str:
+def unescape(text: str) -> str:
     r"""Put the characters back that are written as code units; half a pair of them stays one.
 
-    >>> unescaped("a_x000A_b_x005F_x000A_")
+    >>> unescape("a_x000A_b_x005F_x000A_")
     'a\nb_x000A_'
     """
     return _ESCAPED.sub(_characters, text) if "_" in text else text
@@ -49,9 +49,9 @@ ELEMENT_LIMIT = 2_000_000
 
 _LISTS = {"Objs", "LST", "IE", "QUE", "STK"}
 _NAMED = {"Props", "MS", "En"}
-_ABOUT_TYPES = {"T", "TN", "TNRef"}
-_ELSEWHERE = Lost("refers to an object that is not fully defined earlier in the file")
-_HALF_A_PAIR = Lost("contains an unpaired surrogate")
+_TYPE_TAGS = {"T", "TN", "TNRef"}
+_DANGLING_REFERENCE = LostValue("refers to an object that is not fully defined earlier in the file")
+_UNPAIRED_SURROGATE = LostValue("contains an unpaired surrogate")
 
 
 @dataclass(slots=True)
@@ -70,13 +70,13 @@ class _Element:
         entries = [entry for _, _, entry in self.values if isinstance(entry, dict)]
         return {str(entry.get("Key")): entry.get("Value") for entry in entries}
 
-    def plain(self, tag: str) -> str | Lost | None:
-        written = unescaped("".join(self.text))
+    def primitive(self, tag: str) -> str | LostValue | None:
+        written = unescape("".join(self.text))
         if SURROGATE.search(written):
-            return _HALF_A_PAIR
+            return _UNPAIRED_SURROGATE
         return None if tag == "Nil" else written
 
-    def shown(self) -> object:
+    def object_value(self) -> object:
         """Take what an `Obj` shows: a list or dictionary, or properties, or how it prints."""
         parts = {tag: value for tag, _, value in self.values}
         properties, added, printed = (parts.pop(tag, None) for tag in ("Props", "MS", "ToString"))
@@ -105,59 +105,59 @@ class ClixmlTree:
         self._elements = 0
         self._parser = expat.ParserCreate("utf-8")
         self._parser.buffer_text = True
-        self._parser.StartDoctypeDeclHandler = self._refuse_doctype
+        self._parser.StartDoctypeDeclHandler = self._reject_doctype
         self._parser.StartElementHandler = self._start
-        self._parser.CharacterDataHandler = self._take_text
+        self._parser.CharacterDataHandler = self._add_text
         self._parser.EndElementHandler = self._end
         try:
             self._parser.ParseFile(BytesIO(text.encode()))
         except expat.ExpatError as error:
-            self._refuse(f"invalid XML ({expat.ErrorString(error.code)})")
+            self._reject(f"invalid XML ({expat.ErrorString(error.code)})")
         self.content = self._stack[0].values[0][2]
 
     def _start(self, _tag: str, attributes: dict[str, str]) -> None:
         self._elements += 1
         if len(self._stack) > DEPTH_LIMIT:
-            self._refuse(f"XML nested deeper than {DEPTH_LIMIT} elements")
+            self._reject(f"XML nested deeper than {DEPTH_LIMIT} elements")
         if self._elements > ELEMENT_LIMIT:
-            self._refuse(f"more than {ELEMENT_LIMIT} XML elements")
+            self._reject(f"more than {ELEMENT_LIMIT} XML elements")
         self._stack.append(_Element(attributes, self._parser.CurrentLineNumber))
 
-    def _take_text(self, text: str) -> None:
+    def _add_text(self, text: str) -> None:
         self._stack[-1].text.append(text)
 
     def _end(self, tag: str) -> None:
         element = self._stack.pop()
-        if tag in _ABOUT_TYPES:
+        if tag in _TYPE_TAGS:
             return
         reference = element.attributes.get("RefId")
         if tag == "Ref":
-            value = self._known.get(reference, _ELSEWHERE)
+            value = self._known.get(reference, _DANGLING_REFERENCE)
         else:
             value = self._value(tag, element)
             if isinstance(value, dict):
                 self.lines[id(value)] = element.line
             if reference is not None:
                 self._known[reference] = value
-        name = unescaped(element.attributes.get("N", ""))
+        name = unescape(element.attributes.get("N", ""))
         self._stack[-1].values.append((tag, name, value))
 
     def _value(self, tag: str, element: _Element) -> object:
         if tag == "Obj":
-            return element.shown()
+            return element.object_value()
         if tag in _LISTS:
             return [value for _, _, value in element.values]
         if tag in _NAMED:
             return element.named()
-        return element.dictionary() if tag == "DCT" else element.plain(tag)
+        return element.dictionary() if tag == "DCT" else element.primitive(tag)
 
-    def _refuse_doctype(self, *_declared: object) -> None:
-        self._refuse("XML with a document type declaration (DTD)")
+    def _reject_doctype(self, *_declared: object) -> None:
+        self._reject("XML with a document type declaration (DTD)")
 
-    def _refuse(self, came: str) -> NoReturn:
+    def _reject(self, problem: str) -> NoReturn:
         advice = "check that this is the right file and that it was copied completely"
         line = self._parser.CurrentLineNumber
-        raise UnusableInput(self._path, line, came, "the output of Export-Clixml", advice)
+        raise UnusableInput(self._path, line, problem, "the output of Export-Clixml", advice)
 
 
 _START = re.compile(r"\s*+(?:<\?xml[^>]*+>\s*+)?<Objs\b")
@@ -169,7 +169,7 @@ def _recognises(contents: Contents) -> bool:
 
 def _read(contents: Contents) -> Facts:
     tree = ClixmlTree(contents.text, contents.path)
-    return gathered(contents.path, [Output([*objects_in(tree.content, tree.lines)])])
+    return build_facts(contents.path, [CommandOutput([*objects_in(tree.content, tree.lines)])])
 
 
 CLIXML = Reader("Export-Clixml output", _recognises, _read)

@@ -16,8 +16,8 @@ from itertools import islice, pairwise, repeat, zip_longest
 from typing import Final, Self
 
 from clusckpt.files.messages import quoted
-from clusckpt.importers.powershell.objects import Given, Lost
-from clusckpt.importers.reader import refuse_if
+from clusckpt.importers.powershell.objects import CmdletObject, LostValue
+from clusckpt.importers.reader import reject_if
 
 _PROPERTIES: Final = {
     ("resource", "group", "node", "status"): ("name", "ownergroup", "ownernode", "state"),
@@ -33,13 +33,13 @@ _BY_WIDTH: Final = {
 """The same by the widths of all columns but the last, for names in another language. That these
 widths are the same there is taken for granted: no such output was at hand.
 """
-LISTED: Final = ("resource", "name")
+CHECKPOINT_LISTING: Final = ("resource", "name")
 _CHECKPOINTS = re.compile(r"[\w ]{0,40}?(?:check ?points?(?: ?names?)?|registry ?keys?)")
 
 _RESOURCE = {"resource", "resourcename", "resource name"}
 
 _END_OF_WORD = re.compile(r"(?<=\S) ")
-_MOST_WAYS = 100
+_MAX_SPLITS = 100
 """So many ways are looked at; a line of a cluster has a few."""
 
 
@@ -49,19 +49,23 @@ def properties_of(header: tuple[str, ...], *widths: int) -> tuple[str, ...] | No
     >>> properties_of(("resource", "registry checkpoint")), properties_of(("resource", "name"))
     (('resource', 'name'), None)
     """
-    if len(header) == len(LISTED) and header[0] in _RESOURCE and _CHECKPOINTS.fullmatch(header[1]):
-        return LISTED
+    if (
+        len(header) == len(CHECKPOINT_LISTING)
+        and header[0] in _RESOURCE
+        and _CHECKPOINTS.fullmatch(header[1])
+    ):
+        return CHECKPOINT_LISTING
     return _PROPERTIES.get(header) or _BY_WIDTH.get(widths[:-1])
 
 
-def ways_to_cut(line: str, starts: tuple[int, ...]) -> list[tuple[str, ...]]:
+def possible_splits(line: str, starts: tuple[int, ...]) -> list[tuple[str, ...]]:
     """Give every way to cut a line into cells; none if it is no row of the table.
 
-    >>> ways_to_cut("SQL Agent (A) G1   Online", (0, 7, 12))
+    >>> possible_splits("SQL Agent (A) G1   Online", (0, 7, 12))
     [('SQL Agent (A)', 'G1', 'Online')]
     """
     widths = [end - start - 1 for start, end in pairwise(starts)]
-    return [*islice(_pushed_cells(line.rstrip(), starts[0], widths), _MOST_WAYS)]
+    return [*islice(_pushed_cells(line.rstrip(), starts[0], widths), _MAX_SPLITS)]
 
 
 def _pushed_cells(line: str, start: int, widths: list[int]) -> Iterator[tuple[str, ...]]:
@@ -71,7 +75,7 @@ def _pushed_cells(line: str, start: int, widths: list[int]) -> Iterator[tuple[st
             yield (line[start:],)
         return
     width, *others = widths
-    longer = (found.start() for found in _END_OF_WORD.finditer(line, start + width + 1))
+    longer = (match.start() for match in _END_OF_WORD.finditer(line, start + width + 1))
     for end in (start + width, *longer):
         cell = line[start:end].strip()
         if "  " in cell:
@@ -85,7 +89,7 @@ _DASHED = re.compile(r" *+-{2,}+(?: ++-{2,}+)++ *+")
 _PIPED = re.compile(r" *+\|?+ *+:?+-++:?+ *+\|[-:| ]*+")
 _PIPE = re.compile(r"(?<!\\)\|")
 _DASHES = re.compile("-+")
-_ON_THE_LEFT = {
+_LEFT_ALIGNED = {
     "clusterobject",
     "dependencyexpression",
     "group",
@@ -112,7 +116,7 @@ _NEVER_EMPTY = {
         "State",
     )
 }
-PRINT_WHOLE = "Format-Table -AutoSize | Out-String -Width 4096"
+PRINT_IN_FULL = "Format-Table -AutoSize | Out-String -Width 4096"
 """What a cmdlet is printed with so that no cell is cut off."""
 LIST_CHECKPOINTS: Final = (
     "Get-ClusterCheckpoint | Format-Table Resource, Name, Type, Key -AutoSize "
@@ -120,7 +124,7 @@ LIST_CHECKPOINTS: Final = (
 )
 """The columns are named because a table otherwise has only those of its first row."""
 LIST_OWNERS: Final = (
-    f"$FormatEnumerationLimit = -1; Get-ClusterResource | Get-ClusterOwnerNode | {PRINT_WHOLE}"
+    f"$FormatEnumerationLimit = -1; Get-ClusterResource | Get-ClusterOwnerNode | {PRINT_IN_FULL}"
 )
 _ELLIPSES = ("...", "\N{HORIZONTAL ELLIPSIS}")
 
@@ -134,10 +138,10 @@ def is_dashed(line: str) -> bool:
     return (_PIPED if "|" in line else _DASHED).fullmatch(line) is not None
 
 
-def shown(cell: str) -> str | Lost:
+def cell_value(cell: str) -> str | LostValue:
     """Take what a table or a list shows of a property; it may have been cut off.
 
-    >>> shown("{N1, N2} "), shown("{N1, N2...}") == "{N1, N2...}"
+    >>> cell_value("{N1, N2} "), cell_value("{N1, N2...}") == "{N1, N2...}"
     ('{N1, N2}', False)
     """
     written = cell.strip(" ")
@@ -147,9 +151,9 @@ def shown(cell: str) -> str | Lost:
     again = (
         "after setting $FormatEnumerationLimit = -1"
         if written.endswith("}")
-        else f"with {PRINT_WHOLE}"
+        else f"with {PRINT_IN_FULL}"
     )
-    return Lost(f"is truncated: {quoted(written)}; print it {again}")
+    return LostValue(f"is truncated: {quoted(written)}; print it {again}")
 
 
 COLUMN_LIMIT = 100
@@ -192,41 +196,41 @@ class Columns:
         Raises:
             Unclear: The line does not fit the columns.
         """
-        refuse_if(len(self.names) > COLUMN_LIMIT, f"the table has more than {COLUMN_LIMIT} columns")
-        refuse_if(
+        reject_if(len(self.names) > COLUMN_LIMIT, f"the table has more than {COLUMN_LIMIT} columns")
+        reject_if(
             not line.isprintable(), "the row contains a tab or another non-printing character"
         )
         if not self.starts:
-            found = _between_pipes(line)
-            different = f"the row has {len(found)} cells but the header has {len(self.names)}"
-            refuse_if(not 1 < len(found) <= len(self.names), different)
-            return dict(zip_longest(self.names, found, fillvalue=""))
-        refuse_if(
+            values = _between_pipes(line)
+            different = f"the row has {len(values)} cells but the header has {len(self.names)}"
+            reject_if(not 1 < len(values) <= len(self.names), different)
+            return dict(zip_longest(self.names, values, fillvalue=""))
+        reject_if(
             not line.isascii() and any(map(_has_other_width, line[: self.starts[-1]])),
             "the row contains double-width or zero-width characters, so its columns are ambiguous",
         )
         starts = tuple(map(self._start, self.names, self.starts, self.ends, repeat(line)))
         cut = dict(zip(self.names, _cut(line, starts), strict=True))
-        refuse_if(len(cut) < len(self.names), "two columns have the same name")
+        reject_if(len(cut) < len(self.names), "two columns have the same name")
         shifted = (
-            cell.startswith(" ") and cell.strip(" ") and name in _ON_THE_LEFT
+            cell.startswith(" ") and cell.strip(" ") and name in _LEFT_ALIGNED
             for name, cell in cut.items()
         )
-        refuse_if(
+        reject_if(
             _runs_over(line, starts) or any(shifted),
             "the columns do not line up with the dashed line",
         )
         return {name: cell.strip(" ") for name, cell in cut.items()}
 
-    def unclear(self, number: int, line: str, reason: str) -> Given:
+    def unclear_row(self, number: int, line: str, reason: str) -> CmdletObject:
         """Give a line whose cells cannot be told apart."""
-        return Given(dict.fromkeys(self.names), number, line, reason)
+        return CmdletObject(dict.fromkeys(self.names), number, line, reason)
 
-    def fit_apart(self, line: str) -> bool:
+    def is_row_after_gap(self, line: str) -> bool:
         """Whether a line below a gap is a row: its cells stand apart in their columns.
 
         >>> columns = Columns.of("Resource  Name", "--------  ----")
-        >>> columns.fit_apart("R         A"), columns.fit_apart("So it was a failure")
+        >>> columns.is_row_after_gap("R         A"), columns.is_row_after_gap("So it was a failure")
         (True, False)
         """
         if not self.starts:
@@ -239,16 +243,16 @@ class Columns:
     @staticmethod
     def _start(name: str, start: int, end: int, line: str) -> int:
         """Where a cell starts: further left if it is on the right and longer than its dashes."""
-        on_the_right = name not in _ON_THE_LEFT and not line[end : end + 1].strip(" ")
+        right_aligned = name not in _LEFT_ALIGNED and not line[end : end + 1].strip(" ")
         return (
-            line.rfind(" ", 0, start) + 1 if on_the_right and line[start:end].isalnum() else start
+            line.rfind(" ", 0, start) + 1 if right_aligned and line[start:end].isalnum() else start
         )
 
 
-def lacking(cells: dict[str, str]) -> str | None:
+def empty_required_column(cells: dict[str, str]) -> str | None:
     """Name a column that is empty and never is in a complete row; None if there is none.
 
-    >>> lacking({"resource": "", "name": "Provider v1.0"})
+    >>> empty_required_column({"resource": "", "name": "Provider v1.0"})
     'Resource'
     """
     empty = (name for name, cell in cells.items() if not cell)
@@ -269,7 +273,9 @@ def _cut(line: str, starts: tuple[int, ...]) -> list[str]:
 def _runs_over(line: str, starts: tuple[int, ...]) -> bool:
     """Whether there is text before the first column, or across the start of another."""
     before = line[: starts[0]]
-    return bool(before.strip(" ")) or any(line[at - 1 : at].strip(" ") for at in starts[1:])
+    return bool(before.strip(" ")) or any(
+        line[start - 1 : start].strip(" ") for start in starts[1:]
+    )
 
 
 def _has_other_width(letter: str) -> bool:

@@ -13,18 +13,18 @@ from functools import lru_cache
 from clusckpt.core.state import CheckpointKind
 from clusckpt.importers.backstop import mentions_checkpoint
 from clusckpt.importers.facts import EVERY_KIND, NO_KIND, Kinds
-from clusckpt.importers.pasted_text import typed
-from clusckpt.importers.powershell.edits import ADD, REMOVE, Edit, edit_of
-from clusckpt.importers.powershell.objects import Kind
+from clusckpt.importers.pasted_text import normalize_command
+from clusckpt.importers.powershell.edits import ADD, REMOVE, CheckpointEdit, parse_edit
+from clusckpt.importers.powershell.objects import ObjectKind
 
 _PART = re.compile(
     r"""(?P<quoted>"[^"]*+"|'[^']*+')|(?P<mark>[|;,(){}"'])|(?P<bare>[^\s"'|;,(){}]++)"""
 )
 _NOT_A_NAME = re.compile(r"[*?\[\]$`<>&@]")
 """What may stand for other text: wildcards, variables, escapes, and where output goes."""
-_LONGEST_COMMAND = 10_000
+_MAX_COMMAND_LENGTH = 10_000
 
-_GETS: dict[str, Kind | None] = {
+_GETS: dict[str, ObjectKind | None] = {
     "get-cluster": None,
     "get-clusternode": "node",
     "get-clustergroup": "group",
@@ -41,24 +41,24 @@ _DISCARDED = re.compile(
 """What changes nothing of an edit: where its output goes, and whether it asks."""
 _CHANGES_BY_CLUSTER_EXE = re.compile("/(?:add|remove|set|move|on|off|create|delete|fail).*")
 _QUERIES = {"get-wmiobject", "gwmi", "get-ciminstance", "gcim"}
-_CLASSES: dict[str, Kind] = {
+_CLASSES: dict[str, ObjectKind] = {
     "mscluster_node": "node",
     "mscluster_resourcegroup": "group",
     "mscluster_resource": "resource",
 }
 """The classes of the WMI provider whose instances are what the cmdlets give."""
-_WHERE_CLASSES_ARE = re.compile("-(?:n[a-z]*|co[a-z]*|cn)")
-_SAYS_A_CLASS = re.compile("-cl[a-z]*")
+_WMI_LOCATION_OPTION = re.compile("-(?:n[a-z]*|co[a-z]*|cn)")
+_WMI_CLASS_OPTION = re.compile("-cl[a-z]*")
 """Options of WMI, which may be cut short."""
 _CLUSTER_EXE = re.compile(r"(?:.*\\)?cluster(?:\.exe)?")
-_NOUNS: dict[str, Kind] = {
+_NOUNS: dict[str, ObjectKind] = {
     "node": "node",
     "group": "group",
     "res": "resource",
     "resource": "resource",
 }
 _LISTS_CHECKPOINTS = re.compile("/(crypto)?check(?:points?)?")
-_NAMES: dict[str, Kind | None] = {
+_NAMES: dict[str, ObjectKind | None] = {
     "-name": None,
     "-resource": "resource",
     "-resourcename": "resource",
@@ -69,16 +69,16 @@ _CHECKPOINTS = {
     "-registrycheckpoint": CheckpointKind.REGISTRY,
     "-cryptocheckpoint": CheckpointKind.CRYPTO,
 }
-_SHAPES = re.compile(r"format-(?:table|list)|f[tl]|out-(?:string|host|default)|convertto-\w+")
+_FORMATTERS = re.compile(r"format-(?:table|list)|f[tl]|out-(?:string|host|default)|convertto-\w+")
 _SAVES = re.compile(r"export-\w+|epcsv|out-file|set-content|tee-object|tee")
-_CHOOSES = re.compile(r"select(?:-object)?|sort(?:-object)?")
-_CHOOSES_ALL = re.compile("-(?:p|prop|property|d|desc|descending)")
+_SELECTORS = re.compile(r"select(?:-object)?|sort(?:-object)?")
+_HARMLESS_SELECTOR_OPTION = re.compile("-(?:p|prop|property|d|desc|descending)")
 _EXPANDS_NAME = re.compile("-exp[a-z]* name", re.IGNORECASE)
 _FILTERS = re.compile(r"where(?:-object)?|\?")
 
 
 @dataclass(frozen=True, slots=True)
-class Asked:
+class ParsedCommand:
     """What a command gives: objects of `kind`, None if that is not known.
 
     They are those of the cluster, or with `names` only those of the groups or resources (`of`) that
@@ -90,50 +90,54 @@ class Asked:
     Where there is a `cmdlet` there are all of them.
     """
 
-    kind: Kind | None = None
-    of: Kind | None = None
+    kind: ObjectKind | None = None
+    of: ObjectKind | None = None
     names: tuple[str, ...] = ()
-    owned: Kind | None = None
+    owned: ObjectKind | None = None
     whole: bool = False
     checkpoints: Kinds = EVERY_KIND
     prints: bool = True
     cluster: str = ""
     changes: bool = False
-    edit: Edit | None = None
+    edit: CheckpointEdit | None = None
     simulated: bool = False
     cmdlet: bool = True
 
 
 @lru_cache(maxsize=1000)
-def asked_by(command: str) -> tuple[Asked, ...]:
+def parse_commands(command: str) -> tuple[ParsedCommand, ...]:
     """Tell what a line of commands asks for, one by one.
 
-    >>> [one] = asked_by("Get-ClusterResource 'SQL Server' | Get-ClusterCheckpoint | ft -AutoSize")
-    >>> one.kind, one.of, one.names, one.whole
+    >>> [parsed] = parse_commands("Get-ClusterResource 'SQL Server' | Get-ClusterCheckpoint | ft -AutoSize")
+    >>> parsed.kind, parsed.of, parsed.names, parsed.whole
     ('checkpoint', 'resource', ('SQL Server',), True)
-    >>> asked_by("Get-ClusterCheckpoint | Select-Object -First 5")[0].whole
+    >>> parse_commands("Get-ClusterCheckpoint | Select-Object -First 5")[0].whole
     False
     """
-    asked = Asked(whole=len(command) <= _LONGEST_COMMAND)
-    every = []
-    command = typed(command[:_LONGEST_COMMAND])
+    current = ParsedCommand(whole=len(command) <= _MAX_COMMAND_LENGTH)
+    commands = []
+    command = normalize_command(command[:_MAX_COMMAND_LENGTH])
     if _EDITS.search(command):
         command = _DISCARDED.sub("", command)
     for ended_by, words in _stages(command):
-        asked = _after(asked, words)
+        current = _apply_stage(current, words)
         if ended_by == ";":
-            every.append(asked)
-            asked = Asked(whole=True)
+            commands.append(current)
+            current = ParsedCommand(whole=True)
     # A cmdlet may also be in a loop, in parentheses or behind an assignment.
-    hidden = len(_EDITS.findall(command)) > sum(bool(one.edit or one.simulated) for one in every)
+    hidden = len(_EDITS.findall(command)) > sum(
+        bool(parsed.edit or parsed.simulated) for parsed in commands
+    )
     if hidden:
-        every.append(Asked(changes=True, edit=Edit(adds=ADD in command.lower())))
-    return tuple(one for one in every if one.kind or not one.whole)
+        commands.append(
+            ParsedCommand(changes=True, edit=CheckpointEdit(adds=ADD in command.lower()))
+        )
+    return tuple(parsed for parsed in commands if parsed.kind or not parsed.whole)
 
 
 def only_lists(command: str) -> bool:
     """Return whether a command is understood and edits no list of checkpoints."""
-    return is_understood(command) and not any(one.edit for one in asked_by(command))
+    return is_understood(command) and not any(parsed.edit for parsed in parse_commands(command))
 
 
 def is_understood(command: str) -> bool:
@@ -142,96 +146,98 @@ def is_understood(command: str) -> bool:
     >>> is_understood("Get-ClusterCheckpoint"), is_understood("$r.AddRegistryCheckpoint($key)")
     (True, False)
     """
-    if len(command) > _LONGEST_COMMAND:
+    if len(command) > _MAX_COMMAND_LENGTH:
         return False
     mentioning = filter(mentions_checkpoint, command.split(";"))
     return all(
-        any(asked.kind or asked.edit or asked.simulated for asked in asked_by(statement))
+        any(parsed.kind or parsed.edit or parsed.simulated for parsed in parse_commands(statement))
         for statement in mentioning
     )
 
 
 @dataclass(slots=True)
-class _Words:
+class _Stage:
     """The words of one command in a pipeline; `clear` if they stand for nothing but themselves."""
 
     words: list[tuple[str, ...]]
-    clear: bool = True
+    is_literal: bool = True
 
 
-def _stages(command: str) -> Iterator[tuple[str, _Words]]:
+def _stages(command: str) -> Iterator[tuple[str, _Stage]]:
     """Cut commands where pipes and semicolons stand outside quotes, braces and parentheses."""
-    stage, depth, joined = _Words([]), 0, False
+    stage, depth, joined = _Stage([]), 0, False
     for part in _PART.finditer(f"{command} ;"):
         mark = part["mark"] or ""
         if mark in {"(", "{"} or (depth and mark in {")", "}"}):
             depth += 1 if mark in {"(", "{"} else -1
-            stage.clear = False
+            stage.is_literal = False
         elif depth:
             continue
         elif mark in {"|", ";"}:
             yield mark, stage
-            stage = _Words([])
+            stage = _Stage([])
         elif mark == ",":
             joined = True
             continue
         elif mark:
-            stage.clear = False
+            stage.is_literal = False
         elif part[0].startswith("#"):
             yield ";", stage
             return
         else:
             word = part[0] if part["bare"] else part[0][1:-1]
             literal = word.replace("$", "") if part[0].startswith("'") else word
-            stage.clear &= word == "*" or not _NOT_A_NAME.search(literal)
+            stage.is_literal &= word == "*" or not _NOT_A_NAME.search(literal)
             if joined and stage.words:
                 stage.words[-1] += (word,)
             else:
                 stage.words.append((word,))
         joined = False
     if depth:
-        yield ";", _Words([("",)], clear=False)
+        yield ";", _Stage([("",)], is_literal=False)
 
 
-def _after(before: Asked, stage: _Words) -> Asked:
+def _apply_stage(before: ParsedCommand, stage: _Stage) -> ParsedCommand:
     """Tell what comes out of a command into which something goes."""
     if not stage.words:
-        return before if stage.clear else Asked()
+        return before if stage.is_literal else ParsedCommand()
     name, options = stage.words[0][0].lower(), stage.words[1:]
     if name in _GETS:
-        return _listed(before, name, stage)
-    if asked := _asked_otherwise(before, name, stage):
-        return asked
-    whole, prints = before.whole and stage.clear, before.prints
-    if _CHOOSES.fullmatch(name):
+        return _parse_get(before, name, stage)
+    if parsed := _parse_other(before, name, stage):
+        return parsed
+    whole, prints = before.whole and stage.is_literal, before.prints
+    if _SELECTORS.fullmatch(name):
         given = (word[0].lower() for word in options if word[0].startswith("-"))
         names = _EXPANDS_NAME.fullmatch(" ".join(map(",".join, options))) is not None
-        whole &= all(map(_CHOOSES_ALL.fullmatch, given)) or (names and before.kind == "checkpoint")
+        whole &= all(map(_HARMLESS_SELECTOR_OPTION.fullmatch, given)) or (
+            names and before.kind == "checkpoint"
+        )
     elif _FILTERS.fullmatch(name):
         whole = False
     elif _SAVES.fullmatch(name):
         prints = False
-    elif not _SHAPES.fullmatch(name):
-        return Asked(
+    elif not _FORMATTERS.fullmatch(name):
+        return ParsedCommand(
             cluster=before.cluster if before.edit else "", changes=before.changes, edit=before.edit
         )
     return replace(before, whole=whole, prints=prints)
 
 
-def _listed(before: Asked, name: str, stage: _Words) -> Asked:
+def _parse_get(before: ParsedCommand, name: str, stage: _Stage) -> ParsedCommand:
     """Tell what a cmdlet lists, by its options and by what it lists it for."""
     kind = _GETS[name]
     if kind is None:
         named = [word[0] for word in stage.words[1:] if not word[0].startswith("-")]
-        return Asked(whole=stage.clear, cluster=_short(named[0]) if named else "")
+        return ParsedCommand(whole=stage.is_literal, cluster=_short_name(named[0]) if named else "")
     cluster = before.cluster
     of, names, owned = before.of or before.kind, before.names, before.kind
-    whole, checkpoints = before.whole and stage.clear, NO_KIND
+    whole, checkpoints = before.whole and stage.is_literal, NO_KIND
     options = iter(stage.words[1:])
     for word in options:
         option = word[0].lower()
         if option == "-cluster":
-            cluster = _short(next(options, ("",))[0])
+            cluster = _short_name(next(options, ("",))[0])
         elif option == "*":
             continue
         elif option in _CHECKPOINTS:
@@ -243,71 +249,77 @@ def _listed(before: Asked, name: str, stage: _Words) -> Asked:
             whole &= bool(names) and "*" not in names
         else:
             whole = False
-    return Asked(kind, of, names, owned, whole, checkpoints or EVERY_KIND, before.prints, cluster)
+    return ParsedCommand(
+        kind, of, names, owned, whole, checkpoints or EVERY_KIND, before.prints, cluster
+    )
 
 
-def _asked_otherwise(before: Asked, name: str, stage: _Words) -> Asked | None:
+def _parse_other(before: ParsedCommand, name: str, stage: _Stage) -> ParsedCommand | None:
     """Tell what is asked for by a command that is none of the cmdlets; None if it is unknown."""
     if name in _QUERIES:
-        return _queried(stage)
+        return _parse_wmi_query(stage)
     if _CLUSTER_EXE.fullmatch(name):
-        return _asked_of_cluster_exe(stage)
-    return _changed(before, name, stage) if _CHANGES.fullmatch(name) else None
+        return _parse_cluster_exe(stage)
+    return _parse_change(before, name, stage) if _CHANGES.fullmatch(name) else None
 
 
-def _changed(before: Asked, name: str, stage: _Words) -> Asked:
+def _parse_change(before: ParsedCommand, name: str, stage: _Stage) -> ParsedCommand:
     """Tell what a cmdlet changes; Add-ClusterCheckpoint also prints what it adds."""
     if name not in {ADD, REMOVE}:
-        return Asked(changes=True, edit=before.edit)
+        return ParsedCommand(changes=True, edit=before.edit)
     one_resource = before.kind == before.of == "resource" and len(before.names) == 1
     piped = before.names[0] if one_resource and before.whole else ""
-    edit = edit_of(name, stage.words[1:], piped) if stage.clear else Edit(name == ADD)
-    cluster = _short(edit.cluster) if edit and edit.cluster else before.cluster
-    kind: Kind | None = "checkpoint" if name == ADD else None
-    return Asked(kind, cluster=cluster, changes=True, edit=edit, simulated=edit is None)
+    edit = (
+        parse_edit(name, stage.words[1:], piped)
+        if stage.is_literal
+        else CheckpointEdit(name == ADD)
+    )
+    cluster = _short_name(edit.cluster) if edit and edit.cluster else before.cluster
+    kind: ObjectKind | None = "checkpoint" if name == ADD else None
+    return ParsedCommand(kind, cluster=cluster, changes=True, edit=edit, simulated=edit is None)
 
 
-def _queried(stage: _Words) -> Asked:
+def _parse_wmi_query(stage: _Stage) -> ParsedCommand:
     """Tell what instances of WMI are asked for: all of a class, or nobody knows."""
-    classes, whole = [], stage.clear
+    classes, whole = [], stage.is_literal
     options = iter(stage.words[1:])
     for word in options:
         option = word[0].lower()
-        if _WHERE_CLASSES_ARE.fullmatch(option):
+        if _WMI_LOCATION_OPTION.fullmatch(option):
             next(options, None)
         elif option in _CLASSES:
             classes.append(_CLASSES[option])
         else:
-            whole &= _SAYS_A_CLASS.fullmatch(option) is not None
-    return Asked(classes[0], whole=whole) if len(classes) == 1 else Asked()
+            whole &= _WMI_CLASS_OPTION.fullmatch(option) is not None
+    return ParsedCommand(classes[0], whole=whole) if len(classes) == 1 else ParsedCommand()
 
 
-def _asked_of_cluster_exe(stage: _Words) -> Asked:
+def _parse_cluster_exe(stage: _Stage) -> ParsedCommand:
     """Tell what cluster.exe lists: everything of a kind, checkpoints, or owners of one thing.
 
     No published document shows how it prints the latter two, so they are never taken for whole.
     """
     words = [word[0] for word in stage.words[1:]]
-    place = next((at for at, word in enumerate(words[:2]) if word.lower() in _NOUNS), None)
+    place = next((index for index, word in enumerate(words[:2]) if word.lower() in _NOUNS), None)
     if place is None:
-        return Asked()
-    cluster = _short(words[0].rpartition(":")[2]) if place else ""
+        return ParsedCommand()
+    cluster = _short_name(words[0].rpartition(":")[2]) if place else ""
     noun, options = _NOUNS[words[place].lower()], [word.lower() for word in words[place + 1 :]]
     names = tuple(word for word in words[place + 1 :] if not word.startswith("/"))
-    whole = stage.clear and not names[1:]
-    asked = Asked(noun, noun, names, whole=whole, cluster=cluster, cmdlet=False)
+    whole = stage.is_literal and not names[1:]
+    parsed = ParsedCommand(noun, noun, names, whole=whole, cluster=cluster, cmdlet=False)
     match [option for option in options if option.startswith("/")]:
         case [] | ["/status"]:
-            return asked
+            return parsed
         case ["/listowners"] if names:
-            return replace(asked, kind="owners", owned=noun, whole=False)
+            return replace(parsed, kind="owners", owned=noun, whole=False)
         case [option] if noun == "resource" and (lists := _LISTS_CHECKPOINTS.fullmatch(option)):
             kind = CheckpointKind.CRYPTO if lists[1] else CheckpointKind.REGISTRY
-            return replace(asked, kind="checkpoint", checkpoints=frozenset({kind}), whole=False)
-    return Asked(changes=any(map(_CHANGES_BY_CLUSTER_EXE.fullmatch, options)))
+            return replace(parsed, kind="checkpoint", checkpoints=frozenset({kind}), whole=False)
+    return ParsedCommand(changes=any(map(_CHANGES_BY_CLUSTER_EXE.fullmatch, options)))
 
 
-def _short(name: str) -> str:
+def _short_name(name: str) -> str:
     """The name of a cluster without its domain; empty for the local one, an address, a variable."""
     short = name.partition(".")[0]
     return "" if short.isdigit() or _NOT_A_NAME.search(short) else short

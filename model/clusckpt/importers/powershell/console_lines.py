@@ -60,10 +60,10 @@ def command_in_prose(line: str) -> str:
     >>> command_in_prose("The output of `Get-ClusterCheckpoint -ResourceName A`:")
     'Get-ClusterCheckpoint -ResourceName A'
     """
-    found = _NAMED.search(line)
-    if found is None or ERROR_POSITION.match(line):
+    match = _NAMED.search(line)
+    if match is None or ERROR_POSITION.match(line):
         return ""
-    in_code = line[: found.start()].endswith("`")
-    command = line[found.start() :].partition("`" if in_code else "\n")[0].rstrip("`*_:. ")
-    arguments = command[found.end() - found.start() :]
+    in_code = line[: match.start()].endswith("`")
+    command = line[match.start() :].partition("`" if in_code else "\n")[0].rstrip("`*_:. ")
+    arguments = command[match.end() - match.start() :]
     return command if not arguments or _ARGUMENTS.match(arguments) else ""

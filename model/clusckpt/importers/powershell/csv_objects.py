@@ -16,22 +16,22 @@ from clusckpt.files.messages import escaped, quoted
 from clusckpt.importers.backstop import is_title
 from clusckpt.importers.facts import Facts, Unread
 from clusckpt.importers.pasted_text import PROMPT
-from clusckpt.importers.powershell.commands import asked_by, is_understood, only_lists
-from clusckpt.importers.powershell.facts_builder import gathered
-from clusckpt.importers.powershell.objects import Given, Lost, kind_of, missing_column
-from clusckpt.importers.powershell.outputs import Output
+from clusckpt.importers.powershell.commands import is_understood, only_lists, parse_commands
+from clusckpt.importers.powershell.facts_builder import build_facts
+from clusckpt.importers.powershell.objects import CmdletObject, LostValue, kind_of, missing_column
+from clusckpt.importers.powershell.outputs import CommandOutput
 from clusckpt.importers.reader import Contents, Reader
 
 _DELIMITERS = (",", ";", "\t")
 """The comma, the semicolon that -UseCulture takes on many localised systems, and the tab."""
 
-_LINES_ABOVE = 20
+_MAX_LINES_ABOVE = 20
 """The most lines above the header: `#TYPE`, the `sep=` of Excel, a title that somebody typed."""
-_LONGEST_HEADER = 10_000
+_MAX_HEADER_LENGTH = 10_000
 """Characters; nodes, which have the most properties, need less than a tenth of them."""
 
 
-_SIGNS = {"clusterobject", "name", "ownergroup", "ownernodes", "resource", "resourcetype"}
+_KNOWN_COLUMNS = {"clusterobject", "name", "ownergroup", "ownernodes", "resource", "resourcetype"}
 """Every header of properties has one of these names, in small letters."""
 
 
@@ -47,57 +47,61 @@ class _Header(NamedTuple):
 
 def _recognises(contents: Contents) -> bool:
     """Take a header with rows below it; below that of a printed table there are dashes."""
-    header = _header(contents.text)
+    header = _find_header(contents.text)
     return header is not None and not contents.text.startswith("--", header.end)
 
 
 def _read(contents: Contents) -> Facts:
-    header = _header(contents.text) or _Header([], 0, 0, 0, ",")
-    tables = _Tables(contents.text, header)
+    header = _find_header(contents.text) or _Header([], 0, 0, 0, ",")
+    tables = _CsvTables(contents.text, header)
     for number, above in enumerate(contents.text[: header.start].split("\n"), 1):
         command = _command(above)
         if above.startswith("#TYPE ") or (only_lists(command) if command else is_title(above)):
             contents.understood.add(number)
     contents.understood.add(header.line)
     for line, cells in _rows(contents, header):
-        tables.take(line, cells)
+        tables.feed(line, cells)
         if is_understood(_command(header.delimiter.join(cells))):
             contents.understood.add(line)
-    return gathered(contents.path, tables.outputs, tables.unread)
+    return build_facts(contents.path, tables.outputs, tables.unread)
 
 
-class _Tables:
+class _CsvTables:
     """The tables of a file: people append one to another, and copy them with their commands."""
 
     def __init__(self, text: str, header: _Header) -> None:
-        above = [found for line in text[: header.start].split("\n") if (found := _command(line))]
-        self.outputs = [Output(asked=asked_by(above[-1]) if above else None)]
+        above = [
+            command for line in text[: header.start].split("\n") if (command := _command(line))
+        ]
+        self.outputs = [CommandOutput(commands=parse_commands(above[-1]) if above else None)]
         self.unread: list[Unread] = []
         self._names = header.names
         self._delimiter = header.delimiter
         self._ascii = text.isascii()
         self._cut_at = -1 if text.endswith("\n") else text.count("\n") + 1
 
-    def take(self, line: int, cells: list[str]) -> None:
+    def feed(self, line: int, cells: list[str]) -> None:
         """Take a row, which may begin another table."""
         if command := _command(self._delimiter.join(cells)):
-            self.outputs.append(Output(asked=asked_by(command), command=command, line=line))
-        elif names := _properties(cells):
+            self.outputs.append(
+                CommandOutput(commands=parse_commands(command), command=command, line=line)
+            )
+        elif names := _header_names(cells):
             self._names = names
             if self.outputs[-1].objects:
-                self.outputs.append(Output())
+                self.outputs.append(CommandOutput())
         elif not cells[0].startswith("#TYPE "):
-            self._take_row(line, cells)
+            self._add_row(line, cells)
 
-    def _take_row(self, line: int, cells: list[str]) -> None:
+    def _add_row(self, line: int, cells: list[str]) -> None:
         """Take an object; Excel leaves out empty cells at the end of a row, or adds some."""
         count = len(self._names)
         if not any(map(str.strip, cells[count:])) and len(cells) > 1 and line != self._cut_at:
             cells = [*cells, *[""] * count][:count]
         if len(cells) == count:
-            values = map(_encoded, cells) if self._ascii else cells
+            values = map(_ascii_cell, cells) if self._ascii else cells
             properties = dict(zip(self._names, values, strict=True))
-            self.outputs[-1].objects.append(Given(properties, line))
+            self.outputs[-1].objects.append(CmdletObject(properties, line))
         else:
             reason = f"the row has {len(cells)} cells but the header has {count}"
             self.unread.append(Unread(line, "  ".join(cells), reason))
@@ -106,8 +110,8 @@ class _Tables:
 
 def _command(line: str) -> str:
     """The command behind a prompt; empty for any other line."""
-    found = PROMPT.match(line.strip('"\r'))
-    return found["command"].strip() or ";" if found else ""
+    match = PROMPT.match(line.strip('"\r'))
+    return match["command"].strip() or ";" if match else ""
 
 
 def _rows(contents: Contents, header: _Header) -> Iterator[tuple[int, list[str]]]:
@@ -132,33 +136,33 @@ def _rows(contents: Contents, header: _Header) -> Iterator[tuple[int, list[str]]
         ) from error
 
 
-def _header(text: str) -> _Header | None:
+def _find_header(text: str) -> _Header | None:
     """Find the first line that names properties which are known, and how it delimits them."""
     end = 0
-    for number in range(1, _LINES_ABOVE + 2):
-        start, end = end, text.find("\n", end, end + _LONGEST_HEADER) + 1
+    for number in range(1, _MAX_LINES_ABOVE + 2):
+        start, end = end, text.find("\n", end, end + _MAX_HEADER_LENGTH) + 1
         if not end:
             return None
         for delimiter in _DELIMITERS:
-            if names := _properties(text[start:end].split(delimiter)):
+            if names := _header_names(text[start:end].split(delimiter)):
                 return _Header(names, number, start, end, delimiter)
     return None
 
 
-def _properties(cells: Iterable[str]) -> list[str]:
+def _header_names(cells: Iterable[str]) -> list[str]:
     """The names of properties in a header, in small letters; none if it is no header."""
     names = [cell.strip('" \r\n').lower() for cell in cells]
-    if _SIGNS.isdisjoint(names):
+    if _KNOWN_COLUMNS.isdisjoint(names):
         return []
     once = dict.fromkeys(names, "Up")
     return names if len(once) == len(names) and (kind_of(once) or missing_column(once)) else []
 
 
-def _encoded(cell: str) -> str | Lost:
+def _ascii_cell(cell: str) -> str | LostValue:
     """Take a cell of a file in ASCII, in which a question mark may be any other letter."""
     if "?" not in cell:
         return cell
-    return Lost(f'contains "?", which may replace a non-ASCII character: {quoted(cell)}')
+    return LostValue(f'contains "?", which may replace a non-ASCII character: {quoted(cell)}')
 
 
 CSV = Reader("Export-Csv output", _recognises, _read, by_line=True)

@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from clusckpt.core.state import CheckpointKind
-from clusckpt.importers.checkpoint_list import Checkpoint, checkpoint
-from clusckpt.importers.reader import Unclear, refuse_if
+from clusckpt.importers.checkpoint_list import Checkpoint, parse_checkpoint
+from clusckpt.importers.reader import UnclearInput, reject_if
 
 ADD, REMOVE = "add-clustercheckpoint", "remove-clustercheckpoint"
 
@@ -25,7 +25,7 @@ _SWITCHES = {
 
 
 @dataclass(frozen=True, slots=True)
-class Edit:
+class CheckpointEdit:
     """A command that `adds` or removes a checkpoint, which is None if the command is unclear."""
 
     adds: bool
@@ -34,7 +34,7 @@ class Edit:
     cluster: str = ""
 
 
-def edit_of(cmdlet: str, words: Sequence[tuple[str, ...]], piped: str) -> Edit | None:
+def parse_edit(cmdlet: str, words: Sequence[tuple[str, ...]], piped: str) -> CheckpointEdit | None:
     r"""Return what a command does; None if it only shows what it would do.
 
     Args:
@@ -42,23 +42,25 @@ def edit_of(cmdlet: str, words: Sequence[tuple[str, ...]], piped: str) -> Edit |
         words: its arguments; words that commas join are one tuple.
         piped: the name of the resource that is piped into it, if there is one.
 
-    >>> edit_of(ADD, [("-Reg",), (r"Software\A",)], "R").checkpoint
+    >>> parse_edit(ADD, [("-Reg",), (r"Software\A",)], "R").checkpoint
     RegistryCheckpoint(key='Software\\A', view='native')
     """
     try:
-        given = _arguments(cmdlet, words)
-        if "whatif" in given:
+        arguments = _arguments(cmdlet, words)
+        if "whatif" in arguments:
             return None
-        resource = given.get("resourcename", piped)
-        refuse_if(not resource, "the command names no resource")
-        return Edit(cmdlet == ADD, resource, _checkpoint(cmdlet, given), given.get("cluster", ""))
-    except Unclear:
-        return Edit(cmdlet == ADD)
+        resource = arguments.get("resourcename", piped)
+        reject_if(not resource, "the command names no resource")
+        return CheckpointEdit(
+            cmdlet == ADD, resource, _checkpoint(cmdlet, arguments), arguments.get("cluster", "")
+        )
+    except UnclearInput:
+        return CheckpointEdit(cmdlet == ADD)
 
 
 def _arguments(cmdlet: str, words: Sequence[tuple[str, ...]]) -> dict[str, str]:
-    refuse_if(any(word[1:] for word in words), "an argument is a list")
-    given: dict[str, str] = {}
+    reject_if(any(word[1:] for word in words), "an argument is a list")
+    arguments: dict[str, str] = {}
     remaining = (word[0] for word in words)
     for word in remaining:
         name, value = "resourcename", word
@@ -66,22 +68,22 @@ def _arguments(cmdlet: str, words: Sequence[tuple[str, ...]]) -> dict[str, str]:
             written, _, value = word[1:].partition(":")
             known = (*_WITH_VALUE[cmdlet], *_SWITCHES[cmdlet])
             names = [name for name in known if name.startswith(written.lower())]
-            refuse_if(len(names) != 1, "the command has an unknown parameter")
+            reject_if(len(names) != 1, "the command has an unknown parameter")
             name = names[0]
             if name in _WITH_VALUE[cmdlet]:
                 value = value or next(remaining, "")
-        refuse_if(name in given, "a parameter is given twice")
-        given[name] = value
-    return given
+        reject_if(name in arguments, "a parameter is given twice")
+        arguments[name] = value
+    return arguments
 
 
-def _checkpoint(cmdlet: str, given: dict[str, str]) -> Checkpoint:
-    crypto = [given.get(name, "") for name in _CRYPTO]
-    if all(crypto) and "registrycheckpoint" not in given:
-        return checkpoint("\\".join(crypto), CheckpointKind.CRYPTO)
-    key = given.get("registrycheckpoint" if cmdlet == ADD else "checkpointname", "")
-    refuse_if(
-        not key or any(crypto) or "cryptocheckpoint" in given,
+def _checkpoint(cmdlet: str, arguments: dict[str, str]) -> Checkpoint:
+    crypto = [arguments.get(name, "") for name in _CRYPTO]
+    if all(crypto) and "registrycheckpoint" not in arguments:
+        return parse_checkpoint("\\".join(crypto), CheckpointKind.CRYPTO)
+    key = arguments.get("registrycheckpoint" if cmdlet == ADD else "checkpointname", "")
+    reject_if(
+        not key or any(crypto) or "cryptocheckpoint" in arguments,
         "the command does not name exactly one key",
     )
-    return checkpoint(key, CheckpointKind.REGISTRY)
+    return parse_checkpoint(key, CheckpointKind.REGISTRY)

@@ -15,25 +15,30 @@ from clusckpt.importers.facts import (
     ResourceFacts,
     Unread,
 )
-from clusckpt.importers.powershell.checkpoints import LISTS, Listings, checkpoint_of, checkpoints_in
+from clusckpt.importers.powershell.checkpoints import (
+    WMI_LIST_PROPERTIES,
+    CheckpointLists,
+    checkpoint_of,
+    checkpoints_in,
+)
 from clusckpt.importers.powershell.objects import (
-    Given,
-    Kind,
-    named_in,
-    names_of,
+    CmdletObject,
+    ObjectKind,
+    node_names_of,
+    parse_dependencies,
     text_of,
 )
 from clusckpt.importers.powershell.outputs import (
-    Output,
+    CommandOutput,
     owned_kind,
 )
-from clusckpt.importers.reader import Unclear, refuse_if
+from clusckpt.importers.reader import UnclearInput, reject_if
 
 _ONLINE = {"online", "2"}
 """The state of a resource that is online, as text and as its number (CLUSTER_RESOURCE_STATE)."""
 
-_Read = TypeVar("_Read")
-_Said = TypeVar("_Said", GroupFacts, ResourceFacts)
+_Value = TypeVar("_Value")
+_Entry = TypeVar("_Entry", GroupFacts, ResourceFacts)
 
 
 @dataclass(slots=True)
@@ -43,43 +48,43 @@ class Inventory:
     groups: list[GroupFacts] = field(default_factory=list)
     resources: list[ResourceFacts] = field(default_factory=list)
     owner_lists: list[OwnerList] = field(default_factory=list)
-    checkpoints: Listings = field(default_factory=Listings)
+    checkpoints: CheckpointLists = field(default_factory=CheckpointLists)
 
     def keep_latest(self) -> None:
         self.groups = _latest(self.groups, "owner", "preferred_owners")
         self.resources = _latest(self.resources, "possible_owners", "group")
 
-    def add(self, kind: Kind, name: str, given: Given, output: Output) -> None:
+    def add(self, kind: ObjectKind, name: str, obj: CmdletObject, output: CommandOutput) -> None:
         match kind:
             case "owners":
-                self._add_owners(name, given, output)
+                self._add_owners(name, obj, output)
             case "dependencies":
-                named = named_in(text_of(given, "DependencyExpression"))
+                named = parse_dependencies(text_of(obj, "DependencyExpression"))
                 self.resources.append(ResourceFacts(name, dependencies=named))
             case "checkpoint":
                 self.checkpoints.add(name)  # it is there even if its checkpoint cannot be read
-                self.checkpoints.add(name, checkpoint_of(given))
+                self.checkpoints.add(name, checkpoint_of(obj))
             case "resource":
-                self._add_resource(name, given)
+                self._add_resource(name, obj)
             case "group":
-                self._add_group(name, given)
+                self._add_group(name, obj)
             case "node":
-                several = len(names_of(given, "Name") or ()) > 1
-                refuse_if(several, f"{quoted(name)} in the Name is not a single node name")
+                several = len(node_names_of(obj, "Name") or ()) > 1
+                reject_if(several, f"{quoted(name)} in the Name is not a single node name")
                 self.nodes.setdefault(fold(name), name)
 
-    def _add_owners(self, name: str, given: Given, output: Output) -> None:
-        table, commands = output.table_of(given), output.asked or ()
+    def _add_owners(self, name: str, obj: CmdletObject, output: CommandOutput) -> None:
+        table, commands = output.table_of(obj), output.commands or ()
         try:
-            nodes = names_of(given, "OwnerNodes")
-        except Unclear as unclear:  # which only matters where possible owners do
-            if owned_kind(given, commands) != "group":
+            nodes = node_names_of(obj, "OwnerNodes")
+        except UnclearInput as unclear:  # which only matters where possible owners do
+            if owned_kind(obj, commands) != "group":
                 self.owner_lists.append(OwnerList(name, (), table, str(unclear)))
             return
         if nodes is None:
-            self.report(given, "the object has no OwnerNodes")
+            self.report(obj, "the object has no OwnerNodes")
             return
-        match owned_kind(given, commands):
+        match owned_kind(obj, commands):
             case "group":
                 self.groups.append(GroupFacts(name, preferred_owners=nodes))
             case "resource":
@@ -91,52 +96,54 @@ class Inventory:
             case _:
                 self.owner_lists.append(OwnerList(name, nodes, table))
 
-    def _add_resource(self, name: str, given: Given) -> None:
-        group = self._part(text_of, given, "OwnerGroup") or self._part(text_of, given, "Group")
+    def _add_resource(self, name: str, obj: CmdletObject) -> None:
+        group = self._optional(text_of, obj, "OwnerGroup") or self._optional(text_of, obj, "Group")
         resource = ResourceFacts(
             name,
-            self._part(text_of, given, "Id") or "",
-            self._part(text_of, given, "ResourceType") or None,
+            self._optional(text_of, obj, "Id") or "",
+            self._optional(text_of, obj, "ResourceType") or None,
             group or None,
-            self._part(names_of, given, "PossibleOwners"),
-            online=str(given.properties.get("state")).lower() in _ONLINE,
+            self._optional(node_names_of, obj, "PossibleOwners"),
+            online=str(obj.properties.get("state")).lower() in _ONLINE,
         )
         self.resources.append(resource)
-        if group and (owner := self._part(text_of, given, "OwnerNode")):
+        if group and (owner := self._optional(text_of, obj, "OwnerNode")):
             self.groups.append(GroupFacts(group, owner=owner))
-        for kind in LISTS:
-            self._add_list(kind, name, given)
+        for kind in WMI_LIST_PROPERTIES:
+            self._add_list(kind, name, obj)
 
-    def _add_list(self, kind: CheckpointKind, name: str, given: Given) -> None:
+    def _add_list(self, kind: CheckpointKind, name: str, obj: CmdletObject) -> None:
         """Take the checkpoints that a resource lists itself, which are all of their kind."""
         try:
-            checkpoints = checkpoints_in(given, kind)
-        except Unclear as unclear:
-            self.report(given, str(unclear), name, frozenset({kind}))
+            checkpoints = checkpoints_in(obj, kind)
+        except UnclearInput as unclear:
+            self.report(obj, str(unclear), name, frozenset({kind}))
             return
         if checkpoints is not None:
             self.checkpoints.add(name, *checkpoints, whole=frozenset({kind}))
 
-    def _add_group(self, name: str, given: Given) -> None:
+    def _add_group(self, name: str, obj: CmdletObject) -> None:
         group = GroupFacts(
             name,
-            self._part(text_of, given, "Id") or "",
-            self._part(text_of, given, "OwnerNode") or None,
-            self._part(names_of, given, "PreferredOwners"),
+            self._optional(text_of, obj, "Id") or "",
+            self._optional(text_of, obj, "OwnerNode") or None,
+            self._optional(node_names_of, obj, "PreferredOwners"),
         )
         self.groups.append(group)
 
-    def _part(self, read: Callable[[Given, str], _Read], given: Given, name: str) -> _Read | None:
+    def _optional(
+        self, read: Callable[[CmdletObject, str], _Value], obj: CmdletObject, name: str
+    ) -> _Value | None:
         """Read a property that may be missing; if it is unclear, the rest still counts."""
         try:
-            return read(given, name)
-        except Unclear as unclear:
-            self.report(given, str(unclear))
+            return read(obj, name)
+        except UnclearInput as unclear:
+            self.report(obj, str(unclear))
             return None
 
     def report(
         self,
-        given: Given,
+        obj: CmdletObject,
         reason: str,
         resource: str = "",
         kinds: Kinds = NO_KIND,
@@ -144,18 +151,18 @@ class Inventory:
         decides: bool = False,
     ) -> None:
         """Report something that is no checkpoint, unless it lists some."""
-        lists = not given.properties.keys().isdisjoint(map(str.lower, LISTS.values()))
+        lists = not obj.properties.keys().isdisjoint(map(str.lower, WMI_LIST_PROPERTIES.values()))
         decides |= bool(kinds) or lists
-        self.unread.append(Unread(given.line, given.told(), reason, decides, resource, kinds))
+        self.unread.append(Unread(obj.line, obj.display_text(), reason, decides, resource, kinds))
 
 
-def _latest(said: list[_Said], *what: str) -> list[_Said]:
+def _latest(entries: list[_Entry], *fields: str) -> list[_Entry]:
     """Leave out what is said again further down, for a console in which something was changed."""
     known: set[tuple[Folded, str]] = set()
     latest = []
-    for one in reversed(said):
-        says = {(fold(one.name), part) for part in what if getattr(one, part) is not None}
-        again: dict[str, Any] = dict.fromkeys(part for _, part in says & known)
-        latest.append(replace(one, **again))
-        known |= says
+    for entry in reversed(entries):
+        stated = {(fold(entry.name), part) for part in fields if getattr(entry, part) is not None}
+        again: dict[str, Any] = dict.fromkeys(part for _, part in stated & known)
+        latest.append(replace(entry, **again))
+        known |= stated
     return latest[::-1]

@@ -15,12 +15,12 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.json_text import json_steps, parse_documents
 from clusckpt.importers.backstop import Backstop
 from clusckpt.importers.facts import Facts
-from clusckpt.importers.node_registries import HASHES, hashed_registries
+from clusckpt.importers.node_registries import HASHES_PROPERTY, hashed_registries
 from clusckpt.importers.pasted_text import PROMPT
-from clusckpt.importers.powershell.commands import Asked, asked_by, only_lists
-from clusckpt.importers.powershell.facts_builder import gathered
+from clusckpt.importers.powershell.commands import ParsedCommand, only_lists, parse_commands
+from clusckpt.importers.powershell.facts_builder import build_facts
 from clusckpt.importers.powershell.nested_objects import objects_in
-from clusckpt.importers.powershell.outputs import Output
+from clusckpt.importers.powershell.outputs import CommandOutput
 from clusckpt.importers.reader import Contents, Reader
 
 _PROPERTY = re.compile(
@@ -29,7 +29,7 @@ _PROPERTY = re.compile(
     re.IGNORECASE,
 )
 
-_ASKED_BY_SCRIPT: Final = {
+_SCRIPT_COMMANDS: Final = {
     "Nodes": "Get-ClusterNode",
     "Groups": "Get-ClusterGroup",
     "Resources": "Get-ClusterResource",
@@ -51,19 +51,19 @@ def _read(contents: Contents) -> Facts:
     documents = parse_documents(text, contents.path)
     commands = [*_commands(contents.text)] if text is not contents.text else []
 
-    def outputs(lines: Mapping[int, int]) -> Iterator[Output]:
+    def outputs(lines: Mapping[int, int]) -> Iterator[CommandOutput]:
         for begins, content in documents:
             above = [command for line, command in commands if line < begins]
-            yield from _outputs(content, lines, asked_by(above[-1]) if above else None)
+            yield from _outputs(content, lines, parse_commands(above[-1]) if above else None)
 
-    every = [content for _, content in documents]
-    registries = hashed_registries(every, contents.path)
+    values = [content for _, content in documents]
+    registries = hashed_registries(values, contents.path)
     with suppress(UnusableInput):
-        facts = gathered(contents.path, outputs({}))
+        facts = build_facts(contents.path, outputs({}))
         if not facts.unread:
             return replace(facts, registries=registries)
     # Finding lines takes longer than reading, and only messages need them.
-    facts = gathered(contents.path, outputs(_lines(every, text, contents.path)))
+    facts = build_facts(contents.path, outputs(_mapping_lines(values, text, contents.path)))
     return replace(facts, registries=registries)
 
 
@@ -77,25 +77,27 @@ def _without_commands(text: str) -> str:
 def _commands(text: str) -> Iterator[tuple[int, str]]:
     """The commands of a console, each with its line."""
     for number, line in enumerate(text.split("\n"), 1):
-        if found := PROMPT.match(line):
-            yield number, found["command"]
+        if match := PROMPT.match(line):
+            yield number, match["command"]
 
 
 def _outputs(
-    content: object, lines: Mapping[int, int], asked: tuple[Asked, ...] | None
-) -> Iterator[Output]:
+    content: object, lines: Mapping[int, int], commands: tuple[ParsedCommand, ...] | None
+) -> Iterator[CommandOutput]:
     """Give what a document holds; the script asks for all there is, and leaves no list out."""
-    if isinstance(content, dict) and content.keys() - {HASHES} == _ASKED_BY_SCRIPT.keys():
-        for name, command in _ASKED_BY_SCRIPT.items():
-            yield Output([*objects_in(content[name], lines)], asked_by(command), ended=True)
+    if isinstance(content, dict) and content.keys() - {HASHES_PROPERTY} == _SCRIPT_COMMANDS.keys():
+        for name, command in _SCRIPT_COMMANDS.items():
+            yield CommandOutput(
+                [*objects_in(content[name], lines)], parse_commands(command), ended=True
+            )
     else:
-        yield Output([*objects_in(content, lines)], asked)
+        yield CommandOutput([*objects_in(content, lines)], commands)
 
 
-def _lines(content: object, text: str, path: str) -> dict[int, int]:
+def _mapping_lines(content: object, text: str, path: str) -> dict[int, int]:
     """Find the line of each mapping, by its `id`; they begin in the order of the document."""
     begun = (step.line for step in json_steps(text, path) if step.kind == "mapping")
-    return {id(one): line for one, line in zip(_mappings(content), begun, strict=True)}
+    return {id(mapping): line for mapping, line in zip(_mappings(content), begun, strict=True)}
 
 
 def _mappings(content: object) -> Iterator[Mapping[str, object]]:
@@ -113,8 +115,8 @@ def _read_with_commands(contents: Contents) -> Facts:
     if PROMPT.match(contents.text.lstrip()):
         for line, command in _commands(contents.text):
             if not only_lists(command):
-                backstop.take(line, command)
-    return backstop.added_to(_read(contents))
+                backstop.check(line, command)
+    return backstop.add_reports(_read(contents))
 
 
 JSON = Reader("ConvertTo-Json output", _recognises, _read_with_commands)

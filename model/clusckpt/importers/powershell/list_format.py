@@ -7,13 +7,13 @@ is not used.
 import re
 from dataclasses import dataclass, field
 
-from clusckpt.importers.powershell.columns import shown
-from clusckpt.importers.powershell.objects import Given, Lost
+from clusckpt.importers.powershell.columns import cell_value
+from clusckpt.importers.powershell.objects import CmdletObject, LostValue
 
 _PROPERTY = re.compile(r"(?P<name>[^\W\d]\w*+) ++:(?: (?P<value>.*+))?")
 _ANOTHER = re.compile(r"\w  +:(?: |$)")
 """What a value holds if the line break before the next property was lost."""
-_BROKEN = Lost("spans several lines")
+_BROKEN = LostValue("spans several lines")
 
 
 def is_property(line: str) -> bool:
@@ -26,7 +26,7 @@ def is_property(line: str) -> bool:
 
 
 @dataclass(slots=True)
-class Entry:
+class ListEntry:
     """An object on the way, that begins at `line`; `colon` is the column of its colons."""
 
     line: int
@@ -34,20 +34,20 @@ class Entry:
     colon: int = 0
     properties: dict[str, object] = field(default_factory=dict)
 
-    def accepts(self, line: str) -> bool:
+    def add_line(self, line: str) -> bool:
         """Add a line to the object if it belongs to it."""
-        found = _PROPERTY.fullmatch(line)
-        if found and (not self.properties or line.find(":") == self.colon):
-            name = found["name"].lower()
+        match = _PROPERTY.fullmatch(line)
+        if match and (not self.properties or line.find(":") == self.colon):
+            name = match["name"].lower()
             if name in self.properties:
                 return False
             self.colon = line.find(":")
-            value = found["value"] or ""
-            self.properties[name] = _BROKEN if _ANOTHER.search(value) else shown(value)
+            value = match["value"] or ""
+            self.properties[name] = _BROKEN if _ANOTHER.search(value) else cell_value(value)
             return True
-        return line[: self.colon + 2].isspace() and self.goes_on(line)
+        return line[: self.colon + 2].isspace() and self.add_continuation(line)
 
-    def goes_on(self, line: str) -> bool:
+    def add_continuation(self, line: str) -> bool:
         """Take a line that is no property for the rest of the value above it, if it is not blank.
 
         The console indents it, and a mail program does not.
@@ -57,6 +57,6 @@ class Entry:
         self.properties[next(reversed(self.properties))] = _BROKEN
         return True
 
-    def given(self) -> Given:
+    def to_object(self) -> CmdletObject:
         """Give the object."""
-        return Given(self.properties, self.line, self.text)
+        return CmdletObject(self.properties, self.line, self.text)

@@ -2,7 +2,7 @@
 
 Tables cut long cells off, ConvertTo-Json and Export-Csv write the name of a type where they do not
 go deeper, Format-List breaks long lines. What is not shown completely is never used: asking for it
-raises `Unclear`, with the reason.
+raises `UnclearInput`, with the reason.
 
 The names are those that the module FailoverClusters prints, and common properties that the
 documents of the cluster database name, such as AutoFailbackType of groups and NodeHighestVersion
@@ -21,28 +21,28 @@ from typing import Literal
 
 from clusckpt.files.key_checks import CONTROL_CHARACTER
 from clusckpt.files.messages import quoted
-from clusckpt.importers.reader import Unclear, refuse_if
+from clusckpt.importers.reader import UnclearInput, reject_if
 
-_NOT_TEXT = ("@{", "System.", "Microsoft.")
-_NOT_WRITTEN_OUT = re.compile(r"@\{.*|\w+(?:\.\w+)+(?:`\d+)?(?:\[.*\])?", re.DOTALL)
+_TYPE_NAME_PREFIXES = ("@{", "System.", "Microsoft.")
+_TYPE_NAME = re.compile(r"@\{.*|\w+(?:\.\w+)+(?:`\d+)?(?:\[.*\])?", re.DOTALL)
 _ONE_NAME = re.compile(r"[^\s,;|{}]+")
 _BETWEEN_NAMES = re.compile(r"\s*[,;|]\s*|\s+")
 """What stands between the names of nodes where a list was made one text; no name has it."""
 
 
 @dataclass(frozen=True, slots=True)
-class Lost:
+class LostValue:
     """A property that an output shows, but not completely: `reason` continues "the Name …"."""
 
     reason: str
 
 
 @dataclass(frozen=True, slots=True)
-class Given:
+class CmdletObject:
     """One object of an output.
 
     `properties` have their names in small letters, since people type them as they like. Their
-    values are text, numbers, lists, further objects as mappings, `Lost`, or None. `text` is the
+    values are text, numbers, lists, further objects as mappings, `LostValue`, or None. `text` is the
     line of a printed object, and `unclear` why its values cannot be told apart; then it has none.
     """
 
@@ -51,94 +51,94 @@ class Given:
     text: str = ""
     unclear: str = ""
 
-    def told(self) -> str:
+    def display_text(self) -> str:
         """Tell the object to people: as it was printed, or by its properties that are text.
 
-        >>> Given({"resource": "R", "name": "P", "type": None}).told()
+        >>> CmdletObject({"resource": "R", "name": "P", "type": None}).display_text()
         'R  P'
         """
         written = (value for value in self.properties.values() if isinstance(value, str) and value)
         return self.text or "  ".join(written)
 
 
-def given_of(written: Mapping[str, object], line: int | None = None) -> Given:
+def make_object(written: Mapping[str, object], line: int | None = None) -> CmdletObject:
     """Make an object of properties whose names have capitals."""
-    return Given({name.lower(): value for name, value in written.items()}, line)
+    return CmdletObject({name.lower(): value for name, value in written.items()}, line)
 
 
-def text_of(given: Given, name: str) -> str:
+def text_of(obj: CmdletObject, name: str) -> str:
     r"""Give a property as text; empty if it is missing or empty.
 
     Raises:
         Unclear: The output does not show it completely.
 
-    >>> text_of(given_of({"OwnerGroup": {"Name": "G", "Id": "7"}}), "OwnerGroup")
+    >>> text_of(make_object({"OwnerGroup": {"Name": "G", "Id": "7"}}), "OwnerGroup")
     'G'
     """
-    value = given.properties.get(name.lower())
+    value = obj.properties.get(name.lower())
     if value is None:
         return ""
     if isinstance(value, dict):
-        value = given_of(value).properties.get("name", value)
+        value = make_object(value).properties.get("name", value)
     if isinstance(value, list) and len(value) == 1:
         value = value[0]
-    return _checked(value, name)
+    return _checked_text(value, name)
 
 
-def texts_of(given: Given, name: str) -> tuple[str, ...] | None:
+def texts_of(obj: CmdletObject, name: str) -> tuple[str, ...] | None:
     """Give a property that lists texts; None if it is missing or null.
 
     Raises:
         Unclear: The output does not show all of it.
 
-    >>> texts_of(given_of({"OwnerNodes": "{N1, N2}"}), "OwnerNodes")
+    >>> texts_of(make_object({"OwnerNodes": "{N1, N2}"}), "OwnerNodes")
     ('N1', 'N2')
     """
-    value = given.properties.get(name.lower())
+    value = obj.properties.get(name.lower())
     if isinstance(value, dict) and isinstance(value.get("value"), list):
         value = value["value"]
     if isinstance(value, list):
-        return tuple(text_of(Given({name.lower(): entry}), name) for entry in value)
-    written = _checked(value, name)
+        return tuple(text_of(CmdletObject({name.lower(): entry}), name) for entry in value)
+    written = _checked_text(value, name)
     if written[:1] == "{" and written[-1:] == "}":
         inner = written[1:-1].strip(" ")
         return tuple(inner.split(", ")) if inner else ()
-    refuse_if(written.startswith("{"), f"the {name} is incomplete: {quoted(written)}")
+    reject_if(written.startswith("{"), f"the {name} is incomplete: {quoted(written)}")
     return (written,) if written else None
 
 
-def names_of(given: Given, name: str) -> tuple[str, ...] | None:
+def node_names_of(obj: CmdletObject, name: str) -> tuple[str, ...] | None:
     """Give a property that lists nodes; None if it is missing or null.
 
     Raises:
         Unclear: The output does not show all of it; a list that was cut is a text with blanks.
     """
-    names = texts_of(given, name)
-    if names and len(names) == 1 and not given.text:  # a printed list that was cut has blanks too
+    names = texts_of(obj, name)
+    if names and len(names) == 1 and not obj.text:  # a printed list that was cut has blanks too
         names = tuple(_BETWEEN_NAMES.split(names[0]))
-    wrong = next((one for one in names or () if not _ONE_NAME.fullmatch(one)), None)
-    refuse_if(wrong is not None, f"{quoted(wrong or '')} in the {name} is not a single node name")
+    wrong = next((node for node in names or () if not _ONE_NAME.fullmatch(node)), None)
+    reject_if(wrong is not None, f"{quoted(wrong or '')} in the {name} is not a single node name")
     return names
 
 
-def _checked(value: object, name: str) -> str:
-    if isinstance(value, Lost):
+def _checked_text(value: object, name: str) -> str:
+    if isinstance(value, LostValue):
         reason = f"the {name} {value.reason}"
-        raise Unclear(reason)
+        raise UnclearInput(reason)
     if isinstance(value, dict | list):
         reason = f"the {name} is an object without a Name"
-        raise Unclear(reason)
+        raise UnclearInput(reason)
     written = "" if value is None else str(value).strip(" ")
-    if written.startswith(_NOT_TEXT) and _NOT_WRITTEN_OUT.fullmatch(written):
+    if written.startswith(_TYPE_NAME_PREFIXES) and _TYPE_NAME.fullmatch(written):
         reason = f"the {name} is a type name instead of a value: {quoted(written)}"
-        raise Unclear(reason)
+        raise UnclearInput(reason)
     if not written.isprintable() and CONTROL_CHARACTER.search(written):
         reason = f"the {name} contains a control character: {quoted(written)}"
-        raise Unclear(reason)
+        raise UnclearInput(reason)
     return written
 
 
-Kind = Literal["owners", "dependencies", "checkpoint", "resource", "group", "node"]
+ObjectKind = Literal["owners", "dependencies", "checkpoint", "resource", "group", "node"]
 
 CMDLETS = (
     "Get-ClusterNode, Get-ClusterGroup, Get-ClusterResource, Get-ClusterOwnerNode, "
@@ -146,7 +146,7 @@ CMDLETS = (
 )
 """The cmdlets whose output is read, for messages."""
 
-_SIGNS: tuple[tuple[Kind, frozenset[str]], ...] = (
+_SIGNATURES: tuple[tuple[ObjectKind, frozenset[str]], ...] = (
     ("owners", frozenset({"clusterobject", "ownernodes"})),
     ("dependencies", frozenset({"resource", "dependencyexpression"})),
     ("checkpoint", frozenset({"resource", "name"})),
@@ -168,12 +168,12 @@ _GROUP = ["name", "ownernode", "state"]
 """What Get-ClusterGroup prints by itself, in this order; in another it may be a resource."""
 SETTING = "value"
 """What settings of a resource have, as Get-ClusterParameter and `cluster res /priv` list them."""
-_WHERE_FROM = {"cluster", "pscomputername", "psshowcomputername", "runspaceid"}
+_ORIGIN_PROPERTIES = {"cluster", "pscomputername", "psshowcomputername", "runspaceid"}
 """What may stand beside them: the cluster, and what a remote session adds to every object."""
 
 
 _COLUMNS = {"group", "id", "key", "ownernode", "state", "type"}.union(
-    _WHERE_FROM, *(signs for _, signs in _SIGNS)
+    _ORIGIN_PROPERTIES, *(signs for _, signs in _SIGNATURES)
 )
 _NEEDS = {
     "ownernodes": "ClusterObject",
@@ -207,7 +207,7 @@ def is_header(names: Collection[str]) -> bool:
     return _COLUMNS.issuperset(names) and kind_of(dict.fromkeys(names)) is not None
 
 
-def kind_of(properties: Mapping[str, object]) -> Kind | None:
+def kind_of(properties: Mapping[str, object]) -> ObjectKind | None:
     """Tell what has these properties, with their names in small letters; None if unclear.
 
     >>> kind_of({"name": "IP", "state": "Online", "ownergroup": "G", "resourcetype": "IP Address"})
@@ -217,10 +217,10 @@ def kind_of(properties: Mapping[str, object]) -> Kind | None:
     """
     if SETTING in properties:
         return None
-    for kind, signs in _SIGNS:
+    for kind, signs in _SIGNATURES:
         if signs <= properties.keys():
             return kind
-    printed = [name for name in properties if name not in _WHERE_FROM]
+    printed = [name for name in properties if name not in _ORIGIN_PROPERTIES]
     if printed == _GROUP:
         return "group"
     state = properties.get("state")
@@ -238,13 +238,13 @@ def _has_paired_brackets(name: str) -> bool:
     return min(depths) >= 0 == depths[-1]
 
 
-def named_in(expression: str) -> tuple[str, ...]:
+def parse_dependencies(expression: str) -> tuple[str, ...]:
     """Give the names in an expression, each once; none for an empty one.
 
     Raises:
         Unclear: It is not such an expression, or a name in it has a bracket without its pair.
 
-    >>> named_in("([Cluster Disk 1]) and ([IP] or [IPv6])")
+    >>> parse_dependencies("([Cluster Disk 1]) and ([IP] or [IPv6])")
     ('Cluster Disk 1', 'IP', 'IPv6')
     """
     if not expression:
@@ -254,5 +254,5 @@ def named_in(expression: str) -> tuple[str, ...]:
     opened = [text.count("(") - text.count(")") for text in (expression, "".join(names))]
     if opened[0] != opened[1] or not all(name and _has_paired_brackets(name) for name in names):
         reason = f"the DependencyExpression cannot be parsed: {quoted(expression)}"
-        raise Unclear(reason)
+        raise UnclearInput(reason)
     return tuple(dict.fromkeys(names))

@@ -18,11 +18,11 @@ from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import CheckpointKind
 from clusckpt.files.messages import escaped, listed
 from clusckpt.importers.facts import EVERY_KIND, Kinds
-from clusckpt.importers.powershell.commands import Asked
-from clusckpt.importers.powershell.objects import Given, Kind, given_of, kind_of
+from clusckpt.importers.powershell.commands import ParsedCommand
+from clusckpt.importers.powershell.objects import CmdletObject, ObjectKind, kind_of, make_object
 
 _KEY = re.compile(r"\b(?:SOFTWARE|SYSTEM)\\", re.IGNORECASE)
-_CALLED: Final[dict[Kind | None, str]] = {
+_PLURALS: Final[dict[ObjectKind | None, str]] = {
     "node": "nodes",
     "group": "groups",
     "resource": "resources",
@@ -31,7 +31,7 @@ _CALLED: Final[dict[Kind | None, str]] = {
 
 
 @dataclass(slots=True)
-class Output:
+class CommandOutput:
     """What one command gave: `objects`, and what it was asked for, None if the file has no command.
 
     It `ended` if the file shows that nothing else came, and `failed` if something is missing.
@@ -39,8 +39,8 @@ class Output:
     its command, which begins at `line`; it was `refused` if an error follows.
     """
 
-    objects: list[Given] = field(default_factory=list)
-    asked: tuple[Asked, ...] | None = None
+    objects: list[CmdletObject] = field(default_factory=list)
+    commands: tuple[ParsedCommand, ...] | None = None
     ended: bool = False
     failed: bool = False
     tables: list[int] = field(default_factory=list)
@@ -48,14 +48,14 @@ class Output:
     line: int | None = None
     refused: bool = False
 
-    def table_of(self, given: Given) -> int:
+    def table_of(self, obj: CmdletObject) -> int:
         """The line on which the table of an object begins; 0 if it stands in none."""
-        place = bisect(self.tables, given.line or 0)
+        place = bisect(self.tables, obj.line or 0)
         return self.tables[place - 1] if place else 0
 
 
 @dataclass(slots=True)
-class Shown:
+class ShownObjects:
     """What an output showed of one kind: the names, and of which something could not be read.
 
     For checkpoints they are the names of their resources; None stands for one that is not known.
@@ -66,20 +66,20 @@ class Shown:
     names: dict[Folded, str] = field(default_factory=dict)
     lost: dict[Folded | None, Kinds] = field(default_factory=dict)
 
-    def lose(self, name: str, kinds: Kinds = EVERY_KIND) -> None:
+    def mark_lost(self, name: str, kinds: Kinds = EVERY_KIND) -> None:
         """Remember that something of a name could not be read."""
         of = fold(name) if name else None
         self.lost[of] = self.lost.get(of, frozenset()) | kinds
 
 
-def before_a_key(text: str) -> str:
+def text_before_key(text: str) -> str:
     r"""What stands before a registry key in a line, as the name of a resource does; else empty.
 
-    >>> before_a_key(r"SQL Server (A) Software\A")
+    >>> text_before_key(r"SQL Server (A) Software\A")
     'SQL Server (A)'
     """
-    found = _KEY.search(text)
-    return text[: found.start()].strip() if found else ""
+    match = _KEY.search(text)
+    return text[: match.start()].strip() if match else ""
 
 
 def names_a_key(text: str) -> bool:
@@ -91,64 +91,68 @@ def names_a_key(text: str) -> bool:
     return _KEY.search(text) is not None
 
 
-def may_be(given: Given) -> Kinds:
+def possible_kinds(obj: CmdletObject) -> Kinds:
     """Tell of which kinds a checkpoint may be that could not be read.
 
-    >>> sorted(may_be(Given({"name": "", "type": "", "key": "K"})))
+    >>> sorted(possible_kinds(CmdletObject({"name": "", "type": "", "key": "K"})))
     [<CheckpointKind.CRYPTO: 'crypto'>]
     """
-    if given.unclear or not {"type", "key"} <= given.properties.keys():
+    if obj.unclear or not {"type", "key"} <= obj.properties.keys():
         return EVERY_KIND
-    crypto = given.properties["type"] or given.properties["key"]
+    crypto = obj.properties["type"] or obj.properties["key"]
     return frozenset({CheckpointKind.CRYPTO if crypto else CheckpointKind.REGISTRY})
 
 
-def whole_lists(output: Output, shown: dict[Kind, Shown]) -> Iterator[tuple[Asked, Shown]]:
+def complete_lists(
+    output: CommandOutput, shown: dict[ObjectKind, ShownObjects]
+) -> Iterator[tuple[ParsedCommand, ShownObjects]]:
     """Give what an output lists completely, apart from what could not be read of it."""
-    asked = _taken_for_whole(shown) if output.asked is None else output.asked
-    for one in asked:
-        if one.kind is None or not one.whole or output.failed:
+    commands = _assumed_commands(shown) if output.commands is None else output.commands
+    for command in commands:
+        if command.kind is None or not command.whole or output.failed:
             continue
-        found = shown.get(one.kind, Shown(None))
-        named = set(map(fold, one.names)) if one.of == "resource" else set()
-        if named and found.names.keys() - named:
+        objects = shown.get(command.kind, ShownObjects(None))
+        named = set(map(fold, command.names)) if command.of == "resource" else set()
+        if named and objects.names.keys() - named:
             continue  # something else was asked for than it seems
-        if one.kind != "checkpoint" and (one.names or found.lost):
+        if command.kind != "checkpoint" and (command.names or objects.lost):
             continue  # it lists only some, or one of them could not be read
-        if found.names or found.lost or (output.ended and one.prints):
-            yield one, found
+        if objects.names or objects.lost or (output.ended and command.prints):
+            yield command, objects
 
 
-def assumption(path: str, lists: Sequence[tuple[Asked, Shown]]) -> str:
+def describe_assumption(path: str, lists: Sequence[tuple[ParsedCommand, ShownObjects]]) -> str:
     """Say for people which lists are taken for whole although no command tells it."""
-    lines = [found.line for _, found in lists if found.line]
+    lines = [objects.line for _, objects in lists if objects.line]
     place = f"{escaped(path)}:{min(lines)}" if lines else escaped(path)
     named = ", ".join(
-        f"{_CALLED[asked.kind]} of {listed(asked.names)}" if asked.names else _CALLED[asked.kind]
-        for asked, _ in lists
+        f"{_PLURALS[command.kind]} of {listed(command.names)}"
+        if command.names
+        else _PLURALS[command.kind]
+        for command, _ in lists
     )
     return f"{place}: no command is shown, so these lists are assumed to be complete: {named}"
 
 
-def _taken_for_whole(shown: dict[Kind, Shown]) -> Iterator[Asked]:
-    for kind, found in shown.items():
-        if kind in _CALLED and len(found.names) > 1:
-            yield Asked(kind, whole=True)
-        elif found.names and kind == "checkpoint":
-            yield Asked(kind, "resource", tuple(found.names.values()), whole=True)
+def _assumed_commands(shown: dict[ObjectKind, ShownObjects]) -> Iterator[ParsedCommand]:
+    for kind, objects in shown.items():
+        if kind in _PLURALS and len(objects.names) > 1:
+            yield ParsedCommand(kind, whole=True)
+        elif objects.names and kind == "checkpoint":
+            yield ParsedCommand(kind, "resource", tuple(objects.names.values()), whole=True)
 
 
-def owned_kind(given: Given, commands: Iterable[Asked]) -> Kind | None:
+def owned_kind(obj: CmdletObject, commands: Iterable[ParsedCommand]) -> ObjectKind | None:
     """Tell whether a list of owners is that of a group or of a resource; None if nothing says it.
 
-    >>> from clusckpt.importers.powershell.commands import asked_by
-    >>> commands = asked_by("Get-ClusterGroup | Get-ClusterOwnerNode")
-    >>> owned_kind(Given({"clusterobject": "SQL Server"}), commands)
+    >>> from clusckpt.importers.powershell.commands import parse_commands
+    >>> commands = parse_commands("Get-ClusterGroup | Get-ClusterOwnerNode")
+    >>> owned_kind(CmdletObject({"clusterobject": "SQL Server"}), commands)
     'group'
     """
-    owned = given.properties.get("clusterobject")
-    kind = kind_of(given_of(owned).properties) if isinstance(owned, dict) else None
+    owned = obj.properties.get("clusterobject")
+    kind = kind_of(make_object(owned).properties) if isinstance(owned, dict) else None
     if kind in {"group", "resource"}:
         return kind
-    named = {one.owned for one in commands if one.kind == "owners"}
+    named = {command.owned for command in commands if command.kind == "owners"}
     return named.pop() if len(named) == 1 else None

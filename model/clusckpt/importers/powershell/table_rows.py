@@ -5,15 +5,15 @@ from collections.abc import Iterable
 
 from clusckpt.importers.powershell.checkpoints import is_checkpoint
 from clusckpt.importers.powershell.columns import (
-    LISTED,
+    CHECKPOINT_LISTING,
     Columns,
-    lacking,
-    shown,
-    ways_to_cut,
+    cell_value,
+    empty_required_column,
+    possible_splits,
 )
-from clusckpt.importers.powershell.objects import Given
+from clusckpt.importers.powershell.objects import CmdletObject
 from clusckpt.importers.powershell.trimmed_tables import checkpoint_row
-from clusckpt.importers.reader import Unclear
+from clusckpt.importers.reader import UnclearInput
 
 CHECKPOINT_COLUMNS = {("resource", "name", "type", "key")[:count] for count in (2, 3, 4)}
 CELL_GAP = re.compile(r"\S(?:  +|\|)\S")
@@ -23,54 +23,60 @@ CELL_GAP = re.compile(r"\S(?:  +|\|)\S")
 class RowParser:
     def __init__(self, skipped: set[int]) -> None:
         self._skipped = skipped
-        self._doubtful: list[tuple[list[Given], int, list[Given]]] = []
+        self._ambiguous: list[tuple[list[CmdletObject], int, list[CmdletObject]]] = []
 
-    def add_row(self, rows: list[Given], columns: Columns, number: int, line: str) -> None:
+    def add_row(self, rows: list[CmdletObject], columns: Columns, number: int, line: str) -> None:
         if _is_comment(line):
             self._skipped.add(number)
         try:
             cells = columns.cells(line)
-        except Unclear as unclear:
+        except UnclearInput as unclear:
             self._skipped.add(number)
             shifted = columns.names in CHECKPOINT_COLUMNS and CELL_GAP.search(line)
             if shifted and (row := row_with_resource(line)):
                 self._skipped.discard(number)
-                rows.append(Given(row, number, line))
+                rows.append(CmdletObject(row, number, line))
             elif not _is_comment(line):
                 if not CELL_GAP.search(line):
-                    _doubt_above(rows, columns, number)
-                rows.append(columns.unclear(number, line, str(unclear)))
+                    _mark_previous_unclear(rows, columns, number)
+                rows.append(columns.unclear_row(number, line, str(unclear)))
             return
-        missing = lacking(cells)
+        missing = empty_required_column(cells)
         if _is_comment(line):
             if missing is None:
-                rows.append(columns.unclear(number, line, "the line may be a comment or a row"))
+                rows.append(columns.unclear_row(number, line, "the line may be a comment or a row"))
         elif missing is None:
-            rows.append(Given({name: shown(cell) for name, cell in cells.items()}, number, line))
+            rows.append(
+                CmdletObject({name: cell_value(cell) for name, cell in cells.items()}, number, line)
+            )
         else:
-            _doubt_above(rows, columns, number)
+            _mark_previous_unclear(rows, columns, number)
             self._skipped.add(number)
             reason = f"the row has no {missing}; it may continue the previous line"
-            rows.append(columns.unclear(number, line, reason))
+            rows.append(columns.unclear_row(number, line, reason))
 
-    def add_pushed_row(self, rows: list[Given], columns: Columns, number: int, line: str) -> None:
+    def add_pushed_row(
+        self, rows: list[CmdletObject], columns: Columns, number: int, line: str
+    ) -> None:
         """Take a row of cluster.exe, in which a long name pushes the cells behind it."""
-        ways = [
-            Given(dict(zip(columns.names, cells, strict=True)), number, line)
-            for cells in ways_to_cut(line, columns.starts)
-            if columns.names != LISTED or is_checkpoint(cells[-1])
+        splits = [
+            CmdletObject(dict(zip(columns.names, cells, strict=True)), number, line)
+            for cells in possible_splits(line, columns.starts)
+            if columns.names != CHECKPOINT_LISTING or is_checkpoint(cells[-1])
         ]
-        if not ways:
-            _doubt_above(rows, columns, number)
-        elif len(ways) > 1:
-            self._doubtful.append((rows, len(rows), ways))
-        doubt = columns.unclear(number, line, "the row cannot be split into columns unambiguously")
-        rows.append(ways[0] if len(ways) == 1 else doubt)
+        if not splits:
+            _mark_previous_unclear(rows, columns, number)
+        elif len(splits) > 1:
+            self._ambiguous.append((rows, len(rows), splits))
+        doubt = columns.unclear_row(
+            number, line, "the row cannot be split into columns unambiguously"
+        )
+        rows.append(splits[0] if len(splits) == 1 else doubt)
 
-    def resolve_ambiguous(self, objects: Iterable[Given]) -> None:
-        groups = {given.properties.get("ownergroup") for given in objects}
-        for rows, place, ways in self._doubtful:
-            known = [given for given in ways if given.properties.get("ownergroup") in groups]
+    def resolve_ambiguous(self, objects: Iterable[CmdletObject]) -> None:
+        groups = {obj.properties.get("ownergroup") for obj in objects}
+        for rows, place, splits in self._ambiguous:
+            known = [obj for obj in splits if obj.properties.get("ownergroup") in groups]
             if len(known) == 1:
                 rows[place] = known[0]
 
@@ -80,11 +86,11 @@ def row_with_resource(line: str) -> dict[str, object] | None:
     return row if row and "resource" in row else None
 
 
-def _doubt_above(rows: list[Given], columns: Columns, number: int) -> None:
+def _mark_previous_unclear(rows: list[CmdletObject], columns: Columns, number: int) -> None:
     """Give up the row above a line that may continue it, unless a mark ends that row."""
     if rows and rows[-1].line == number - 1 and not rows[-1].text.rstrip().endswith("|"):
         reason = "the next line may continue the cells of this row"
-        rows[-1] = columns.unclear(number - 1, rows[-1].text, reason)
+        rows[-1] = columns.unclear_row(number - 1, rows[-1].text, reason)
 
 
 def _is_comment(line: str) -> bool:

@@ -7,7 +7,7 @@ provider is followed by its type and its container.
 
 import re
 
-from clusckpt.importers.powershell.columns import shown
+from clusckpt.importers.powershell.columns import cell_value
 
 _KEY = re.compile(r"(?<!\S)(?:SOFTWARE|SYSTEM)\\", re.IGNORECASE)
 _CRYPTO = re.compile(
@@ -39,7 +39,7 @@ def checkpoint_row(line: str) -> dict[str, object] | None:
     line = line.strip()
     if len(line) > _MAX_ROW or not line.isprintable() or _SENTENCE.search(line):
         return None
-    starts = [found.start() for found in _KEY.finditer(line)]
+    starts = [match.start() for match in _KEY.finditer(line)]
     if len(starts) == 1:
         cells = {"resource": line[: starts[0]].rstrip(), "name": line[starts[0] :]}
     elif not starts and (crypto := _CRYPTO.fullmatch(line)):
@@ -48,4 +48,4 @@ def checkpoint_row(line: str) -> dict[str, object] | None:
         return None
     if any("  " in cell for cell in cells.values()) or line.startswith("#"):
         return None
-    return {name: shown(cell) for name, cell in cells.items() if cell or name != "resource"}
+    return {name: cell_value(cell) for name, cell in cells.items() if cell or name != "resource"}
