@@ -1,6 +1,7 @@
-"""Readers of what people have of a cluster: exports, listings, hives, logs.
+"""Readers for the files that describe a cluster: exports, console output, hives and logs.
 
-Each reader recognises its input by its contents and says what it found as `Facts`; nobody else
-knows formats. Several files about one cluster are put together in `clusckpt.design.review`. Start
-with `facts`, then `reader`.
+Each reader recognizes its format from the file's contents and returns `Facts`, so no other package
+has to know these formats. `clusckpt.design.review` merges the facts of several files.
+
+Start with `facts`, then `reader`. Other packages read a file through `detection.read_facts`.
 """

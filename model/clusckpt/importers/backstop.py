@@ -1,8 +1,8 @@
-"""The backstop: text that mentions a checkpoint and that no reader understood is reported.
+"""Report text that mentions a checkpoint and that no reader understood.
 
 Such text blocks a clean verdict if it could change the list of checkpoints, that is, if it names a
-registry key or an action that adds or removes. Other mentions are only reported. This module alone
-decides both; readers pass it what they did not use.
+registry key or an action that adds or removes. Other mentions are only reported. Both decisions are
+made here; readers pass in the text that they did not use.
 """
 
 import re
@@ -14,7 +14,7 @@ from typing import Final
 from clusckpt.importers.facts import NO_KIND, Facts, Unread
 
 MAX_REPORTED: Final = 10
-"""The most lines of a file that are reported one by one, for blocking lines and for others."""
+"""The number of blocking lines, and of other lines, that are reported individually per file."""
 _MAX_TEXT: Final = 1_000
 _MAX_CAPTION_WORDS: Final = 6
 
@@ -84,7 +84,7 @@ class Backstop:
     _omitted: dict[bool, int] = field(default_factory=lambda: {True: 0, False: 0})
 
     def check(self, line: int | None, text: str) -> None:
-        """Take text that no reader understood."""
+        """Record unrecognized text if it mentions a checkpoint."""
         if not mentions_checkpoint(text):
             return
         blocks = could_change_list(text)
@@ -95,7 +95,7 @@ class Backstop:
             self._omitted[blocks] += 1
 
     def add_reports(self, facts: Facts) -> Facts:
-        """Return the facts with the mentions; a blocking one leaves no list known as complete."""
+        """Return the facts plus the mentions. After a blocking one, no list counts as complete."""
         unread = [*facts.unread]
         for blocks, reported in self._reported.items():
             unread += reported
@@ -106,10 +106,10 @@ class Backstop:
 
 
 def with_overlooked_lines(facts: Facts, text: str, understood: Container[int]) -> Facts:
-    """Return the facts of a text with every mention that is neither understood nor reported.
+    """Return the facts plus every mention in the text that is neither understood nor reported.
 
-    The comment at the top of a file and the caption of a command only describe what follows,
-    unless they name a key.
+    The comment at the top of a file and the caption of a command only describe what follows, so
+    they are ignored unless they name a key.
     """
     backstop, reported = Backstop(), {unread.line: unread for unread in facts.unread}
     lines = text.split("\n") if mentions_checkpoint(text) else []
@@ -133,7 +133,7 @@ def with_repeat_count(unread: Unread, more: int) -> Unread:
 
 
 def _is_caption(lines: list[str], number: int, understood: Container[int]) -> bool:
-    """Whether a line is a few words above an edit that was read, such as "Adding a checkpoint"."""
+    """Return whether a line is a short caption, such as "Adding a checkpoint", above an edit."""
     caption = lines[number - 1]
     below = enumerate(lines[number : number + 2], number + 1)
     command_line, command = next(

@@ -1,4 +1,4 @@
-"""The checkpoints of one resource, gathered one by one from a file that does not show views."""
+"""The checkpoint list of one resource, built from a file that does not show registry views."""
 
 from collections.abc import Iterable
 from dataclasses import dataclass, field
@@ -15,10 +15,10 @@ r"""A registry checkpoint, or a crypto checkpoint as the string `Type\Name\Key`.
 
 
 def parse_checkpoint(written: str, kind: CheckpointKind) -> Checkpoint:
-    r"""Give the checkpoint of a key or of a container; a key stands in the native view (A12).
+    r"""Parse a registry key or key container. A key is assigned the native view (A12).
 
     Raises:
-        Unclear: It is written as none in a cluster can be.
+        UnclearInput: The text is not a valid checkpoint.
 
     >>> parse_checkpoint(r"Software\Example", CheckpointKind.REGISTRY)
     RegistryCheckpoint(key='Software\\Example', view='native')
@@ -32,9 +32,9 @@ def parse_checkpoint(written: str, kind: CheckpointKind) -> Checkpoint:
 
 @dataclass(slots=True)
 class CheckpointList:
-    """The checkpoints that a file lists for a resource, each once, in whatever case.
+    """The checkpoints that a file lists for one resource, deduplicated case-insensitively.
 
-    The resource has no others of the kinds in `whole`.
+    `whole` holds the checkpoint kinds for which the list is complete.
     """
 
     resource: str
@@ -42,15 +42,15 @@ class CheckpointList:
     _checkpoints: dict[tuple[type, Folded], Checkpoint] = field(default_factory=dict)
 
     def add(self, checkpoint: Checkpoint) -> None:
-        """Add a checkpoint unless it is there."""
+        """Add a checkpoint unless it is already listed."""
         self._checkpoints.setdefault(_identity(checkpoint), checkpoint)
 
     def remove(self, checkpoint: Checkpoint) -> bool:
-        """Remove a checkpoint, and return whether it was there."""
+        """Remove a checkpoint, and return whether it was listed."""
         return self._checkpoints.pop(_identity(checkpoint), None) is not None
 
     def retain(self, checkpoints: Iterable[Checkpoint], kinds: Kinds) -> None:
-        """Of these kinds of checkpoints, keep only some."""
+        """Remove every checkpoint of the given kinds that is not in `checkpoints`."""
         kept = set(map(_identity, checkpoints))
         for identity in self._checkpoints.keys() - kept:
             kind = CheckpointKind.CRYPTO if identity[0] is str else CheckpointKind.REGISTRY
@@ -58,7 +58,7 @@ class CheckpointList:
                 del self._checkpoints[identity]
 
     def facts(self) -> ResourceFacts:
-        """Say what is listed now."""
+        """Return the current list as facts about the resource."""
         entries = self._checkpoints.values()
         keys = tuple(entry for entry in entries if isinstance(entry, RegistryCheckpoint))
         containers = tuple(entry for entry in entries if isinstance(entry, str))

@@ -1,14 +1,14 @@
-r"""Reading the commands of cluster.exe that add and remove checkpoints, in scripts and consoles.
+r"""Read cluster.exe commands that add and remove checkpoints, in scripts and console output.
 
     cluster [[/cluster:]NAME] res[ource] RESOURCE /addcheck[points]:KEY[,KEY ...]
 
-and likewise `/removecheck[points]`, `/addcryptocheck[points]:Type\Name\Key` and
-`/removecryptocheck[points]`. Source: the help "Cluster resource" of Windows Server 2003.
+The options `/removecheck[points]`, `/addcryptocheck[points]:Type\Name\Key` and
+`/removecryptocheck[points]` work the same way. Source: the "Cluster resource" help of Windows
+Server 2003.
 
-What is there after the last command counts, beside the tables that the same console shows. No
-published document shows what `/check[points]` prints: if no table in the console names resources
-and checkpoints, the command is reported. Other commands say nothing of checkpoints and are passed
-over.
+The result is the state after the last command, plus any tables in the same file. The output of
+`/check[points]` is undocumented, so that command is reported unless the file has a table of
+resources and checkpoints. All other commands are ignored.
 """
 
 import re
@@ -33,7 +33,7 @@ _OPTION = re.compile(
     r"/(?P<change>add|remove)?(?P<crypto>crypto)?check(?:points?)?(?P<given>:.*)?", re.IGNORECASE
 )
 _CHECKPOINT_OPTION = re.compile("/(?:add|remove)?(?:crypto)?check", re.IGNORECASE)
-"""What any of these options begins with; most files are done with it."""
+"""The common prefix of these options, used to rule out most files quickly."""
 _ONE_ARGUMENT = '(?:"[^",]++"|[^",]++)'
 _ARGUMENT_LIST = re.compile(f"{_ONE_ARGUMENT}(?:,{_ONE_ARGUMENT})*+")
 _NEXT_COMMAND = re.compile("[0-9]?[<>&|]")
@@ -41,7 +41,7 @@ _EXPORT_ADVICE = r"export the cluster database instead: reg.exe export HKLM\Clus
 
 
 class _Command(NamedTuple):
-    """A command about checkpoints: the words after `res`, and which of them is the option."""
+    """A checkpoint command. `words` follow `res`, and `option` is the checkpoint option in them."""
 
     line: int
     text: str
@@ -80,7 +80,7 @@ def _unquoted(word: str) -> str:
 
 
 def _recognises(contents: Contents) -> bool:
-    """Take scripts and consoles; commands that only list are left to who reads the cmdlets."""
+    """Accept checkpoint commands, except read-only ones that appear among PowerShell cmdlets."""
     text = contents.text
     if not _CHECKPOINT_OPTION.search(text):
         return False
@@ -95,7 +95,7 @@ def _read(contents: Contents) -> Facts:
     printed = Facts()
     try:
         printed = PRINTED.read(contents) if PRINTED.recognises(contents) else printed
-    except NoUsableData as refusal:  # then no table in it says anything of the cluster
+    except NoUsableData as refusal:  # no table in the file describes the cluster
         printed = Facts(unread=refusal.unread)
     has_checkpoints = any(
         resource.registry_checkpoints or resource.crypto_checkpoints
@@ -132,10 +132,10 @@ def _read(contents: Contents) -> Facts:
 
 
 def _apply(command: _Command, resources: dict[Folded, CheckpointList]) -> None:
-    """Add or remove what a command does.
+    """Apply an add or remove command to the checkpoint lists.
 
     Raises:
-        Unclear: It only lists, or what it does is not said by its words alone.
+        UnclearInput: The command only lists, or its effect cannot be determined from its text.
     """
     reject_if(not command.option["change"], "the output format of this command is undocumented")
     reject_if("%" in command.text, "the command contains a variable")

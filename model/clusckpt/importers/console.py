@@ -1,7 +1,7 @@
-"""Reading a console transcript or a pasted text, which may mix the output of several programs.
+"""Read a console transcript or pasted text, which may mix the output of several programs.
 
-Events, log lines and `reg query` output are read first and taken out. The rest is read as
-PowerShell output and commands. Line numbers stay as they are in the file.
+Events, log lines and `reg query` output are read first and replaced by blank lines, which preserves
+line numbers. The rest is read as PowerShell output and commands.
 """
 
 from dataclasses import replace

@@ -1,4 +1,4 @@
-"""Reading any file that people have of a cluster: the first reader that recognises its contents."""
+"""Detect the format of an input file and read it with the first reader that recognizes it."""
 
 from collections.abc import Iterable
 from dataclasses import replace
@@ -30,18 +30,18 @@ EVERY_READER: Final[tuple[Reader, ...]] = (
 
 
 HEAD_BYTES = 64 * 1024
-"""So many bytes show whether a file has a format that is read line by line."""
+"""The number of leading bytes used to detect binary and streamed formats."""
 
 
 def read_facts(path: str | Path, readers: Iterable[Reader] = EVERY_READER) -> Facts:
-    """Read what a file says of a cluster.
+    """Read the facts about a cluster from a file in any supported format.
 
     Args:
-        path: the file; its name does not matter.
-        readers: the formats that it may have, of which the first that recognises it reads it.
+        path: the file. Its name does not affect format detection.
+        readers: the readers to try, in order.
 
     Raises:
-        UnusableInput: the file cannot be read, has none of the formats, or says nothing usable.
+        UnusableInput: the file cannot be read, has an unknown format, or has no usable data.
     """
     readers = tuple(readers)
     with opened(path) as stream:
@@ -53,10 +53,10 @@ def read_facts(path: str | Path, readers: Iterable[Reader] = EVERY_READER) -> Fa
 
 
 def facts_of(contents: Contents, readers: Iterable[Reader] = EVERY_READER) -> Facts:
-    """Tell what contents say of a cluster that are in memory already, as `read_facts` does.
+    """Read the facts from contents that are already in memory, as `read_facts` does for a file.
 
     Raises:
-        UnusableInput: they have none of the formats, or say nothing usable.
+        UnusableInput: the contents have an unknown format or no usable data.
     """
     readers = tuple(readers)
     reader = _detect_from_head(contents.path, contents.raw[:HEAD_BYTES], readers)
@@ -70,9 +70,9 @@ def facts_of(contents: Contents, readers: Iterable[Reader] = EVERY_READER) -> Fa
 
 
 def _report_mentions(contents: Contents, readers: Iterable[Reader]) -> Facts:
-    """Report the lines of a text in no known format that mention checkpoints, or refuse it.
+    """Report the checkpoint mentions in a text of unknown format, or reject it if it has none.
 
-    Each of them blocks a clean verdict: the file was given for something that was not read.
+    Each mention blocks a clean verdict, because the user supplied information that was not read.
     """
     structured = contents.text.lstrip().startswith(("{", "<"))
     unread = () if structured else with_overlooked_lines(Facts(), contents.text, ()).unread
@@ -88,13 +88,13 @@ def _report_mentions(contents: Contents, readers: Iterable[Reader]) -> Facts:
 
 
 def format_names(readers: Iterable[Reader] = EVERY_READER) -> str:
-    """The names of formats, for messages."""
+    """Return the names of the readers' formats as a list for use in messages."""
     *others, last = (reader.name for reader in readers)
     return f"{', '.join(others)}, or {last}" if others else last
 
 
 def _detect_from_head(path: str, head: bytes, readers: Iterable[Reader]) -> Reader | None:
-    """The reader of a binary format, or of one that is read line by line."""
+    """Return the binary or streaming reader that recognizes the first bytes of a file, if any."""
     return _detect(
         Contents(path, head), (reader for reader in readers if reader.binary or reader.stream)
     )

@@ -1,9 +1,11 @@
-"""What one file says of a cluster. Whatever it does not say is left out, and never guessed.
+"""The format-independent result of reading one file. Missing information is never guessed.
 
-The one subtle fact: `None` means "not said", an empty tuple means "said to be none". Lists of
-checkpoints grow from several files, so of them `whole` says for which kinds nothing is left out. A
-resource or group may be known by its name, by its identifier, or by both; putting files together
-finds out which are the same.
+`None` means that the file does not provide a field; an empty tuple means that it shows an empty
+list. Checkpoint lists are accumulated from several files, so a separate field, `whole`, names the
+checkpoint kinds for which a list is complete.
+
+A resource or group may be identified by name, by ID or by both. The merge step of a review
+determines which entries refer to the same object.
 """
 
 from dataclasses import dataclass, field
@@ -17,7 +19,7 @@ from clusckpt.core.state import CheckpointKind
 from clusckpt_spec.formats.cluster import Platform, RegistryCheckpoint
 
 Kinds = frozenset[CheckpointKind]
-"""Kinds of checkpoints: of registry keys, of key containers, of both, or of neither."""
+"""A set of checkpoint kinds: registry, crypto, both or neither."""
 
 NO_KIND: Final[Kinds] = frozenset()
 EVERY_KIND: Final[Kinds] = frozenset(CheckpointKind)
@@ -25,11 +27,12 @@ EVERY_KIND: Final[Kinds] = frozenset(CheckpointKind)
 
 @dataclass(frozen=True, slots=True)
 class Unread:
-    """Something in a file that could not be read: its line (None in binary files), and why.
+    """A part of a file that could not be read, with its line (None in binary files) and the reason.
 
-    What is no checkpoint does not `decide` whether the others of the cluster collide. If it may be
-    checkpoints, `kinds` are those that it may hold, and `resource` is theirs, empty if that is not
-    known: whoever lists them completely makes up for it.
+    `decides` is true if the part blocks a clean verdict; it is false if the part cannot affect
+    whether checkpoints collide. If the part may list checkpoints, `kinds` holds their possible
+    kinds and `resource` their resource (empty if unknown). A complete list of those checkpoints
+    from elsewhere then makes up for it.
     """
 
     line: int | None
@@ -42,9 +45,9 @@ class Unread:
 
 @dataclass(frozen=True, slots=True)
 class GroupFacts:
-    """What a file says of a group; at least one of `name` and `id` is there.
+    """The facts about a group. At least one of `name` and `id` is set.
 
-    `owner` is the node that owns it now; `preferred_owners` are in order of preference.
+    `owner` is the current owner node. `preferred_owners` is in order of preference.
     """
 
     name: str = ""
@@ -55,16 +58,17 @@ class GroupFacts:
 
 @dataclass(frozen=True, slots=True)
 class ResourceFacts:
-    r"""What a file says of a resource; at least one of `name` and `id` is there.
+    r"""The facts about a resource. At least one of `name` and `id` is set.
 
-    `group` and `dependencies` are names, or identifiers where the file has no names.
-    It may have other possible owners than these unless `owners_known`.
-    `registry_checkpoints` are all that the file lists; with `views_known` false it does not show
-    in which view their keys are (A12), and they stand as native ones. `crypto_checkpoints` are
-    strings `Type\Name\Key`. The resource has no others of the kinds in `whole`. It is `online` if
-    the file shows it so: then the node that owns its group can host it.
-    `checkpoint_numbers` are the names under which a cluster database
-    lists the registry checkpoints, in the same order; empty if the file is none.
+    `group` and `dependencies` hold names, or IDs if the file has no names. If `owners_known` is
+    false, `possible_owners` may be incomplete. `online` is true if the file shows the resource
+    online, which implies that the owner of its group can host it.
+
+    If `views_known` is false, the file does not show the view of the `registry_checkpoints` (A12),
+    and they are recorded as native. `crypto_checkpoints` are `Type\Name\Key` strings. `whole` holds
+    the checkpoint kinds for which the lists are complete. `checkpoint_numbers` are the value names
+    of the registry checkpoints in the cluster database, in the same order; the tuple is empty for
+    other files.
     """
 
     name: str = ""
@@ -85,12 +89,12 @@ class ResourceFacts:
 
 @dataclass(frozen=True, slots=True)
 class ExportedKey:
-    r"""A registry key outside the cluster database, with all that `file` says it holds.
+    r"""A registry tree from outside the cluster database, as read from `file`.
 
-    `key` is its path below HKEY_LOCAL_MACHINE, None in a hive file, which does not say it. A saved
-    checkpoint lies at `{GUID}\00000001.CPT`, in the quorum folder and in a backup: from there it
-    has the identifier of its `resource` and its `number`. Both are empty for any other file. Unless
-    `whole`, something in the file could not be read, and the key may hold more than is here.
+    `key` is the path relative to HKEY_LOCAL_MACHINE, or None for a hive file, which does not record
+    it. In the quorum folder and in a backup, a stored copy has the path `{GUID}\00000001.CPT`,
+    which provides the `resource` ID and the checkpoint `number`; both are empty for other files. If
+    `whole` is false, part of the file could not be read and the tree may be incomplete.
     """
 
     tree: RegistryKey
@@ -118,12 +122,12 @@ class NodeRegistry:
 
 @dataclass(frozen=True, slots=True)
 class OwnerList:
-    """Owners of something of which the file does not say whether it is a resource or a group.
+    """A list of owner nodes that may belong to either a resource or a group.
 
-    Get-ClusterOwnerNode prints both alike: for a resource the nodes are its possible owners, for a
-    group its preferred owners, in order. Both may have the same name. What stands in one printed
-    table, which begins at the line `table`, is all of one kind; 0 if the file shows no table.
-    `unclear` is why the nodes could not be read.
+    Get-ClusterOwnerNode prints the possible owners of a resource and the preferred owners of a
+    group in the same way, and a resource and a group can share a name. All rows of one printed
+    table are of the same kind; `table` is the first line of that table, or 0 if there is none. If
+    the nodes could not be read, `unclear` gives the reason.
     """
 
     name: str
@@ -133,29 +137,28 @@ class OwnerList:
 
 
 class SightingKind(StrEnum):
-    """What a log says of a checkpoint. No published line says that a restore succeeded."""
+    """The kind of checkpoint activity in a log. No published log line reports a good restore."""
 
     SAVED = "saved"
-    """A copy was made of the key or container as the node has it."""
+    """The key or container was captured from the node."""
     NOT_SAVED = "not saved"
-    """A copy could not be made."""
+    """A capture failed."""
     NOT_RESTORED = "not restored"
-    """The copy could not be put back on the node."""
+    """A restore failed."""
     NOT_WRITTEN = "not written"
-    """The cluster service could not write a file, and the log does not say for what."""
+    """The Cluster service could not write a file, and the log does not show its purpose."""
     NOT_FOUND = "not found"
-    """A resource did not find a key on the node that owns it."""
+    """A resource did not find a key on its owner node."""
 
 
 @dataclass(frozen=True, slots=True)
 class Sighting:
-    """Something that a log says of a checkpoint, as often as it says it.
+    """A log entry about a checkpoint, with a count of its repetitions in `times`.
 
-    `line` is where it stands first, `at` when it was seen first, and `last` when it was seen last;
-    they have a time zone if the log says which. `resource` and `about`, the key below
-    HKEY_LOCAL_MACHINE or the container, are empty where the log does not name them. `id` is the
-    number of the checkpoint, `status` the Win32 status that came, and `event` the number of the
-    entry in the event log; None in a cluster log.
+    `line` and `at` locate the first occurrence, and `last` is the time of the last one. Times have
+    a time zone if the log gives one. `about` is the key, relative to HKEY_LOCAL_MACHINE, or the
+    container; it and `resource` are empty if the log does not name them. `id` is the checkpoint
+    number, `status` the Win32 status, and `event` the event ID (None in a cluster log).
     """
 
     kind: SightingKind
@@ -173,17 +176,15 @@ class Sighting:
 
 @dataclass(frozen=True, slots=True)
 class Facts:
-    """What one file says, and what in it could not be read.
+    """Everything that was read from one file, and the parts that could not be read.
 
-    `nodes` are all nodes of the cluster, or None if the file does not list them; nodes that only
-    own something are learnt from there. A group or resource may be there several times, each time
-    with something else that is said of it. `sightings` are what a log says of checkpoints, in
-    order.
+    `nodes` is the complete list of nodes, or None if the file has no such list; nodes may then
+    still appear as owners. A group or resource may appear several times with different fields set.
+    `sightings` are in log order.
 
-    The cluster has no other groups than these if `every_group`, and no other resources if
-    `every_resource`; `whole` are the kinds of checkpoints of which no resource has others than the
-    file lists. What a reader takes for granted, because the file does not show it, stands in
-    `assumed`, as a sentence for people.
+    `every_group` and `every_resource` are true if the respective list is complete. `whole` holds
+    the checkpoint kinds that are listed completely for every resource. `assumed` holds a message
+    for each assumption that the reader had to make.
     """
 
     cluster: str = ""

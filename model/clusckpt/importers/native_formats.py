@@ -1,4 +1,4 @@
-"""The project's own formats among what can be read: a cluster, and traces, which are refused."""
+"""The reader for clusckpt's own formats. It accepts cluster files and rejects traces."""
 
 import re
 from dataclasses import replace
@@ -22,14 +22,16 @@ from clusckpt_spec.formats.cluster import (
 )
 
 _NATIVE_MARKERS = ("clusckpt-", "possible_owners", "registry_checkpoints")
-"""The beginning of the name of each of our formats, and fields by which a cluster is known that was
-written without it; no export of anybody else has them."""
+"""The prefix of our format names, and fields that identify a cluster file without a format name.
+
+No third-party export contains any of them.
+"""
 
 _TRACE = re.compile(r'\s*\{[^\n]*"format"\s*:\s*"clusckpt-trace/')
 
 
 def facts_of_cluster(cluster: Cluster) -> Facts:
-    """What a cluster says, as any other export would say it."""
+    """Convert a cluster to facts, so that it can be merged with other inputs."""
     every_resource = "resources" not in cluster.not_known
     resources = tuple(map(_resource_facts, cluster.resources))
     whole = EVERY_KIND.intersection(*(resource.whole for resource in resources))
@@ -59,7 +61,7 @@ def _resource_facts(resource: Resource) -> ResourceFacts:
         group=resource.group,
         possible_owners=resource.possible_owners,
         owners_known="possible_owners" not in resource.not_known,
-        # Left out, they must not contradict an export that is reviewed beside the design.
+        # An omitted list must not contradict an export that is reviewed with the design.
         dependencies=resource.dependencies or None,
         registry_checkpoints=resource.registry_checkpoints,
         crypto_checkpoints=resource.crypto_checkpoints,
@@ -70,7 +72,7 @@ def _resource_facts(resource: Resource) -> ResourceFacts:
 
 
 def _complete_kinds(resource: Resource) -> Kinds:
-    """The kinds of which a resource has no other checkpoints than those that are listed."""
+    """Return the checkpoint kinds for which the lists of a resource are complete."""
     lists = {
         CheckpointKind.REGISTRY: "registry_checkpoints",
         CheckpointKind.CRYPTO: "crypto_checkpoints",
@@ -83,7 +85,7 @@ def _recognises(contents: Contents) -> bool:
 
 
 def _read(contents: Contents) -> Facts:
-    """Read a cluster; a trace has nothing to review, and what `clusckpt` writes is no input."""
+    """Read a cluster file. A trace is rejected with a hint to run `clusckpt check`."""
     if _TRACE.match(contents.text):
         problem, advice = (
             "a trace (clusckpt-trace/1)",
@@ -108,9 +110,9 @@ def _parse(text: str, path: str) -> tuple[Facts, Document]:
 
 
 def _with_plain_names(facts: Facts, document: Document) -> Facts:
-    """Take checkpoints by the characters that people see in their names, and say where it matters.
+    """Normalize look-alike characters in checkpoint names, and record each change as an assumption.
 
-    Nothing is refused for such a character: as it was written, the file may be a sound cluster.
+    Such characters never cause an error, because the file may be a valid cluster as written.
     """
     keys_named = (key.key for resource in facts.resources for key in resource.registry_checkpoints)
     others = (name for resource in facts.resources for name in resource.crypto_checkpoints)

@@ -100,7 +100,7 @@ def exported_registries(
 
 
 def node_of_file(path: str, nodes: Sequence[str]) -> str | None:
-    r"""Return the node in the name of a file, or else of its nearest folder that names one.
+    r"""Return the node named in a file name, or else in the nearest folder name that has one.
 
     >>> nodes = ["Node1", "Node10"]
     >>> node_of_file("sql_NODE10 (2).reg", nodes), node_of_file(r"node-1\sql.reg", nodes)
@@ -117,7 +117,7 @@ def node_of_file(path: str, nodes: Sequence[str]) -> str | None:
             for start in range(len(words))
             if name and words[start : start + len(name)] == name
         ]
-        # "SQL-N1" contains "N1", and names only the first of these two nodes.
+        # "SQL-N1" contains "N1", so keep only the longest matches.
         longest = {
             node
             for start, end, node in spans

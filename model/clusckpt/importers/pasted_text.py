@@ -1,7 +1,8 @@
-"""What mail, Markdown and word processors do to text that people paste, undone for all readers.
+"""Undo the changes that email, Markdown and word processors make to pasted text.
 
-Marks around lines go, and the lines keep their numbers. A character that looks like a blank becomes
-one, and those that nobody sees go: no name in a cluster is told apart by them.
+Quote markers and code fences are removed, and line numbers are preserved. Unicode spaces become
+ordinary spaces and invisible characters are dropped, on the assumption that no two names in a
+cluster differ only in these.
 """
 
 import re
@@ -13,24 +14,24 @@ _INVISIBLE = "\u00ad\u200b\u200e\u200f\u2060\ufeff" + "".join(
     map(chr, (*range(0x202A, 0x202F), *range(0x2066, 0x206A)))
 )
 _PLAIN = dict.fromkeys(map(ord, _BLANKS), " ") | dict.fromkeys(map(ord, _INVISIBLE))
-"""What each odd character stands for: a blank, or nothing."""
+"""A translation table that maps Unicode spaces to a space and deletes invisible characters."""
 _QUOTES = dict.fromkeys(range(0x2018, 0x201C), "'") | dict.fromkeys(range(0x201C, 0x2020), '"')
 _DASH = re.compile(r"(?<!\S)[\u2013-\u2015]")
-"""A dash before an option; one inside a name belongs to it."""
+"""A typographic dash before an option. A dash inside a name is left alone."""
 
 PROMPT = re.compile(
     r"(?:(?:\[[^\]]*\]: ?)?PS(?: [A-Za-z][\w.\\]*:[^>]*)?|[A-Za-z]:\\[^<>|\"]*)>++(?P<command>.*)"
 )
-"""What stands before a command in a console."""
+"""A PowerShell or cmd.exe prompt and the command after it."""
 
 _COLOUR = re.compile(r"\x1b\[[0-9;]*m")
 _STRUCTURED = ("{", "[", "<")
-"""What JSON and XML begin with; nothing in them is a mark of mail or Markdown."""
+"""The first characters of JSON and XML, from which no markup is stripped."""
 _PROMPT = re.compile(r"(?:\[[^\]]*\]: ?)?PS\b[^>]*>")
 _QUOTED = re.compile("^ {0,3}> ?", re.MULTILINE)
-"""What stands before a quoted line, in mail and in Markdown."""
+"""The quote marker at the start of a line in email and Markdown."""
 _MAX_QUOTE_DEPTH = 5
-"""So many times may a mail be quoted in another."""
+"""The number of nested quoting levels that are removed."""
 _FENCE = re.compile(r"^ {0,3}(?:```|~~~).*$", re.MULTILINE)
 _READABLE = re.compile(
     r"^[ |:]*+--|^\w++ ++:|/(?:add|remove)(?:crypto)?check", re.MULTILINE | re.IGNORECASE
@@ -38,7 +39,7 @@ _READABLE = re.compile(
 
 
 def normalize_text(text: str) -> str:
-    r"""Write text with the characters only that people see in it.
+    r"""Replace Unicode spaces, drop invisible characters and apply NFC normalization.
 
     >>> normalize_text("SQL\u00a0Server\u200b")
     'SQL Server'
@@ -56,7 +57,7 @@ def strip_colours(text: str) -> str:
 
 
 def normalize_command(command: str) -> str:
-    r"""Write a command as it was typed, before a word processor changed its quotes and dashes.
+    r"""Replace the typographic quotes and dashes that a word processor puts into a command.
 
     >>> normalize_command("Get-ClusterCheckpoint \N{EN DASH}ResourceName \u201cA\u201d")
     'Get-ClusterCheckpoint -ResourceName "A"'
@@ -65,7 +66,7 @@ def normalize_command(command: str) -> str:
 
 
 def strip_markup(text: str) -> str:
-    r"""Take text out of the quotes of a mail, out of a fence of Markdown, and off old line ends.
+    r"""Remove email quoting and Markdown fences, and convert bare CR line endings to LF.
 
     >>> strip_markup("He wrote:\n> ```\n> Name  State\n> ```\n")
     '\n\nName  State\n\n'
@@ -82,9 +83,9 @@ def strip_markup(text: str) -> str:
 
 
 def _strip_quoting(text: str) -> str:
-    """Take one `>` off each line, unless a console wrote it where a command goes on.
+    """Remove one level of `>` quoting, but keep PowerShell's `>>` continuation prompts.
 
-    A line without one between two that have it is the end of a long line that was broken.
+    An unquoted line between two quoted ones is kept, because it is the end of a wrapped line.
     """
     lines, in_command = [], False
     for line in text.split("\n"):
@@ -102,7 +103,7 @@ def _strip_quoting(text: str) -> str:
 
 
 def _strip_fences(text: str) -> str:
-    """Take the text out of its one fence; of several only the fences go."""
+    """Keep only the fenced text, or drop just the fences if other text may also be input."""
     before, *rest = _FENCE.split(text, maxsplit=2)
     if not rest:
         return text
@@ -113,5 +114,5 @@ def _strip_fences(text: str) -> str:
 
 
 def _has_readable_content(around: str) -> bool:
-    """Whether there is a table, a list or a command in what stands around a quote or a fence."""
+    """Return whether the text outside a quote or fence contains a table, list or command."""
     return _READABLE.search(around) is not None

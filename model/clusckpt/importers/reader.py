@@ -1,4 +1,4 @@
-"""What a reader is, and how it says what it does not take."""
+"""The interface of a reader, and the exceptions that readers raise for unusable input."""
 
 from collections.abc import Callable
 from dataclasses import dataclass, field
@@ -15,9 +15,9 @@ from clusckpt.importers.pasted_text import normalize_text, strip_markup
 
 @dataclass(frozen=True)
 class Contents:
-    """What stands in a file, named by `path` in messages.
+    """The bytes of an input file, with lazily decoded text. `path` names the file in messages.
 
-    A reader that works `by_line` adds the number of each line that it uses to `understood`.
+    A reader with `by_line` set adds the number of each line that it uses to `understood`.
     """
 
     path: str
@@ -26,35 +26,35 @@ class Contents:
 
     @cached_property
     def written(self) -> str:
-        """The text as somebody wrote it, without what mail and Markdown put around it.
+        """The decoded text, without email quoting and Markdown fences.
 
         Raises:
-            UnusableInput: the bytes are no text, or nothing but blanks.
+            UnusableInput: the file is not text, or contains only whitespace.
         """
         return strip_markup(decoded_text(self.raw, self.path))
 
     @cached_property
     def text(self) -> str:
-        """The text with plain characters for those that only look like others.
+        """The text of `written`, with look-alike and invisible characters normalized.
 
         Raises:
-            UnusableInput: the bytes are no text, or nothing but blanks.
+            UnusableInput: the file is not text, or contains only whitespace.
         """
         return normalize_text(self.written)
 
 
 @dataclass(frozen=True, slots=True)
 class Reader:
-    """One format that people have.
+    """A supported input format.
 
-    `name` is what messages call it ("the output of Get-ClusterCheckpoint"). `recognises` looks at
-    text (or at bytes, if `binary`), is quick, and never raises. `read` raises UnusableInput if
-    nothing of the file can be used; what it cannot read of a usable file is in `Facts.unread`.
+    `name` describes the format in messages. `recognises` inspects the text (or the bytes, if
+    `binary`); it must be fast and must not raise. `read` raises UnusableInput if nothing in the
+    file is usable, and otherwise reports unreadable parts in `Facts.unread`.
 
-    `stream` is there for formats whose files may be larger than memory: it reads an open file, of
-    the path that messages name. Such a reader recognises its format by the beginning alone.
+    `stream` is set for formats whose files may not fit in memory. It takes an open file and its
+    path, and the format must be recognizable from the start of the file.
 
-    A reader works `by_line` if it skips text. The backstop then checks every line that is not in
+    `by_line` is set if the reader skips text. The backstop then checks every line that is not in
     `Contents.understood`.
     """
 
@@ -67,27 +67,27 @@ class Reader:
 
 
 class NoUsableData(UnusableInput):
-    """A text has no usable object; `unread` is what could not be read in it."""
+    """The input has no usable object. `unread` holds the parts that could not be read."""
 
     unread: tuple[Unread, ...] = ()
 
 
 class UnclearInput(Exception):
-    """Something that a file does not say for certain; the text is the reason."""
+    """A part of the input is ambiguous, incomplete or invalid. The message gives the reason."""
 
 
 def reject_if(condition: object, reason: str) -> None:
-    """Raise `UnclearInput` with the reason if something is so that leaves a doubt."""
+    """Raise `UnclearInput` with the given reason if the condition is true."""
     if condition:
         raise UnclearInput(reason)
 
 
 def reject_fault(fault: Fault | None) -> None:
-    """Raise `UnclearInput` if a key or container is written as none in a cluster can be."""
+    """Raise `UnclearInput` if the validation of a key or container found a fault."""
     if fault is not None:
         raise UnclearInput(told(fault))
 
 
 def told(fault: Fault) -> str:
-    """Say the whole of a fault: what came, what is allowed, what to do next."""
+    """Return the full message for a fault: the problem, what is allowed and what to do next."""
     return describe(fault.came, fault.allowed, fault.advice)

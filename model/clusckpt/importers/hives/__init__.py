@@ -1,10 +1,12 @@
-r"""Readers of registry hives and of `.reg` exports: the cluster database, and keys outside it.
+r"""Readers for registry hives and `.reg` exports of the cluster database and of other keys.
 
-Start with `database`; `hive` and `reg_text` say how either file becomes a registry tree.
+Start with `database`. `hive` and `reg_text` parse the two file formats into a registry tree.
+`pending_restores` compares stored copies with live keys, and `reg_writer` writes `.reg` files.
 
-The contents decide. A hive does not say of which key it is, so whose checkpoint a saved one is can
-only be seen from where it lies: `{GUID}\00000001.CPT` in the quorum folder and in a backup
-(sdk-api, BackupClusterDatabase). That the database lists it under the same number is inferred.
+The cluster database is recognized by its contents. A hive does not record its own key, so a stored
+copy is identified by its path, which is `{GUID}\00000001.CPT` in the quorum folder and in a backup
+(sdk-api, BackupClusterDatabase). That the database lists the checkpoint under the same number is an
+inference.
 """
 
 import re
@@ -55,7 +57,7 @@ def _read_reg(contents: Contents) -> Facts:
 
 
 def registry_facts(export: RegExport, file: str, complete: Collection[Path]) -> Facts:
-    """Return what the keys in a file say; it has everything below those that are `complete`."""
+    """Return the facts in an export. `complete` lists the keys whose whole tree it contains."""
     roots = set() if export.unread else set(map(fold_path, complete))
     database = _find_database(export)
     facts = Facts()
@@ -76,7 +78,7 @@ def registry_facts(export: RegExport, file: str, complete: Collection[Path]) -> 
 
 
 def _find_database(export: RegExport) -> Path | None:
-    """Where the cluster database is; a hive may be exported from where somebody loaded it."""
+    """Return the path of the cluster database, which may have been loaded under another key."""
     if find(export.tree, _DATABASE) is not None:
         return _DATABASE
     return next((path for path in export.exported if is_database(_tree_at(export, path))), None)
@@ -93,6 +95,6 @@ def _tree_at(export: RegExport, path: Path) -> RegistryKey:
 
 HIVE_READER = Reader("a registry hive", _begins_as_hive, _read_hive, binary=True)
 REG_READER = Reader("a .reg file", _begins_as_reg, _read_reg, binary=True)
-"""Binary, because REGEDIT4 has letters of any code page."""
+"""Marked as binary because a REGEDIT4 file can use any code page."""
 
 READERS = (HIVE_READER, REG_READER)

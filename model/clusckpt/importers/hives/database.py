@@ -1,11 +1,13 @@
-r"""What a cluster database says: the key HKLM\Cluster, which is the hive CLUSDB.
+r"""Extract facts from the cluster database: the key HKLM\Cluster, stored in the hive CLUSDB.
 
-Its names are published in part. `NodeName`, `Name` and `Type` are constants of the Windows SDK
-(clusapi.h); `RegSync`, a list of keys by number, is in S. Das (Microsoft), "Registry check-pointing
-on a Windows Cluster", 2009. `Contains`, `PossibleOwners` and `CryptoSync` are only known from
-exports, so what they hold counts if it names something in the same database, or is a well-formed
-checkpoint, and is reported otherwise. How a view is marked (A12), and where preferred owners and
-dependencies are, is not published: what PowerShell prints says it.
+The layout is only partly published. `NodeName`, `Name` and `Type` are Windows SDK constants
+(clusapi.h). `RegSync`, a numbered list of keys, is described in S. Das (Microsoft), "Registry
+check-pointing on a Windows Cluster", 2009. `Contains`, `PossibleOwners` and `CryptoSync` are known
+only from exports, so an entry is used only if it refers to an object in the same database or is a
+well-formed checkpoint, and is reported otherwise.
+
+How views (A12), preferred owners and dependencies are stored is not published. That information has
+to come from PowerShell output.
 """
 
 import re
@@ -31,7 +33,7 @@ from clusckpt_spec.formats.values import RegistryType
 
 _NODES, _GROUPS, _RESOURCES = "Nodes", "Groups", "Resources"
 _NUMBER = re.compile("[0-9A-Fa-f]{8}")
-"""What checkpoints are listed under; whether 10 follows 9 or 0000000A does is not published."""
+"""The value name of a checkpoint. Whether it is decimal or hexadecimal is not published."""
 _CHECKPOINT_LISTS = frozenset(map(fold, ("RegSync", "CryptoSync")))
 _UNKNOWN_LAYOUT = (
     "this part of the cluster database may list checkpoints in an undocumented layout; list them "
@@ -40,7 +42,7 @@ _UNKNOWN_LAYOUT = (
 
 
 def is_database(tree: RegistryKey) -> bool:
-    """Whether a key has the subkeys that only a cluster database has together.
+    """Return whether a key has the combination of subkeys that identifies a cluster database.
 
     >>> is_database(EMPTY_KEY)
     False
@@ -49,11 +51,11 @@ def is_database(tree: RegistryKey) -> bool:
 
 
 def database_facts(tree: RegistryKey, *, whole: bool) -> Facts:
-    r"""Say what is in a cluster database, or in the part of it that was exported.
+    r"""Return the facts in a cluster database, or in the exported part of one.
 
     Args:
         tree: The key HKLM\Cluster.
-        whole: Whether the file has everything below it.
+        whole: Whether the file contains the key's complete tree.
     """
     parser = _DatabaseParser(tree, whole)
     nodes = parser.nodes()
@@ -75,9 +77,10 @@ def database_facts(tree: RegistryKey, *, whole: bool) -> Facts:
 
 
 def _unknown_checkpoint_data(tree: RegistryKey) -> Iterator[Unread]:
-    """Report keys and values that are named after checkpoints, and whose layout is not published.
+    """Yield a report for each key or value with a checkpoint-like name and an unknown layout.
 
-    They leave the lists of this file incomplete; a complete list in another file makes up for it.
+    These make the file's checkpoint lists incomplete. A complete list in another file makes up for
+    that.
     """
     pending: list[tuple[Path, RegistryKey]] = [((), tree)]
     while pending:
@@ -98,32 +101,32 @@ def _unknown_checkpoint_data(tree: RegistryKey) -> Iterator[Unread]:
 
 
 def _may_list_checkpoints(value: Value) -> bool:
-    """Whether a value holds more than a number or a folder, as settings of other features do."""
+    """Return whether a value holds binary data or a key name, unlike an ordinary setting."""
     texts = list_of(value) or (text_of(value) or "",)
     is_data = value.type == RegistryType.REG_BINARY and bool(value.content)
     return is_data or any(map(names_checkpoint_subject, texts))
 
 
 def _subkeys(tree: RegistryKey, name: str) -> Iterator[tuple[str, RegistryKey]]:
-    """The subkeys of a subkey with their names, in order; none if it is not there."""
+    """Yield the name and tree of each child of the subkey `name`, in sorted order."""
     subkeys = (find(tree, (name,)) or EMPTY_KEY).subkeys
     return (subkeys[folded] for folded in sorted(subkeys))
 
 
 @dataclass(slots=True)
 class _DatabaseParser:
-    """What has been learnt from a database so far, and what of it could not be read."""
+    """Reads nodes, groups and resources, in that order, and collects the unreadable entries."""
 
     tree: RegistryKey
     whole: bool
     unread: list[Unread] = field(default_factory=list)
     node_names: dict[Folded, str] = field(default_factory=dict)
-    """By number, which is the name of the node's key, and by name."""
+    """Node names by node number (the name of the node's key) and by folded name."""
     group_of: dict[Folded, str] = field(default_factory=dict)
-    """The name of the group, or its identifier, by the identifier of the resource."""
+    """The group's name, or its ID if it has no name, by resource ID."""
 
     def nodes(self) -> tuple[str, ...] | None:
-        """All nodes, or None if the name of one is not known."""
+        """Return all node names, or None if any is unknown."""
         names = []
         for number, key in _subkeys(self.tree, _NODES):
             name = self._text((_NODES, number), key, "NodeName")
@@ -133,7 +136,7 @@ class _DatabaseParser:
         return tuple(names) if names and all(names) else None
 
     def groups(self) -> tuple[GroupFacts, ...]:
-        """All groups; learns which resources are in them."""
+        """Return all groups, and record which resources they contain."""
         groups = []
         for identifier, key in _subkeys(self.tree, _GROUPS):
             place = (_GROUPS, identifier)
@@ -150,7 +153,7 @@ class _DatabaseParser:
         return tuple(groups)
 
     def resource(self, identifier: str, key: RegistryKey) -> ResourceFacts:
-        """One resource with its checkpoints."""
+        """Return the facts about one resource, including its checkpoints."""
         place = (_RESOURCES, identifier)
         registry, every_key = self._checkpoints((*place, "RegSync"), key, key_fault)
         crypto, every_container = self._checkpoints((*place, "CryptoSync"), key, crypto_fault)
@@ -171,7 +174,7 @@ class _DatabaseParser:
     def _checkpoints(
         self, place: Path, key: RegistryKey, fault_of: Callable[[str], Fault | None]
     ) -> tuple[list[tuple[str, str]], bool]:
-        """The well-formed checkpoints of a list, each with its number, and whether they are all."""
+        """Return the valid (number, checkpoint) pairs of a list, and whether all were valid."""
         checkpoints = []
         values = (find(key, place[-1:]) or EMPTY_KEY).values
         for folded in sorted(values):
@@ -187,7 +190,7 @@ class _DatabaseParser:
         return checkpoints, len(checkpoints) == len(values)
 
     def _possible_owners(self, place: Path, key: RegistryKey) -> tuple[str, ...] | None:
-        """The nodes that can host a resource, or None if one of them is not known."""
+        """Return the possible owners of a resource, or None if any is unknown."""
         written = self._list(place, key, "PossibleOwners")
         if written is None:
             return None
@@ -202,14 +205,14 @@ class _DatabaseParser:
         return None
 
     def _text(self, place: Path, key: RegistryKey, name: str) -> str:
-        """The text of a value that ought to be there; empty if it is not."""
+        """Return a required string value. If it is missing, report that and return ""."""
         text = text_of(key.values.get(fold(name)))
         if not text:
             self._report((*place, name), "the string value is missing or empty")
         return text or ""
 
     def _list(self, place: Path, key: RegistryKey, name: str) -> tuple[str, ...] | None:
-        """The strings of a value that need not be there."""
+        """Return an optional REG_MULTI_SZ value, or None if it is missing or malformed."""
         value = key.values.get(fold(name))
         strings = list_of(value)
         if value is not None and strings is None:

@@ -1,6 +1,6 @@
-"""Reading a hive: its keys, from the top down, and their values (sources: `hive_file`).
+"""Parse the keys and values of a registry hive. See `hive_file` for the format's sources.
 
-Security descriptors and class names are not read: no rule speaks of them.
+Security descriptors and class names are skipped, because no rule refers to them.
 """
 
 import struct
@@ -16,18 +16,18 @@ _BIG_DATA = struct.Struct("<2sHI")
 _OFFSET = struct.Struct("<I")
 
 _INLINE_DATA = 0x80000000
-"""Set in the size of a content that stands where the offset of its cell would."""
+"""A flag in the data size: the data is stored in the field that otherwise holds its offset."""
 _LATIN_NAME = 0x0001
 _SEGMENT_BYTES = 16344
 _MIN_MINOR_WITH_SEGMENTS = 4
-"""From version 1.4 on, a content of more than 16344 bytes is in pieces of this size."""
+"""From version 1.4, data longer than `_SEGMENT_BYTES` is split into segments of that size."""
 
 
 def read_values(cells: Cells, offset: int, count: int) -> dict[Folded, Value]:
-    """Read the values that a list of `count` offsets names, by folded name.
+    """Read a value list of `count` entries, and return the values by folded name.
 
     Raises:
-        DamagedHive: A value is cut short or there twice, or a size cannot be right.
+        DamagedHive: A value is truncated or duplicated, or has an invalid size.
     """
     values: dict[Folded, Value] = {}
     for entry in read_offsets(cells.take(offset), count):
@@ -41,10 +41,10 @@ def read_values(cells: Cells, offset: int, count: int) -> dict[Folded, Value]:
 
 
 def read_offsets(cell: bytes, count: int) -> tuple[int, ...]:
-    """The offsets that a cell begins with.
+    """Return the first `count` offsets in a cell.
 
     Raises:
-        DamagedHive: There are fewer.
+        DamagedHive: The cell is too short.
     """
     if count * _OFFSET.size > len(cell):
         problem = f"corrupt hive: a list of {count} entries does not fit in {len(cell)} bytes"
@@ -53,10 +53,10 @@ def read_offsets(cell: bytes, count: int) -> tuple[int, ...]:
 
 
 def read_name(raw: bytes, length: int, *, latin: bool) -> str:
-    """The name of a key or value, in Latin-1 or UTF-16.
+    """Decode the name of a key or value from Latin-1 or UTF-16.
 
     Raises:
-        DamagedHive: It is cut short.
+        DamagedHive: The name is truncated.
     """
     if len(raw) < length or (length % 2 and not latin):
         problem = f"corrupt hive: a name of {length} bytes does not fit in {len(raw)} bytes"
@@ -97,21 +97,21 @@ _KEY = struct.Struct("<2sH9xB6xI4xI4xII28xHxx")
 _LIST = struct.Struct("<2sH")
 _LATIN_KEY_NAME = 0x0020
 _PREDEFINED = 0x0040
-"""A key that stands for another one; it has a handle where others count their values."""
+"""A flag for a predefined-handle key, whose value count field holds a handle instead."""
 _LAYER = 0x03
-"""Set in a key that changes one of another hive, instead of being one."""
+"""The flags of a layered key, which modifies a key in another hive."""
 _MIN_MINOR_WITH_LAYERS = 6
 
 
 def read_hive(raw: bytes, path: str) -> RegistryKey:
-    """Read the whole tree of a hive; the name of its top key is not part of it.
+    """Return the registry tree in a hive. The name of the root key is discarded.
 
     Args:
-        raw: the file.
+        raw: the contents of the file.
         path: its name, for messages.
 
     Raises:
-        UnusableInput: The file is no hive that can be read exactly.
+        UnusableInput: The file is not an intact hive of a supported version.
     """
     try:
         return _read_tree(Cells(raw))
@@ -139,7 +139,7 @@ def _read_tree(cells: Cells) -> RegistryKey:
 
 
 def _read_key(cells: Cells, offset: int) -> tuple[GrowingKey, tuple[int, ...]]:
-    """A key with its values, and where its subkeys are."""
+    """Return a key with its values, and the offsets of its subkeys."""
     cell = cells.take(offset)
     if len(cell) < _KEY.size or not cell.startswith(b"nk"):
         problem = "corrupt hive: a subkey list refers to a cell that is not a key"
@@ -160,7 +160,7 @@ def _read_key(cells: Cells, offset: int) -> tuple[GrowingKey, tuple[int, ...]]:
 
 
 def _read_subkeys(cells: Cells, offset: int) -> tuple[int, ...]:
-    """Where the subkeys of a list are; a list of lists has no lists of lists in it."""
+    """Return the key offsets in a subkey list. An index root (`ri`) may be only one level deep."""
     signature, entries = _read_list(cells, offset)
     if signature != b"ri":
         return entries
@@ -175,7 +175,7 @@ def _read_subkeys(cells: Cells, offset: int) -> tuple[int, ...]:
 
 
 def _read_list(cells: Cells, offset: int) -> tuple[bytes, tuple[int, ...]]:
-    """What kind of list there is, and the offsets that it holds."""
+    """Return the signature of a subkey list and the offsets in it."""
     cell = cells.take(offset)
     signature, count = _LIST.unpack_from(cell)
     if signature in {b"li", b"ri"}:
@@ -183,5 +183,5 @@ def _read_list(cells: Cells, offset: int) -> tuple[bytes, tuple[int, ...]]:
     if signature not in {b"lf", b"lh"}:
         problem = "corrupt hive: a key has no subkey list"
         raise DamagedHive(problem)
-    # Beside each offset stands a hash or the beginning of the name.
+    # Each offset is followed by a name hash or a name hint.
     return signature, read_offsets(cell[_LIST.size :], 2 * count)[::2]

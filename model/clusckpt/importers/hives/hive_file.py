@@ -1,13 +1,13 @@
-"""The bytes of a hive file: its header and its cells, and what may be wrong with them.
+"""The low-level structure of a hive file: header, bins and cells, with their validation.
 
-What is known of the format is published by others: M. Suhanov, "Windows registry file format
-specification", and J. Metz, "Windows NT Registry File (REGF) format".
+The format is described by third parties: M. Suhanov, "Windows registry file format specification",
+and J. Metz, "Windows NT Registry File (REGF) format".
 
-After the header a hive consists of bins, and a bin of cells that leave no gap. A cell begins with
-its size, which is negative while the cell is in use.
+The header is followed by bins, and each bin is filled with cells. A cell begins with its size,
+which is negative while the cell is in use.
 
-The one subtle fact: a cell can be taken only once. So no key lies below itself, no two values have
-one content, and time and memory are in proportion to the file, whatever the file says.
+Each cell can be read only once. This rules out cycles and shared data, so time and memory are
+proportional to the file size even for a corrupt or malicious file.
 """
 
 import struct
@@ -20,10 +20,10 @@ _ADVICE = r"save the hive again on a node, for example: reg save HKLM\Cluster C:
 
 
 class DamagedHive(Exception):
-    """A hive that cannot be read exactly; its text says what came."""
+    """A hive is corrupt or unsupported. The message describes the problem."""
 
     def as_input_error(self, path: str) -> UnusableInput:
-        """Give the exception that the user sees."""
+        """Return the corresponding error for the user."""
         return UnusableInput(path, None, str(self), _ALLOWED, _ADVICE)
 
 
@@ -31,7 +31,7 @@ SIGNATURE = b"regf"
 HEADER_BYTES = 4096
 BIN_ALIGNMENT = 4096
 READABLE_VERSIONS = frozenset({(1, 3), (1, 4), (1, 5), (1, 6)})
-"""NT 4.0 and later write these; cells of the ones before are laid out otherwise."""
+"""The versions written by NT 4.0 and later. Earlier versions have a different cell layout."""
 
 _FIELDS = struct.Struct("<4sII8xIIIIII")
 _CHECKED = struct.Struct("<127I")
@@ -40,7 +40,7 @@ _CHECKSUM = struct.Struct("<I")
 
 @dataclass(frozen=True, slots=True)
 class Header:
-    """What the header says: the minor version, the offset of the top key, the size of the bins."""
+    """The header fields in use: minor version, root key offset and total size of the bins."""
 
     minor: int
     root: int
@@ -48,11 +48,11 @@ class Header:
 
 
 def read_header(raw: bytes) -> Header:
-    """Read the header of a hive and refuse what cannot be read exactly.
+    """Parse and validate the header of a hive.
 
     Raises:
-        DamagedHive: The header is cut off or damaged, of another version or kind, or the last write
-            to the hive was not finished.
+        DamagedHive: The header is truncated or corrupt, the version or file type is unsupported, or
+            the last write to the hive did not finish.
     """
     if len(raw) < HEADER_BYTES or not raw.startswith(SIGNATURE):
         problem = f"no valid hive header in a file of {len(raw)} bytes"
@@ -77,7 +77,7 @@ def read_header(raw: bytes) -> Header:
 
 
 def checksum(raw: bytes) -> int:
-    """The checksum of a header: its first 508 bytes in words of four, by exclusive or.
+    """Return the header checksum: the XOR of the first 508 bytes as 32-bit words.
 
     >>> checksum(bytes(4096)), checksum(b"regf" + bytes(4092)) == int.from_bytes(b"regf", "little")
     (1, True)
@@ -85,24 +85,24 @@ def checksum(raw: bytes) -> int:
     total = 0
     for word in _CHECKED.unpack_from(raw):
         total ^= word
-    # Neither of the two values that a header without a checksum could have stands for one.
+    # 0 and 0xFFFFFFFF are reserved, because a header without a checksum could have them.
     return {0: 1, 0xFFFFFFFF: 0xFFFFFFFE}.get(total, total)
 
 
 _SIZE = struct.Struct("<i")
 _BIN = struct.Struct("<4sII20x")
 _CELL_ALIGNMENT = 8
-"""Cells begin at multiples of 8 bytes, and are as large as one."""
+"""The offset and size of every cell are multiples of this many bytes."""
 
 
 class Cells:
-    """The cells of one hive; `minor` is the minor version, `root` the offset of the top key."""
+    """The cells of one hive. `minor` is the minor version and `root` the offset of the root key."""
 
     def __init__(self, raw: bytes) -> None:
-        """Find where the cells are.
+        """Validate the header and locate the cells that are in use.
 
         Raises:
-            DamagedHive: The header or the sizes of bins and cells cannot be right.
+            DamagedHive: The header, a bin size or a cell size is invalid.
         """
         header = read_header(raw)
         self.minor = header.minor
@@ -114,10 +114,10 @@ class Cells:
             position = self._find_cells(position, end)
 
     def take(self, offset: int) -> bytes:
-        """The content of the cell at an offset, counted from the end of the header.
+        """Return the data of the cell at an offset from the end of the header, at most once.
 
         Raises:
-            DamagedHive: No cell in use begins there, or it was taken before.
+            DamagedHive: No cell in use begins there, or it has already been read.
         """
         position = offset + HEADER_BYTES
         unit, remainder = divmod(position, _CELL_ALIGNMENT)
@@ -129,7 +129,7 @@ class Cells:
         return self._raw[position + _SIZE.size : position - negative_size]
 
     def _find_cells(self, start: int, limit: int) -> int:
-        """Mark the cells in use of the bin that begins at `start`; the answer is where it ends."""
+        """Mark the used cells of the bin at `start`, and return the position after the bin."""
         signature, offset, size = _BIN.unpack_from(self._raw, start)
         end: int = start + size
         expected = (b"hbin", start - HEADER_BYTES)

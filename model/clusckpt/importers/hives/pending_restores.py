@@ -1,10 +1,11 @@
-"""What the next online of a resource would overwrite: saved checkpoints held against live keys.
+"""Compare stored copies with live keys to show what the next restore would overwrite.
 
-Three files say it together. A saved checkpoint holds the tree that is put back, the cluster
-database says of which key it is, and an export from a node what is there now. The database does not
-show in which view a key is (A12): it is looked for in the native one.
+This takes three files: the stored copy provides the tree to restore, the cluster database
+identifies its key, and an export from a node provides the current contents. The database does not
+show the view of a key (A12), so the native view is assumed.
 
-A restore replaces the whole tree, and what the saved tree lacks is gone then (CKPT-TREE-REPLACED).
+A restore replaces the whole tree, so anything that the stored copy lacks is deleted
+(CKPT-TREE-REPLACED).
 """
 
 from collections import defaultdict
@@ -28,9 +29,9 @@ from clusckpt.importers.hives.tree_builder import described, described_apart
 
 @dataclass(frozen=True, slots=True)
 class ChangedValue:
-    """A value that a restore adds, deletes or replaces; `key` is its key below the root.
+    """A value that a restore adds, deletes or replaces. `key` is relative to the root.
 
-    `live` is what is there before, `saved` what is there afterwards; None stands for no value.
+    `live` is the value before the restore and `saved` the value after it; None means absent.
     """
 
     key: Path
@@ -46,7 +47,7 @@ class ChangedValue:
 
 @dataclass(frozen=True, slots=True)
 class Differences:
-    """All that a restore changes. A key that comes or goes does so with all that is below it."""
+    """The changes that a restore makes. A created or deleted subtree is listed by its top key."""
 
     created: tuple[Path, ...]
     deleted: tuple[Path, ...]
@@ -54,11 +55,11 @@ class Differences:
 
 
 def differences(live: RegistryKey | None, saved: RegistryKey) -> Differences:
-    r"""What becomes different when a saved tree takes the place of the live one.
+    r"""Return the changes caused by replacing the live tree with the saved one.
 
     Args:
-        live: the tree of the key as the node has it; None if there is no such key.
-        saved: the tree that is put back.
+        live: the current tree on the node, or None if the key does not exist.
+        saved: the stored copy.
 
     >>> from clusckpt.core.registry import value_of
     >>> port, path = value_of("Port", 80), value_of("Path", "C:\\")
@@ -91,14 +92,14 @@ def _changed_values(path: Path, live: RegistryKey, saved: RegistryKey) -> Iterat
 
 
 def _data(value: Value) -> tuple[int, bytes]:
-    """What of a value counts: the case of its name does not (CKPT-NAMES-CASELESS)."""
+    """Return the parts of a value to compare. Name case is ignored (CKPT-NAMES-CASELESS)."""
     return value.type, value.content
 
 
 def _subkeys(
     live: RegistryKey, saved: RegistryKey
 ) -> Iterator[tuple[str, RegistryKey | None, RegistryKey | None]]:
-    """Each subkey of either key, with its name, as it is before and afterwards."""
+    """Yield the name, live tree and saved tree of each subkey of either key."""
     for folded in {*live.subkeys, *saved.subkeys}:
         before, after = live.subkeys.get(folded), saved.subkeys.get(folded)
         name = (before or after or ("",))[0]
@@ -111,12 +112,12 @@ def _sorted_paths(paths: list[Path]) -> tuple[Path, ...]:
 
 @dataclass(frozen=True, slots=True)
 class Restore:
-    """What one checkpoint changes on a node when its resource comes online there.
+    """The effect of restoring one checkpoint on one node.
 
-    `resource` is its name, or its identifier if no file has the name; `key` is below
-    HKEY_LOCAL_MACHINE, and empty if no file says it. `live` is the file that says what the node
-    has. With `assumed`, nothing says that both are of one key, but there are no others. Unless
-    `whole`, something in the live file could not be read.
+    `resource` is the resource's name, or its ID if no file has the name. `key` is relative to
+    HKEY_LOCAL_MACHINE, and empty if unknown. `live` is the path of the node's export. `assumed` is
+    true if the two files were paired only because there are no others. `whole` is false if part of
+    the export could not be read.
     """
 
     resource: str
@@ -129,7 +130,7 @@ class Restore:
 
 @dataclass(frozen=True, slots=True)
 class Restores:
-    """The checkpoints that could be held against live keys, and the files that could not."""
+    """The restores that could be predicted, and the files that could not be paired."""
 
     compared: tuple[Restore, ...]
     uncompared: tuple[Unread, ...]
@@ -137,17 +138,17 @@ class Restores:
 
 @dataclass(frozen=True, slots=True)
 class _DatabaseEntry:
-    """A checkpoint as the cluster database lists it."""
+    """The resource and root of a checkpoint, according to the cluster database."""
 
     resource: str
     key: Path
 
 
 def restores(files: Iterable[Facts]) -> Restores:
-    """Say for every saved checkpoint what the next online would overwrite on each node.
+    """Predict, for each stored copy and node, what the next restore would overwrite.
 
     Args:
-        files: what each file says: saved checkpoints, live exports, and the cluster database.
+        files: the facts from stored copies, live exports and the cluster database.
 
     >>> from clusckpt.core.registry import EMPTY_KEY
     >>> saved = ExportedKey(EMPTY_KEY, number="00000001")
@@ -181,7 +182,7 @@ def restores(files: Iterable[Facts]) -> Restores:
 def _database_entries(
     files: Iterable[Facts], saved: Iterable[ExportedKey]
 ) -> dict[tuple[Folded, Folded], _DatabaseEntry]:
-    """What the database lists, by resource and number, for the resources of saved checkpoints."""
+    """Return the database's checkpoints by (resource ID, number), for resources with a copy."""
     wanted = {fold(stored.resource) for stored in saved}
     entries = {}
     for resource in (
@@ -195,7 +196,7 @@ def _database_entries(
 
 
 def _index_by_key(live: Iterable[ExportedKey]) -> dict[FoldedPath, list[ExportedKey]]:
-    """The live exports by the key with which they begin."""
+    """Return the live exports by their top key."""
     index = defaultdict(list)
     for export in live:
         if export.key is not None:
@@ -206,7 +207,7 @@ def _index_by_key(live: Iterable[ExportedKey]) -> dict[FoldedPath, list[Exported
 def _compare_with_exports(
     saved: ExportedKey, entry: _DatabaseEntry, live: Mapping[FoldedPath, Sequence[ExportedKey]]
 ) -> Iterator[Restore]:
-    """The checkpoint against every export of its key, or of one above it."""
+    """Compare a stored copy with every export of its root or of an ancestor key."""
     wanted = fold_path(canonical(entry.key))
     for length in range(len(wanted) + 1):
         for export in live.get(wanted[:length], ()):
@@ -218,7 +219,7 @@ def _compare_with_exports(
 def _compare_only_pair(
     saved: ExportedKey, entry: _DatabaseEntry | None, live: ExportedKey
 ) -> Restore:
-    """The only checkpoint against the only live key."""
+    """Compare the only stored copy with the only live export, assuming that they match."""
     return Restore(
         entry.resource if entry else saved.resource,
         join_path((entry and entry.key) or live.key or ()),
@@ -230,7 +231,7 @@ def _compare_only_pair(
 
 
 def _missing_input(entry: _DatabaseEntry | None) -> str:
-    """What is needed before a checkpoint can be compared."""
+    """Return a message that names the input needed to compare a stored copy."""
     if entry is None:
         return (
             "the key of this stored copy is unknown, because no cluster database in the input "
@@ -248,7 +249,7 @@ _DEFAULT = "(Default)"
 
 
 def rows(restore: Restore) -> Iterator[tuple[str, str, str, str]]:
-    r"""Everything that a restore changes: first keys that come and go, then value by value.
+    r"""Yield a table row for each change: created keys, deleted keys, then values.
 
     >>> from clusckpt.importers.hives.pending_restores import differences
     >>> from clusckpt.core.registry import EMPTY_KEY, value_of

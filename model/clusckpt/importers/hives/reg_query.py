@@ -1,8 +1,8 @@
-"""Reading what `reg query` prints, alone or within a console transcript.
+"""Parse the output of `reg query`, alone or within a console transcript.
 
-Source: Microsoft Learn, `reg query`. A key is on a line of its own, and each value below it, with
-four spaces (older versions: tabs) before its name, its type and its data. The output is complete
-only if its command is shown with `/s` and no filter.
+Each key is on its own line, followed by its values. The name, type and data of a value are each
+preceded by four spaces (a tab in older versions). The output counts as complete only if its command
+is shown with `/s` and no filter. Source: Microsoft Learn, `reg query`.
 """
 
 import re
@@ -29,7 +29,7 @@ NOT_SET: Final = "(value not set)"
 NOT_FOUND: Final = "ERROR: The system was unable to find the specified registry key or value."
 
 _SQUEEZED = re.compile(r"\s*+(?P<name>\S.*?)\s(?P<type>REG_[A-Z_]++)(?:\s++(?P<data>.*))?")
-"""A value after a web page or a mail program has changed the blanks."""
+"""A value line whose whitespace was changed by a web page or an email program."""
 _KEY = re.compile(r"\s*+(HKEY_[A-Z_]++(?:\\.*)?)")
 _COMMAND = re.compile(r"\s*+reg(?:\.exe)?\s++query\s(?P<arguments>.*)", re.IGNORECASE)
 _RECURSIVE = re.compile(
@@ -42,7 +42,7 @@ _TRANSCRIPT_END = re.compile(r"\*{10,}\s*")
 
 
 def _multi_string(data: str) -> bytes:
-    """Encode the texts of a REG_MULTI_SZ, which are printed with a backslash and a zero between."""
+    r"""Encode a REG_MULTI_SZ, whose strings are printed with `\0` between them."""
     return written_string("".join(f"{text}\0" for text in data.split("\\0") if text))
 
 
@@ -58,7 +58,7 @@ _ENCODERS: Final[dict[str, Callable[[str], bytes]]] = {
 
 
 def printed_bytes(kind: str, data: str) -> bytes | None:
-    r"""Return the bytes of a printed value; None if its type and data do not fit.
+    r"""Return the bytes of a printed value, or None if the data does not match the type.
 
     >>> printed_bytes("REG_DWORD", "0x50"), printed_bytes("REG_DWORD", "many")
     (b'P\x00\x00\x00', None)
@@ -73,9 +73,10 @@ def printed_bytes(kind: str, data: str) -> bytes | None:
 
 @dataclass(frozen=True, slots=True)
 class RegQueryResult:
-    """The keys in a text, those of them that are `complete`, and the lines that were used.
+    """The keys found in a text. `complete` lists those whose whole tree was printed.
 
-    `output` are the lines that `reg query` printed, and `commands` the lines that ran it.
+    `output` holds the numbers of the lines that `reg query` printed, and `commands` the numbers of
+    the lines that ran it.
     """
 
     export: RegExport
@@ -109,7 +110,7 @@ def _value_line(line: str) -> re.Match[str] | None:
 
 @dataclass(slots=True)
 class _QueryParser:
-    """The keys so far, and the command and key that the next line belongs to."""
+    """A line-by-line parser that tracks the current command and key."""
 
     top: GrowingKey = field(default_factory=lambda: GrowingKey(""))
     listed: set[GrowingKey] = field(default_factory=set)
@@ -133,7 +134,7 @@ class _QueryParser:
             return
         elif (key := _KEY.fullmatch(line)) and (self._in_query or self._key or _value_line(below)):
             self._open_key(number, key[1].rstrip())
-            self._padded = line.endswith(" ")  # as a console window pads what is copied from it
+            self._padded = line.endswith(" ")  # text copied from a console window is padded
         elif self._key is not None and (value := _value_line(line)):
             self._add_value(self._key, number, value)
         elif _END.fullmatch(line.strip()) or line.strip() == NOT_FOUND:

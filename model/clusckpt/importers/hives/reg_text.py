@@ -1,12 +1,13 @@
-r"""Reading `.reg` files: what `reg export` and regedit write, in either of their versions.
+r"""Parse `.reg` files as written by `reg export` and regedit, in both format versions.
 
-Version 5 is UTF-16 and says exact bytes. REGEDIT4 has one byte a letter, in a code page that it
-does not name: what is not ASCII is reported. So is what only a file that changes a registry has.
+Version 5 is UTF-16 and preserves exact bytes. REGEDIT4 uses an unspecified code page, so non-ASCII
+text is reported as unreadable. Lines that delete keys or values are also reported, because an
+export never has them.
+
 Source: KB310516, "How to add, modify, or delete registry subkeys and values by using a .reg file".
-
-It does not say that in text only `\\` and `\"` stand for something else, nor that REGEDIT4 writes
-the bytes of text types with one byte a letter: that is held against `net registry convert` of Samba
-(`tests/importers/hives/test_samba.py`).
+It does not state that `\\` and `\"` are the only escapes in strings, or that REGEDIT4 writes string
+types with one byte per character. Both are checked against Samba's `net registry convert` in
+`tests/importers/hives/test_samba.py`.
 """
 
 import re
@@ -33,14 +34,14 @@ _KNOWN_ESCAPES = frozenset('\\"')
 
 
 class UnclearValue(ValueError):
-    """A value whose type and bytes the file does not say for certain; the message says why."""
+    """A line is not a readable key or value. The message gives the reason."""
 
 
 def read_text(written: str) -> str:
-    r"""The text that stands between two quotation marks.
+    r"""Unescape the contents of a quoted string.
 
     Raises:
-        UnclearValue: A backslash stands before something else than a backslash or a quote.
+        UnclearValue: A backslash is followed by neither a backslash nor a quote.
 
     >>> print(read_text(r"C:\\Data \"new\""))
     C:\Data "new"
@@ -57,14 +58,14 @@ def read_text(written: str) -> str:
 
 
 def read_data(written: str, *, single_byte: bool) -> tuple[int, bytes]:
-    r"""The type and the bytes of a value that is not written as text.
+    r"""Return the type and bytes of a `dword:` or `hex:` value.
 
     Args:
-        written: what follows the equals sign, on one line or several.
-        one_byte_a_letter: whether the file is of the version REGEDIT4.
+        written: the text after the equals sign, including continuation lines.
+        single_byte: whether the file is in REGEDIT4 format.
 
     Raises:
-        UnclearValue: It is no value, or its letters are in a code page that is not known.
+        UnclearValue: The text is not a value, or has characters from an unknown code page.
 
     >>> read_data("dword:00000050", single_byte=False)
     (4, b'P\x00\x00\x00')
@@ -109,23 +110,23 @@ _LINE = re.compile(
     """,
     re.VERBOSE | re.DOTALL,
 )
-"""A line with those that continue it: text may hold line breaks. Every line matches, in a pass."""
+"""One logical line, including continuations and line breaks in strings. It matches any input."""
 
 MOST_LINES = 5_000_000
-"""The most lines that are read; a short one that names a key takes half a kilobyte of memory."""
+"""The line limit. Even a short line that names a key takes about 500 bytes of memory."""
 MAX_UNREAD = 10_000
-"""The most lines that are reported: a file with more is no export."""
+"""A file with more unreadable lines than this is rejected as not being an export."""
 
 _NOT_ASCII = re.compile("[^\0-\x7f]")
 _INVALID_UTF_8 = re.compile("[\udc80-\udcff]")
-"""What stands for a byte that is not UTF-8."""
+"""The surrogate escapes of bytes that are not valid UTF-8."""
 
 
 @dataclass(frozen=True, slots=True)
 class RegExport:
-    """What a file says is there: one tree, with root keys such as HKEY_LOCAL_MACHINE at its top.
+    """A parsed export: one tree, with predefined keys such as HKEY_LOCAL_MACHINE at the top.
 
-    `exported` are the keys with which exports begin: all that is below them is in the file.
+    `exported` holds the topmost keys that the file lists. A `.reg` file has their complete trees.
     """
 
     tree: RegistryKey
@@ -134,7 +135,7 @@ class RegExport:
 
 
 def begins_as_reg(raw: bytes) -> bool:
-    r"""Whether a file begins with the line that every `.reg` file begins with.
+    r"""Return whether a file begins with a `.reg` header line.
 
     >>> begins_as_reg(b"REGEDIT4\r\n"), begins_as_reg(b"REGEDIT5\r\n")
     (True, False)
@@ -144,14 +145,14 @@ def begins_as_reg(raw: bytes) -> bool:
 
 
 def read_reg(raw: bytes, path: str) -> RegExport:
-    r"""Read everything that a `.reg` file says is there.
+    r"""Parse a `.reg` file.
 
     Args:
-        raw: the file.
+        raw: the contents of the file.
         path: its name, for messages.
 
     Raises:
-        UnusableInput: The file does not begin like one, or no key in it can be read.
+        UnusableInput: The header is missing, no key is readable, or a limit is exceeded.
 
     >>> text = b'REGEDIT4\n\n[HKEY_LOCAL_MACHINE\\Software\\Acme]\n"Port"=dword:00000050\n'
     >>> read_reg(text, "a.reg").exported
@@ -184,7 +185,7 @@ def _decode(raw: bytes) -> str:
 
 
 def _undecodable_pattern(raw: bytes, version: str) -> re.Pattern[str] | None:
-    """What a letter looks like of which the file does not say which one it is."""
+    """Return a pattern for the characters that cannot be decoded reliably, if there are any."""
     if version == VERSION_4:
         return _NOT_ASCII
     return None if raw.startswith(_UTF_16) else _INVALID_UTF_8
@@ -199,7 +200,7 @@ def _input_error(path: str, line: int | None, problem: str) -> UnusableInput:
 
 @dataclass(slots=True)
 class _RegParser:
-    """What has been read so far, and the key that the next value belongs to."""
+    """A line-by-line parser that builds the tree and tracks the current key."""
 
     single_byte: bool
     undecodable: re.Pattern[str] | None
@@ -242,7 +243,7 @@ class _RegParser:
             raise UnclearValue(message)
 
     def _open_key(self, written: str) -> GrowingKey:
-        """The key that a line in brackets names, with all above it."""
+        """Return the key named by a bracketed line, creating it and its ancestors."""
         if written.startswith("-"):
             message = "the line deletes a key, which an export never does"
             raise UnclearValue(message)

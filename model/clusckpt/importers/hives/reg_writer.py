@@ -1,4 +1,4 @@
-"""Writes registry trees as `.reg` files of version 5, with lines as long as regedit's."""
+"""Write registry trees as version 5 `.reg` files, with the same line width as regedit."""
 
 import re
 from collections.abc import Iterator
@@ -14,7 +14,7 @@ _NOT_IN_QUOTES = re.compile("[\0-\x08\n-\x1f\x85\u2028\u2029\ud800-\udfff]")
 
 
 def reg_file(tree: RegistryKey, path: Path) -> bytes:
-    """The export of a key that holds a tree; the path begins with a root key."""
+    """Return the `.reg` export of a tree. `path` starts with a key such as HKEY_LOCAL_MACHINE."""
     lines = ["Windows Registry Editor Version 5.00", ""]
     for place, key in _keys(tree, path):
         lines.append(f"[{SEPARATOR.join(place)}]")
@@ -40,7 +40,7 @@ def _format_value(value: Value) -> str:
 
 
 def _wrap_hex(prefix: str, digits: list[str]) -> str:
-    """The digits after the begun line; a line that is full goes on in the next one."""
+    """Append hex bytes to a prefix, with continuation lines as needed."""
     first = max(1, (LINE_WIDTH - len(prefix)) // len("00,"))
     lines = [
         digits[:first],
@@ -50,7 +50,7 @@ def _wrap_hex(prefix: str, digits: list[str]) -> str:
 
 
 def _quotable_text(content: bytes) -> str | None:
-    """The text of a REG_SZ that can be written in quotes; None if it must be written as bytes.
+    """Return the text of a REG_SZ if it can be written in quotes, or None if it needs hex.
 
     `reg import` reads line by line, and silently drops a value with a line break in its text.
     """

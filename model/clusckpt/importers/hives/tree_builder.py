@@ -1,4 +1,4 @@
-"""Registry trees while they are read: key by key, with what the bytes of a value stand for."""
+"""Build registry trees incrementally, and decode and describe registry values."""
 
 from __future__ import annotations
 
@@ -22,11 +22,11 @@ _NUMBERS: dict[tuple[int, int], Literal["little", "big"]] = {
     (RegistryType.REG_DWORD_BIG_ENDIAN, 4): "big",
     (RegistryType.REG_QWORD, 8): "little",
 }
-"""The order of the bytes of a number, by its type and how many there are."""
+"""The byte order of each numeric type, by (type, size in bytes)."""
 
 
 def text_of(value: Value | None) -> str | None:
-    r"""The text of a REG_SZ; None if the value is anything else, or not well-formed.
+    r"""Return the text of a well-formed REG_SZ, or None for any other value.
 
     >>> text_of(Value("Name", 1, b"A\0\0\0")), text_of(Value("Name", 1, b"A\0"))
     ('A', None)
@@ -37,7 +37,7 @@ def text_of(value: Value | None) -> str | None:
 
 
 def list_of(value: Value | None) -> tuple[str, ...] | None:
-    r"""The strings of a REG_MULTI_SZ; None if the value is anything else, or not well-formed.
+    r"""Return the strings of a well-formed REG_MULTI_SZ, or None for any other value.
 
     >>> list_of(Value("Contains", 7, b"A\0\0\0\0\0")), list_of(Value("Contains", 1, b"A\0\0\0"))
     (('A',), None)
@@ -51,7 +51,7 @@ def list_of(value: Value | None) -> tuple[str, ...] | None:
 
 
 def described(value: Value) -> str:
-    r"""The type and the contents of a value for a person: on one line, short, nothing hidden.
+    r"""Return a short one-line description of a value's type and data, with escapes visible.
 
     >>> print(described(Value("Port", 4, b"P\0\0\0")))
     REG_DWORD 80
@@ -65,7 +65,7 @@ def described(value: Value) -> str:
 
 
 def described_apart(first: Value, second: Value) -> tuple[str, str]:
-    r"""Describe two values that differ, each so that it does not look like the other.
+    r"""Describe two different values, adding detail if the descriptions would be identical.
 
     >>> described_apart(Value("A", 1, b"A\0\0\0"), Value("A", 1, b"B\0\0\0"))
     ('REG_SZ "A"', 'REG_SZ "B"')
@@ -87,7 +87,7 @@ def described_apart(first: Value, second: Value) -> tuple[str, str]:
 
 
 def _format_typed(value: Value) -> str | None:
-    """The contents as text, a list or a number, if they are exactly that."""
+    """Format the data as a string, list or number, or return None if it is not well-formed."""
     if order := _NUMBERS.get((value.type, len(value.content))):
         return str(int.from_bytes(value.content, order))
     if value.type in _TEXTS:
@@ -103,7 +103,7 @@ def _format_bytes(content: bytes) -> str:
 
 
 def _terminated_text(content: bytes) -> str | None:
-    """The text that ends with its only terminator."""
+    """Decode UTF-16 text that has exactly one null, at its end. Otherwise return None."""
     if len(content) % 2:
         return None
     text, terminator, rest = content.decode("utf-16-le", "surrogatepass").partition("\0")
@@ -112,9 +112,9 @@ def _terminated_text(content: bytes) -> str | None:
 
 @dataclass(slots=True, eq=False)
 class GrowingKey:
-    """A key that is being read, with its own name; values and subkeys by folded name.
+    """A mutable registry key under construction. Values and subkeys are indexed by folded name.
 
-    `finished` is what it becomes.
+    `grown` stores the immutable result in `finished`.
     """
 
     name: str
@@ -146,7 +146,7 @@ class GrowingKey:
 
 
 def grown(top: GrowingKey) -> RegistryKey:
-    """The finished tree of a key with all below it.
+    """Convert a key under construction, with all its subkeys, to an immutable tree.
 
     >>> top = GrowingKey("", subkeys={fold("Software"): GrowingKey("Software")})
     >>> grown(top).subkeys[fold("software")]

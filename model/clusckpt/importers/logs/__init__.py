@@ -1,6 +1,7 @@
-"""Readers of cluster logs and of exports of the event log: what they say of checkpoints.
+"""Readers that extract checkpoint activity from cluster logs and event log exports.
 
-Start with `cluster_log`; `events` says which entries of the event log matter.
+Start with `cluster_log`; `events` defines the event log entries that matter. Other packages use
+`findings`, which explains the sightings, and `trace`, which converts them to a trace.
 """
 
 from clusckpt.importers.logs.cluster_log import CLUSTER_LOG
@@ -9,4 +10,4 @@ from clusckpt.importers.logs.event_xml import EVENT_XML
 from clusckpt.importers.reader import Reader
 
 READERS: tuple[Reader, ...] = (EVENT_XML, EVENT_CSV, CLUSTER_LOG)
-"""Every format of a log that is read."""
+"""The readers of all supported log formats."""

@@ -1,23 +1,22 @@
-"""Reading cluster logs, with the saves and the names that they tell over several lines.
+"""Read cluster logs: object names, and checkpoint saves that span several lines.
 
-A log may have gigabytes: it is read line by line, and only entries that say something of names or
-checkpoints are looked at. A line that begins no entry continues the one above it.
+A log can be gigabytes long, so it is streamed and only entries about names or checkpoints are
+parsed. A line that does not start an entry continues the previous one. An entry has the form
 
-Sources: Windows 2000 Resource Kit, "Interpreting the Cluster Log"; for SQL Server's resource, which
-cannot find a key after a bad checkpoint, mssqltips 3440.
+    process.thread::yyyy/mm/dd-hh:mm:ss.mmm LEVEL [COMPONENT] text
 
-A save begins with "CppRegNotifyThread checkpointing key K to id N"; the same thread then writes
-the key to a file ("QfsRegSaveKey FILE, status S"), and says so if it fails ("CppCheckpoint failed
-to get registry"). Source: KB897666, the only published excerpt. No line that says that a save
-succeeded is published: it did if the key was written with status 0 and nothing failed after it.
+The time is GMT unless Get-ClusterLog was asked for local time. Windows 2000 has no level, some
+lines have no component, and published excerpts omit everything before the level. Sources: Windows
+2000 Resource Kit, "Interpreting the Cluster Log"; KB897666; KB813554; and mssqltips 3440 for the
+SQL Server resource that cannot find a key after a bad checkpoint.
 
-`process.thread::yyyy/mm/dd-hh:mm:ss.mmm LEVEL [COMPONENT] text`, the time in GMT unless whoever
-wrote the log asked Get-ClusterLog for local time. Windows 2000 has no level, and some lines have no
-component. Published excerpts leave out what stands before the level. Sources: Windows 2000 Resource
-Kit, "Interpreting the Cluster Log"; KB897666; KB813554.
+A save begins with "CppRegNotifyThread checkpointing key K to id N". The same thread then writes the
+key to a file ("QfsRegSaveKey FILE, status S") and logs any failure ("CppCheckpoint failed to get
+registry"). No success message is published, so a save counts as successful if the key was written
+with status 0 and no failure follows. Source: KB897666, the only published excerpt.
 
-Since Windows Server 2016 a log has sections, such as `[=== Resources ===]`, whose layout is not
-published, and entries of event channels, with `[System]` or `[Operational]` before the process.
+Since Windows Server 2016, a log also has sections such as `[=== Resources ===]`, whose layout is
+not published, and event channel entries, with `[System]` or `[Operational]` before the process.
 Source: the sample logs of zeroch/FailoverDetector.
 """
 
@@ -56,15 +55,15 @@ _LINE = re.compile(
 )
 _SECTION = re.compile(r"\s*+\[=== .{1,200} ===\]\s*")
 _CONSOLE = re.compile(r"\s*+(?:-{2,}+ ++--|HKEY_|Resource ++:|(?:Get|Add|Remove)-Cluster)")
-"""Output of other programs, which a transcript or a pasted text may have beside a log."""
+"""Output of other programs, which a transcript or pasted text may mix with a log."""
 
 
 @dataclass(frozen=True, slots=True)
 class LogLine:
-    """One entry of a cluster log; what continues it on further lines is in `text`.
+    """One entry of a cluster log. `text` includes any continuation lines.
 
-    `thread` is `process.thread` in hexadecimal, and `stamp` the time as it is written; both are
-    empty in excerpts that leave them out.
+    `thread` is `process.thread` in hexadecimal and `stamp` is the unparsed timestamp. Both are
+    empty in excerpts that omit them.
     """
 
     number: int
@@ -76,12 +75,12 @@ class LogLine:
 
     @property
     def at(self) -> datetime | None:
-        """When it was logged, if that is a moment."""
+        """The time of the entry, or None if the timestamp is missing or invalid."""
         return parse_log_time(self.stamp)
 
 
 def parse_log_line(number: int, line: str) -> LogLine | None:
-    """Read a line that begins an entry; None if it does not.
+    """Parse the first line of an entry. Return None for any other line.
 
     >>> line = "378.380::1999/06/09-18:00:50.881 [NM] Forming cluster membership."
     >>> print(parse_log_line(1, line).component, parse_log_line(1, "INFO [Qfs] Created X").level)
@@ -110,7 +109,7 @@ _FILE_NOT_FOUND = 2
 
 
 def collect_names(collector: LogCollector, line: LogLine) -> bool:
-    """Take what the failover manager says of a group or a resource; return whether it names one."""
+    """Record a Failover Manager entry about a group or resource. Return whether it gives a name."""
     if named := _NAME.match(line.text):
         what, identifier, name = named.groups()
         if REPLACEMENT_CHARACTER in name:
@@ -128,13 +127,13 @@ def collect_names(collector: LogCollector, line: LogLine) -> bool:
 
 
 def collect_cluster_name(collector: LogCollector, line: LogLine) -> None:
-    """Take the name of the cluster that a node forms."""
+    """Record the cluster name from an "Attempting to form cluster" entry."""
     if formed := _FORMS.match(line.text):
         collector.cluster = formed[1]
 
 
 def collect_missing_key(collector: LogCollector, line: LogLine) -> bool:
-    """Take a key that the resource of SQL Server did not find; return whether there is one."""
+    """Record a key that the SQL Server resource could not find. Return whether there was one."""
     match = _NO_KEY.search(line.text)
     if match and int(match[2]) == _FILE_NOT_FOUND and not spelling_fault(match[1]):
         kind, status = SightingKind.NOT_FOUND, _FILE_NOT_FOUND
@@ -144,12 +143,12 @@ def collect_missing_key(collector: LogCollector, line: LogLine) -> bool:
 
 
 MAX_OPEN_SAVES: Final = 1_000
-"""So many threads are followed at once; the one that began first is given up."""
+"""The number of threads tracked at once. Beyond it, the oldest save is closed."""
 
 _MAX_TEXT: Final = 1_000
 
-# Between words there are a few blanks at most; a pattern for any number of them takes minutes for a
-# line that is full of them.
+# The whitespace between words is bounded, because an unbounded pattern backtracks for minutes on a
+# line full of spaces.
 _SAVE_BEGUN = re.compile(
     r"CppRegNotifyThread checkpointing key ([^\n]+?)\s{1,8}to\s{1,8}id\s{1,8}([0-9]{1,9})\b"
 )
@@ -160,7 +159,7 @@ _SUCCEEDED = 0
 
 @dataclass(slots=True)
 class _Save:
-    """A save that has begun; `status` is that of writing the key, if it was written."""
+    """A save in progress. `status` is the result of writing the key, once that is logged."""
 
     line: LogLine
     key: str
@@ -170,13 +169,13 @@ class _Save:
 
 @dataclass(slots=True)
 class SaveTracker:
-    """The saves that threads have begun, by thread."""
+    """Tracks the save in progress on each thread and records its outcome as a sighting."""
 
     collector: LogCollector
     _open: dict[str, _Save] = field(default_factory=dict)
 
     def feed(self, line: LogLine) -> bool:
-        """Take one line of the components CP and Qfs, and return whether it is part of a save."""
+        """Process an entry of the CP or Qfs component, and return whether it is part of a save."""
         if begun := _SAVE_BEGUN.match(line.text):
             self._end(line.thread)
             if len(self._open) >= MAX_OPEN_SAVES:
@@ -194,7 +193,7 @@ class SaveTracker:
         return True
 
     def end(self) -> None:
-        """Tell what became of every save that is still open at the end of the log."""
+        """Record the outcome of every save that is still open at the end of the log."""
         for thread in tuple(self._open):
             self._end(thread)
 
@@ -221,21 +220,21 @@ class SaveTracker:
 
 
 MAX_CONTINUATION_LINES: Final = 100
-"""An entry goes on over at most so many further lines."""
+"""The maximum number of continuation lines in one entry."""
 
 _HEAD_BYTES: Final = 64 * 1024
-"""So many bytes show whether a file is a log."""
+"""The number of leading bytes used to recognize a log."""
 
 
 def read_log(stream: BinaryIO, path: str) -> Facts:
-    r"""Read a cluster log, or entries of the event log as text.
+    r"""Read a cluster log, or event log entries saved as text.
 
     Args:
         stream: the open file.
         path: its name, for messages.
 
     Raises:
-        UnusableInput: there is no entry in it.
+        UnusableInput: the file has no entries.
 
     >>> log = b"378.380::1999/06/09-18:00:46.615 [INIT] Attempting to form cluster CLUSTER1\n"
     >>> read_log(BytesIO(log), "cluster.log").cluster
@@ -278,7 +277,7 @@ def read_log_lines(lines: list[str]) -> tuple[Facts, set[int]]:
 
 @dataclass(slots=True)
 class _LogParser:
-    """The lines that are being read: of `_entry` or, if there is none, of text between entries."""
+    """A streaming parser. `_lines` buffers the current `_entry`, or the text between entries."""
 
     collector: LogCollector = field(default_factory=LogCollector)
     _entries: int = 0
@@ -293,7 +292,7 @@ class _LogParser:
         self._saves, self._fields = SaveTracker(self.collector), LabelledEventParser(self.collector)
 
     def is_log(self) -> bool:
-        """Whether there was an entry or a section."""
+        """Return whether any entry or section was found."""
         return self._in_section or self._entries + self._fields.entries > 0
 
     def feed(self, number: int, line: str) -> None:
@@ -320,12 +319,12 @@ class _LogParser:
             self._lines.append(line)
 
     def end(self) -> None:
-        """Tell what the last entries say."""
+        """Process the buffered lines and close all open saves."""
         self._end_all()
         self._saves.end()
 
     def _is_full(self) -> bool:
-        """Whether the lines so far must be read; a long text is not cut within a message."""
+        """Return whether to flush the buffer. Long text is not split within an event message."""
         if len(self._lines) <= MAX_CONTINUATION_LINES:
             return False
         at_a_gap = not self._lines[-1].strip() or self._lines[-1].rstrip().endswith("subtree.")
@@ -361,7 +360,7 @@ class _LogParser:
             )
 
     def _collect_entry(self, entry: LogLine, continued: list[str]) -> bool:
-        """Take an entry of the cluster service, and return whether its first line is understood."""
+        """Process a Cluster service entry, and return whether its first line was understood."""
         if continued:
             entry = replace(entry, text="\n".join((entry.text, *continued)))
         if entry.component in {"CP", "Qfs"}:
@@ -376,13 +375,13 @@ class _LogParser:
 
 
 def _is_log_line(line: str) -> bool:
-    """Whether a line has a time, a section or a label as only logs write them."""
+    """Return whether a line has a timestamp, section header or label that only logs have."""
     entry = parse_log_line(0, line)
     return begins_entry(line) or bool(_SECTION.fullmatch(line) or (entry and entry.stamp))
 
 
 def _recognises(contents: Contents) -> bool:
-    """Whether the beginning is that of a log, without the output of other programs."""
+    """Return whether the file starts like a log that is not mixed with other programs' output."""
     with as_text(BytesIO(contents.raw[:_HEAD_BYTES])) as text:
         lines = [line for _, line in numbered_lines(text)]
     is_long = len(contents.raw) >= _HEAD_BYTES and sum(map(_is_log_line, lines)) > len(lines) // 2

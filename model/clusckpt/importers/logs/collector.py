@@ -1,11 +1,11 @@
-"""What a log has said so far, and when, in bounded memory.
+"""Collect the results of reading a log in bounded memory, and parse log timestamps.
 
-A save that fails every three seconds for a week is one sighting, with how often, first and last.
-The one subtle fact: it is the same sighting only while nothing else was seen of its checkpoint, so
-a save that succeeds in between is not lost.
+Repetitions are merged: a save that fails every three seconds for a week is one sighting with a
+count and its first and last times. Only consecutive sightings of a checkpoint are merged, so a
+successful save in between is not lost.
 
-The one subtle fact: exports write local time in the form of the system, and of 4/5/2005 nobody
-knows whether it was in April or in May. Such a moment is left out.
+Event exports write local times in the system's date format. An ambiguous date, such as 4/5/2005, is
+treated as unknown.
 """
 
 import re
@@ -22,7 +22,7 @@ from clusckpt.importers.facts import Facts, GroupFacts, ResourceFacts, Sighting,
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
 MOST_KEPT: Final = 100_000
-"""So many sightings, groups and resources of one log are kept; of further ones it is told."""
+"""The limit on each of sightings, groups and resources per log. Any excess is reported."""
 
 _MAX_REASONS: Final = 1_000
 _MAX_TEXT: Final = 1_000
@@ -30,7 +30,7 @@ _MAX_TEXT: Final = 1_000
 
 @dataclass(slots=True)
 class _UnreadGroup:
-    """The first line that could not be read for a reason, and how many there were."""
+    """The first of the lines that were unreadable for the same reason, and their count."""
 
     line: int
     text: str
@@ -40,10 +40,10 @@ class _UnreadGroup:
 
 @dataclass(slots=True)
 class LogCollector:
-    """Sightings and names as a reader meets them, and what it could not read.
+    """Accumulates the sightings, names and unreadable lines of one log.
 
-    Text that the reader does not use goes to the backstop. If other readers follow, the numbers of
-    its lines are collected in `passed` instead.
+    Skipped text goes to the backstop. If other readers will process the file afterwards, the
+    numbers of the skipped lines are collected in `passed` instead.
     """
 
     cluster: str = ""
@@ -56,7 +56,7 @@ class LogCollector:
     _unread_groups: dict[str, _UnreadGroup] = field(default_factory=dict)
 
     def add_sighting(self, sighting: Sighting) -> None:
-        """Take a sighting, or count it as a repetition."""
+        """Add a sighting, or count it as a repetition of the previous one for its checkpoint."""
         subject = (fold(sighting.node), fold(sighting.resource), fold(sighting.about))
         index = self._latest.get(subject)
         if index is not None and _identity(self._sightings[index]) == _identity(sighting):
@@ -66,13 +66,13 @@ class LogCollector:
             self._sightings.append(replace(sighting, last=sighting.at))
 
     def add_group(self, line: int, group: GroupFacts) -> None:
-        """Take a group; what was known of it stays, unless it is said anew."""
+        """Add a group, replacing any earlier entry for it."""
         key = fold(group.id or group.name)
         if key in self._groups or self._has_room(len(self._groups), line, key, group.name):
             self._groups[key] = group
 
     def add_resource(self, line: int, resource: ResourceFacts) -> None:
-        """Take a resource, and add what is said of it to what is known."""
+        """Add a resource, merging its name and group into any earlier entry for it."""
         key = fold(resource.id or resource.name)
         known = self._resources.get(key)
         if known is None and not self._has_room(len(self._resources), line, key, resource.name):
@@ -83,20 +83,20 @@ class LogCollector:
         self._resources[key] = resource
 
     def skip(self, line: int, text: str) -> None:
-        """Take text that was not understood."""
+        """Record a line that was not understood."""
         if self.passed is None:
             self._backstop.check(line, text)
         else:
             self.passed.add(line)
 
     def skip_lines(self, first: int, lines: Iterable[str], used: Container[int]) -> None:
-        """Take those of some consecutive lines that were not used."""
+        """Skip each of some consecutive lines whose number is not in `used`."""
         for number, line in enumerate(lines, first):
             if number not in used:
                 self.skip(number, line)
 
     def report_unread(self, line: int, text: str, reason: str, *, decides: bool = True) -> None:
-        """Count a line that could not be read; the first for each reason is shown."""
+        """Count an unreadable line. Only the first line for each reason is shown."""
         if reason in self._unread_groups:
             self._unread_groups[reason].times += 1
             self._unread_groups[reason].decides |= decides
@@ -104,9 +104,10 @@ class LogCollector:
             self._unread_groups[reason] = _UnreadGroup(line, text[:_MAX_TEXT], decides)
 
     def facts(self) -> Facts:
-        """Everything that was said, in the order of the lines.
+        """Return the collected facts, with the sightings in line order.
 
-        An event that names a resource and its key says that the key is a checkpoint of it.
+        An event that names a resource and a key shows that the key is a checkpoint of that
+        resource.
         """
         keys: defaultdict[str, dict[Folded, RegistryCheckpoint]] = defaultdict(dict)
         for sighting in self._sightings:
@@ -130,7 +131,7 @@ class LogCollector:
         return self._backstop.add_reports(facts)
 
     def _has_room(self, kept: int, line: int | None, *names: str) -> bool:
-        """Whether one more entry with these names can be kept; if not, it is told."""
+        """Return whether an entry with these names is within the limits. If not, report it."""
         joined = " ".join(names)
         if len(joined) > _MAX_TEXT:
             self.report_unread(line or 0, joined, f"names longer than {_MAX_TEXT} characters")
@@ -146,7 +147,7 @@ class LogCollector:
 
 
 def _count_repeat(before: Sighting, at: datetime | None) -> Sighting:
-    """The sighting seen again; exports may have the newest entries first."""
+    """Return a sighting with one more occurrence. Exports may list the newest entries first."""
     times = before.times + 1
     if before.at is None or before.last is None or at is None:
         return replace(before, times=times)
@@ -156,7 +157,7 @@ def _count_repeat(before: Sighting, at: datetime | None) -> Sighting:
 
 
 def _identity(sighting: Sighting) -> tuple[object, ...]:
-    """What a sighting says, at whatever time and on whatever line it does."""
+    """Return the fields that must be equal in a repetition: all but times, count and line."""
     return (
         sighting.kind,
         sighting.node,
@@ -181,7 +182,7 @@ _YEAR_DIGITS = 4
 
 
 def parse_log_time(text: str) -> datetime | None:
-    """Read a moment that a cluster log writes, which is in GMT.
+    """Parse a cluster log timestamp as GMT. Return None if it is invalid.
 
     >>> print(parse_log_time("2005/04/27-09:54:13.085"), parse_log_time("2005/13/27-09:54:13.085"))
     2005-04-27 09:54:13.085000+00:00 None
@@ -193,7 +194,7 @@ def parse_log_time(text: str) -> datetime | None:
 
 
 def parse_export_time(text: str) -> datetime | None:
-    """Read a moment of an event export: with its time zone, or local to who exported it.
+    """Parse the time of an exported event. It is naive local time unless it has a time zone.
 
     >>> print(parse_export_time("2009-11-02T09:10:11.1234567Z"))
     2009-11-02 09:10:11.123456+00:00
@@ -215,7 +216,7 @@ def parse_export_time(text: str) -> datetime | None:
 
 
 def first_time_in(line: str) -> datetime | None:
-    """Read the first date and time in a line of a log or of an event export.
+    """Return the first date and time in a line of a log or event export, if there is one.
 
     >>> print(first_time_in("Error  1/24/2018 11:33:00 PM  1024"))
     2018-01-24 23:33:00

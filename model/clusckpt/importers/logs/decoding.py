@@ -1,7 +1,7 @@
-"""The text of a log, however damaged: in bounded memory, and without refusing anything.
+"""Decode a possibly damaged log in bounded memory, without ever failing.
 
-Logs are cut, copied together and cleaned by hand. Bytes that are no text become U+FFFD, and what
-stands beyond the limit of a line is dropped, so that a reader finds nothing certain there.
+People truncate, concatenate and edit logs. Invalid bytes become U+FFFD and overlong lines are
+truncated; the readers treat both as unreliable.
 """
 
 from collections.abc import Iterator
@@ -12,20 +12,20 @@ from typing import BinaryIO, Final, TextIO, cast
 from clusckpt.files.source_text import encoding_of
 
 LINE_LIMIT: Final = 32 * 1024
-"""So many characters of a line are looked at."""
+"""The number of characters that are read from each line."""
 
 REPLACEMENT_CHARACTER: Final = "\N{REPLACEMENT CHARACTER}"
-"""What stands for bytes that are no text."""
+"""The character that replaces undecodable bytes."""
 
 _HEAD_BYTES: Final = 64
 
 
 @contextmanager
 def as_text(stream: BinaryIO) -> Iterator[TextIO]:
-    r"""Read a stream as text, in the encoding that its first bytes show.
+    r"""Open a binary stream as text, detecting the encoding from its first bytes.
 
-    Windows PowerShell writes UTF-16, by `>` with a byte order mark; the cluster service writes
-    logs in the code page of the system, of which only ASCII is certain.
+    Windows PowerShell writes UTF-16, with a byte order mark when `>` is used. The Cluster service
+    writes logs in the system code page, so only their ASCII characters are reliable.
 
     >>> from io import BytesIO
     >>> with as_text(BytesIO("a\n".encode("utf-16-le"))) as text:
@@ -42,7 +42,7 @@ def as_text(stream: BinaryIO) -> Iterator[TextIO]:
 
 
 def numbered_lines(text: TextIO) -> Iterator[tuple[int, str]]:
-    r"""Give each line with its number, at most `LINE_LIMIT` characters of it.
+    r"""Yield each line with its number, truncated to `LINE_LIMIT` characters.
 
     >>> from io import StringIO
     >>> [(number, len(line)) for number, line in numbered_lines(StringIO("ab\n" + "c" * 100_000))]

@@ -1,8 +1,8 @@
-"""Reading events as CSV: from the Event Viewer, or from Get-WinEvent and Export-Csv.
+"""Read events from CSV written by Event Viewer, or by Get-WinEvent and Export-Csv.
 
-Export-Csv names its columns after properties, which are not localised. The Event Viewer writes five
-localised names, and none for the sixth column, the text of the event; the fourth is the number.
-Neither has the insertion strings, so names come from the English text or not at all.
+Export-Csv uses property names as headers, and these are not localized. Event Viewer writes five
+localized headers, of which the fourth is the event ID, and none for the sixth column, the message.
+Neither includes the insertion strings, so names can be extracted only from an English message.
 """
 
 import csv
@@ -29,7 +29,7 @@ Row = tuple[int, list[str]]
 
 @dataclass(frozen=True, slots=True)
 class EventColumns:
-    """Where in a row the parts of an event stand, counted from 0; None if nowhere."""
+    """The zero-based column index of each event field, or None if the file lacks the field."""
 
     number: int
     text: int
@@ -52,7 +52,7 @@ _PROPERTIES: Final = {
 
 
 def find_columns(names: list[str]) -> EventColumns | None:
-    """Find the columns by their names; None if these are no events.
+    """Locate the event fields in a header. Return None if it is not an event header.
 
     >>> find_columns(["Message", "Id", "ProviderName"])
     EventColumns(number=1, text=0, source=2, created=None, computer=None)
@@ -79,7 +79,7 @@ def read_event_csv(stream: BinaryIO, path: str) -> Facts:
         path: its name, for messages.
 
     Raises:
-        UnusableInput: there is no event in it.
+        UnusableInput: the file has no events.
     """
     collector, events = LogCollector(), 0
     with as_text(stream) as text:
@@ -102,7 +102,7 @@ def read_event_csv(stream: BinaryIO, path: str) -> Facts:
 
 
 def _open_rows(text: TextIO, collector: LogCollector) -> tuple[EventColumns | None, Iterator[Row]]:
-    """The columns that the header names, and the rows below it."""
+    """Return the columns from the header and an iterator over the remaining rows."""
     lines = numbered_lines(text)
     number, header = next(lines, (0, ""))
     if header.startswith("#TYPE "):
@@ -148,12 +148,12 @@ def _parse_row(columns: EventColumns, line: int, cells: list[str]) -> LoggedEntr
 
 
 def _mark_lost_characters(text: str) -> str:
-    """Mark each question mark of an ASCII text: Windows PowerShell writes one for other letters."""
+    """Mark each "?" in ASCII text as lost: Windows PowerShell writes it for other characters."""
     return text.replace("?", REPLACEMENT_CHARACTER) if text.isascii() else text
 
 
 def _recognises(contents: Contents) -> bool:
-    """Whether the first row below a header that may be one is an event."""
+    """Return whether the file has a plausible header and its first row is an event."""
     with as_text(BytesIO(contents.raw[:_HEAD_BYTES])) as text:
         columns, rows = _open_rows(text, LogCollector())
         first = next(rows, None)

@@ -1,9 +1,9 @@
-"""Events as text: copied from the Event Viewer or an article, or printed by Get-WinEvent.
+"""Read events from text: copied from Event Viewer or an article, or printed by Get-WinEvent.
 
-An event is recognised by its message, whatever labels surround it. English labels add the time and
-the node, and identify an event whose message is localised or cut off. A label begins each line,
-such as "Event ID: 1080"; the description and the data continue below. Source: KB897666; KB192493;
-the reference of Get-WinEvent.
+An event is recognized by its message, regardless of the labels around it. English labels add the
+time and the node, and identify an event whose message is localized or truncated. Each label starts
+a line, as in "Event ID: 1080"; the description and the data may continue on further lines. Sources:
+KB897666; KB192493; the Get-WinEvent reference.
 """
 
 import re
@@ -21,7 +21,7 @@ from clusckpt.importers.logs.events import (
 from clusckpt.importers.logs.messages import messages_in, opens_message
 
 MAX_ENTRY_LINES: Final = 200
-"""An entry has at most so many lines; what stands behind them does not belong to it."""
+"""The maximum number of lines in an entry. Later lines are not treated as part of it."""
 
 _LABELS: Final = {
     "number": ("event id", "eventid", "event", "id"),
@@ -44,11 +44,11 @@ _BYTES = re.compile(r"[0-9a-fA-F]{4}:((?:\s+[0-9a-fA-F]{2}){1,16})\b")
 _DATED_ROW = re.compile(
     r"\s*+[0-9][0-9./: APM-]{10,40}?\s++(?:\S++\s++)?(1024|1121|1080)(?!\S)(.*)"
 )
-"""A row of a table of Get-WinEvent: the time, perhaps the provider, and the number."""
+"""A row of a Get-WinEvent table: the time, optionally the provider, and the event ID."""
 _CUT_ROW = re.compile(
     r"(?<!\S)(1024|1121|1080)\s.{0,200}?((?:The r|Encrypted|Cluster s).{0,60}?(?:\.{3}|\u2026))"
 )
-"""A row of any table that shows the number and only the first words of the message."""
+"""A row of any table that shows the event ID and only the first words of the message."""
 _NO_LABELS: Final = LoggedEntry(0, 0)
 _WIN_EVENT = re.compile(
     r"\s*+ProviderName\s*+:|Get-WinEvent ?: No events were found"
@@ -57,7 +57,7 @@ _WIN_EVENT = re.compile(
 
 
 def begins_entry(line: str) -> bool:
-    """Whether a line has a label that only events have.
+    """Return whether a line has a label that only events have.
 
     >>> begins_entry("Event Type: Error"), begins_entry("Date: 4/27/2005")
     (True, False)
@@ -68,12 +68,12 @@ def begins_entry(line: str) -> bool:
 
 
 def is_win_event_output(line: str) -> bool:
-    """Whether Get-WinEvent printed a line: above its events, or because there are none."""
+    """Return whether a line is a Get-WinEvent heading or its "no events" error."""
     return _WIN_EVENT.match(line) is not None
 
 
 def event_in_row(line: str, source: str = "") -> LoggedEntry | None:
-    """Return the event in a row of a table whose message is localised, cut off or left out.
+    """Return the event in a table row whose message is localized, truncated or missing.
 
     >>> event_in_row("1/24/2018 11:33:00 AM  1024 Error  The registry ch...").id
     1024
@@ -90,13 +90,13 @@ def event_in_row(line: str, source: str = "") -> LoggedEntry | None:
 def collect_text(
     collector: LogCollector, first: int, lines: list[str], labels: LoggedEntry = _NO_LABELS
 ) -> set[int]:
-    """Take the events in consecutive lines, and return the numbers of the lines that were used.
+    """Record the events in consecutive lines, and return the numbers of the lines used.
 
     Args:
-        seen: receives the events.
+        collector: receives the events.
         first: the number of the first line.
         lines: the text.
-        labels: what surrounds the text; it describes the first event only.
+        labels: the labelled fields around the text, which apply to the first event only.
     """
     used: set[int] = set()
     for message in messages_in("\n".join(lines)):
@@ -114,7 +114,7 @@ def collect_text(
 
 @dataclass(slots=True)
 class LabelledEventParser:
-    """The labelled entry that is being read, if there is one; `entries` counts the events."""
+    """Parses entries that consist of "Label: value" lines. `entries` counts the events found."""
 
     collector: LogCollector
     entries: int = 0
@@ -125,7 +125,7 @@ class LabelledEventParser:
     _fields: dict[str, dict[int, str]] = field(default_factory=dict)
 
     def feed(self, number: int, line: str) -> bool:
-        """Take a line if it belongs to an entry, and say whether it does."""
+        """Add a line if it starts or continues an entry, and return whether it does."""
         match = _FIELD.match(line)
         name = _FIELD_OF.get(match[1].lower(), "") if match else ""
         if name in self._fields or len(self._lines) >= MAX_ENTRY_LINES:
@@ -141,7 +141,7 @@ class LabelledEventParser:
         return True
 
     def end(self) -> None:
-        """Take the entry as it is now, if there is one."""
+        """Finish the current entry, if there is one, and record its event."""
         if not self._lines:
             return
         entry = self._entry()
@@ -169,7 +169,7 @@ class LabelledEventParser:
         )
 
     def _value(self, name: str) -> str:
-        """Return the first line of a field; labels that are not known may follow it."""
+        """Return only the first line of a field, because unknown labels may follow it."""
         return next(iter(self._paragraph(name).values()), "").strip()
 
     def _paragraph(self, name: str) -> dict[int, str]:

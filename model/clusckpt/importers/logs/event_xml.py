@@ -1,8 +1,8 @@
-"""Reading events as XML: from wevtutil, from Get-WinEvent and ToXml, from the Event Viewer.
+"""Read events from XML written by wevtutil, Event Viewer, or Get-WinEvent and ToXml.
 
-Some of these write one root around all events, some none, and some write everything on one line.
-So each `Event` element is cut out and parsed by itself: one that is damaged spoils no other, and
-none can declare entities, since a document type has no place inside an element.
+The files differ in whether they have a root element and line breaks, so each `Event` element is
+extracted and parsed separately. A damaged event therefore does not affect the others, and no
+entities can be declared, because a DTD is not allowed inside an element.
 """
 
 import re
@@ -21,7 +21,7 @@ from clusckpt.importers.logs.events import CHECKPOINT_EVENTS, LoggedEntry, colle
 from clusckpt.importers.reader import Contents, Reader
 
 MAX_EVENT_LENGTH: Final = 1024 * 1024
-"""The most characters of one event; the event log itself takes 64 KiB."""
+"""The maximum number of characters in one event. The event log's own limit is 64 KiB."""
 
 _CHUNK: Final = 64 * 1024
 _BEGIN = re.compile(r"<Event[\s>]")
@@ -39,7 +39,7 @@ def read_event_xml(stream: BinaryIO, path: str) -> Facts:
         path: its name, for messages.
 
     Raises:
-        UnusableInput: there is no whole event in it.
+        UnusableInput: the file has no complete event.
     """
     collector, events = LogCollector(), 0
     with as_text(stream) as text:
@@ -58,7 +58,7 @@ def read_event_xml(stream: BinaryIO, path: str) -> Facts:
 
 
 def _events(text: TextIO, collector: LogCollector) -> Iterator[tuple[int, str]]:
-    """Every `Event` element with its line; what is too long or never ends is refused."""
+    """Yield each `Event` element with its line number. Report overlong and unterminated ones."""
     line, buffer = 1, ""
     while chunk := text.read(_CHUNK):
         searched = max(len(buffer) - len(_END), 0)
@@ -109,7 +109,7 @@ def _collect_event(collector: LogCollector, line: int, number: int, event: str) 
 
 @dataclass(slots=True)
 class _EventParser:
-    """What an event says, by the elements that hold it."""
+    """Extracts the provider, the time and the relevant element texts from one event."""
 
     source: str = ""
     created: str = ""
@@ -120,7 +120,7 @@ class _EventParser:
         """Read the XML of one event.
 
         Raises:
-            ExpatError: it is no XML.
+            ExpatError: the XML is not well-formed.
         """
         parser = expat.ParserCreate()
         parser.buffer_text = True

@@ -1,9 +1,10 @@
-"""Entries of the event log about checkpoints, known by message or by number and source.
+"""Convert checkpoint events to sightings, identifying them by message or by ID and source.
 
-Texts are localised, so resource and key are taken from the insertion strings (`%1`, `%2` in the
-published texts), and from the text only where it is the published English one. Old systems log
-event 1080 when a save fails, with its status in the data (KB897666: `fa 03 00 00`, 1018); newer
-ones when the cluster database cannot be written. Source: system-events reference; KB310327.
+Messages are localized, so the resource and key come from the insertion strings (`%1` and `%2` in
+the published messages), or from the message only if it is the published English one. Old systems
+log event 1080 when a save fails, with the status in the event data (KB897666: `fa 03 00 00`, 1018).
+Newer systems log it when the cluster database cannot be written. Sources: system-events reference;
+KB310327.
 """
 
 import re
@@ -27,16 +28,16 @@ from clusckpt.importers.logs.messages import (
 from clusckpt.importers.pasted_text import normalize_text
 
 CHECKPOINT_EVENTS: Final = {REGISTRY_RESTORE_FAILED, CRYPTO_RESTORE_FAILED, SAVE_FAILED}
-"""The numbers of the events that are read; others are not about checkpoints."""
+"""The IDs of the events that concern checkpoints."""
 
 SOURCES: Final = {"clussvc", "failoverclustering", "microsoft-windows-failoverclustering"}
-"""The cluster service as event logs name it, in lower case; names of sources are not localised."""
+"""The event source names of the Cluster service, in lower case. They are not localized."""
 
 ROOT_DELETED: Final = 1018
 """ERROR_KEY_DELETED: the key that should be saved is marked for deletion."""
 
 _NAME_COUNT: Final = 2
-"""A resource, and its key or container."""
+"""The number of insertion strings needed: the resource, and its key or container."""
 
 _PRINT_IN_FULL = "print it with Format-List | Out-String -Width 4096"
 _EXPORT_AS_XML = "export the event log as XML, which stores names separately from the message"
@@ -44,7 +45,7 @@ _EXPORT_AS_XML = "export the event log as XML, which stores names separately fro
 
 @dataclass(frozen=True, slots=True)
 class LoggedEntry:
-    """An entry of the event log as an export has it; `strings` are `%1`, `%2` and so on."""
+    """An event log entry from an export. `strings` holds the insertion strings `%1`, `%2`, ..."""
 
     line: int
     id: int
@@ -57,7 +58,7 @@ class LoggedEntry:
 
 
 def collect_entry(collector: LogCollector, entry: LoggedEntry) -> bool:
-    r"""Add what an entry says of a checkpoint, and return whether it is one of these events.
+    r"""Record an entry if it is a checkpoint event, and return whether it is one.
 
     >>> collector = LogCollector()
     >>> collect_entry(collector, LoggedEntry(1, 1024, "ClusSvc", strings=("SQL", "Software\\Acme")))
@@ -79,7 +80,7 @@ def collect_entry(collector: LogCollector, entry: LoggedEntry) -> bool:
 
 
 def collect_message(collector: LogCollector, entry: LoggedEntry, message: Message) -> None:
-    """Add the event that has this message, whatever number and source its entry shows."""
+    """Record the event that a message identifies, ignoring the ID and source of its entry."""
     entry = replace(entry, id=message.event)
     if entry.id == SAVE_FAILED:
         _collect_save(collector, entry)
@@ -124,7 +125,7 @@ def _sighting(
     about: str = "",
     status: int | None = None,
 ) -> Sighting:
-    """The sighting; an event log names the node with its domain."""
+    """Return the sighting for an entry, with the domain removed from the node name."""
     node = entry.computer.partition(".")[0]
     return Sighting(
         kind,

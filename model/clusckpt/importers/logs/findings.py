@@ -1,7 +1,7 @@
-"""Findings from logs: what was seen of checkpoints, how often, what it means and what to do.
+"""Turn log sightings into findings, each with an explanation, advice and a source.
 
-Where the published texts name no cause, the sentence names none. A save that succeeded means
-nothing further.
+An explanation gives a cause only if the published documents do. A successful save produces no
+finding.
 """
 
 from collections.abc import Iterable
@@ -20,14 +20,14 @@ KEEP_THE_KEY = (
     "In scripts, set values with Set-ItemProperty, and call New-Item only if Test-Path finds no "
     "key: New-Item -Force deletes an existing key and recreates it."
 )
-"""What to do so that no script makes a checkpointed key anew."""
+"""Advice that stops scripts from recreating a checkpointed key."""
 
 
 @dataclass(frozen=True, slots=True)
 class Meaning:
-    """One sentence on what is so, one on what to do, and where it is published.
+    """The explanation of a sighting: what happened, what to do, and the published source.
 
-    `rule` is the rule that is at stake, if the register has one.
+    `rule` is the relevant rule of the specification, if there is one.
     """
 
     sentence: str
@@ -37,9 +37,10 @@ class Meaning:
 
 
 def meaning_of(sighting: Sighting) -> Meaning | None:
-    r"""Say what a sighting means; None if it means nothing further.
+    r"""Return the explanation of a sighting, or None for a successful save.
 
-    >>> sighting = Sighting(SightingKind.NOT_RESTORED, node="N1", resource="SQL", about="Software\\A")
+    >>> kind = SightingKind.NOT_RESTORED
+    >>> sighting = Sighting(kind, node="N1", resource="SQL", about="Software\\A")
     >>> print(meaning_of(sighting).sentence)
     The key "Software\A" of "SQL" could not be restored on N1; "SQL" may run with old settings.
     """
@@ -137,7 +138,7 @@ def _on_node(sighting: Sighting) -> str:
 
 @dataclass(frozen=True, slots=True)
 class LogFinding:
-    """Something that a log shows, however often, with `line` where it stands first."""
+    """A problem in a log, with its number of occurrences and the `line` of the first one."""
 
     meaning: Meaning
     line: int | None
@@ -147,7 +148,7 @@ class LogFinding:
 
     @property
     def when(self) -> str:
-        """How often it was seen, and from when to when."""
+        """The number of occurrences and their time range, as text."""
         often = "once" if self.times == 1 else f"{self.times} times"
         if self.first is None or self.last is None:
             return often
@@ -158,13 +159,13 @@ class LogFinding:
 
 
 def log_findings(sightings: Iterable[Sighting]) -> tuple[LogFinding, ...]:
-    r"""Explain what was seen; what repeats is one finding.
+    r"""Return one finding for each distinct explanation of the sightings.
 
     Args:
-        sightings: of one log, in order.
+        sightings: the sightings of one log, in order.
 
     >>> from clusckpt.importers.facts import SightingKind
-    >>> sighting = Sighting(SightingKind.NOT_SAVED, 9, times=20, about="Software\\Acme", status=1018)
+    >>> sighting = Sighting(SightingKind.NOT_SAVED, 9, times=20, about="Software\\A", status=1018)
     >>> (finding,) = log_findings([sighting])
     >>> print(finding.meaning.rule, "-", finding.when, "-", finding.meaning.source[:18])
     CKPT-ROOT-DELETED - 20 times - KB897666; KB914148
@@ -180,7 +181,7 @@ def log_findings(sightings: Iterable[Sighting]) -> tuple[LogFinding, ...]:
 
 
 def _merge(known: LogFinding, more: LogFinding) -> LogFinding:
-    """One finding seen at two times; of which no time is known, none is told."""
+    """Merge two equal findings. Drop the time range if any time is unknown or not comparable."""
     moments = known.first, known.last, more.first, more.last
     timestamps = [moment for moment in moments if moment is not None]
     times = known.times + more.times

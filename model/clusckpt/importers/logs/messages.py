@@ -1,7 +1,7 @@
-"""Finding the published English messages of events 1024, 1121 and 1080 in any text.
+"""Find the published English messages of events 1024, 1121 and 1080 in arbitrary text.
 
-A message may be wrapped over lines, cut off by a table, or escaped as JSON or XML. Older systems
-put no quotes around names. Source: system-events reference; KB316772; KB897666.
+A message may be wrapped, truncated by a table, or escaped as JSON or XML. Older systems do not put
+quotes around names. Sources: system-events reference; KB316772; KB897666.
 """
 
 import html
@@ -15,7 +15,7 @@ from clusckpt.core.rules.capture import SAVE_FAILED
 from clusckpt.core.steps.restore import CRYPTO_RESTORE_FAILED, REGISTRY_RESTORE_FAILED
 
 _MAX_MESSAGE: Final = 4096
-"""The most characters of a message that are read; the published ones have a few hundred."""
+"""The number of characters read per message. The published ones have a few hundred."""
 
 _OPENINGS: Final = {
     REGISTRY_RESTORE_FAILED: "registry checkpoint for cluster resource",
@@ -23,11 +23,11 @@ _OPENINGS: Final = {
     SAVE_FAILED: "cluster service could not write to a file",
 }
 _SQUEEZED: Final = tuple(words.replace(" ", "") for words in _OPENINGS.values())
-"""The openings without blanks, for a quick test of each line of a large log."""
+"""The openings without spaces, for a quick test of each line of a large log."""
 
 
 def _wrappable(words: str) -> str:
-    """Return a pattern for words with line breaks anywhere: consoles also break inside a word."""
+    """Return a pattern for the words that allows line breaks anywhere, even inside a word."""
     return r"\s*+".join(map(re.escape, words.replace(" ", "")))
 
 
@@ -50,7 +50,7 @@ _SUBJECTS: Final = {
         rf"\s*+{_wrappable('to the container name')}\s*+(.+?){_wrappable('on this node')}"
     ),
 }
-"""The key ends before the next sentence or, if that was left out, at the end of its line."""
+"""The key ends before the next sentence or, if that is missing, at the end of its line."""
 _CUT = re.compile(r"(?:\.{3}|\N{HORIZONTAL ELLIPSIS})(?=\s|\Z)")
 _RESOURCE_BEFORE_CUT = _pattern(r"\s*+('[^\n]+'(?= |\Z)|[^\n]+?(?= could))")
 _QUOTES = re.compile(r"['\"\u2018\u201c](.*)['\"\u2019\u201d]")
@@ -69,7 +69,7 @@ _WORDS: Final = (
 
 @dataclass(frozen=True, slots=True)
 class Message:
-    """A message on some `lines` of a text, counted from 0; names that it lacks are empty."""
+    """An event message found in a text. `lines` is zero-based, and missing names are empty."""
 
     event: int
     lines: range
@@ -78,7 +78,7 @@ class Message:
 
 
 def messages_in(text: str) -> Iterator[Message]:
-    r"""Find every message in a text.
+    r"""Yield every checkpoint event message in a text.
 
     >>> next(messages_in("Error\nThe registry checkpoint for cluster\nresource 'A' could no..."))
     Message(event=1024, lines=range(1, 3), resource='A', about='')
@@ -98,12 +98,12 @@ def messages_in(text: str) -> Iterator[Message]:
 
 
 def is_truncated(text: str) -> bool:
-    """Return whether a table has cut a text off."""
+    """Return whether a text has the ellipsis with which a table truncates a cell."""
     return _CUT.search(text) is not None
 
 
 def opens_message(event: int, text: str) -> bool:
-    """Return whether a text is the message of an event, cut off within its first words.
+    """Return whether a text is an event's message, truncated within its first words.
 
     >>> opens_message(1024, "The registry ch..."), opens_message(1024, "Product: Office...")
     (True, False)
@@ -113,7 +113,7 @@ def opens_message(event: int, text: str) -> bool:
 
 
 def bare_name(name: str) -> str:
-    r"""Take a name out of its quotes, and a key out of the hive that every checkpoint is in.
+    r"""Strip the quotes from a name and the HKEY_LOCAL_MACHINE prefix from a key.
 
     >>> bare_name(r"'SQL'"), bare_name(r"HKEY_LOCAL_MACHINE\\Software\Acme")
     ('SQL', 'Software\\Acme')
@@ -125,7 +125,7 @@ def bare_name(name: str) -> str:
 
 
 def _parse_message(event: int, opening: re.Match[str], end: int, line: int) -> Message | None:
-    """Read the message that follows an opening; None if the sentence is about something else."""
+    """Parse the message after an opening. Return None if the sentence is about something else."""
     text = opening.string
     cut = _CUT.search(text, opening.end(), end)
     rest = text[opening.end() : cut.start()] if cut else f"{text[opening.end() : end]}\n"
@@ -158,10 +158,10 @@ def _split_message(event: int, rest: str, *, is_cut: bool) -> tuple[int, str, st
 
 
 def _unwrap_name(name: str, lines: list[str]) -> str:
-    """Join the parts of a name that is wrapped over some of the lines of a message.
+    """Rejoin a name that is wrapped across the lines of a message.
 
-    A break replaces a blank, unless a console broke every full line, the break is next to a
-    backslash, or it splits a word that is longer than a line.
+    A line break stands for a space, unless the console wrapped at a fixed column, the break is next
+    to a backslash, or it splits a word that is longer than a line.
     """
     joined, *parts = name.strip().replace("\r", "").split("\n")
     if not parts or not lines[1:]:
@@ -185,7 +185,7 @@ def _unwrap_name(name: str, lines: list[str]) -> str:
 
 
 def _is_hard_wrapped(lines: list[str]) -> bool:
-    """Whether lines were broken where they were full, and not between words."""
+    """Return whether lines were wrapped at a fixed column instead of between words."""
     if len({len(line) for line in lines[:-1]}) > 1 or lines[1].startswith("  "):
         return False
     breaks = [(a.rpartition(" ")[2], b.partition(" ")[0]) for a, b in pairwise(lines)]
@@ -195,6 +195,6 @@ def _is_hard_wrapped(lines: list[str]) -> bool:
 
 
 def _unescape(name: str) -> str:
-    """Undo the escapes of JSON and XML; no key has two backslashes in a row."""
+    """Undo JSON and XML escapes. This is safe because no key has two consecutive backslashes."""
     name = _JSON_ESCAPE.sub(lambda escape: chr(int(escape[1], 16)), name).replace("\\\\", "\\")
     return _XML_ESCAPE.sub(lambda escape: html.unescape(escape[0]), name)

@@ -1,10 +1,11 @@
-"""Sightings retold as a trace of a cluster, so that the oracle can judge what a log says.
+"""Convert log sightings to a trace, so that the oracle can check them against the rules.
 
-A log shows failures and saves, and nothing of what led to them: the header says so, and the oracle
-assumes what is missing. A save that fails stands with event 1080, which goes with it (KB897666).
+A log shows failures and saves but not what led to them. The trace header declares what is missing,
+and the oracle infers it. A failed save is recorded with event 1080, which accompanies it
+(KB897666).
 
-A cluster log names a key and not its resource, and event 1121 names a container and not its
-provider; the cluster knows the rest, if there is just one such checkpoint.
+A cluster log names a key but not its resource, and event 1121 names a container but not its
+provider. The design supplies the rest if exactly one checkpoint matches.
 """
 
 from collections import defaultdict
@@ -37,7 +38,7 @@ from clusckpt_spec.formats.values import WrittenTree
 
 @dataclass(frozen=True, slots=True)
 class MatchedSighting:
-    """A sighting with its resource and its checkpoint."""
+    """A sighting with the resource and checkpoint that it refers to."""
 
     sighting: Sighting
     resource: Resource
@@ -46,10 +47,7 @@ class MatchedSighting:
 
 @dataclass(frozen=True, slots=True)
 class OmittedSighting:
-    """A sighting that belongs to no checkpoint of the cluster for certain, and why.
-
-    `log` is the name of the log that it is from.
-    """
+    """A sighting that was left out of the trace, with the name of its `log` and the reason."""
 
     log: str
     sighting: Sighting
@@ -57,10 +55,10 @@ class OmittedSighting:
 
 
 class CheckpointIndex:
-    """The checkpoints of a cluster, by what a log may call them."""
+    """The checkpoints of a cluster, indexed by the names that a log may use for them."""
 
     def __init__(self, cluster: Cluster) -> None:
-        """Look up every name of the cluster once."""
+        """Index the checkpoints of a cluster."""
         self._nodes = frozenset(map(fold, cluster.nodes))
         self._named: dict[Folded, list[tuple[Resource, Checkpoint]]] = defaultdict(list)
         for resource in cluster.resources:
@@ -72,7 +70,7 @@ class CheckpointIndex:
                     self._named[fold(name)].append((resource, crypto_checkpoint(given)))
 
     def match(self, sighting: Sighting) -> MatchedSighting | str:
-        """Find the one checkpoint that a sighting is about, or say why there is none."""
+        """Return the unique checkpoint of a sighting, or the reason why there is none."""
         if sighting.kind in (SightingKind.NOT_WRITTEN, SightingKind.NOT_FOUND):
             return "the entry may not concern the stored copy of a checkpoint"
         if not sighting.about:
@@ -93,22 +91,22 @@ class CheckpointIndex:
 
 
 def _has_name(resource: Resource, name: Folded) -> bool:
-    """Whether a resource has this name or identifier; any has, if none is told."""
+    """Return whether a resource has this name or ID. An empty name matches every resource."""
     return not name or name in {fold(resource.name), fold(resource.id)}
 
 
 NOT_LOGGED: Final[tuple[Missing, ...]] = ("registry", "lifecycle", "ownership", "hindrances")
-"""What logs do not show: who wrote, what was brought online, what moved, who held a key."""
+"""What logs do not show: registry writes, online and offline steps, moves and blocked keys."""
 
 SKEW: Final = 300.0
-"""Seconds. Clocks of one domain agree so far, or nobody could log on (Kerberos)."""
+"""The default clock skew in seconds, which is the most that Kerberos tolerates in a domain."""
 
 _MAX_CLOCK_NAME: Final = 255
 
 
 @dataclass(frozen=True, slots=True)
 class _Occurrence:
-    """A sighting when it was first or when it was last seen, by the clock of a node or a log."""
+    """The first or last occurrence of a sighting, timed by the clock of a node or a log."""
 
     matched: MatchedSighting
     at: datetime | None
@@ -118,14 +116,13 @@ class _Occurrence:
 def trace_of(
     cluster: Cluster, logs: Mapping[str, Iterable[Sighting]], skew: float = SKEW
 ) -> tuple[Trace, tuple[OmittedSighting, ...]]:
-    r"""Retell what logs say of a cluster; what belongs to none of its checkpoints is left out.
+    r"""Return a trace of the sightings, and the sightings that had to be omitted from it.
 
-    A sighting that was repeated stands there twice: when it was first and when it was last seen.
+    A repeated sighting produces two lines, for its first and last occurrences.
 
     Args:
-        cluster: as it was designed when the logs were written.
-        logs: the sightings of each log, by a name for it; it has a clock of its own where it does
-            not say which node wrote it.
+        cluster: the design at the time when the logs were written.
+        logs: the sightings by log name. Sightings that name no node use a separate clock per log.
         skew: how far the clocks of two nodes may disagree, in seconds.
 
     >>> from clusckpt_spec.formats.cluster import Group, RegistryCheckpoint, Resource
@@ -159,7 +156,7 @@ def trace_of(
 def _match_for_trace(
     sighting: Sighting, index: CheckpointIndex, *, alone: bool
 ) -> MatchedSighting | str:
-    """Place a sighting, or say why nobody knows what it means or when it was."""
+    """Match a sighting to its checkpoint, or return the reason why it cannot be in the trace."""
     if sighting.kind is SightingKind.NOT_SAVED and sighting.status not in {None, ROOT_DELETED}:
         return f"no published rule explains status {sighting.status}"
     result = index.match(sighting)
@@ -173,7 +170,7 @@ def _match_for_trace(
 
 
 def _lines(occurrences: list[_Occurrence]) -> Iterator[TraceLine]:
-    """The lines in the order of time, or as they stand if the time of one is not known."""
+    """Yield trace lines in time order, or in input order if the times are not all comparable."""
     moments = [occurrence.at for occurrence in occurrences if occurrence.at is not None]
     zoned = {moment.tzinfo is not None for moment in moments}
     if len(moments) < len(occurrences) or len(zoned) != 1:
@@ -195,7 +192,7 @@ def _event(matched: MatchedSighting) -> CaptureCheckpoint | RestoreCheckpoint:
 
 
 def _observed(matched: MatchedSighting) -> Observation:
-    """What was seen: the node that owned the resource, and if it failed, the event that says so."""
+    """Return what a sighting shows: the owner node and, for a failure, the logged event."""
     resource, given, node = matched.resource, matched.checkpoint.given, matched.sighting.node
     owners = {resource.group: node} if node else {}
     if matched.sighting.kind is SightingKind.SAVED:
@@ -208,7 +205,7 @@ def _observed(matched: MatchedSighting) -> Observation:
 
 
 def _header(cluster: Cluster, known: Iterable[MatchedSighting], skew: float | None) -> Header:
-    """The header: at the start every node has each key and container, with contents unknown."""
+    """Return a header in which every node initially has each key and container."""
     checkpoints = [matched.checkpoint for matched in known]
     keys: WrittenTree = {join_path(entry.root): {} for entry in checkpoints if entry.root}
     containers = {entry.given: "initial contents" for entry in checkpoints if not entry.root}

@@ -1,8 +1,10 @@
-"""What the cmdlets of the module FailoverClusters give, in every form that people save.
+"""Readers for the output of the FailoverClusters cmdlets: text, CSV, JSON and CLIXML.
 
-Each form is turned into objects with properties (`given`), and these into facts (`gathering`);
-only the forms know how they cut, escape or drop things. `Export-ClusterDesign.ps1`, in
-`data/powershell`, collects everything that a review asks for in one file of the JSON form.
+Each reader converts its format to `objects.CmdletObject`s and handles that format's truncation and
+escaping. `facts_builder` then converts the objects to facts. Start with `objects`. Other packages
+use the readers exported here, and the recommended commands in `columns`.
+
+`data/powershell/Export-ClusterDesign.ps1` collects everything that a review needs in one JSON file.
 """
 
 from clusckpt.importers.powershell.clixml import CLIXML
@@ -14,4 +16,4 @@ from clusckpt.importers.reader import Reader
 __all__ = ["CLIXML", "CSV", "JSON", "PRINTED", "READERS"]
 
 READERS: tuple[Reader, ...] = (JSON, CLIXML, CSV, PRINTED)
-"""The readers of all forms; `PRINTED` takes any text with a table in it, so it stands last."""
+"""All PowerShell readers. `PRINTED` accepts any text that has a table, so it comes last."""

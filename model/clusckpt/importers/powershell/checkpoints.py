@@ -1,12 +1,12 @@
-"""The checkpoints that outputs list, of which resources, and which of the lists are whole.
+"""Extract checkpoints from cmdlet objects, and track which checkpoint lists are complete.
 
-One list mixes both kinds: for a crypto checkpoint Name is the provider, Type its type and Key the
-container; for a registry checkpoint Name is the key, and Type and Key are empty or missing. Where
-no Type and Key are shown at all, only a backslash tells: keys below HKEY_LOCAL_MACHINE that a
-product checkpoints have one, provider names have none. Source: the FailoverClusters module
-reference, Get-ClusterCheckpoint and Add-ClusterCheckpoint.
+Get-ClusterCheckpoint mixes both kinds in one list. For a crypto checkpoint, Name is the provider,
+Type the provider type and Key the container. For a registry checkpoint, Name is the key, and Type
+and Key are empty or missing. If neither column is shown, only a backslash distinguishes the kinds:
+the keys that products checkpoint have one, and provider names do not. Source: the FailoverClusters
+module reference, Get-ClusterCheckpoint and Add-ClusterCheckpoint.
 
-What could not be read of one resource leaves the lists of the others as they are.
+An unreadable checkpoint of one resource does not affect the lists of other resources.
 """
 
 import re
@@ -28,38 +28,38 @@ WMI_LIST_PROPERTIES: Final = {
     CheckpointKind.REGISTRY: "RegistryCheckpoints",
     CheckpointKind.CRYPTO: "CryptoCheckpoints",
 }
-"""The properties of MSCluster_Resource, the WMI class, that list checkpoints by kind."""
+"""The properties of the WMI class MSCluster_Resource that list checkpoints, by kind."""
 _PREFIXES = {
     CheckpointKind.REGISTRY: re.compile(r"(?:SOFTWARE|SYSTEM)\\", re.IGNORECASE),
     CheckpointKind.CRYPTO: re.compile(r"[0-9]+\\"),
 }
-"""How a checkpoint begins behind a comma; anything else may continue the name before it."""
+"""How a checkpoint starts. Any other text after a comma may be part of the previous name."""
 _IN_QUOTES = re.compile(r"'.*'|\".*\"")
 _JOINED = re.compile(r"(?<!\s)\s*+[,;|]\s*+")
-"""What people write between names when they make one text of a list, for a table."""
+"""The separators that people use to join a list into one table cell."""
 _BLANK = re.compile(r"\s+")
-"""What ConvertTo-Json writes there where it goes no deeper."""
+"""The separator with which ConvertTo-Json joins a list at its depth limit."""
 _PROVIDER_TYPES = {fold(provider): number for number, provider in DEFAULT_PROVIDERS.items()} | {
     fold("Microsoft Base Cryptographic Provider v1.0"): 1,
     fold("Microsoft Enhanced Cryptographic Provider v1.0"): 1,
     fold("Microsoft Base DSS and Diffie-Hellman Cryptographic Provider"): 13,
 }
-"""The types of providers, for checkpoints of which the Type is printed blank. A provider has one
-type, so of any other one the name alone tells containers apart.
+"""Provider types by provider name, for checkpoints whose Type is blank.
 
+A provider has only one type, so for other providers the name is enough to distinguish containers.
 Source: win32 SecCrypto, "Microsoft Cryptographic Service Providers".
 """
 _DECIMAL = re.compile(r"([0-9]+)(?:\.0+)?")
-"""A whole number; programs that read a column of numbers with gaps write it with a fraction."""
+"""An integer. Some programs append ".0" when they rewrite a numeric column that has gaps."""
 
 
 def checkpoint_of(obj: CmdletObject) -> Checkpoint:
-    r"""Give the registry checkpoint, or the crypto checkpoint as `Type\Name\Key`.
+    r"""Return an object's registry checkpoint, or its crypto checkpoint as `Type\Name\Key`.
 
-    Its view is not shown (A12), so a key stands as a native one.
+    The view is not shown (A12), so a key is assigned the native view.
 
     Raises:
-        Unclear: It is not shown completely, or is none that a cluster can have.
+        UnclearInput: The checkpoint is incomplete or invalid.
 
     >>> checkpoint_of(CmdletObject({"resource": "R", "name": r"Software\Example"}))
     RegistryCheckpoint(key='Software\\Example', view='native')
@@ -84,7 +84,7 @@ def checkpoint_of(obj: CmdletObject) -> Checkpoint:
 
 
 def is_checkpoint(written: str) -> bool:
-    r"""Whether text begins as a key or a container does, with or without quotes.
+    r"""Return whether text starts like a key or container, with or without quotes.
 
     >>> is_checkpoint(r"'Software\A'"), is_checkpoint(r"1\P\K"), is_checkpoint("Server")
     (True, True, False)
@@ -93,12 +93,13 @@ def is_checkpoint(written: str) -> bool:
 
 
 def checkpoints_in(obj: CmdletObject, kind: CheckpointKind) -> tuple[Checkpoint, ...] | None:
-    r"""Give all checkpoints of a kind that a resource lists itself, as WMI does; None if none does.
+    r"""Return the checkpoints of one kind in a WMI resource, or None if it lacks the property.
 
     Raises:
-        Unclear: The list is cut off, or what it lists cannot be told apart.
+        UnclearInput: The list is truncated, or cannot be split unambiguously.
 
-    >>> checkpoints_in(CmdletObject({"cryptocheckpoints": r"{1\P\A, 1\P\B}"}), CheckpointKind.CRYPTO)
+    >>> resource = CmdletObject({"cryptocheckpoints": r"{1\P\A, 1\P\B}"})
+    >>> checkpoints_in(resource, CheckpointKind.CRYPTO)
     ('1\\P\\A', '1\\P\\B')
     """
     listed = texts_of(obj, WMI_LIST_PROPERTIES[kind])
@@ -118,7 +119,7 @@ def checkpoints_in(obj: CmdletObject, kind: CheckpointKind) -> tuple[Checkpoint,
 
 
 def _has_second_checkpoint(separator: re.Pattern[str], written: str, kind: CheckpointKind) -> bool:
-    """Whether another checkpoint may begin behind a separator."""
+    """Return whether the text after any separator looks like the start of another checkpoint."""
     return any(_PREFIXES[kind].match(written, match.end()) for match in separator.finditer(written))
 
 
@@ -135,10 +136,10 @@ def _crypto_checkpoint(name: str, provider_type: str, key: str) -> Checkpoint:
 
 
 class CheckpointLists:
-    """The lists so far, as they are after the latest command."""
+    """The checkpoint list of each resource, updated command by command through a file."""
 
     def __init__(self) -> None:
-        """Begin without any."""
+        """Start with no lists."""
         self._listed: dict[Folded, CheckpointList] = {}
         self._complete_listings: list[tuple[int, ParsedCommand, ShownObjects]] = []
         self._doubts: list[tuple[int, Folded, Kinds]] = []
@@ -147,13 +148,13 @@ class CheckpointLists:
         self._adding = False
 
     def begin(self, *, adding: bool) -> None:
-        """Begin the output of the next command, which may add what no list before it has."""
+        """Start the output of the next command. `adding` is true if it may add checkpoints."""
         self._time += 1
         self._current = {}
         self._adding = adding
 
     def add(self, name: str, *checkpoints: Checkpoint, whole: Kinds = NO_KIND) -> None:
-        """Add checkpoints of a resource, which has no others of the kinds in `whole`."""
+        """Add checkpoints to a resource, and mark its list as complete for the kinds in `whole`."""
         resource = self._listed.setdefault(fold(name), CheckpointList(name))
         resource.whole |= whole
         self._current.setdefault(fold(name), []).extend(checkpoints)
@@ -161,20 +162,20 @@ class CheckpointLists:
             resource.add(entry)
 
     def remove(self, name: str, checkpoint: Checkpoint) -> bool:
-        """Take a checkpoint away that a command removed, and return whether it was listed."""
+        """Remove a checkpoint from a resource, and return whether it was listed."""
         resource = self._listed.get(fold(name))
         return resource is not None and resource.remove(checkpoint)
 
     def mark_lost(self, name: str, kinds: Kinds) -> None:
-        """Remember that a checkpoint of one of these kinds could not be read."""
+        """Record an unreadable checkpoint. If it may be new, earlier lists become incomplete."""
         if self._adding:
             self._doubts.append((self._time, fold(name), kinds))
 
     def mark_complete(self, command: ParsedCommand, shown: ShownObjects) -> None:
-        """Remember that a command listed everything, apart from what could not be read.
+        """Record that a command's output is a complete list, except for its unreadable rows.
 
-        What an earlier one listed, and this one does not, is there no more; but a list of nothing
-        may as well be one that was not copied.
+        Checkpoints that appear only in earlier output are dropped. An empty list drops nothing,
+        because the output may simply not have been copied.
         """
         self._complete_listings.append((self._time, command, shown))
         if not shown.names:
@@ -185,7 +186,10 @@ class CheckpointLists:
             self._listed[name].retain(self._current.get(name, ()), gone)
 
     def complete_kinds(self, resources: Iterable[ResourceFacts]) -> Kinds:
-        """Say of which kinds no resource has others, now that all resources are known."""
+        """Mark each resource's complete lists, and return the kinds complete for all resources.
+
+        Call this at the end of the file, when all resources are known.
+        """
         every, known = NO_KIND, [*resources]
         for time, command, shown in self._complete_listings:
             lost = dict(shown.lost)
@@ -201,14 +205,14 @@ class CheckpointLists:
         return every
 
     def facts(self) -> tuple[ResourceFacts, ...]:
-        """Say what is listed, by resource."""
+        """Return the list of each resource as facts."""
         return tuple(checkpoints.facts() for checkpoints in self._listed.values())
 
 
 def _covered_resources(
     command: ParsedCommand, shown: ShownObjects, known: Iterable[ResourceFacts]
 ) -> Iterator[str]:
-    """The resources whose checkpoints a command lists, with those that have none."""
+    """Yield the resources that a listing command covers, including those without checkpoints."""
     if command.of == "resource":
         yield from command.names
     yield from shown.names.values()

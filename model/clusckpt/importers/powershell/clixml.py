@@ -1,11 +1,9 @@
-"""Reading what Export-Clixml writes: whole objects, as deep as its `-Depth` says.
+"""Read Export-Clixml output, which serializes objects down to the given `-Depth`.
 
-Source: [MS-PSRP] 2.2.5, Serialization.
-
-An `Obj` has properties (`Props`, and `MS` for added ones), a list (`LST` and its like), a
-dictionary (`DCT`), or a plain value beside the text that it prints as (`ToString`). `Ref` names an
-object that ended above. Document types, and with them entities, are refused: Export-Clixml writes
-none. Source: [MS-PSRP] 2.2.5, Serialization.
+An `Obj` holds properties (`Props`, and `MS` for extended ones), a list (`LST` and similar), a
+dictionary (`DCT`), or a primitive value with its display text (`ToString`). `Ref` refers to an
+earlier, complete object. DTDs, and therefore entities, are rejected; Export-Clixml never writes
+them. Source: [MS-PSRP] 2.2.5, Serialization.
 """
 
 import re
@@ -28,7 +26,7 @@ _UNIT = re.compile("[0-9A-Fa-f]{4}")
 
 
 def unescape(text: str) -> str:
-    r"""Put the characters back that are written as code units; half a pair of them stays one.
+    r"""Decode `_xHHHH_` escapes of UTF-16 code units. Unpaired surrogates are preserved.
 
     >>> unescape("a_x000A_b_x005F_x000A_")
     'a\nb_x000A_'
@@ -42,10 +40,10 @@ def _characters(match: re.Match[str]) -> str:
 
 
 DEPTH_LIMIT = 100
-"""How many elements may stand inside each other; Export-Clixml needs three for each -Depth."""
+"""The maximum nesting of elements. Export-Clixml uses three levels per unit of -Depth."""
 
 ELEMENT_LIMIT = 2_000_000
-"""The most elements in a file: they bound its memory."""
+"""The maximum number of elements in a file, which bounds memory use."""
 
 _LISTS = {"Objs", "LST", "IE", "QUE", "STK"}
 _NAMED = {"Props", "MS", "En"}
@@ -56,7 +54,7 @@ _UNPAIRED_SURROGATE = LostValue("contains an unpaired surrogate")
 
 @dataclass(slots=True)
 class _Element:
-    """An element on the way; `values` are those in it, each with its tag and its name."""
+    """An element being parsed. `values` holds the (tag, name, value) of each finished child."""
 
     attributes: dict[str, str]
     line: int
@@ -77,7 +75,7 @@ class _Element:
         return None if tag == "Nil" else written
 
     def object_value(self) -> object:
-        """Take what an `Obj` shows: a list or dictionary, or properties, or how it prints."""
+        """Return the value of an `Obj`: its list or dictionary, else its properties or its text."""
         parts = {tag: value for tag, _, value in self.values}
         properties, added, printed = (parts.pop(tag, None) for tag in ("Props", "MS", "ToString"))
         plain = next(iter(parts.values()), None)
@@ -89,13 +87,13 @@ class _Element:
 
 
 class ClixmlTree:
-    """The content of a file, and in `lines` where each mapping in it begins, by its `id`."""
+    """A parsed CLIXML file. `lines` maps the `id` of each dict in `content` to its first line."""
 
     def __init__(self, text: str, path: str) -> None:
-        """Read the text of a file; `path` is for messages.
+        """Parse the text of a file. `path` is used in messages.
 
         Raises:
-            UnusableInput: It is not XML, has a document type, or is too deep or too large.
+            UnusableInput: The text is not XML, has a DTD, or is too deep or too large.
         """
         self.content: object = None
         self.lines: dict[int, int] = {}

@@ -1,4 +1,4 @@
-"""Identity."""
+"""Detect output from a second cluster in one file. Names are unique only within a cluster."""
 
 from contextlib import suppress
 
@@ -17,11 +17,14 @@ from clusckpt.importers.powershell.outputs import (
 from clusckpt.importers.reader import UnclearInput
 
 _LOCAL = "."
-"""What the cmdlets call the cluster that a console is on."""
+"""The cmdlets' name for the cluster on which the console runs."""
 
 
 class ClusterIdentity:
+    """Tracks which cluster a file describes: the first one that a command or object refers to."""
+
     def __init__(self, path: str) -> None:
+        """Start with no known cluster. `path` is used in messages."""
         self._path = path
         self._cluster = ""
         self._commands: tuple[ParsedCommand, ...] = ()
@@ -31,19 +34,21 @@ class ClusterIdentity:
 
     @property
     def name(self) -> str:
+        """The name of the cluster, or "" if the file has not shown it."""
         return "" if self._cluster == _LOCAL else self._cluster
 
     def begin(self, commands: tuple[ParsedCommand, ...]) -> None:
+        """Start the output of the given commands, which may name a cluster."""
         self._commands = commands
         self._target = next((command.cluster for command in commands if command.cluster), "")
 
     def mismatch(self, obj: CmdletObject) -> str:
-        """Tell an object of a second cluster: names are unique inside one cluster only.
+        """Describe the mismatch if an object belongs to another cluster, or else return "".
 
-        A command that names no cluster is about that of its console, which its objects may name.
+        A command without -Cluster refers to the local cluster, whose name its objects may reveal.
         """
         name = ""
-        with suppress(UnclearInput):  # then this object does not say which cluster it is of
+        with suppress(UnclearInput):  # the object does not identify its cluster
             name = _cluster_of(obj)
         if self._commands and not self._target:
             name = self._local = name or self._local
@@ -59,7 +64,7 @@ class ClusterIdentity:
         )
 
     def check_node_list(self, shown: ShownObjects) -> None:
-        """Refuse a second list of all nodes that has nothing in common with the first."""
+        """Raise UnusableInput if a complete node list shares no node with the first such list."""
         first = self._first_nodes = self._first_nodes or {*shown.names}
         if first.isdisjoint(shown.names):
             problem = f"a second cluster, with the nodes {listed(shown.names.values())}"
@@ -69,7 +74,7 @@ class ClusterIdentity:
 
 
 def _cluster_of(obj: CmdletObject) -> str:
-    """The cluster of an object, which may stand with the resource or group that it is about."""
+    """Return the Cluster property of an object, or of the resource or group nested in it."""
     about = (obj.properties.get(name) for name in ("resource", "clusterobject"))
     every = [obj, *(make_object(candidate) for candidate in about if isinstance(candidate, dict))]
     return next((name for candidate in every if (name := text_of(candidate, "Cluster"))), "")

@@ -1,11 +1,12 @@
-"""The columns of a printed table: where they start, and the cells of a line, even a pushed one.
+"""Find the columns of a printed table and split its rows into cells.
 
-Only the dashed line under the header says where columns start, in any language. A line whose
-text does not line up with it has no cells that could be trusted.
+Column positions come from the dashed line under the header, which works in any language. A row that
+does not line up with the dashes is rejected.
 
-`cluster res`, `cluster group` and `cluster node` cut nothing off: a cell takes its width or more,
-and one blank. A table that names resources and checkpoints lists these, whatever it comes from: the
-help says what `cluster res /checkpoints` lists, and no document that we have shows how it looks.
+`cluster res`, `cluster group` and `cluster node` never truncate. A cell takes at least its column's
+width plus one space, so a long name pushes the later cells to the right. Any table with a resource
+column and a checkpoint column is read as a checkpoint list, because the help describes what
+`cluster res /checkpoints` lists but no available document shows its layout.
 """
 
 import re
@@ -24,14 +25,15 @@ _PROPERTIES: Final = {
     ("group", "node", "status"): ("name", "ownernode", "state"),
     ("node", "node id", "status"): ("name", "id", "state"),
 }
-"""What the columns are called by the cmdlets."""
+"""The cmdlet property names that correspond to the column headers of cluster.exe."""
 _BY_WIDTH: Final = {
     (20, 20, 15): ("name", "ownergroup", "ownernode", "state"),
     (20, 15): ("name", "ownernode", "state"),
     (14, 7): ("name", "id", "state"),
 }
-"""The same by the widths of all columns but the last, for names in another language. That these
-widths are the same there is taken for granted: no such output was at hand.
+"""The same mapping for localized headers, keyed by the widths of all columns but the last.
+
+The widths are assumed to be the same in every language; no localized output was available.
 """
 CHECKPOINT_LISTING: Final = ("resource", "name")
 _CHECKPOINTS = re.compile(r"[\w ]{0,40}?(?:check ?points?(?: ?names?)?|registry ?keys?)")
@@ -40,11 +42,11 @@ _RESOURCE = {"resource", "resourcename", "resource name"}
 
 _END_OF_WORD = re.compile(r"(?<=\S) ")
 _MAX_SPLITS = 100
-"""So many ways are looked at; a line of a cluster has a few."""
+"""The maximum number of splits tried for one row. Real rows have only a few."""
 
 
 def properties_of(header: tuple[str, ...], *widths: int) -> tuple[str, ...] | None:
-    """Tell what the cmdlets call the columns of a table that is none of theirs; None for theirs.
+    """Return the cmdlet property names for a known non-cmdlet table, or None for other tables.
 
     >>> properties_of(("resource", "registry checkpoint")), properties_of(("resource", "name"))
     (('resource', 'name'), None)
@@ -59,7 +61,7 @@ def properties_of(header: tuple[str, ...], *widths: int) -> tuple[str, ...] | No
 
 
 def possible_splits(line: str, starts: tuple[int, ...]) -> list[tuple[str, ...]]:
-    """Give every way to cut a line into cells; none if it is no row of the table.
+    """Return the possible ways to split a cluster.exe row into cells, or [] if it is not a row.
 
     >>> possible_splits("SQL Agent (A) G1   Online", (0, 7, 12))
     [('SQL Agent (A)', 'G1', 'Online')]
@@ -69,7 +71,7 @@ def possible_splits(line: str, starts: tuple[int, ...]) -> list[tuple[str, ...]]
 
 
 def _pushed_cells(line: str, start: int, widths: list[int]) -> Iterator[tuple[str, ...]]:
-    """Cut the rest of a line: a cell ends at its width, or behind a name that is longer."""
+    """Yield each split of the rest of a line. A cell ends at its width or after a later word."""
     if not widths:
         if line[start : start + 1].strip():
             yield (line[start:],)
@@ -80,7 +82,7 @@ def _pushed_cells(line: str, start: int, widths: list[int]) -> Iterator[tuple[st
         cell = line[start:end].strip()
         if "  " in cell:
             return
-        aligned = line[start : start + 1] != " " or cell.isdigit()  # numbers stand on the right
+        aligned = line[start : start + 1] != " " or cell.isdigit()  # numbers are right-aligned
         if cell and aligned and line[end : end + 1] == " ":
             yield from ((cell, *rest) for rest in _pushed_cells(line, end + 1, others))
 
@@ -101,7 +103,7 @@ _LEFT_ALIGNED = {
     "resource",
     "resourcetype",
 }
-"""Names and lists. Others may be numbers or states, which Format-Table may align to the right."""
+"""Columns of names and lists. Format-Table may right-align others, such as numbers and states."""
 _NEVER_EMPTY = {
     name.lower(): name
     for name in (
@@ -117,7 +119,7 @@ _NEVER_EMPTY = {
     )
 }
 PRINT_IN_FULL = "Format-Table -AutoSize | Out-String -Width 4096"
-"""What a cmdlet is printed with so that no cell is cut off."""
+"""The pipeline that prints a table without truncating any cell."""
 LIST_CHECKPOINTS: Final = (
     "Get-ClusterCheckpoint | Format-Table Resource, Name, Type, Key -AutoSize "
     "| Out-String -Width 4096"
@@ -130,7 +132,7 @@ _ELLIPSES = ("...", "\N{HORIZONTAL ELLIPSIS}")
 
 
 def is_dashed(line: str) -> bool:
-    """Whether a line is the dashed line of a table with at least two columns.
+    """Return whether a line is the dashed line of a table with at least two columns.
 
     >>> is_dashed("--------    ----"), is_dashed("|---|:--|"), is_dashed("---")
     (True, True, False)
@@ -139,7 +141,7 @@ def is_dashed(line: str) -> bool:
 
 
 def cell_value(cell: str) -> str | LostValue:
-    """Take what a table or a list shows of a property; it may have been cut off.
+    """Return the text of a table cell or list value, or a `LostValue` if it is truncated.
 
     >>> cell_value("{N1, N2} "), cell_value("{N1, N2...}") == "{N1, N2...}"
     ('{N1, N2}', False)
@@ -157,16 +159,16 @@ def cell_value(cell: str) -> str | LostValue:
 
 
 COLUMN_LIMIT = 100
-"""The most columns in a table that is read; the cmdlets print four."""
+"""The maximum number of columns in a table. The cmdlets print four."""
 
 
 @dataclass(frozen=True, slots=True)
 class Columns:
-    """The columns of one table: their names in small letters, and where each starts and ends.
+    """The layout of one table: lower-case column names, and where their dashes start and end.
 
-    They start and end as the dashes do; a cell is longer on one side only. In a table of
-    cluster.exe a long name `pushes` the columns behind it. In one of Markdown they start anywhere,
-    and it has no `starts`.
+    A cell extends beyond its dashes on one side only. `pushes` is true for cluster.exe tables,
+    where a long name shifts the later cells. A Markdown table has no fixed positions, so its
+    `starts` is empty.
     """
 
     names: tuple[str, ...]
@@ -176,7 +178,7 @@ class Columns:
 
     @classmethod
     def of(cls, header: str, dashed: str) -> Self:
-        """Read the columns off a header and the dashed line under it.
+        """Determine the columns from a header and the dashed line under it.
 
         >>> Columns.of("Resource  Name", "--------  ----")
         Columns(names=('resource', 'name'), starts=(0, 10), ends=(8, 14), pushes=False)
@@ -191,10 +193,10 @@ class Columns:
         return cls(properties or names, starts, ends, properties is not None)
 
     def cells(self, line: str) -> dict[str, str]:
-        """Cut a line into cells by the name of the column.
+        """Split a row into cells, by column name.
 
         Raises:
-            Unclear: The line does not fit the columns.
+            UnclearInput: The line does not fit the columns.
         """
         reject_if(len(self.names) > COLUMN_LIMIT, f"the table has more than {COLUMN_LIMIT} columns")
         reject_if(
@@ -223,11 +225,11 @@ class Columns:
         return {name: cell.strip(" ") for name, cell in cut.items()}
 
     def unclear_row(self, number: int, line: str, reason: str) -> CmdletObject:
-        """Give a line whose cells cannot be told apart."""
+        """Return a placeholder object for a row that cannot be split into cells."""
         return CmdletObject(dict.fromkeys(self.names), number, line, reason)
 
     def is_row_after_gap(self, line: str) -> bool:
-        """Whether a line below a gap is a row: its cells stand apart in their columns.
+        """Return whether a line that follows a blank line fits the columns, and so is a row.
 
         >>> columns = Columns.of("Resource  Name", "--------  ----")
         >>> columns.is_row_after_gap("R         A"), columns.is_row_after_gap("So it was a failure")
@@ -242,7 +244,7 @@ class Columns:
 
     @staticmethod
     def _start(name: str, start: int, end: int, line: str) -> int:
-        """Where a cell starts: further left if it is on the right and longer than its dashes."""
+        """Return where a cell starts. A long right-aligned cell starts before its dashes."""
         right_aligned = name not in _LEFT_ALIGNED and not line[end : end + 1].strip(" ")
         return (
             line.rfind(" ", 0, start) + 1 if right_aligned and line[start:end].isalnum() else start
@@ -250,7 +252,7 @@ class Columns:
 
 
 def empty_required_column(cells: dict[str, str]) -> str | None:
-    """Name a column that is empty and never is in a complete row; None if there is none.
+    """Return the name of an empty column that a complete row always fills, or None.
 
     >>> empty_required_column({"resource": "", "name": "Provider v1.0"})
     'Resource'
@@ -260,7 +262,7 @@ def empty_required_column(cells: dict[str, str]) -> str | None:
 
 
 def _between_pipes(line: str) -> list[str]:
-    """The cells of a row in Markdown, without the marks of code around a name."""
+    """Return the cells of a Markdown row, without backticks around them."""
     inside = line.strip(" ").removeprefix("|").removesuffix("|")
     return [cell.replace("\\|", "|").strip(" `") for cell in _PIPE.split(inside)]
 
@@ -271,7 +273,7 @@ def _cut(line: str, starts: tuple[int, ...]) -> list[str]:
 
 
 def _runs_over(line: str, starts: tuple[int, ...]) -> bool:
-    """Whether there is text before the first column, or across the start of another."""
+    """Return whether a line has text before the first column or across the start of another."""
     before = line[: starts[0]]
     return bool(before.strip(" ")) or any(
         line[start - 1 : start].strip(" ") for start in starts[1:]

@@ -1,8 +1,8 @@
-"""What a command asks for: everything of a kind that the cluster has, some of it, or nobody knows.
+"""Parse command lines to determine what their output lists and whether it is complete.
 
-A list is only known to be whole if its command is understood word by word. Source: the syntax of
-the cmdlets in the FailoverClusters module reference, of Get-WmiObject and Get-CimInstance,
-about_Pipelines, and the help of cluster.exe.
+Output counts as complete only if every word of its command is understood. Sources: the cmdlet
+syntax in the FailoverClusters module reference, the references of Get-WmiObject and
+Get-CimInstance, about_Pipelines, and the help of cluster.exe.
 """
 
 import re
@@ -21,7 +21,7 @@ _PART = re.compile(
     r"""(?P<quoted>"[^"]*+"|'[^']*+')|(?P<mark>[|;,(){}"'])|(?P<bare>[^\s"'|;,(){}]++)"""
 )
 _NOT_A_NAME = re.compile(r"[*?\[\]$`<>&@]")
-"""What may stand for other text: wildcards, variables, escapes, and where output goes."""
+"""Characters that make a word non-literal: wildcards, variables, escapes and redirections."""
 _MAX_COMMAND_LENGTH = 10_000
 
 _GETS: dict[str, ObjectKind | None] = {
@@ -38,7 +38,7 @@ _EDITS = re.compile(f"{ADD}|{REMOVE}", re.IGNORECASE)
 _DISCARDED = re.compile(
     r"\A\s*+\$\w++ *+= *+(?=(?:add|remove)-)|[12*]?> *+\$null\b|(?<=-confirm):\$\w+", re.IGNORECASE
 )
-"""What changes nothing of an edit: where its output goes, and whether it asks."""
+"""The parts of an edit command that do not affect its result: output handling and -Confirm."""
 _CHANGES_BY_CLUSTER_EXE = re.compile("/(?:add|remove|set|move|on|off|create|delete|fail).*")
 _QUERIES = {"get-wmiobject", "gwmi", "get-ciminstance", "gcim"}
 _CLASSES: dict[str, ObjectKind] = {
@@ -46,10 +46,10 @@ _CLASSES: dict[str, ObjectKind] = {
     "mscluster_resourcegroup": "group",
     "mscluster_resource": "resource",
 }
-"""The classes of the WMI provider whose instances are what the cmdlets give."""
+"""The WMI classes whose instances correspond to the cmdlets' objects."""
 _WMI_LOCATION_OPTION = re.compile("-(?:n[a-z]*|co[a-z]*|cn)")
 _WMI_CLASS_OPTION = re.compile("-cl[a-z]*")
-"""Options of WMI, which may be cut short."""
+"""The -Class option of the WMI cmdlets, which may be abbreviated."""
 _CLUSTER_EXE = re.compile(r"(?:.*\\)?cluster(?:\.exe)?")
 _NOUNS: dict[str, ObjectKind] = {
     "node": "node",
@@ -64,7 +64,7 @@ _NAMES: dict[str, ObjectKind | None] = {
     "-resourcename": "resource",
     "-group": "group",
 }
-"""Options that name objects, and of which kind; None is the kind that the cmdlet gives."""
+"""The options that name objects, with the objects' kind. None means the cmdlet's own kind."""
 _CHECKPOINTS = {
     "-registrycheckpoint": CheckpointKind.REGISTRY,
     "-cryptocheckpoint": CheckpointKind.CRYPTO,
@@ -79,15 +79,17 @@ _FILTERS = re.compile(r"where(?:-object)?|\?")
 
 @dataclass(frozen=True, slots=True)
 class ParsedCommand:
-    """What a command gives: objects of `kind`, None if that is not known.
+    """What one pipeline outputs or changes.
 
-    They are those of the cluster, or with `names` only those of the groups or resources (`of`) that
-    are called so; nothing that fits is left out if `whole`. `owned` is what the owners own, and
-    `checkpoints` are the kinds that are listed. What `prints` leaves nothing out of a console.
-    `cluster` is the name of the cluster, if the command says which. One that `changes` the cluster
-    gives at most what it changed, and `edit` is what it does to a list of checkpoints, unless that
-    is only `simulated`.
-    Where there is a `cmdlet` there are all of them.
+    `kind` is the kind of object that it outputs, or None if unknown. If `names` is set, the output
+    covers only the groups or resources (see `of`) with those names. `whole` is true if nothing else
+    is filtered out. For an owner list, `owned` is the kind of object that it belongs to; for a
+    checkpoint list, `checkpoints` holds the kinds listed. `prints` is false if the output goes to a
+    file, so that the console may not show it. `cluster` is the cluster that the command names, if
+    any. `cmdlet` is false for cluster.exe.
+
+    If `changes` is true, the command modifies the cluster and outputs at most what it changed.
+    `edit` is its effect on a checkpoint list, and `simulated` is true if it ran with -WhatIf.
     """
 
     kind: ObjectKind | None = None
@@ -106,9 +108,10 @@ class ParsedCommand:
 
 @lru_cache(maxsize=1000)
 def parse_commands(command: str) -> tuple[ParsedCommand, ...]:
-    """Tell what a line of commands asks for, one by one.
+    """Parse a command line, and return a result for each statement that matters.
 
-    >>> [parsed] = parse_commands("Get-ClusterResource 'SQL Server' | Get-ClusterCheckpoint | ft -AutoSize")
+    >>> line = "Get-ClusterResource 'SQL Server' | Get-ClusterCheckpoint | ft -AutoSize"
+    >>> [parsed] = parse_commands(line)
     >>> parsed.kind, parsed.of, parsed.names, parsed.whole
     ('checkpoint', 'resource', ('SQL Server',), True)
     >>> parse_commands("Get-ClusterCheckpoint | Select-Object -First 5")[0].whole
@@ -124,7 +127,7 @@ def parse_commands(command: str) -> tuple[ParsedCommand, ...]:
         if ended_by == ";":
             commands.append(current)
             current = ParsedCommand(whole=True)
-    # A cmdlet may also be in a loop, in parentheses or behind an assignment.
+    # A cmdlet may also be in a loop, in parentheses or on the right of an assignment.
     hidden = len(_EDITS.findall(command)) > sum(
         bool(parsed.edit or parsed.simulated) for parsed in commands
     )
@@ -157,14 +160,14 @@ def is_understood(command: str) -> bool:
 
 @dataclass(slots=True)
 class _Stage:
-    """The words of one command in a pipeline; `clear` if they stand for nothing but themselves."""
+    """The words of one pipeline stage. `is_literal` is false if PowerShell may expand any."""
 
     words: list[tuple[str, ...]]
     is_literal: bool = True
 
 
 def _stages(command: str) -> Iterator[tuple[str, _Stage]]:
-    """Cut commands where pipes and semicolons stand outside quotes, braces and parentheses."""
+    """Split a command at top-level pipes and semicolons. Yield each terminator and its stage."""
     stage, depth, joined = _Stage([]), 0, False
     for part in _PART.finditer(f"{command} ;"):
         mark = part["mark"] or ""
@@ -198,7 +201,7 @@ def _stages(command: str) -> Iterator[tuple[str, _Stage]]:
 
 
 def _apply_stage(before: ParsedCommand, stage: _Stage) -> ParsedCommand:
-    """Tell what comes out of a command into which something goes."""
+    """Return what a pipeline outputs after a stage, given what it outputs before it."""
     if not stage.words:
         return before if stage.is_literal else ParsedCommand()
     name, options = stage.words[0][0].lower(), stage.words[1:]
@@ -225,7 +228,7 @@ def _apply_stage(before: ParsedCommand, stage: _Stage) -> ParsedCommand:
 
 
 def _parse_get(before: ParsedCommand, name: str, stage: _Stage) -> ParsedCommand:
-    """Tell what a cmdlet lists, by its options and by what it lists it for."""
+    """Return what a Get-Cluster* cmdlet lists, given its options and its pipeline input."""
     kind = _GETS[name]
     if kind is None:
         named = [word[0] for word in stage.words[1:] if not word[0].startswith("-")]
@@ -255,7 +258,7 @@ def _parse_get(before: ParsedCommand, name: str, stage: _Stage) -> ParsedCommand
 
 
 def _parse_other(before: ParsedCommand, name: str, stage: _Stage) -> ParsedCommand | None:
-    """Tell what is asked for by a command that is none of the cmdlets; None if it is unknown."""
+    """Parse a WMI query, a cluster.exe call or a modifying cmdlet; otherwise return None."""
     if name in _QUERIES:
         return _parse_wmi_query(stage)
     if _CLUSTER_EXE.fullmatch(name):
@@ -264,7 +267,7 @@ def _parse_other(before: ParsedCommand, name: str, stage: _Stage) -> ParsedComma
 
 
 def _parse_change(before: ParsedCommand, name: str, stage: _Stage) -> ParsedCommand:
-    """Tell what a cmdlet changes; Add-ClusterCheckpoint also prints what it adds."""
+    """Parse a cmdlet that changes the cluster. Add-ClusterCheckpoint also prints what it adds."""
     if name not in {ADD, REMOVE}:
         return ParsedCommand(changes=True, edit=before.edit)
     one_resource = before.kind == before.of == "resource" and len(before.names) == 1
@@ -280,7 +283,7 @@ def _parse_change(before: ParsedCommand, name: str, stage: _Stage) -> ParsedComm
 
 
 def _parse_wmi_query(stage: _Stage) -> ParsedCommand:
-    """Tell what instances of WMI are asked for: all of a class, or nobody knows."""
+    """Parse a WMI query. Its output is complete only if it selects one class without a filter."""
     classes, whole = [], stage.is_literal
     options = iter(stage.words[1:])
     for word in options:
@@ -295,9 +298,9 @@ def _parse_wmi_query(stage: _Stage) -> ParsedCommand:
 
 
 def _parse_cluster_exe(stage: _Stage) -> ParsedCommand:
-    """Tell what cluster.exe lists: everything of a kind, checkpoints, or owners of one thing.
+    """Parse a cluster.exe call that lists objects, checkpoints or the owners of one object.
 
-    No published document shows how it prints the latter two, so they are never taken for whole.
+    The output formats of the last two are undocumented, so they never count as complete.
     """
     words = [word[0] for word in stage.words[1:]]
     place = next((index for index, word in enumerate(words[:2]) if word.lower() in _NOUNS), None)
@@ -320,6 +323,6 @@ def _parse_cluster_exe(stage: _Stage) -> ParsedCommand:
 
 
 def _short_name(name: str) -> str:
-    """The name of a cluster without its domain; empty for the local one, an address, a variable."""
+    """Return a cluster name without its domain, or "" for ".", an IP address or a variable."""
     short = name.partition(".")[0]
     return "" if short.isdigit() or _NOT_A_NAME.search(short) else short

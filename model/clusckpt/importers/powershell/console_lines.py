@@ -1,4 +1,4 @@
-"""Lines."""
+"""Recognize the console lines that are not data: commands, errors and transcript banners."""
 
 import re
 
@@ -15,18 +15,18 @@ BARE_COMMAND = re.compile(
 _NAMED = re.compile(
     r"(?:\$[\w.]{1,50}+ *+[=|] *+)?+(?P<cmdlet>[A-Za-z]{2,20}+-Cluster\w*+)", re.IGNORECASE
 )
-"""A command in a title, or behind a prompt of somebody's own."""
+"""A cmdlet in a heading or after a custom prompt."""
 _ARGUMENTS = re.compile(r"""(?![,.)]).*(?:[|;"'$*,({]| -\w)""")
-"""What words behind a cmdlet have if they are no prose."""
+"""The punctuation that distinguishes a cmdlet's arguments from prose after its name."""
 ERROR_POSITION = re.compile(r"\s*+(?:\+|[0-9]*+ *+\|)")
-"""How an error shows where it happened."""
+"""The lines of an error message that point to the failing code."""
 LOGGED_CALL = re.compile(r"\s*+\w++\(")
-"""How a transcript logs errors and calls behind a prompt: `TerminatingError(...)`."""
+"""An error or call that a transcript logs after a prompt, such as `TerminatingError(...)`."""
 PARAMETER = re.compile(r"\s*+[-\u2013][A-Za-z]{3}")
 MARKUP = re.compile(r"\s*+(?:[0-9]{1,2}[.)]|PS\b[^>]*+>)?[\s`*-]*+")
-"""What may surround a command that is not part of a sentence: a number, a bullet, a prompt."""
+"""The text allowed around a command that is not part of a sentence: a number, bullet or prompt."""
 DECLINED = re.compile(r".*\[Y\] .*\[N\] .*: *[NL] *", re.IGNORECASE)
-"""The answer No to a request for confirmation."""
+"""A confirmation prompt that was answered with No."""
 ERROR = re.compile(r"\s*+(?:\+ (?:CategoryInfo|FullyQualifiedErrorId)\b|[A-Za-z]++-\w++ ?: ?\S)")
 TRANSCRIPT_BANNER = re.compile(
     r"\*{10,}+|(?:Windows )?PowerShell transcript (?:start|end)"
@@ -34,7 +34,7 @@ TRANSCRIPT_BANNER = re.compile(
     r"|(?:(?:Command s|S)tart time|End time|Username|RunAs User|Configuration Name|Machine"
     r"|Host Application|Process ID|\w*Versions?|PSEdition|GitCommitId|OS|Platform): .*"
 )
-"""What Start-Transcript writes around commands; its own words, never a row."""
+"""The lines that Start-Transcript writes around commands."""
 INCOMPLETE = re.compile(
     r"\s*+(?:\+ (?:CategoryInfo|FullyQualifiedErrorId)\b.*|[A-Za-z]++-\w++ ?: ?\S.*|Line \|.*"
     r"|[^\w.]*+(?:\.{3}|\N{HORIZONTAL ELLIPSIS}|(?:snip\w*+|cut|more)\b)\W*+"
@@ -43,19 +43,18 @@ INCOMPLETE = re.compile(
     r"|\^C\s*+)",
     re.IGNORECASE,
 )
-"""What says that something is missing: an error in any language, a mark of what was left out,
-or an interrupt."""
+"""A sign of missing output: an error in any language, an omission marker or an interrupt."""
 
 
 def ends_output(line: str) -> bool:
-    """Whether a line ends what stands above it, also without a gap."""
+    """Return whether a line ends the preceding output even without a blank line before it."""
     return any(
         kind.fullmatch(line) for kind in (PROMPT, BARE_COMMAND, TRANSCRIPT_BANNER, INCOMPLETE)
     )
 
 
 def command_in_prose(line: str) -> str:
-    """The command that a line names whose output may stand below; empty if it names none.
+    """Return the command that a line of prose introduces, or "" if there is none.
 
     >>> command_in_prose("The output of `Get-ClusterCheckpoint -ResourceName A`:")
     'Get-ClusterCheckpoint -ResourceName A'

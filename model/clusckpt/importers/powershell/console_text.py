@@ -1,8 +1,11 @@
-"""Reading what PowerShell prints: tables and lists, with the prompts and the prose between them.
+"""Read PowerShell console output: tables and lists, mixed with prompts and prose.
 
-Format-Table cuts long cells and marks them with `...`; a cut cell is never used: two different
-names may look the same once they are cut. Other text is passed over unless it may be a row. Source:
-the examples of the FailoverClusters module reference, and about_Format.ps1xml.
+Format-Table truncates long cells and marks them with `...`. A truncated cell is never used, because
+two different names can be truncated to the same text. Prose is ignored unless it could be a row.
+`console_lines` recognizes commands and errors, `table_rows` parses rows, and `list_format` parses
+Format-List output.
+
+Sources: the examples in the FailoverClusters module reference, and about_Format.ps1xml.
 """
 
 import re
@@ -53,9 +56,9 @@ _DASHED = re.compile(r"^ *+(?:-{2,}+ ++--|\|?+ *+:?+-++:?+ *+\|).*$", re.MULTILI
 _NO_TABLE = "the line is not part of a table or list"
 _ONE_COLUMN = re.compile(" *+-{3,}+ *+")
 _TABBED = re.compile(r"^ *+-{2,}+(?:\t-{2,}+)++[ \t\r]*+$", re.MULTILINE)
-"""The dashed line of a table that went through a spreadsheet or a word processor."""
+"""The dashed line of a table that was copied through a spreadsheet or word processor."""
 _ALL = re.compile(r"Listing status for all available (resource|resource group|node)s:")
-"""What cluster.exe says above a list of all that there are."""
+"""The heading that cluster.exe prints above a complete list."""
 _LISTED = re.compile(
     r"^(?:ClusterObject|DependencyExpression|OwnerGroup|OwnerNode|ResourceType|State|Resource) +: "
     r"|/listowners",
@@ -67,7 +70,7 @@ _TRIMMED = re.compile(
     re.MULTILINE | re.IGNORECASE,
 )
 _TITLE_LINES = 3
-"""The most lines from a title to its table."""
+"""The maximum distance in lines from a title to its table."""
 _DOUBLE_SPACED = 2
 _RULE = re.compile(r" *+[-=]{2}[-= ]*+")
 
@@ -100,12 +103,12 @@ def _read(contents: Contents) -> Facts:
 
 
 def _without_tabs(text: str) -> str:
-    """Write a tab as what it stands for: the next cell of a table, or else blanks."""
+    """Replace tabs with cell separators if there is a tab-separated table, or else with spaces."""
     return text.replace("\t", "|") if _TABBED.search(text) else text.expandtabs()
 
 
 def _ends_mid_row(lines: list[str]) -> bool:
-    """Whether a file was cut off in a table, in which all lines before the last are as long."""
+    """Return whether the file ends in a padded table whose last row is shorter than the others."""
     table = [*takewhile(str.strip, reversed(lines))]
     lengths = {len(line) for line in table[1:]}
     padded = len(table) > len(("header", "dashes", "row")) and table[1].endswith(" ")
@@ -113,7 +116,11 @@ def _ends_mid_row(lines: list[str]) -> bool:
 
 
 class _ConsoleParser:
-    """What has been read so far, and the table or list that the next line belongs to."""
+    """A line-by-line parser that groups tables and lists under the commands that printed them.
+
+    `skipped` holds the numbers of the lines that were not understood, for the backstop. The
+    `_read_*` methods that return a bool return whether they consumed the line.
+    """
 
     def __init__(self) -> None:
         self.outputs = [CommandOutput()]
@@ -135,6 +142,7 @@ class _ConsoleParser:
         self._owners: list[str] | None = None
 
     def feed(self, number: int, line: str, below: str) -> None:
+        """Process one line. `below` is the next line, which shows whether this one is a header."""
         if self._extend_list_entry(number, line):
             return
         awaited, self._dashed_next = self._dashed_next, False
@@ -158,7 +166,7 @@ class _ConsoleParser:
             self._read_after_gap(number, line)
 
     def _extend_list_entry(self, number: int, line: str) -> bool:
-        """Add a line to the object of a list, or else end that object."""
+        """Add a line to the current Format-List entry and return True, or else end the entry."""
         if self._entry is None:
             return False
         if self._entry.add_line(line):
@@ -181,7 +189,7 @@ class _ConsoleParser:
             self.skipped.discard(above)
 
     def _read_underline(self, number: int, line: str) -> bool:
-        """Whether a line only underlines a header that is apart from it, or that was cut."""
+        """Consume a dashed line whose header is missing, or up to two lines above it."""
         output = self.outputs[-1]
         if not _RULE.fullmatch(line):
             return False
@@ -195,13 +203,13 @@ class _ConsoleParser:
         return True
 
     def _expects_rows(self) -> bool:
-        """Whether a command has listed checkpoints, and neither a table nor prose has followed."""
+        """Return whether a command listed checkpoints and no table or prose has followed it yet."""
         output = self.outputs[-1]
         listed = any(parsed.kind == "checkpoint" for parsed in output.commands or ())
         return listed and self._columns is None and self._prose[0] < (output.line or 0)
 
     def _read_owner(self, number: int, line: str) -> bool:
-        """Whether a line is in the one column of nodes that /listowners prints, or above them."""
+        """Consume a node or the dashed line in the one-column output of /listowners."""
         if self._owners is not None:
             self._owners.append(line.strip())
             return True
@@ -214,7 +222,7 @@ class _ConsoleParser:
         return False
 
     def _read_after_gap(self, number: int, line: str) -> None:
-        """Take a line that stands below a gap, or below no table."""
+        """Process a line that follows a blank line or is outside any table."""
         if is_property(line):
             self._columns, self._entry = None, ListEntry(number, line)
             self._entry.add_line(line)
@@ -227,7 +235,7 @@ class _ConsoleParser:
             self._read_prose(number, line)
 
     def _read_headerless_row(self, number: int, line: str) -> bool:
-        """Take a checkpoint directly below its command, or below another such row."""
+        """Consume a checkpoint row directly below its command, or below another such row."""
         output = self.outputs[-1]
         follows = self._expects_rows()
         if follows and line.strip().lower() == "name":
@@ -236,11 +244,11 @@ class _ConsoleParser:
         if row is None:
             return False
         output.objects.append(CmdletObject(row, number, line))
-        output.failed = True  # whoever cut the header may have cut rows too
+        output.failed = True  # if the header was removed, rows may have been removed too
         return True
 
     def _read_command_line(self, number: int, line: str) -> bool:
-        """Whether a line is a command or continues one; it tells where the next output is from."""
+        """Consume a line that starts or continues a command."""
         prompt = PROMPT.match(line)
         if prompt and LOGGED_CALL.match(prompt["command"]):
             self.outputs[-1].failed = True
@@ -268,7 +276,7 @@ class _ConsoleParser:
         return True
 
     def _end_command(self) -> None:
-        """Read the command, now that its last line so far needs no other."""
+        """Parse the current command, whose latest line needs no continuation."""
         output = self.outputs[-1]
         if output.command != self._command:
             output.commands, output.command = parse_commands(self._command), self._command
@@ -277,13 +285,13 @@ class _ConsoleParser:
         self._command_lines.clear()
 
     def _adds_parameters(self, number: int, line: str) -> bool:
-        """Whether a line goes on with the edit above it, as a web page wraps a long command."""
+        """Return whether a line continues the edit command above it, as wrapped by a web page."""
         output = self.outputs[-1]
         is_edit = any(parsed.edit for parsed in output.commands or ())
         return is_edit and output.line == number - 1 and PARAMETER.match(line) is not None
 
     def _begin_command(self, number: int, command: str, *, prompted: bool) -> None:
-        """End the output above: if nothing was in it but what was read, nothing else came."""
+        """Start a new output. The previous one is known to have ended if prompts enclose it."""
         self.outputs[-1].ended = prompted and self._prompted
         self.outputs.append(
             CommandOutput(commands=parse_commands(command), command=command, line=number)
@@ -293,9 +301,10 @@ class _ConsoleParser:
         self._owners = None
 
     def finish(self) -> None:
-        """Decide by the names in other lines what a line is that could not be told.
+        """Resolve the ambiguous lines, using the names found elsewhere in the file.
 
-        Of the ways to cut a row that one is right by which its group is known.
+        Prose that consists of a known resource name followed by a key is reported as a possible
+        row.
         """
         every = [obj for output in self.outputs for obj in output.objects]
         names = {fold(str(obj.properties.get("resource"))) for obj in every}
@@ -316,7 +325,7 @@ class _ConsoleParser:
             self._rows.add_row(self.outputs[-1].objects, columns, number, line)
 
     def _read_prose(self, number: int, line: str) -> None:
-        """Leave out prose, but report what may be a row."""
+        """Check a line of prose for errors and commands, and report it if it could be a row."""
         self._prompted = False
         output = self.outputs[-1]
         if ERROR.match(line) or DECLINED.fullmatch(line):
@@ -336,7 +345,7 @@ class _ConsoleParser:
             self._possible_rows.append((number, line, self.outputs[-1]))
 
     def _begin_in_prose(self, number: int, line: str, command: str) -> None:
-        """Take a command that prose names; whether an edit in it was carried out is not known."""
+        """Start the output of a command named in prose. An edit in a sentence may not have run."""
         self._begin_command(number, command, prompted=False)
         commands = self.outputs[-1].commands or ()
         if any(parsed.edit for parsed in commands) and not MARKUP.fullmatch(
@@ -353,7 +362,7 @@ class _ConsoleParser:
 
 
 def _has_only_rows(text: str) -> bool:
-    """Whether a text is a table of checkpoints without its header and without anything else."""
+    """Return whether a text consists only of checkpoint rows, without a header."""
     rows = (line.strip() for line in text.split("\n") if not _RULE.fullmatch(line.strip()))
     return names_a_key(text) and all(
         CELL_GAP.search(row) and row_with_resource(row) for row in rows if row

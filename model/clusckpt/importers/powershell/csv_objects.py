@@ -1,9 +1,9 @@
-"""Reading what Export-Csv writes: a header of properties, with or without a `#TYPE` line above.
+"""Read Export-Csv output: a header of property names, optionally below a `#TYPE` line.
 
-All rows have the properties of the first object, so of a list with both kinds of checkpoints the
-Type and Key may be missing. Lists become the name of their type. Windows PowerShell writes ASCII
-unless told otherwise, with "?" for every other letter. Source: the reference of
-Microsoft.PowerShell.Utility, Export-Csv.
+The columns are the properties of the first object, so Type and Key may be missing from a list that
+has both kinds of checkpoints. A list value is written as its type name. By default, Windows
+PowerShell writes ASCII and replaces other characters with "?". Source: the
+Microsoft.PowerShell.Utility reference, Export-Csv.
 """
 
 import csv
@@ -23,20 +23,20 @@ from clusckpt.importers.powershell.outputs import CommandOutput
 from clusckpt.importers.reader import Contents, Reader
 
 _DELIMITERS = (",", ";", "\t")
-"""The comma, the semicolon that -UseCulture takes on many localised systems, and the tab."""
+"""The comma, the semicolon that -UseCulture selects in many locales, and the tab."""
 
 _MAX_LINES_ABOVE = 20
-"""The most lines above the header: `#TYPE`, the `sep=` of Excel, a title that somebody typed."""
+"""The maximum number of lines above the header, such as `#TYPE`, Excel's `sep=` or a title."""
 _MAX_HEADER_LENGTH = 10_000
-"""Characters; nodes, which have the most properties, need less than a tenth of them."""
+"""In characters. Nodes have the most properties and need less than a tenth of this."""
 
 
 _KNOWN_COLUMNS = {"clusterobject", "name", "ownergroup", "ownernodes", "resource", "resourcetype"}
-"""Every header of properties has one of these names, in small letters."""
+"""Every recognized header has at least one of these names (in lower case)."""
 
 
 class _Header(NamedTuple):
-    """The names of the properties, where they stand, and how cells are delimited."""
+    """A CSV header: its property names, line number, offsets in the text and delimiter."""
 
     names: list[str]
     line: int
@@ -46,7 +46,7 @@ class _Header(NamedTuple):
 
 
 def _recognises(contents: Contents) -> bool:
-    """Take a header with rows below it; below that of a printed table there are dashes."""
+    """Accept a known header, unless dashes follow it as in a printed table."""
     header = _find_header(contents.text)
     return header is not None and not contents.text.startswith("--", header.end)
 
@@ -67,7 +67,7 @@ def _read(contents: Contents) -> Facts:
 
 
 class _CsvTables:
-    """The tables of a file: people append one to another, and copy them with their commands."""
+    """Splits the rows of a file into outputs. A file may have several tables and their commands."""
 
     def __init__(self, text: str, header: _Header) -> None:
         above = [
@@ -81,7 +81,7 @@ class _CsvTables:
         self._cut_at = -1 if text.endswith("\n") else text.count("\n") + 1
 
     def feed(self, line: int, cells: list[str]) -> None:
-        """Take a row, which may begin another table."""
+        """Process a row, which may be a command, a new header or data."""
         if command := _command(self._delimiter.join(cells)):
             self.outputs.append(
                 CommandOutput(commands=parse_commands(command), command=command, line=line)
@@ -94,7 +94,7 @@ class _CsvTables:
             self._add_row(line, cells)
 
     def _add_row(self, line: int, cells: list[str]) -> None:
-        """Take an object; Excel leaves out empty cells at the end of a row, or adds some."""
+        """Add a data row, allowing for the trailing empty cells that Excel drops or adds."""
         count = len(self._names)
         if not any(map(str.strip, cells[count:])) and len(cells) > 1 and line != self._cut_at:
             cells = [*cells, *[""] * count][:count]
@@ -109,16 +109,16 @@ class _CsvTables:
 
 
 def _command(line: str) -> str:
-    """The command behind a prompt; empty for any other line."""
+    """Return the command after a prompt, or "" for any other line."""
     match = PROMPT.match(line.strip('"\r'))
     return match["command"].strip() or ";" if match else ""
 
 
 def _rows(contents: Contents, header: _Header) -> Iterator[tuple[int, list[str]]]:
-    """Give every row below the header that is not blank, with the line on which it begins.
+    """Yield each non-blank row below the header with the number of its first line.
 
     Raises:
-        UnusableInput: A quote does not end, or a cell is longer than any property.
+        UnusableInput: A quote is unclosed, or a cell exceeds the CSV field size limit.
     """
     text = StringIO(contents.text[header.end :], newline="")
     rows = csv.reader(text, delimiter=header.delimiter, strict=True)
@@ -137,7 +137,7 @@ def _rows(contents: Contents, header: _Header) -> Iterator[tuple[int, list[str]]
 
 
 def _find_header(text: str) -> _Header | None:
-    """Find the first line that names properties which are known, and how it delimits them."""
+    """Return the first line that lists known properties, trying each delimiter."""
     end = 0
     for number in range(1, _MAX_LINES_ABOVE + 2):
         start, end = end, text.find("\n", end, end + _MAX_HEADER_LENGTH) + 1
@@ -150,7 +150,7 @@ def _find_header(text: str) -> _Header | None:
 
 
 def _header_names(cells: Iterable[str]) -> list[str]:
-    """The names of properties in a header, in small letters; none if it is no header."""
+    """Return the lower-case property names in a header row, or [] if the row is not a header."""
     names = [cell.strip('" \r\n').lower() for cell in cells]
     if _KNOWN_COLUMNS.isdisjoint(names):
         return []
@@ -159,7 +159,7 @@ def _header_names(cells: Iterable[str]) -> list[str]:
 
 
 def _ascii_cell(cell: str) -> str | LostValue:
-    """Take a cell of a file in ASCII, in which a question mark may be any other letter."""
+    """Return a cell of an ASCII file, or a `LostValue` if a "?" may have replaced a character."""
     if "?" not in cell:
         return cell
     return LostValue(f'contains "?", which may replace a non-ASCII character: {quoted(cell)}')

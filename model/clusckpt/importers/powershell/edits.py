@@ -1,6 +1,6 @@
-"""The arguments of Add-ClusterCheckpoint and Remove-ClusterCheckpoint.
+"""Parse the arguments of Add-ClusterCheckpoint and Remove-ClusterCheckpoint.
 
-Source: the FailoverClusters module reference; about_Parameters, for abbreviations.
+Sources: the FailoverClusters module reference, and about_Parameters for abbreviations.
 """
 
 from collections.abc import Sequence
@@ -26,7 +26,7 @@ _SWITCHES = {
 
 @dataclass(frozen=True, slots=True)
 class CheckpointEdit:
-    """A command that `adds` or removes a checkpoint, which is None if the command is unclear."""
+    """The addition or removal of a checkpoint. `checkpoint` is None if the command is unclear."""
 
     adds: bool
     resource: str = ""
@@ -35,11 +35,11 @@ class CheckpointEdit:
 
 
 def parse_edit(cmdlet: str, words: Sequence[tuple[str, ...]], piped: str) -> CheckpointEdit | None:
-    r"""Return what a command does; None if it only shows what it would do.
+    r"""Return the edit that a command makes, or None if it has -WhatIf.
 
     Args:
         cmdlet: `ADD` or `REMOVE`.
-        words: its arguments; words that commas join are one tuple.
+        words: its arguments; comma-separated words form one tuple.
         piped: the name of the resource that is piped into it, if there is one.
 
     >>> parse_edit(ADD, [("-Reg",), (r"Software\A",)], "R").checkpoint

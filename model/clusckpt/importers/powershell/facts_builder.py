@@ -1,7 +1,9 @@
-"""From the objects of one file to its facts.
+"""Convert the command outputs in one file to `Facts`.
 
-What an object says completely is kept, and what it does not is reported with the reason: a resource
-whose group is cut off is still a resource. Objects that say nothing of checkpoints are passed over.
+Readable properties are kept and unreadable ones are reported with a reason, so a resource whose
+group is truncated still counts as a resource. Objects from unrelated cmdlets are skipped. This
+module decides the kind of each object, applies edit commands and tracks which lists are complete;
+`inventory` extracts the properties.
 """
 
 from collections.abc import Iterable, Mapping
@@ -52,22 +54,22 @@ _NAMED_BY: Final[dict[ObjectKind, str]] = {
     "group": "Name",
     "node": "Name",
 }
-"""The property that says what an object is about."""
+"""The property that names the subject of each kind of object."""
 
 _COMMON = {"cluster", "id", "name", "ownernode", "state"}
 _FROM_CMDLETS = {"clusterobject", "dependencyexpression", "resource", "resourcetype"}
-"""Only cmdlets give these; the first Windows with them, 2008 R2, has no 32-bit edition."""
+"""Properties that imply x64: only the cmdlets have them, and those start with 64-bit 2008 R2."""
 
 
 def build_facts(
     path: str, outputs: Iterable[CommandOutput], unread: Iterable[Unread] = ()
 ) -> Facts:
-    """Gather what the outputs in a file say.
+    """Return the facts in the command outputs of one file.
 
     Args:
         path: The file, for messages.
-        outputs: What the cmdlets gave, in order.
-        unread: What could not even be read as an object.
+        outputs: The output of each command, in order.
+        unread: The parts of the file that could not be parsed into objects.
 
     Raises:
         UnusableInput: Nothing in the file can be used.
@@ -87,7 +89,7 @@ def build_facts(
 
 
 class _FactsBuilder:
-    """What the outputs so far said."""
+    """Accumulates command outputs in file order."""
 
     def __init__(self, path: str, unread: Iterable[Unread]) -> None:
         self._path = path
@@ -104,7 +106,7 @@ class _FactsBuilder:
         self._backstop = Backstop()
 
     def add_output(self, output: CommandOutput) -> None:
-        """Take what a command gave."""
+        """Add the objects in a command's output, and apply the command's changes."""
         self._output = output
         self._commands = output.commands or ()
         self._cluster.begin(self._commands)
@@ -114,7 +116,7 @@ class _FactsBuilder:
             kind = kind_of(obj.properties) or self._kind_from_command(obj)
             if kind is None:
                 self._skip_unrecognized(obj)
-                output.ended = False  # it may be what was asked for, under names that are not known
+                output.ended = False  # it may be a requested object with unknown properties
             else:
                 self._add_object(kind, obj, shown.setdefault(kind, ShownObjects(obj.line)))
                 self._check_other_properties(obj)
@@ -135,7 +137,7 @@ class _FactsBuilder:
                 self._cluster.check_node_list(objects)
 
     def _apply_changes(self, *, shown: bool) -> None:
-        """Take what commands changed; what they added may be `shown` in their output."""
+        """Apply the commands' edits. If `shown`, their output already lists any additions."""
         for command in self._commands:
             self._changed |= command.changes
             edit = command.edit
@@ -155,7 +157,7 @@ class _FactsBuilder:
                 )
 
     def _report_uncertain_edit(self, edit: CheckpointEdit, why: str) -> None:
-        """Report a command whose effect is not known, unless a complete list follows."""
+        """Report an edit whose effect is unknown. A later complete list cancels the report."""
         if edit.adds:
             self._inventory.checkpoints.mark_lost("", EVERY_KIND)
         reason = f"a command {'adds' if edit.adds else 'removes'} a checkpoint, {why}"
@@ -164,7 +166,7 @@ class _FactsBuilder:
         self._uncertain_edits[subject] = unread
 
     def facts(self) -> Facts:
-        """Say what all outputs come to."""
+        """Return the combined facts of all outputs."""
         if self._changed:
             self._inventory.keep_latest()
         whole = self._inventory.checkpoints.complete_kinds(self._inventory.resources)
@@ -184,11 +186,11 @@ class _FactsBuilder:
         return self._backstop.add_reports(facts)
 
     def unread(self) -> tuple[Unread, ...]:
-        """What could not be read, apart from what the backstop holds."""
+        """Return the unreadable parts, other than those held by the backstop."""
         return (*self._inventory.unread, *self._uncertain_edits.values())
 
     def is_empty(self) -> bool:
-        """Whether nothing was read that says anything."""
+        """Return whether no information about the cluster was found."""
         contents = (
             self._inventory.nodes,
             self._inventory.groups,
@@ -199,7 +201,7 @@ class _FactsBuilder:
         return not any(contents) and not self._inventory.checkpoints.facts()
 
     def first_unread(self) -> Unread:
-        """The first thing that could not be read, or was passed over."""
+        """Return the first unreadable part, or else the first skipped object."""
         every = (*self._inventory.unread, *self._skipped)
         return next(iter(every), Unread(None, "", "no objects found"))
 
@@ -228,13 +230,13 @@ class _FactsBuilder:
             self._inventory.report(obj, str(unclear), name, kinds)
 
     def _kind_from_command(self, obj: CmdletObject) -> ObjectKind | None:
-        """What an object is by its command, if it shows nothing but what all kinds have."""
+        """Infer an object's kind from its command, if all its properties are generic."""
         kinds = {command.kind for command in self._commands}
         common = "name" in obj.properties and obj.properties.keys() <= _COMMON
         return kinds.pop() if common and len(kinds) == 1 else None
 
     def _skip_unrecognized(self, obj: CmdletObject) -> None:
-        """Leave out what other cmdlets gave, and report what may be a checkpoint all the same."""
+        """Skip an object of unknown kind, but report it if it could be a checkpoint."""
         reason = f"unrecognized object with the properties {listed(obj.properties)}"
         if column := missing_column(obj.properties):
             reason = f"the column {column} is missing; found {listed(obj.properties)}"
@@ -250,12 +252,12 @@ class _FactsBuilder:
             self._backstop.check(obj.line, _format_properties(obj.properties) or obj.text)
 
     def _check_other_properties(self, obj: CmdletObject) -> None:
-        """Pass properties to the backstop that are named after checkpoints and are not read."""
+        """Pass unknown properties with checkpoint-like names to the backstop."""
         for name in _unknown_lists(tuple(obj.properties)):
             self._backstop.check(obj.line, _format_properties({name: obj.properties[name]}))
 
     def _with_resource_from_command(self, obj: CmdletObject) -> CmdletObject:
-        """Add the column Resource to a checkpoint that lacks it, if its command names just one."""
+        """Add a missing Resource property to a checkpoint if its command names one resource."""
         if "name" in obj.properties and obj.properties.keys() <= {"name", "type", "key"}:
             match self._commands:
                 case (
@@ -276,13 +278,13 @@ def _unknown_lists(names: tuple[str, ...]) -> tuple[str, ...]:
 
 
 def _format_properties(properties: Mapping[str, object]) -> str:
-    """Write the properties that have a value on one line."""
+    """Format the non-empty properties on one line."""
     shown = ((name, value) for name, value in properties.items() if value and value != "{}")
     return ", ".join(f"{name}: {value}" for name, value in shown)
 
 
 def _required_text(obj: CmdletObject, name: str) -> str:
-    """Read a property without which an object says nothing."""
+    """Return a property as text, or raise `UnclearInput` if it is missing or empty."""
     written = text_of(obj, name)
     reject_if(not written, f"the object has no {name}")
     return written

@@ -1,4 +1,4 @@
-"""Inventory."""
+"""Extract nodes, groups, resources, owners and checkpoints from cmdlet objects."""
 
 from collections.abc import Callable
 from dataclasses import dataclass, field, replace
@@ -35,7 +35,7 @@ from clusckpt.importers.powershell.outputs import (
 from clusckpt.importers.reader import UnclearInput, reject_if
 
 _ONLINE = {"online", "2"}
-"""The state of a resource that is online, as text and as its number (CLUSTER_RESOURCE_STATE)."""
+"""The Online state of a resource, as text and as its number in CLUSTER_RESOURCE_STATE."""
 
 _Value = TypeVar("_Value")
 _Entry = TypeVar("_Entry", GroupFacts, ResourceFacts)
@@ -43,6 +43,8 @@ _Entry = TypeVar("_Entry", GroupFacts, ResourceFacts)
 
 @dataclass(slots=True)
 class Inventory:
+    """The facts extracted from the objects of one file so far, and the unreadable parts."""
+
     unread: list[Unread]
     nodes: dict[Folded, str] = field(default_factory=dict)
     groups: list[GroupFacts] = field(default_factory=list)
@@ -51,10 +53,12 @@ class Inventory:
     checkpoints: CheckpointLists = field(default_factory=CheckpointLists)
 
     def keep_latest(self) -> None:
+        """Keep only the last owners and group shown for each object, after the cluster changed."""
         self.groups = _latest(self.groups, "owner", "preferred_owners")
         self.resources = _latest(self.resources, "possible_owners", "group")
 
     def add(self, kind: ObjectKind, name: str, obj: CmdletObject, output: CommandOutput) -> None:
+        """Add an object of a known kind. Raise `UnclearInput` if none of it is usable."""
         match kind:
             case "owners":
                 self._add_owners(name, obj, output)
@@ -62,7 +66,7 @@ class Inventory:
                 named = parse_dependencies(text_of(obj, "DependencyExpression"))
                 self.resources.append(ResourceFacts(name, dependencies=named))
             case "checkpoint":
-                self.checkpoints.add(name)  # it is there even if its checkpoint cannot be read
+                self.checkpoints.add(name)  # the resource exists even if the rest is unreadable
                 self.checkpoints.add(name, checkpoint_of(obj))
             case "resource":
                 self._add_resource(name, obj)
@@ -77,7 +81,7 @@ class Inventory:
         table, commands = output.table_of(obj), output.commands or ()
         try:
             nodes = node_names_of(obj, "OwnerNodes")
-        except UnclearInput as unclear:  # which only matters where possible owners do
+        except UnclearInput as unclear:  # this matters only for possible owners
             if owned_kind(obj, commands) != "group":
                 self.owner_lists.append(OwnerList(name, (), table, str(unclear)))
             return
@@ -113,7 +117,7 @@ class Inventory:
             self._add_list(kind, name, obj)
 
     def _add_list(self, kind: CheckpointKind, name: str, obj: CmdletObject) -> None:
-        """Take the checkpoints that a resource lists itself, which are all of their kind."""
+        """Add the complete list of one checkpoint kind that a WMI resource object carries."""
         try:
             checkpoints = checkpoints_in(obj, kind)
         except UnclearInput as unclear:
@@ -134,7 +138,7 @@ class Inventory:
     def _optional(
         self, read: Callable[[CmdletObject, str], _Value], obj: CmdletObject, name: str
     ) -> _Value | None:
-        """Read a property that may be missing; if it is unclear, the rest still counts."""
+        """Read an optional property. If it is unreadable, report that and return None."""
         try:
             return read(obj, name)
         except UnclearInput as unclear:
@@ -150,14 +154,14 @@ class Inventory:
         *,
         decides: bool = False,
     ) -> None:
-        """Report something that is no checkpoint, unless it lists some."""
+        """Report an unreadable object. It blocks a clean verdict if it may hold checkpoints."""
         lists = not obj.properties.keys().isdisjoint(map(str.lower, WMI_LIST_PROPERTIES.values()))
         decides |= bool(kinds) or lists
         self.unread.append(Unread(obj.line, obj.display_text(), reason, decides, resource, kinds))
 
 
 def _latest(entries: list[_Entry], *fields: str) -> list[_Entry]:
-    """Leave out what is said again further down, for a console in which something was changed."""
+    """Clear the given fields in each entry if a later entry for the same name sets them."""
     known: set[tuple[Folded, str]] = set()
     latest = []
     for entry in reversed(entries):

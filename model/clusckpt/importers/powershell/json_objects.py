@@ -1,7 +1,7 @@
-"""Reading what ConvertTo-Json writes, of Windows PowerShell 5.1 and of PowerShell 7.
+"""Read ConvertTo-Json output from Windows PowerShell 5.1 and PowerShell 7.
 
-It goes as deep as `-Depth` says and writes text instead of what is deeper; enumerations are numbers
-or text. Source: the reference of Microsoft.PowerShell.Utility, ConvertTo-Json.
+Objects nested deeper than `-Depth` are written as strings, and enumerations may be numbers or
+strings. Source: the Microsoft.PowerShell.Utility reference, ConvertTo-Json.
 """
 
 import re
@@ -37,11 +37,11 @@ _SCRIPT_COMMANDS: Final = {
     "RegistryCheckpoints": "Get-ClusterResource | Get-ClusterCheckpoint -RegistryCheckpoint",
     "CryptoCheckpoints": "Get-ClusterResource | Get-ClusterCheckpoint -CryptoCheckpoint",
 }
-"""What `Export-ClusterDesign.ps1` writes under each name, and the command that gave it."""
+"""The top-level properties that `Export-ClusterDesign.ps1` writes, and the command behind each."""
 
 
 def _recognises(contents: Contents) -> bool:
-    """Take JSON with a property that these cmdlets give, unless it says that it is ours."""
+    """Accept JSON that has a cmdlet property and is not in one of clusckpt's own formats."""
     text = _without_commands(contents.text)
     return is_json(text) and "clusckpt-" not in text and _PROPERTY.search(text) is not None
 
@@ -62,20 +62,20 @@ def _read(contents: Contents) -> Facts:
         facts = build_facts(contents.path, outputs({}))
         if not facts.unread:
             return replace(facts, registries=registries)
-    # Finding lines takes longer than reading, and only messages need them.
+    # Line numbers cost more than parsing and only messages need them, so this is a second pass.
     facts = build_facts(contents.path, outputs(_mapping_lines(values, text, contents.path)))
     return replace(facts, registries=registries)
 
 
 def _without_commands(text: str) -> str:
-    """Leave out the commands of a console in which JSON was printed, and keep their lines."""
+    """Replace the command lines of a console session with blank lines."""
     if not PROMPT.match(text.lstrip().partition("\n")[0]):
         return text
     return "\n".join("" if PROMPT.match(line) else line for line in text.split("\n"))
 
 
 def _commands(text: str) -> Iterator[tuple[int, str]]:
-    """The commands of a console, each with its line."""
+    """Yield the line number and text of each command in a console session."""
     for number, line in enumerate(text.split("\n"), 1):
         if match := PROMPT.match(line):
             yield number, match["command"]
@@ -84,7 +84,7 @@ def _commands(text: str) -> Iterator[tuple[int, str]]:
 def _outputs(
     content: object, lines: Mapping[int, int], commands: tuple[ParsedCommand, ...] | None
 ) -> Iterator[CommandOutput]:
-    """Give what a document holds; the script asks for all there is, and leaves no list out."""
+    """Yield the outputs in a document. The lists from `Export-ClusterDesign.ps1` are complete."""
     if isinstance(content, dict) and content.keys() - {HASHES_PROPERTY} == _SCRIPT_COMMANDS.keys():
         for name, command in _SCRIPT_COMMANDS.items():
             yield CommandOutput(
@@ -95,7 +95,7 @@ def _outputs(
 
 
 def _mapping_lines(content: object, text: str, path: str) -> dict[int, int]:
-    """Find the line of each mapping, by its `id`; they begin in the order of the document."""
+    """Return the first line of each dict by its `id`, relying on dicts being in document order."""
     begun = (step.line for step in json_steps(text, path) if step.kind == "mapping")
     return {id(mapping): line for mapping, line in zip(_mappings(content), begun, strict=True)}
 
@@ -110,7 +110,7 @@ def _mappings(content: object) -> Iterator[Mapping[str, object]]:
 
 
 def _read_with_commands(contents: Contents) -> Facts:
-    """Read JSON; commands around it that may edit checkpoints go to the backstop."""
+    """Read JSON, and pass any commands around it that may edit checkpoints to the backstop."""
     backstop = Backstop()
     if PROMPT.match(contents.text.lstrip()):
         for line, command in _commands(contents.text):

@@ -1,7 +1,7 @@
-"""One object as Format-List prints it: a line for each property, all colons in one column.
+"""Parse one object in Format-List output: a line per property, with the colons aligned.
 
-A value longer than the line goes on below, and where it was broken cannot be told, so such a value
-is not used.
+A long value wraps onto further lines. The original text cannot be recovered reliably, so such a
+value is not used.
 """
 
 import re
@@ -12,12 +12,12 @@ from clusckpt.importers.powershell.objects import CmdletObject, LostValue
 
 _PROPERTY = re.compile(r"(?P<name>[^\W\d]\w*+) ++:(?: (?P<value>.*+))?")
 _ANOTHER = re.compile(r"\w  +:(?: |$)")
-"""What a value holds if the line break before the next property was lost."""
+"""A second property inside a value, which shows that a line break was lost."""
 _BROKEN = LostValue("spans several lines")
 
 
 def is_property(line: str) -> bool:
-    """Whether a line may begin an object.
+    """Return whether a line has the form "Name : value" and so may start an object.
 
     >>> is_property("Name       : Cluster Name"), is_property("Host Name: N1")
     (True, False)
@@ -27,7 +27,7 @@ def is_property(line: str) -> bool:
 
 @dataclass(slots=True)
 class ListEntry:
-    """An object on the way, that begins at `line`; `colon` is the column of its colons."""
+    """An object being parsed. It starts at `line`, and `colon` is the column of its colons."""
 
     line: int
     text: str
@@ -35,7 +35,7 @@ class ListEntry:
     properties: dict[str, object] = field(default_factory=dict)
 
     def add_line(self, line: str) -> bool:
-        """Add a line to the object if it belongs to it."""
+        """Add a line if it belongs to this object, and return whether it does."""
         match = _PROPERTY.fullmatch(line)
         if match and (not self.properties or line.find(":") == self.colon):
             name = match["name"].lower()
@@ -48,9 +48,10 @@ class ListEntry:
         return line[: self.colon + 2].isspace() and self.add_continuation(line)
 
     def add_continuation(self, line: str) -> bool:
-        """Take a line that is no property for the rest of the value above it, if it is not blank.
+        """Mark the last value as wrapped if the line continues it, and return whether it does.
 
-        The console indents it, and a mail program does not.
+        Any non-blank line other than a property counts. The console indents continuation lines, but
+        an email program does not.
         """
         if not line.strip() or is_property(line):
             return False
@@ -58,5 +59,5 @@ class ListEntry:
         return True
 
     def to_object(self) -> CmdletObject:
-        """Give the object."""
+        """Return the parsed object."""
         return CmdletObject(self.properties, self.line, self.text)

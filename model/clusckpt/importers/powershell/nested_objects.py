@@ -1,7 +1,8 @@
-"""The objects inside lists and wrappers, as ConvertTo-Json and Export-Clixml write them.
+"""Extract objects from the lists and wrappers that ConvertTo-Json and Export-Clixml write.
 
-One object stands alone, several stand in a list, and Windows PowerShell 5.1 wraps some lists as
-`{"value": [...], "Count": 2}`. People also save several outputs as properties of one object.
+A single object is written alone and several are written as a list. Windows PowerShell 5.1 wraps
+some lists as `{"value": [...], "Count": 2}`. People also save several outputs as the properties of
+one object.
 """
 
 from collections.abc import Iterator, Mapping
@@ -11,11 +12,11 @@ from clusckpt.importers.powershell.objects import CmdletObject, kind_of, make_ob
 
 
 def objects_in(content: object, lines: Mapping[int, int]) -> Iterator[CmdletObject]:
-    """Give every object of a document that is no wrapper of others, each once.
+    """Yield each object in a document once, looking inside lists and wrappers.
 
     Args:
-        content: Lists, mappings and plain values, not nested deeper than calls may go.
-        lines: The lines on which mappings begin, by their `id`, as far as they are known.
+        content: Lists, mappings and plain values, nested within Python's recursion limit.
+        lines: The first line of each mapping by its `id`, where known.
 
     >>> document = {"value": [{"Name": "N1", "State": "Up"}], "Count": 1}
     >>> [obj.properties["name"] for obj in objects_in(document, {})]
@@ -27,7 +28,7 @@ def objects_in(content: object, lines: Mapping[int, int]) -> Iterator[CmdletObje
 def _objects_in(
     content: object, lines: Mapping[int, int], seen: set[int]
 ) -> Iterator[CmdletObject]:
-    """Go through a document in which one list may stand in many places, as `Ref` allows."""
+    """Walk a document, visiting each container once: a CLIXML `Ref` can share one many times."""
     if id(content) in seen:
         return
     seen.add(id(content))

@@ -1,16 +1,16 @@
-"""An object that a cmdlet gave: its properties as far as they are shown, and which cmdlet that was.
+"""Cmdlet output objects: read their properties and determine their kind.
 
-Tables cut long cells off, ConvertTo-Json and Export-Csv write the name of a type where they do not
-go deeper, Format-List breaks long lines. What is not shown completely is never used: asking for it
-raises `UnclearInput`, with the reason.
+Tables truncate long cells, Format-List wraps long lines, and ConvertTo-Json and Export-Csv write a
+type name in place of a nested value. An incomplete value is never used: reading it raises
+`UnclearInput` with the reason.
 
-The names are those that the module FailoverClusters prints, and common properties that the
-documents of the cluster database name, such as AutoFailbackType of groups and NodeHighestVersion
-of nodes. The group of a resource stands under "OwnerGroup", and in older outputs under "Group".
+The property names are those that the FailoverClusters module prints, plus documented common
+properties of the cluster database, such as AutoFailbackType for groups and NodeHighestVersion for
+nodes. The group of a resource is in "OwnerGroup", or in "Group" in older output.
 
-Alternatives count as dependencies like the others, as they do where Windows lists dependencies:
-a resource that waits for all of them never comes online too early. Source: the FailoverClusters
-module reference, Set-ClusterResourceDependency.
+In a dependency expression, alternatives (`or`) count as ordinary dependencies, as they do when
+Windows lists dependencies: a resource that waits for all of them never comes online too early.
+Source: the FailoverClusters module reference, Set-ClusterResourceDependency.
 """
 
 import re
@@ -27,23 +27,24 @@ _TYPE_NAME_PREFIXES = ("@{", "System.", "Microsoft.")
 _TYPE_NAME = re.compile(r"@\{.*|\w+(?:\.\w+)+(?:`\d+)?(?:\[.*\])?", re.DOTALL)
 _ONE_NAME = re.compile(r"[^\s,;|{}]+")
 _BETWEEN_NAMES = re.compile(r"\s*[,;|]\s*|\s+")
-"""What stands between the names of nodes where a list was made one text; no name has it."""
+"""The separators in a list of nodes that was joined into one string. No node name has them."""
 
 
 @dataclass(frozen=True, slots=True)
 class LostValue:
-    """A property that an output shows, but not completely: `reason` continues "the Name …"."""
+    """A property value that is incomplete. `reason` continues a sentence such as "the Name …"."""
 
     reason: str
 
 
 @dataclass(frozen=True, slots=True)
 class CmdletObject:
-    """One object of an output.
+    """One object in a command's output.
 
-    `properties` have their names in small letters, since people type them as they like. Their
-    values are text, numbers, lists, further objects as mappings, `LostValue`, or None. `text` is the
-    line of a printed object, and `unclear` why its values cannot be told apart; then it has none.
+    The keys of `properties` are in lower case, because PowerShell ignores case. Each value is a
+    string, number, list, mapping, `LostValue` or None. `text` is the line on which the object was
+    printed, if any. If that line could not be split into values, `unclear` gives the reason and
+    every value is None.
     """
 
     properties: Mapping[str, object]
@@ -52,7 +53,7 @@ class CmdletObject:
     unclear: str = ""
 
     def display_text(self) -> str:
-        """Tell the object to people: as it was printed, or by its properties that are text.
+        """Return the object's printed line, or else its string values, for use in messages.
 
         >>> CmdletObject({"resource": "R", "name": "P", "type": None}).display_text()
         'R  P'
@@ -62,15 +63,15 @@ class CmdletObject:
 
 
 def make_object(written: Mapping[str, object], line: int | None = None) -> CmdletObject:
-    """Make an object of properties whose names have capitals."""
+    """Return an object with the given properties, converting their names to lower case."""
     return CmdletObject({name.lower(): value for name, value in written.items()}, line)
 
 
 def text_of(obj: CmdletObject, name: str) -> str:
-    r"""Give a property as text; empty if it is missing or empty.
+    """Return a property as text, or "" if it is missing or empty.
 
     Raises:
-        Unclear: The output does not show it completely.
+        UnclearInput: The value is incomplete.
 
     >>> text_of(make_object({"OwnerGroup": {"Name": "G", "Id": "7"}}), "OwnerGroup")
     'G'
@@ -86,10 +87,10 @@ def text_of(obj: CmdletObject, name: str) -> str:
 
 
 def texts_of(obj: CmdletObject, name: str) -> tuple[str, ...] | None:
-    """Give a property that lists texts; None if it is missing or null.
+    """Return a list property as strings, or None if it is missing or null.
 
     Raises:
-        Unclear: The output does not show all of it.
+        UnclearInput: The list is incomplete.
 
     >>> texts_of(make_object({"OwnerNodes": "{N1, N2}"}), "OwnerNodes")
     ('N1', 'N2')
@@ -108,13 +109,13 @@ def texts_of(obj: CmdletObject, name: str) -> tuple[str, ...] | None:
 
 
 def node_names_of(obj: CmdletObject, name: str) -> tuple[str, ...] | None:
-    """Give a property that lists nodes; None if it is missing or null.
+    """Return a property that lists nodes, or None if it is missing or null.
 
     Raises:
-        Unclear: The output does not show all of it; a list that was cut is a text with blanks.
+        UnclearInput: The list is incomplete, or an entry is not a single node name.
     """
     names = texts_of(obj, name)
-    if names and len(names) == 1 and not obj.text:  # a printed list that was cut has blanks too
+    if names and len(names) == 1 and not obj.text:  # in printed output, spaces may mean truncation
         names = tuple(_BETWEEN_NAMES.split(names[0]))
     wrong = next((node for node in names or () if not _ONE_NAME.fullmatch(node)), None)
     reject_if(wrong is not None, f"{quoted(wrong or '')} in the {name} is not a single node name")
@@ -161,15 +162,15 @@ _SIGNATURES: tuple[tuple[ObjectKind, frozenset[str]], ...] = (
     ("node", frozenset({"name", "nodeweight"})),
 )
 _NODE_STATES = frozenset({"up", "down", "paused", "joining"})
-"""The states of nodes, in small letters; no state of a group or resource is called like them."""
+"""The states of a node, in lower case. No group or resource state has any of these names."""
 _NODE = ({"name", "state"}, {"name", "id", "state"}, {"name", "state", "type"})
-"""What Get-ClusterNode prints by itself."""
+"""The default columns of Get-ClusterNode."""
 _GROUP = ["name", "ownernode", "state"]
-"""What Get-ClusterGroup prints by itself, in this order; in another it may be a resource."""
+"""The default columns of Get-ClusterGroup. In another order, they may describe a resource."""
 SETTING = "value"
-"""What settings of a resource have, as Get-ClusterParameter and `cluster res /priv` list them."""
+"""The property that identifies a setting listed by Get-ClusterParameter or `cluster res /priv`."""
 _ORIGIN_PROPERTIES = {"cluster", "pscomputername", "psshowcomputername", "runspaceid"}
-"""What may stand beside them: the cluster, and what a remote session adds to every object."""
+"""Properties that any object may have: its cluster, and those added by a remote session."""
 
 
 _COLUMNS = {"group", "id", "key", "ownernode", "state", "type"}.union(
@@ -183,11 +184,11 @@ _NEEDS = {
     "ownergroup": "Name",
     "resourcetype": "Name",
 }
-"""The column that must be there beside another one."""
+"""The column that each of these columns requires."""
 
 
 def missing_column(names: Collection[str]) -> str:
-    """Name the column that a table of a cmdlet lacks; empty if it is complete, or of no cmdlet.
+    """Return the required column that a cmdlet's table lacks, or "" for any other table.
 
     >>> missing_column(["resource", "type", "key"]), missing_column(["resource", "size"])
     ('Name', '')
@@ -199,7 +200,7 @@ def missing_column(names: Collection[str]) -> str:
 
 
 def is_header(names: Collection[str]) -> bool:
-    """Return whether some words, in small letters, are the columns of a table of a cmdlet.
+    """Return whether some lower-case words are the column names of a cmdlet's table.
 
     >>> is_header(["resource", "name"]), is_header(["resource", "name", "unknown"])
     (True, False)
@@ -208,7 +209,7 @@ def is_header(names: Collection[str]) -> bool:
 
 
 def kind_of(properties: Mapping[str, object]) -> ObjectKind | None:
-    """Tell what has these properties, with their names in small letters; None if unclear.
+    """Return the kind of object that has these lower-case properties, or None if unknown.
 
     >>> kind_of({"name": "IP", "state": "Online", "ownergroup": "G", "resourcetype": "IP Address"})
     'resource'
@@ -230,7 +231,7 @@ def kind_of(properties: Mapping[str, object]) -> ObjectKind | None:
 
 _EXPRESSION = re.compile(r"[(\s]*+\[(.*)\][)\s]*+")
 _OPERATOR = re.compile(r"\][)\s]*+(?:and|or)[(\s]*+\[", re.IGNORECASE)
-"""What separates two names; a name may have brackets of its own."""
+"""The text between two bracketed names. A name may contain brackets of its own."""
 
 
 def _has_paired_brackets(name: str) -> bool:
@@ -239,10 +240,10 @@ def _has_paired_brackets(name: str) -> bool:
 
 
 def parse_dependencies(expression: str) -> tuple[str, ...]:
-    """Give the names in an expression, each once; none for an empty one.
+    """Return the distinct resource names in a dependency expression, which may be empty.
 
     Raises:
-        Unclear: It is not such an expression, or a name in it has a bracket without its pair.
+        UnclearInput: The expression is malformed, or a name has unbalanced brackets.
 
     >>> parse_dependencies("([Cluster Disk 1]) and ([IP] or [IPv6])")
     ('Cluster Disk 1', 'IP', 'IPv6')

@@ -1,11 +1,12 @@
-"""What a command gave, of which lists that tells everything, and whose owners they are.
+"""The output of one command, and the rules for deciding whether a list in it is complete.
 
-A list that is not there is no empty list. One is whole if its command asked for all there is and
-nothing of what came is missing; where a file does not show the command, a list that names several
-groups, resources or nodes is taken for the whole one, and that is said.
+A missing list is not an empty list. A list is complete if its command requested everything and none
+of the output is missing. If the file does not show the command, a list of several groups, resources
+or nodes is assumed to be complete, and the assumption is reported.
 
-It prints possible owners of resources and preferred owners of groups alike, and both may have the
-same name. What tells them apart is the object inside ClusterObject, or the command at the prompt.
+Get-ClusterOwnerNode prints the possible owners of a resource and the preferred owners of a group in
+the same way, and the two can share a name. They are distinguished by the object nested in
+ClusterObject, or by the command.
 """
 
 import re
@@ -32,11 +33,11 @@ _PLURALS: Final[dict[ObjectKind | None, str]] = {
 
 @dataclass(slots=True)
 class CommandOutput:
-    """What one command gave: `objects`, and what it was asked for, None if the file has no command.
+    """The `objects` that one command line produced. `commands` is None if it is not shown.
 
-    It `ended` if the file shows that nothing else came, and `failed` if something is missing.
-    `tables` are the lines on which its tables begin, if it was printed. `command` is the text of
-    its command, which begins at `line`; it was `refused` if an error follows.
+    `ended` is true if the file shows that no more output followed, `failed` if some output is
+    missing, and `refused` if the command ended in an error or was declined. `tables` holds the
+    first line of each printed table. `command` is the text of the command, which starts at `line`.
     """
 
     objects: list[CmdletObject] = field(default_factory=list)
@@ -49,17 +50,17 @@ class CommandOutput:
     refused: bool = False
 
     def table_of(self, obj: CmdletObject) -> int:
-        """The line on which the table of an object begins; 0 if it stands in none."""
+        """Return the first line of the table that contains an object, or 0 if there is none."""
         place = bisect(self.tables, obj.line or 0)
         return self.tables[place - 1] if place else 0
 
 
 @dataclass(slots=True)
 class ShownObjects:
-    """What an output showed of one kind: the names, and of which something could not be read.
+    """The names of the objects of one kind in an output, starting at `line`.
 
-    For checkpoints they are the names of their resources; None stands for one that is not known.
-    It begins at `line`.
+    For checkpoints, these are the names of their resources. `lost` holds, by name, the checkpoint
+    kinds that unreadable objects could have; its key is None if the name is unknown.
     """
 
     line: int | None
@@ -67,13 +68,13 @@ class ShownObjects:
     lost: dict[Folded | None, Kinds] = field(default_factory=dict)
 
     def mark_lost(self, name: str, kinds: Kinds = EVERY_KIND) -> None:
-        """Remember that something of a name could not be read."""
+        """Record an unreadable object. `name` is empty if it is unknown."""
         of = fold(name) if name else None
         self.lost[of] = self.lost.get(of, frozenset()) | kinds
 
 
 def text_before_key(text: str) -> str:
-    r"""What stands before a registry key in a line, as the name of a resource does; else empty.
+    r"""Return the text before a registry key, which may be a resource name, or "" if it has none.
 
     >>> text_before_key(r"SQL Server (A) Software\A")
     'SQL Server (A)'
@@ -83,7 +84,7 @@ def text_before_key(text: str) -> str:
 
 
 def names_a_key(text: str) -> bool:
-    r"""Whether text names what may be a registry key of a checkpoint.
+    r"""Return whether text contains what may be the registry key of a checkpoint.
 
     >>> names_a_key(r"SQL  Software\A"), names_a_key("Cluster Network 1  Up")
     (True, False)
@@ -92,7 +93,7 @@ def names_a_key(text: str) -> bool:
 
 
 def possible_kinds(obj: CmdletObject) -> Kinds:
-    """Tell of which kinds a checkpoint may be that could not be read.
+    """Return the kinds that an unreadable checkpoint could have.
 
     >>> sorted(possible_kinds(CmdletObject({"name": "", "type": "", "key": "K"})))
     [<CheckpointKind.CRYPTO: 'crypto'>]
@@ -106,7 +107,7 @@ def possible_kinds(obj: CmdletObject) -> Kinds:
 def complete_lists(
     output: CommandOutput, shown: dict[ObjectKind, ShownObjects]
 ) -> Iterator[tuple[ParsedCommand, ShownObjects]]:
-    """Give what an output lists completely, apart from what could not be read of it."""
+    """Yield each list in an output that is complete, except for unreadable checkpoint rows."""
     commands = _assumed_commands(shown) if output.commands is None else output.commands
     for command in commands:
         if command.kind is None or not command.whole or output.failed:
@@ -114,15 +115,15 @@ def complete_lists(
         objects = shown.get(command.kind, ShownObjects(None))
         named = set(map(fold, command.names)) if command.of == "resource" else set()
         if named and objects.names.keys() - named:
-            continue  # something else was asked for than it seems
+            continue  # the output does not match the command
         if command.kind != "checkpoint" and (command.names or objects.lost):
-            continue  # it lists only some, or one of them could not be read
+            continue  # the list is filtered or has an unreadable object
         if objects.names or objects.lost or (output.ended and command.prints):
             yield command, objects
 
 
 def describe_assumption(path: str, lists: Sequence[tuple[ParsedCommand, ShownObjects]]) -> str:
-    """Say for people which lists are taken for whole although no command tells it."""
+    """Return the message that names the lists assumed to be complete without a command."""
     lines = [objects.line for _, objects in lists if objects.line]
     place = f"{escaped(path)}:{min(lines)}" if lines else escaped(path)
     named = ", ".join(
@@ -143,7 +144,7 @@ def _assumed_commands(shown: dict[ObjectKind, ShownObjects]) -> Iterator[ParsedC
 
 
 def owned_kind(obj: CmdletObject, commands: Iterable[ParsedCommand]) -> ObjectKind | None:
-    """Tell whether a list of owners is that of a group or of a resource; None if nothing says it.
+    """Return whether an owner list belongs to a "group" or a "resource", or None if unknown.
 
     >>> from clusckpt.importers.powershell.commands import parse_commands
     >>> commands = parse_commands("Get-ClusterGroup | Get-ClusterOwnerNode")

@@ -1,4 +1,4 @@
-"""Rows."""
+"""Convert the rows of printed tables to objects, allowing for wrapped and misaligned rows."""
 
 import re
 from collections.abc import Iterable
@@ -17,15 +17,19 @@ from clusckpt.importers.reader import UnclearInput
 
 CHECKPOINT_COLUMNS = {("resource", "name", "type", "key")[:count] for count in (2, 3, 4)}
 CELL_GAP = re.compile(r"\S(?:  +|\|)\S")
-"""What parts the cells of a row, and not the words of a cell that goes on."""
+"""A separator between cells, which distinguishes a row from the continuation of one cell."""
 
 
 class RowParser:
+    """Appends an object to `rows` for each table row, marked as unclear if it cannot be split."""
+
     def __init__(self, skipped: set[int]) -> None:
+        """Start a file. The numbers of lines that are not understood are added to `skipped`."""
         self._skipped = skipped
         self._ambiguous: list[tuple[list[CmdletObject], int, list[CmdletObject]]] = []
 
     def add_row(self, rows: list[CmdletObject], columns: Columns, number: int, line: str) -> None:
+        """Add a row of a Format-Table or Markdown table."""
         if _is_comment(line):
             self._skipped.add(number)
         try:
@@ -58,7 +62,7 @@ class RowParser:
     def add_pushed_row(
         self, rows: list[CmdletObject], columns: Columns, number: int, line: str
     ) -> None:
-        """Take a row of cluster.exe, in which a long name pushes the cells behind it."""
+        """Add a row of a cluster.exe table, in which a long name shifts the later cells."""
         splits = [
             CmdletObject(dict(zip(columns.names, cells, strict=True)), number, line)
             for cells in possible_splits(line, columns.starts)
@@ -74,6 +78,7 @@ class RowParser:
         rows.append(splits[0] if len(splits) == 1 else doubt)
 
     def resolve_ambiguous(self, objects: Iterable[CmdletObject]) -> None:
+        """Resolve each row that has several splits, if just one gives a group seen elsewhere."""
         groups = {obj.properties.get("ownergroup") for obj in objects}
         for rows, place, splits in self._ambiguous:
             known = [obj for obj in splits if obj.properties.get("ownergroup") in groups]
@@ -82,12 +87,13 @@ class RowParser:
 
 
 def row_with_resource(line: str) -> dict[str, object] | None:
+    """Split a checkpoint row by its contents. Return None unless it includes the resource."""
     row = checkpoint_row(line)
     return row if row and "resource" in row else None
 
 
 def _mark_previous_unclear(rows: list[CmdletObject], columns: Columns, number: int) -> None:
-    """Give up the row above a line that may continue it, unless a mark ends that row."""
+    """Mark the previous row as unclear, since this line may continue it, unless it ends in `|`."""
     if rows and rows[-1].line == number - 1 and not rows[-1].text.rstrip().endswith("|"):
         reason = "the next line may continue the cells of this row"
         rows[-1] = columns.unclear_row(number - 1, rows[-1].text, reason)

@@ -1,8 +1,8 @@
-r"""Tables of checkpoints as people trim them, and as web pages change them.
+r"""Parse checkpoint tables that were trimmed by people or reformatted by web pages.
 
-The dashed line or the header may be gone, or runs of blanks may have become single blanks. Columns
-then mean nothing, but a row is still clear: a key begins with `SOFTWARE\` or `SYSTEM\`, and a
-provider is followed by its type and its container.
+The header or the dashed line may be missing, and runs of spaces may have collapsed. Column
+positions are then meaningless, but a row can still be split by its contents: a key starts with
+`SOFTWARE\` or `SYSTEM\`, and a provider is followed by its type and its container.
 """
 
 import re
@@ -31,7 +31,7 @@ def with_plain_dashes(line: str) -> str:
 
 
 def checkpoint_row(line: str) -> dict[str, object] | None:
-    r"""Split a row by its contents; None if that is ambiguous. The resource may be left out.
+    r"""Split a row by its contents, or return None if that is ambiguous. The resource is optional.
 
     >>> checkpoint_row(r"SQL Server (A) Software\A B")
     {'resource': 'SQL Server (A)', 'name': 'Software\\A B'}
