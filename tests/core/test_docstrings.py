@@ -32,7 +32,7 @@ MODULES = [
 ]
 
 
-def public(module: ModuleType) -> list[str]:
+def public_names(module: ModuleType) -> list[str]:
     """The names that a package exports, or the functions and classes that a module defines."""
     if hasattr(module, "__all__"):
         return list(module.__all__)
@@ -43,7 +43,7 @@ def public(module: ModuleType) -> list[str]:
     ]
 
 
-def speaks(module: ModuleType, name: str) -> bool:
+def is_documented(module: ModuleType, name: str) -> bool:
     """Whether a name is documented, with an example of its own or in that of its package.
 
     Data classes, enumerations and exceptions need no example, and constants none that can run:
@@ -70,7 +70,7 @@ def test_public_names_are_documented(path: str) -> None:
     """Every public function has a docstring with an example, every class at least a docstring."""
     module = import_module(path)
 
-    assert [name for name in public(module) if not speaks(module, name)] == []
+    assert [name for name in public_names(module) if not is_documented(module, name)] == []
 
 
 def test_a_silent_function_is_found() -> None:
@@ -80,11 +80,11 @@ def test_a_silent_function_is_found() -> None:
     def shown() -> None:
         """Do something."""
 
-    def told() -> None:
+    def omitted() -> None:
         """Do something else."""
 
-    for function in (shown, told):
+    for function in (shown, omitted):
         function.__module__ = module.__name__
         setattr(module, function.__name__, function)
 
-    assert [name for name in public(module) if not speaks(module, name)] == ["told"]
+    assert [name for name in public_names(module) if not is_documented(module, name)] == ["omitted"]

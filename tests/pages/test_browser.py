@@ -42,11 +42,11 @@ def test_choosing_a_step_tells_it(opened: webdriver.Chrome) -> None:
 
     broken.click()
 
-    told = panel(opened)
-    assert "Group G is moved to N2 (MoveClusterGroup)" in told
-    assert "ERROR_SUCCESS (0)" in told
-    assert "Software\\App on N2: v = 'new'" in told
-    assert "CKPT-RESTORE-BEFORE-ONLINE" in told
+    details = panel(opened)
+    assert "Group G is moved to N2 (MoveClusterGroup)" in details
+    assert "ERROR_SUCCESS (0)" in details
+    assert "Software\\App on N2: v = 'new'" in details
+    assert "CKPT-RESTORE-BEFORE-ONLINE" in details
     assert broken.get_attribute("aria-pressed") == "true"
     assert logged(opened) == []
 

@@ -6,7 +6,7 @@ from clusckpt.core.names import fold
 from clusckpt.core.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
 from clusckpt.core.state import CheckpointKind, CheckpointName
 from clusckpt.pages import diagram_builder as drawing
-from clusckpt.pages.diagram import Step
+from clusckpt.pages.diagram import DiagramStep
 from clusckpt.pages.diagram_builder import MOST_STEPS
 from clusckpt.pages.snapshots import ABSENT, NOWHERE, UNCERTAIN, Place, Root
 from clusckpt.testkit.predictions.bundled import bundled_names, bundled_trace
@@ -36,13 +36,13 @@ STATE = Place("state", R)
 OWNER = Place("owner", R)
 
 
-def shown(step: Step, *places: Place) -> tuple[str, ...]:
+def shown(step: DiagramStep, *places: Place) -> tuple[str, ...]:
     """What a step shows at some places."""
     assert step.cells is not None
     return tuple(step.cells[place] for place in places)
 
 
-def moved(step: Step) -> list[tuple[str, str, str]]:
+def moved(step: DiagramStep) -> list[tuple[str, str, str]]:
     """The moves of a step: what, from or to which node, which data."""
     return [(move.kind.value, move.node, move.label) for move in step.moves]
 
@@ -52,7 +52,7 @@ def test_the_start_shows_contents_and_copies() -> None:
     drawn = diagram(trace(ONLINE))
 
     assert [drawn.start[place] for place in (ON_N1, ON_N2, COPY)] == ["A", "B", "A"]
-    assert [(value.label, value.told) for value in drawn.values] == [
+    assert [(value.label, value.description) for value in drawn.values] == [
         ("A", ("v = 'old'",)),
         ("B", ("v = 'new'",)),
     ]
@@ -125,8 +125,8 @@ def test_a_violation_shows_what_was_seen_and_what_is_allowed() -> None:
 
 def test_steps_after_a_violation_are_drawn() -> None:
     """The trace is followed on from what was seen."""
-    told = trace((ONLINE, Observation(states={"R": "Failed"})), OFFLINE, ONLINE)
-    broken, _, online = diagram(told).steps
+    example = trace((ONLINE, Observation(states={"R": "Failed"})), OFFLINE, ONLINE)
+    broken, _, online = diagram(example).steps
 
     assert broken.wrong == {STATE: "Online"}
     assert online.violation is None
@@ -136,8 +136,8 @@ def test_steps_after_a_violation_are_drawn() -> None:
 def test_long_traces_are_drawn_around_the_violation() -> None:
     """No more steps are drawn than fit; the first violation is one of them."""
     many = [write(str(number)) for number in range(300)]
-    told = trace(*many, (ONLINE, Observation(states={"R": "Failed"})), *many[:40])
-    drawn = diagram(told)
+    example = trace(*many, (ONLINE, Observation(states={"R": "Failed"})), *many[:40])
+    drawn = diagram(example)
 
     assert len(drawn.steps) == MOST_STEPS
     assert drawn.steps_left_out == 141
@@ -148,7 +148,7 @@ def test_where_too_many_states_remain_likely_ones_are_drawn(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Of more states than can be drawn the likely ones are, and the diagram says so."""
-    monkeypatch.setattr(drawing, "MOST_STATES", 2)
+    monkeypatch.setattr(drawing, "MAX_STATES", 2)
     crowded = diagram(trace(ONLINE, CRASH))
 
     assert crowded.is_likely
@@ -158,7 +158,7 @@ def test_where_too_many_states_remain_likely_ones_are_drawn(
 
 def test_what_cannot_be_drawn_says_why(monkeypatch: pytest.MonkeyPatch) -> None:
     """A violation after which too many states remain is blank, with why."""
-    monkeypatch.setattr(drawing, "MOST_STATES", 1)
+    monkeypatch.setattr(drawing, "MAX_STATES", 1)
     wrong = (WRITE_BACK, Observation(states={"R": "Failed"}))
     first, _, crashed = diagram(trace(ONLINE, CRASH, wrong)).steps
 
@@ -170,8 +170,8 @@ def test_what_cannot_be_drawn_says_why(monkeypatch: pytest.MonkeyPatch) -> None:
 def test_every_bundled_trace_is_drawn() -> None:
     """Every line of every bundled trace is a step with cells."""
     for name in bundled_names():
-        told = bundled_trace(name)
-        drawn = diagram(told, WINDOWS_OBSERVED_RULES)
+        example = bundled_trace(name)
+        drawn = diagram(example, WINDOWS_OBSERVED_RULES)
 
-        assert [step.line for step in drawn.steps] == [line.number for line in told.lines], name
+        assert [step.line for step in drawn.steps] == [line.number for line in example.lines], name
         assert all(step.cells for step in drawn.steps), name

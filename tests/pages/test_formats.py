@@ -16,10 +16,10 @@ def check(*arguments: str | Path) -> tuple[int, str]:
     return done.returncode, done.stdout
 
 
-def written(folder: Path, name: str, told: Trace) -> Path:
+def written(folder: Path, name: str, example: Trace) -> Path:
     """A trace as a file."""
     path = folder / name
-    path.write_text(dump_trace(told), encoding="utf-8")
+    path.write_text(dump_trace(example), encoding="utf-8")
     return path
 
 

@@ -14,7 +14,7 @@ from clusckpt.oracle import (
     judge,
 )
 from clusckpt.oracle.minimization import sliced
-from clusckpt.pages.diagram import Diagram, Step
+from clusckpt.pages.diagram import Diagram, DiagramStep
 from clusckpt.pages.diagram_builder import drawn
 from clusckpt.pages.results import Judged
 from clusckpt.pages.trace_page import Subject
@@ -79,14 +79,16 @@ def unrestored() -> Trace:
     return trace(ONLINE, (MOVE, holding("N2", "new")), title="not restored")
 
 
-def steps(rules: Rulebook, *events: AnyEvent | tuple[AnyEvent, Observation]) -> tuple[Step, ...]:
+def steps(
+    rules: Rulebook, *events: AnyEvent | tuple[AnyEvent, Observation]
+) -> tuple[DiagramStep, ...]:
     """The steps that are drawn of a trace."""
     return diagram(trace(*events), rules).steps
 
 
-def diagram(told: Trace, rules: Rulebook = MSCS_PAGE_RULES) -> Diagram:
+def diagram(example: Trace, rules: Rulebook = MSCS_PAGE_RULES) -> Diagram:
     """The diagram of a trace."""
-    return drawn(told.header, told.lines, rules)
+    return drawn(example.header, example.lines, rules)
 
 
 def not_judged(kind: JudgementKind) -> Judgement:
@@ -98,23 +100,23 @@ def not_judged(kind: JudgementKind) -> Judgement:
     return Judgement({"mscs-page": report}, ("mscs-page",))
 
 
-def judged(told: Trace, path: str = "trace.jsonl") -> Judged:
+def judged(example: Trace, path: str = "trace.jsonl") -> Judged:
     """A trace with the judgement by every reading."""
-    judgement = judge(told.header, told.lines, tuple(READINGS.values()), WINDOWS_READINGS)
-    return Judged(path, told.header, told.lines, judgement)
+    judgement = judge(example.header, example.lines, tuple(READINGS.values()), WINDOWS_READINGS)
+    return Judged(path, example.header, example.lines, judgement)
 
 
-def explained(told: Trace) -> Judged:
+def explained(example: Trace) -> Judged:
     """A trace that breaks a rule, with the judgement and the slice that explains it."""
-    found = judged(told)
+    found = judged(example)
     telling = found.judgement.deciding_report
     assert telling.violation is not None
     rules = rulebook(READINGS[telling.reading])
-    return replace(found, slice=sliced(told.header, told.lines, rules, telling.violation))
+    return replace(found, slice=sliced(example.header, example.lines, rules, telling.violation))
 
 
-def subject(told: Trace, path: str = "trace.jsonl") -> Subject:
+def subject(example: Trace, path: str = "trace.jsonl") -> Subject:
     """A trace as it stands on the page, judged by every reading."""
-    found = judged(told, path)
+    found = judged(example, path)
     by = READINGS[found.judgement.deciding_report.reading]
-    return Subject(found, diagram(told, rulebook(by)))
+    return Subject(found, diagram(example, rulebook(by)))

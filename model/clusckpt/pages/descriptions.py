@@ -17,77 +17,89 @@ from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import TraceLine
 from clusckpt_spec.register import rule
 
-_TOLD: Final[dict[type[AnyEvent], Callable[[Any], str]]] = {
-    events.RegCreateKeyEx: lambda one: f"On {one.node} a process creates {one.key}",
-    events.RegSetValueEx: lambda one: (
-        f"On {one.node} a process writes {one.key}\\{one.name} = {describe_value(one.value)}"
+_EVENT_SENTENCES: Final[dict[type[AnyEvent], Callable[[Any], str]]] = {
+    events.RegCreateKeyEx: lambda event: f"On {event.node} a process creates {event.key}",
+    events.RegSetValueEx: lambda event: (
+        f"On {event.node} a process writes {event.key}\\{event.name} = {describe_value(event.value)}"
     ),
-    events.RegDeleteValue: lambda one: f"On {one.node} a process deletes {one.key}\\{one.name}",
-    events.RegDeleteTree: lambda one: f"On {one.node} a process deletes {one.key} and its subkeys",
-    events.CryptGenKey: lambda one: f"On {one.node} container {one.container} gets keys {one.keys}",
-    events.RegOpenKeyEx: lambda one: f"On {one.node} a process opens {one.key} and keeps it open",
-    events.RegCloseKey: lambda one: f"On {one.node} every handle to {one.key} is closed",
-    events.RegSetKeySecurity: lambda one: (
-        f"On {one.node} the cluster service {_may(one.writable)} write {one.key} from now on"
+    events.RegDeleteValue: lambda event: (
+        f"On {event.node} a process deletes {event.key}\\{event.name}"
     ),
-    events.CryptSetProvParam: lambda one: (
-        f"On {one.node} the cluster service {_may(one.writable)} write container {one.container}"
+    events.RegDeleteTree: lambda event: (
+        f"On {event.node} a process deletes {event.key} and its subkeys"
     ),
-    events.ClusterResourceControl: lambda one: (
-        f"{one.resource} receives {one.code}{_input(one.input)}"
+    events.CryptGenKey: lambda event: (
+        f"On {event.node} container {event.container} gets keys {event.keys}"
     ),
-    events.CreateClusterResource: lambda one: f"Resource {one.resource} is created in {one.group}",
-    events.OnlineClusterResource: lambda one: f"{one.resource} is asked to come online",
-    events.OfflineClusterResource: lambda one: f"{one.resource} is asked to go offline",
-    events.FailClusterResource: lambda one: f"{one.resource} fails",
-    events.DeleteClusterResource: lambda one: f"Deletion of {one.resource} is requested",
-    events.MoveClusterGroup: lambda one: (
-        f"Group {one.group} is moved to {one.node or 'the best possible node'}"
+    events.RegOpenKeyEx: lambda event: (
+        f"On {event.node} a process opens {event.key} and keeps it open"
     ),
-    events.BackupClusterDatabase: lambda one: f"The cluster database is backed up to {one.path}",
-    events.RestoreClusterDatabase: lambda one: (
-        f"The cluster database is restored from {one.path} on {one.node}"
+    events.RegCloseKey: lambda event: f"On {event.node} every handle to {event.key} is closed",
+    events.RegSetKeySecurity: lambda event: (
+        f"On {event.node} the cluster service {_may_or_may_not(event.writable)} write {event.key} from now on"
     ),
-    events.NodeCrash: lambda one: f"{one.node} crashes",
-    events.NodeJoin: lambda one: f"{one.node} rejoins the cluster",
-    events.QuorumChange: lambda one: f"The quorum resource is {one.quorum}",
-    events.LoseStoredCopy: lambda one: (
-        f"The stored copy of {one.checkpoint} of {one.resource} is lost"
+    events.CryptSetProvParam: lambda event: (
+        f"On {event.node} the cluster service {_may_or_may_not(event.writable)} write container {event.container}"
     ),
-    events.RecreateCheckpoints: lambda one: (
-        f"The recovery tool recreates every stored copy of {one.resource}"
+    events.ClusterResourceControl: lambda event: (
+        f"{event.resource} receives {event.code}{_with_input(event.input)}"
+    ),
+    events.CreateClusterResource: lambda event: (
+        f"Resource {event.resource} is created in {event.group}"
+    ),
+    events.OnlineClusterResource: lambda event: f"{event.resource} is asked to come online",
+    events.OfflineClusterResource: lambda event: f"{event.resource} is asked to go offline",
+    events.FailClusterResource: lambda event: f"{event.resource} fails",
+    events.DeleteClusterResource: lambda event: f"Deletion of {event.resource} is requested",
+    events.MoveClusterGroup: lambda event: (
+        f"Group {event.group} is moved to {event.node or 'the best possible node'}"
+    ),
+    events.BackupClusterDatabase: lambda event: (
+        f"The cluster database is backed up to {event.path}"
+    ),
+    events.RestoreClusterDatabase: lambda event: (
+        f"The cluster database is restored from {event.path} on {event.node}"
+    ),
+    events.NodeCrash: lambda event: f"{event.node} crashes",
+    events.NodeJoin: lambda event: f"{event.node} rejoins the cluster",
+    events.QuorumChange: lambda event: f"The quorum resource is {event.quorum}",
+    events.LoseStoredCopy: lambda event: (
+        f"The stored copy of {event.checkpoint} of {event.resource} is lost"
+    ),
+    events.RecreateCheckpoints: lambda event: (
+        f"The recovery tool recreates every stored copy of {event.resource}"
     ),
     events.CaptureDelayPasses: lambda _: "The capture delay passes, so every change is captured",
 }
 
 
-def told(event: AnyEvent) -> str:
+def describe_event(event: AnyEvent) -> str:
     r"""A call in a sentence, with the name of the call.
 
-    >>> told(events.RegSetValueEx("N1", "Software\\App", "v", 2))
+    >>> describe_event(events.RegSetValueEx("N1", "Software\\App", "v", 2))
     'On N1 a process writes Software\\App\\v = 2 (RegSetValueEx)'
     """
     name = type(event).__name__
-    sentence = _TOLD.get(type(event))
+    sentence = _EVENT_SENTENCES.get(type(event))
     if sentence is None:
         fields = msgspec.structs.asdict(event).values()
         return f"The cluster service performs {name} {' '.join(map(str, fields))}"
     return f"{sentence(event)} ({name})"
 
 
-def _may(writable: bool) -> str:  # noqa: FBT001 - the field as the event has it
+def _may_or_may_not(writable: bool) -> str:  # noqa: FBT001 - called with a named event field
     return "may" if writable else "may not"
 
 
-def _input(text: str | None) -> str:
+def _with_input(text: str | None) -> str:
     return "" if text is None else f" with {text!r}"
 
 
-def answer(line: TraceLine) -> str:
+def describe_status(line: TraceLine) -> str:
     """What the call of a line returned; empty if that is not known.
 
     >>> from clusckpt_spec.formats.events import NodeCrash
-    >>> answer(TraceLine(2, NodeCrash("N1"), 0))
+    >>> describe_status(TraceLine(2, NodeCrash("N1"), 0))
     'ERROR_SUCCESS (0)'
     """
     return "" if line.returned is None else status_name(status_number(line.returned))
@@ -96,28 +108,28 @@ def answer(line: TraceLine) -> str:
 def describe_slice(minimized: Slice) -> Iterator[tuple[int, str]]:
     """Describe each line of a slice, with its number in the original trace."""
     for line, number in zip(minimized.trace.lines, minimized.lines, strict=True):
-        yield number, _sentence(line)
+        yield number, _describe_line(line)
 
 
-def _sentence(line: TraceLine) -> str:
-    came = f" → {answer(line)}" if line.returned is not None else ""
+def _describe_line(line: TraceLine) -> str:
+    returned = f" → {describe_status(line)}" if line.returned is not None else ""
     seen = f"; observed: {', '.join(observed(line))}" if line.observed is not None else ""
-    return f"{told(line.event)}{came}{seen}"
+    return f"{describe_event(line.event)}{returned}{seen}"
 
 
-def reasons(violation: Violation) -> tuple[str, ...]:
+def describe_violation(violation: Violation) -> tuple[str, ...]:
     r"""What came, what was allowed instead, and the rule that says so with its source.
 
     >>> from clusckpt_spec.register import RuleID
     >>> broken = Violation(3, "NodeCrash", "a copy", ("no copy",), RuleID.CAPTURE_ONLINE)
-    >>> print("\n".join(reasons(broken)[:2]))
+    >>> print("\n".join(describe_violation(broken)[:2]))
        got      a copy
        allowed  no copy
     """
     broken = rule(violation.rule)
     allowed = [
-        f"   {'allowed' if at == 0 else 'or     '}  {text}"
-        for at, text in enumerate(violation.allowed)
+        f"   {'allowed' if index == 0 else 'or     '}  {text}"
+        for index, text in enumerate(violation.allowed)
     ]
     return (
         f"   got      {violation.got}",
@@ -151,39 +163,39 @@ def also_allowing(judgement: Judgement) -> str:
     >>> also_allowing(Judgement(reports, ("windows-observed",)))
     'ms-cmrp would allow it, but observed Windows behaviour differs'
     """
-    names = {one.name for one in WINDOWS_READINGS} - set(judgement.deciding)
-    allowing = [name for name in judgement.consistent if name in names]
-    if not allowing or judgement.kind is not JudgementKind.VIOLATES:
+    names = {reading.name for reading in WINDOWS_READINGS} - set(judgement.deciding)
+    others = [name for name in judgement.consistent if name in names]
+    if not others or judgement.kind is not JudgementKind.VIOLATES:
         return ""
-    return f"{', '.join(allowing)} would allow it, but observed Windows behaviour differs"
+    return f"{', '.join(others)} would allow it, but observed Windows behaviour differs"
 
 
-MOST_UNREAD: Final = 3
+MAX_UNOBSERVED: Final = 3
 """No more places are named that nobody looked at."""
 
 
-def resting_on(found: Grounds | None) -> Iterator[tuple[str, str]]:
+def resting_on(grounds: Grounds | None) -> Iterator[tuple[str, str]]:
     r"""What a verdict rests on, and what nobody looked at, each under a heading.
 
     >>> from clusckpt.oracle.rule_coverage import Unread
-    >>> for heading, told in resting_on(Grounds((), (Unread(4, "Software", "N2"),), 3)):
-    ...     print(f"{heading}: {told}")
+    >>> for heading, text in resting_on(Grounds((), (Unread(4, "Software", "N2"),), 3)):
+    ...     print(f"{heading}: {text}")
     rules tested: none; no line has a return value or observation that a rule constrains
     not observed: Software on N2, which the cluster service wrote at line 4
     """
-    if found is None:
+    if grounds is None:
         return
-    if not found.tested_nothing:
-        part = "" if found.is_whole else f" (the first {found.lines} lines)"
-        yield "rules tested", f"{', '.join(found.rules) or 'none'}{part}"
+    if not grounds.tested_nothing:
+        part = "" if grounds.is_whole else f" (the first {grounds.lines} lines)"
+        yield "rules tested", f"{', '.join(grounds.rules) or 'none'}{part}"
     else:
-        told = "none; no line has a return value or observation that a rule constrains"
-        yield "rules tested", told
+        text = "none; no line has a return value or observation that a rule constrains"
+        yield "rules tested", text
     places = [
-        f"{one.root} on {one.node}, which the cluster service wrote at line {one.line}"
-        for one in found.unread[:MOST_UNREAD]
+        f"{unread.root} on {unread.node}, which the cluster service wrote at line {unread.line}"
+        for unread in grounds.unread[:MAX_UNOBSERVED]
     ]
-    more = len(found.unread) - MOST_UNREAD
+    more = len(grounds.unread) - MAX_UNOBSERVED
     if places:
         yield "not observed", "; ".join([*places, *([f"and {more} more"] if more > 0 else [])])
 
@@ -192,7 +204,7 @@ def assumptions(report: Report) -> Iterator[str]:
     """What a report assumes to have happened although the trace does not have it."""
     for assumed in report.assumed:
         place = "before" if assumed.before else "after"
-        events = "; ".join(map(told, assumed.events))
+        events = "; ".join(map(describe_event, assumed.events))
         yield f"assumed unlogged event, just {place} line {assumed.line}: {events}"
 
 
@@ -203,7 +215,7 @@ MADE_ANEW: Final = (
 )
 
 
-def explaining(found: Slice) -> Iterator[str]:
+def explaining(minimized: Slice) -> Iterator[str]:
     """The lines that explain a violation, under a heading that says whether they are the fewest."""
-    yield f"{'minimal set of lines' if found.is_shortest else 'lines'} showing the violation:"
-    yield from (f"line {number}: {sentence}" for number, sentence in describe_slice(found))
+    yield f"{'minimal set of lines' if minimized.is_shortest else 'lines'} showing the violation:"
+    yield from (f"line {number}: {sentence}" for number, sentence in describe_slice(minimized))

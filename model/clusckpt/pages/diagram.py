@@ -17,11 +17,11 @@ from clusckpt.pages.snapshots import (
     NOWHERE,
     Blank,
     Cell,
-    Picture,
+    LegendEntry,
     Place,
     Root,
     Scope,
-    Value,
+    Snapshot,
 )
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
@@ -31,11 +31,11 @@ class MoveKind(StrEnum):
     """What happens to data."""
 
     CAPTURE = "capture"
-    """The quorum gets a copy of what the owner has."""
+    """Data is copied from the owner to the quorum."""
     RESTORE = "restore"
-    """The owner gets what the quorum has."""
+    """Data is copied from the quorum to the owner."""
     LOST = "lost"
-    """Data is replaced, and nothing has it any more."""
+    """Data is overwritten or deleted, and no other copy remains."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -49,86 +49,86 @@ class DataMove:
     place: Place
 
 
-def moves(
-    before: Picture, after: Picture, event: AnyEvent, possible: Sequence[Candidate]
+def detect_moves(
+    before: Snapshot, after: Snapshot, event: AnyEvent, possible: Sequence[Candidate]
 ) -> tuple[DataMove, ...]:
     """Every move that is certain, by what is certain before and after a step.
 
     Args:
-        before: the picture before it.
-        after: the picture after it.
-        event: what happened.
+        before: the snapshot before the step.
+        after: the snapshot after the step.
+        event: the event of the step.
         possible: the states that remain possible after it.
 
-    >>> moves({}, {}, events.CaptureDelayPasses(), [])
+    >>> detect_moves({}, {}, events.CaptureDelayPasses(), [])
     ()
     """
     roots = dict.fromkeys(place.root for place in after if place.kind == "copy" and place.root)
-    found: list[DataMove] = []
+    detected: list[DataMove] = []
     for root in roots:
         owner = after.get(Place("owner", root.resource))
         if isinstance(owner, str):
             node = Folded(owner)
-            found += _captures(before, after, root, node)
-            found += _restores(before, after, root, node, (event, possible))
-    return (*found, *_lost(before, after, event))
+            detected += _captures(before, after, root, node)
+            detected += _restores(before, after, root, node, (event, possible))
+    return (*detected, *_losses(before, after, event))
 
 
-def standing(before: Picture, after: Picture, event: AnyEvent) -> Picture:
+def carry_forward(before: Snapshot, after: Snapshot, event: AnyEvent) -> Snapshot:
     """The picture before the next step, in which open contents are still what they last were.
 
     So a move is told at the step at which it becomes certain. A tree that somebody may have
     written himself stays open.
 
-    >>> from clusckpt.pages.snapshots import NOTHING, OPEN
+    >>> from clusckpt.pages.snapshots import NOTHING, UNKNOWN
     >>> from clusckpt.core.state import CheckpointKind, CheckpointName
     >>> root = Root(Folded("A"), CheckpointName(CheckpointKind.CRYPTO, Folded("1")))
     >>> copy = Place("copy", root=root)
-    >>> standing({copy: NOTHING}, {copy: OPEN}, events.NodeCrash("N1"))[copy] == NOTHING
+    >>> carry_forward({copy: NOTHING}, {copy: OPEN}, events.NodeCrash("N1"))[copy] == NOTHING
     True
     """
     kept = {
         place: before.get(place, cell)
         for place, cell in after.items()
-        if place.root is not None and not _known(cell)
-        if place.kind == "copy" or not writes(event)
+        if place.root is not None and not _is_known(cell)
+        if place.kind == "copy" or not is_write(event)
     }
     return {**after, **kept}
 
 
-def _captures(before: Picture, after: Picture, root: Root, owner: Folded) -> Iterator[DataMove]:
+def _captures(before: Snapshot, after: Snapshot, root: Root, owner: Folded) -> Iterator[DataMove]:
     place, tree = Place("copy", NOWHERE, root), Place("tree", owner, root)
     copy = after[place]
-    stood = before.get(place, NOTHING)
-    if _is_content(copy) and stood != copy and after.get(tree) == copy and _known(stood):
+    previous = before.get(place, NOTHING)
+    if _is_content(copy) and previous != copy and after.get(tree) == copy and _is_known(previous):
         yield DataMove(MoveKind.CAPTURE, root, owner, copy, place)
 
 
 def _restores(
-    before: Picture,
-    after: Picture,
+    before: Snapshot,
+    after: Snapshot,
     root: Root,
     owner: Folded,
     step: tuple[AnyEvent, Sequence[Candidate]],
 ) -> Iterator[DataMove]:
     event, possible = step
     place, copy = Place("tree", owner, root), after[Place("copy", NOWHERE, root)]
-    there = after.get(place)
-    if not _is_content(copy) or there != copy or before.get(Place("copy", NOWHERE, root)) != copy:
+    local = after.get(place)
+    if not _is_content(copy) or local != copy or before.get(Place("copy", NOWHERE, root)) != copy:
         return
-    stood = before.get(place, NOTHING)
-    replaced = _known(stood) and stood != there and not writes(event)
-    if replaced or _noted(root, before, possible):
+    previous = before.get(place, NOTHING)
+    replaced = _is_known(previous) and previous != local and not is_write(event)
+    if replaced or _restored_in_this_step(root, before, possible):
         yield DataMove(MoveKind.RESTORE, root, owner, copy, place)
 
 
-def _noted(root: Root, before: Picture, possible: Sequence[Candidate]) -> bool:
+def _restored_in_this_step(root: Root, before: Snapshot, possible: Sequence[Candidate]) -> bool:
     """Whether every state that remains has the checkpoint restored by this very step."""
-    here = all(_has_restored(one, root) for one in possible) and bool(possible)
-    resting = before.get(Place("state", root.resource)) in ("Offline", "Failed")
-    owners = {one.state.owner_of(root.resource) for one in possible if here}
+    restored = all(_has_restored(candidate, root) for candidate in possible) and bool(possible)
+    stopped = before.get(Place("state", root.resource)) in ("Offline", "Failed")
+    owners = {candidate.state.owner_of(root.resource) for candidate in possible if restored}
     moved = owners != {before.get(Place("owner", root.resource))}
-    return here and (resting or moved)
+    return restored and (stopped or moved)
 
 
 def _has_restored(candidate: Candidate, root: Root) -> bool:
@@ -138,30 +138,30 @@ def _has_restored(candidate: Candidate, root: Root) -> bool:
     return root.name in resource.restored
 
 
-def _lost(before: Picture, after: Picture, event: AnyEvent) -> Iterator[DataMove]:
+def _losses(before: Snapshot, after: Snapshot, event: AnyEvent) -> Iterator[DataMove]:
     """What the cluster service replaced, or what went away, although nothing else has it.
 
     A copy that a newer one replaces is not lost: the newer one is what the users left.
     """
-    if writes(event):
+    if is_write(event):
         return
-    left = {place: cell for place, cell in after.items() if place.root is not None}
+    remaining = {place: cell for place, cell in after.items() if place.root is not None}
     for place, content in before.items():
         if place.root is None or not _is_content(content):
             continue
-        now = left.get(place)
-        if now is None or now == content or not _known(now):
+        now = remaining.get(place)
+        if now is None or now == content or not _is_known(now):
             continue
         if place.kind == "copy" and now != NOTHING:
             continue
         if not any(
-            cell == content or (at.root == place.root and not _known(cell))
-            for at, cell in left.items()
+            cell == content or (other.root == place.root and not _is_known(cell))
+            for other, cell in remaining.items()
         ):
             yield DataMove(MoveKind.LOST, place.root, place.subject, content, place)
 
 
-def _known(cell: Cell) -> bool:
+def _is_known(cell: Cell) -> bool:
     return not isinstance(cell, Blank) or cell == NOTHING
 
 
@@ -169,10 +169,10 @@ def _is_content(cell: Cell) -> TypeGuard[Copy]:
     return not isinstance(cell, str | Blank)
 
 
-def writes(event: AnyEvent) -> bool:
+def is_write(event: AnyEvent) -> bool:
     """Whether an event is somebody's own write to a registry or a container.
 
-    >>> writes(events.RegDeleteTree("N1", "Software"))
+    >>> is_write(events.RegDeleteTree("N1", "Software"))
     True
     """
     return isinstance(event, events.RegistryWrite | events.CryptGenKey)
@@ -198,7 +198,7 @@ class DrawnMove:
 
 
 @dataclass(frozen=True, slots=True)
-class Step:
+class DiagramStep:
     """One line of the trace, and the cells after it.
 
     Args:
@@ -247,9 +247,9 @@ class Diagram:
     scope: Scope
     names: Mapping[Folded, str]
     roots: Mapping[Root, str]
-    values: tuple[Value, ...]
+    values: tuple[LegendEntry, ...]
     start: Cells
-    steps: tuple[Step, ...]
+    steps: tuple[DiagramStep, ...]
     steps_left_out: int = 0
     roots_left_out: int = 0
     is_likely: bool = False

@@ -17,28 +17,28 @@ from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.line import returns
 from clusckpt.oracle.observation import mismatches
 from clusckpt.oracle.observation_text import observed
-from clusckpt.pages.descriptions import answer, told
-from clusckpt.pages.diagram import Diagram, DrawnMove, Step, moves, standing
+from clusckpt.pages.descriptions import describe_event, describe_status
+from clusckpt.pages.diagram import Diagram, DiagramStep, DrawnMove, carry_forward, detect_moves
 from clusckpt.pages.snapshots import (
-    MOST_STATES,
-    OPEN,
+    MAX_STATES,
+    UNKNOWN,
     Blank,
     Cell,
-    Naming,
-    Picture,
+    Legend,
     Place,
     Root,
     Scope,
+    Snapshot,
     first_of_name,
-    picture,
     scope_of,
+    take_snapshot,
 )
 from clusckpt_spec.formats.events import CaptureDelayPasses
 from clusckpt_spec.formats.trace import Header, TraceLine
 
 
 @dataclass(frozen=True, slots=True)
-class FollowedLine:
+class ReplayedLine:
     """A line and what the rules leave possible after it.
 
     `possible` is what the oracle goes on from. At a `violation` that is what was seen, and
@@ -54,70 +54,78 @@ class FollowedLine:
     is_sample: bool = False
 
 
-def followed(
+def replay_lines(
     header: Header,
     lines: Iterable[TraceLine],
     rules: Rulebook,
-) -> Iterator[FollowedLine]:
+) -> Iterator[ReplayedLine]:
     """Every line of a trace, followed under one reading as far as the oracle follows it.
 
     >>> from clusckpt.testkit.predictions.bundled import bundled_trace
     >>> from clusckpt.core.rules import MSCS_PAGE_RULES
     >>> trace = bundled_trace("rc11-login-mode-flips")
-    >>> [one.violation is None for one in followed(trace.header, trace.lines, MSCS_PAGE_RULES)]
+    >>> lines = replay_lines(trace.header, trace.lines, MSCS_PAGE_RULES)
+    >>> [line.violation is None for line in lines]
     [True, False]
     """
     follower = FactoredFollower(header, rules, goes_on=True)
-    possible, is_sample = _possible(follower)
+    possible, is_sample = _possible_states(follower)
     for line in lines:
         if _has_ended(follower):
-            yield FollowedLine(line, is_followed=False)
+            yield ReplayedLine(line, is_followed=False)
             continue
         before, known = () if is_sample else possible, len(follower.report().violations)
         follower.follow(line)
-        found = follower.report().violations[known:]
-        possible, is_sample = _possible(follower)
-        if found:
-            allowed = () if is_sample else _allowed(before, line, rules)
-            yield FollowedLine(line, allowed, possible, found[0], is_sample=is_sample)
+        violations = follower.report().violations[known:]
+        possible, is_sample = _possible_states(follower)
+        if violations:
+            allowed = () if is_sample else _nearest_allowed(before, line, rules)
+            yield ReplayedLine(line, allowed, possible, violations[0], is_sample=is_sample)
         elif _has_ended(follower):
-            yield FollowedLine(line, is_followed=False)
+            yield ReplayedLine(line, is_followed=False)
         else:
-            yield FollowedLine(line, possible, possible, is_sample=is_sample)
+            yield ReplayedLine(line, possible, possible, is_sample=is_sample)
 
 
-def _possible(follower: FactoredFollower) -> tuple[list[Candidate], bool]:
+def _possible_states(follower: FactoredFollower) -> tuple[list[Candidate], bool]:
     """Return the possible states, or two of them if there are too many, and which it is."""
     with suppress(TooManyCandidates):
-        if len(every := follower.candidates(MOST_STATES)) <= MOST_STATES:
+        if len(every := follower.candidates(MAX_STATES)) <= MAX_STATES:
             return every, False
     everywhere = TraceLine(0, CaptureDelayPasses())
     return follower.inspect(lambda states: states.samples(everywhere), everywhere), True
 
 
 def _has_ended(follower: FactoredFollower) -> bool:
+    # A function, so that mypy does not assume that the property keeps its value across `follow`.
     return follower.has_ended
 
 
-def _allowed(before: Sequence[Candidate], line: TraceLine, rules: Rulebook) -> Sequence[Candidate]:
+def _nearest_allowed(
+    before: Sequence[Candidate], line: TraceLine, rules: Rulebook
+) -> Sequence[Candidate]:
     """What the rules allow after a line: with the status that it returned, if any has it."""
-    limit = 4 * MOST_STATES
-    unlogged = [replace(one, logged=frozenset()) for one in before]
+    limit = 4 * MAX_STATES
+    unlogged = [replace(candidate, logged=frozenset()) for candidate in before]
     try:
         every = outcomes(closed(unlogged, rules, most=limit), line.event, rules)
-        returned = [one for one in every if returns(one, line)]
+        returned = [candidate for candidate in every if returns(candidate, line)]
         possible = closed(returned or every, rules, most=limit)
     except (TooManyCandidates, TooManyOrders):
         return ()
-    distances = [_distance(one, line, rules) for one in possible]
+    distances = [_distance(candidate, line, rules) for candidate in possible]
     nearest = min(distances, default=0)
-    return [one for one, far in zip(possible, distances, strict=True) if far == nearest]
+    return [
+        candidate
+        for candidate, distance in zip(possible, distances, strict=True)
+        if distance == nearest
+    ]
 
 
 def _distance(candidate: Candidate, line: TraceLine, rules: Rulebook) -> int:
     """How many states and owners were seen otherwise."""
-    found = mismatches(candidate, line, rules.reading)
-    return sum(one.part in (Part.STATE, Part.OWNER) for one in found)
+    differences = mismatches(candidate, line, rules.reading)
+    return sum(mismatch.part in (Part.STATE, Part.OWNER) for mismatch in differences)
 
 
 MOST_STEPS: Final = 200
@@ -135,7 +143,7 @@ def drawn(header: Header, lines: Sequence[TraceLine], rules: Rulebook) -> Diagra
 
     Args:
         header: the cluster at the start.
-        lines: all lines, or as many as are to be followed.
+        lines: the lines to replay.
         rules: the rulebook of the reading.
 
     >>> from clusckpt.core.rules import MSCS_PAGE_RULES
@@ -148,10 +156,10 @@ def drawn(header: Header, lines: Sequence[TraceLine], rules: Rulebook) -> Diagra
     ...     MSCS_PAGE_RULES).steps]
     [['N1', 'Online', 'online', 'up']]
     """
-    drawing = Drawing(header, scope_of(header, lines))
+    drawing = DiagramBuilder(header, scope_of(header, lines))
     start = drawing.cells(drawing.before)
-    found = list(followed(header, lines, rules))
-    steps = [drawing.step(at, one) for at, one in enumerate(found, 1)]
+    replayed = list(replay_lines(header, lines, rules))
+    steps = [drawing.step(number, one) for number, one in enumerate(replayed, 1)]
     first, last = _window(steps)
     return Diagram(
         rules.reading.name,
@@ -163,62 +171,68 @@ def drawn(header: Header, lines: Sequence[TraceLine], rules: Rulebook) -> Diagra
         tuple(steps[first:last]),
         len(steps) - (last - first),
         drawing.roots_left_out,
-        any(line.is_sample for line in found),
+        any(line.is_sample for line in replayed),
     )
 
 
-def _why_blank(one: FollowedLine) -> str:
+def _why_blank(replayed: ReplayedLine) -> str:
     """Why nothing can be drawn after a line; empty if something can."""
-    if not one.is_followed:
+    if not replayed.is_followed:
         return "not checked: checking stopped at an earlier line"
-    if one.is_sample and one.violation:
-        return f"more than {MOST_STATES} states remain possible here"
+    if replayed.is_sample and replayed.violation:
+        return f"more than {MAX_STATES} states remain possible here"
     return ""
 
 
-def _window(steps: Sequence[Step]) -> tuple[int, int]:
+def _window(steps: Sequence[DiagramStep]) -> tuple[int, int]:
     """The first step that is drawn and the one after the last, counted from 0."""
-    broken = next((at for at, step in enumerate(steps) if step.violation), 0)
+    broken = next((index for index, step in enumerate(steps) if step.violation), 0)
     last = min(len(steps), max(MOST_STEPS, broken + STEPS_AFTER))
     return max(0, last - MOST_STEPS), last
 
 
-class Drawing:
+class DiagramBuilder:
     """What is known while a trace is followed: the picture so far, names, roots and labels."""
 
     def __init__(self, header: Header, scope: Scope) -> None:
         """Begin with the cluster of a header."""
         state = initial_state(header)
         self.scope = scope
-        self.naming = Naming()
+        self.naming = Legend()
         self.names: dict[Folded, str] = {name: name for name in scope.resources}
         self.names |= {name: node.name for name, node in state.nodes.items()}
         self.roots: dict[Root, str] = {}
         self.roots_left_out = 0
-        self._meet([state])
-        self.before: Picture = picture([state], scope)
+        self._record_names([state])
+        self.before: Snapshot = take_snapshot([state], scope)
 
-    def step(self, number: int, one: FollowedLine) -> Step:
+    def step(self, number: int, replayed: ReplayedLine) -> DiagramStep:
         """The step of a line; the picture after it is kept for the next one."""
-        line = one.line
-        plain = Step(number, line.number, shortened(told(line.event)), answer(line), observed(line))
-        blank = _why_blank(one)
+        line = replayed.line
+        plain = DiagramStep(
+            number,
+            line.number,
+            shortened(describe_event(line.event)),
+            describe_status(line),
+            observed(line),
+        )
+        blank = _why_blank(replayed)
         if blank:
-            return replace(plain, why_blank=blank, violation=one.violation)
-        states = [candidate.state for candidate in one.possible]
-        self._meet(states)
-        after = picture(states, self.scope)
+            return replace(plain, why_blank=blank, violation=replayed.violation)
+        states = [candidate.state for candidate in replayed.possible]
+        self._record_names(states)
+        after = take_snapshot(states, self.scope)
         step = replace(
             plain,
             cells=self.cells(after),
-            wrong=self._wrong(after, one),
-            moves=self._moves(after, one),
-            violation=one.violation,
+            wrong=self._wrong(after, replayed),
+            moves=self._moves(after, replayed),
+            violation=replayed.violation,
         )
-        self.before = standing(self.before, after, line.event)
+        self.before = carry_forward(self.before, after, line.event)
         return step
 
-    def cells(self, seen: Picture) -> dict[Place, str]:
+    def cells(self, seen: Snapshot) -> dict[Place, str]:
         """What is shown at each place: a word, or the label of the contents."""
         return {
             self._drawn(place): self._shown(place, cell)
@@ -239,19 +253,19 @@ class Drawing:
             return str(cell)
         return self.naming.label(cell)
 
-    def _wrong(self, after: Picture, one: FollowedLine) -> dict[Place, str]:
+    def _wrong(self, after: Snapshot, replayed: ReplayedLine) -> dict[Place, str]:
         """The places that were seen otherwise than the rules allow, with what they allow."""
-        if one.violation is None:
+        if replayed.violation is None:
             return {}
-        allowed = picture([candidate.state for candidate in one.allowed], self.scope)
+        allowed = take_snapshot([candidate.state for candidate in replayed.allowed], self.scope)
         wrong = {
             place: cell
             for place, cell in allowed.items()
-            if OPEN not in (cell, after.get(place, OPEN)) and cell != after[place]
+            if UNKNOWN not in (cell, after.get(place, UNKNOWN)) and cell != after[place]
         }
         return self.cells(wrong)
 
-    def _moves(self, after: Picture, one: FollowedLine) -> tuple[DrawnMove, ...]:
+    def _moves(self, after: Snapshot, replayed: ReplayedLine) -> tuple[DrawnMove, ...]:
         """The moves of the roots that are drawn."""
         return tuple(
             DrawnMove(
@@ -262,20 +276,22 @@ class Drawing:
                 place=self._drawn(move.place),
                 tree=self._drawn(Place("tree", move.node, move.root)),
             )
-            for move in moves(self.before, after, one.line.event, one.possible)
+            for move in detect_moves(self.before, after, replayed.line.event, replayed.possible)
             if move.root in self.roots
         )
 
-    def _meet(self, states: Sequence[ClusterState]) -> None:
+    def _record_names(self, states: Sequence[ClusterState]) -> None:
         """Note the names and the checkpoints that come up."""
         left_out = set()
-        for state in states[:MOST_STATES]:
+        for state in states[:MAX_STATES]:
             for name in self.scope.resources:
                 resource = state.resources.get(name)
                 if resource is None:
                     continue
                 self.names[name] = resource.name
-                for checkpoint in sorted(resource.checkpoints.values(), key=lambda one: one.name):
+                for checkpoint in sorted(
+                    resource.checkpoints.values(), key=lambda entry: entry.name
+                ):
                     root = Root(name, checkpoint.name)
                     if root in self.roots or len(self.roots) < MOST_ROOTS:
                         self.roots.setdefault(root, checkpoint.given)

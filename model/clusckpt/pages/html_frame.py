@@ -44,31 +44,31 @@ def rendered(
     """A page or a picture, made from a template; that of a page extends `frame.html.j2`.
 
     Args:
-        template: its name.
-        folder: the folder of `clusckpt` under which `templates` has it; what is not there is taken
-            from the shared ones.
-        styles: names of style sheets, `PAGE_STYLES` for a page and those that follow them.
+        template: the file name of the template.
+        folder: the subpackage of `clusckpt` whose `templates` folder is searched first, before the
+            shared one.
+        styles: the names of the style sheets. For HTML, start with `PAGE_STYLES`.
         scripts: names of scripts, in the order in which they run.
-        shown: what the template shows.
+        shown: the template variables.
     """
     text = (
         _environment(folder)
         .get_template(template)
         .render(
-            styles=[_text(folder, name) for name in styles],
-            scripts=[_script(folder, name) for name in scripts],
+            styles=[_read_asset(folder, name) for name in styles],
+            scripts=[_load_script(folder, name) for name in scripts],
             **shown,
         )
     )
     return printable(text)
 
 
-def _script(folder: str, name: str) -> Script:
-    text = printable(_text(folder, name))
+def _load_script(folder: str, name: str) -> Script:
+    text = printable(_read_asset(folder, name))
     return Script(text, b64encode(sha256(text.encode()).digest()).decode())
 
 
-def _text(folder: str, name: str) -> str:
+def _read_asset(folder: str, name: str) -> str:
     for owner in (folder, SHARED):
         file = resources.files("clusckpt").joinpath(owner, "templates", name)
         if file.is_file():
@@ -79,7 +79,7 @@ def _text(folder: str, name: str) -> str:
 @cache
 def _environment(folder: str) -> jinja2.Environment:
     environment = jinja2.Environment(
-        loader=jinja2.FunctionLoader(lambda name: _text(folder, name)),
+        loader=jinja2.FunctionLoader(lambda name: _read_asset(folder, name)),
         autoescape=True,
         undefined=jinja2.StrictUndefined,
         trim_blocks=True,

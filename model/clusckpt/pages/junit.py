@@ -6,7 +6,7 @@ from typing import Final
 from xml.etree import ElementTree as ET
 
 from clusckpt.oracle import Judgement, JudgementKind, Report
-from clusckpt.pages.descriptions import assumptions, explaining, reasons, resting_on
+from clusckpt.pages.descriptions import assumptions, describe_violation, explaining, resting_on
 from clusckpt.pages.results import Judged, together
 
 _NOT_IN_XML: Final = re.compile("[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U0010ffff]")
@@ -23,7 +23,7 @@ def clean(text: str) -> str:
 
 DECLARATION: Final = '<?xml version="1.0" encoding="UTF-8"?>'
 
-OPEN_KINDS: Final = (JudgementKind.UNSPECIFIED, JudgementKind.UNDECIDED)
+INCONCLUSIVE: Final = (JudgementKind.UNSPECIFIED, JudgementKind.UNDECIDED)
 """Verdicts that are neither good nor bad: somebody has to look."""
 
 
@@ -33,56 +33,56 @@ def junit(judged: Sequence[Judged]) -> str:
     >>> print(junit([]).splitlines()[-1])
     <testsuite name="clusckpt check" tests="0" failures="0" errors="0" skipped="0" />
     """
-    kinds = [one.judgement.kind for one in judged]
+    kinds = [trace.judgement.kind for trace in judged]
     suite = ET.Element(
         "testsuite",
         name="clusckpt check",
         tests=str(len(kinds)),
         failures=str(kinds.count(JudgementKind.VIOLATES)),
-        errors=str(sum(kind in OPEN_KINDS for kind in kinds)),
+        errors=str(sum(kind in INCONCLUSIVE for kind in kinds)),
         skipped="0",
     )
-    found = together(judged)
-    if found is not None:
-        names = ", ".join(found.consistent) or "none of the readings"
+    combined = together(judged)
+    if combined is not None:
+        names = ", ".join(combined.consistent) or "none of the readings"
         properties = ET.SubElement(suite, "properties")
         ET.SubElement(properties, "property", name="together consistent with", value=names)
-    for one in judged:
-        _add(suite, one)
+    for trace in judged:
+        _add_test_case(suite, trace)
     ET.indent(suite)
     return f"{DECLARATION}\n{ET.tostring(suite, encoding='unicode')}\n"
 
 
-def _add(suite: ET.Element, judged: Judged) -> None:
+def _add_test_case(suite: ET.Element, judged: Judged) -> None:
     case = ET.SubElement(suite, "testcase", classname="clusckpt check", name=clean(judged.path))
     judgement = judged.judgement
     deciding = judgement.deciding_report
     explained = () if judged.slice is None else explaining(judged.slice)
-    lines = (*_violations(judged.path, deciding), *explained, f"rerun: {judged.again}")
-    told = clean("\n".join(lines))
+    lines = (*_violation_lines(judged.path, deciding), *explained, f"rerun: {judged.again}")
+    details = clean("\n".join(lines))
     if judgement.kind is JudgementKind.VIOLATES:
         first = deciding.violations[0]
         message = f"{first.rule} at line {first.line} ({deciding.reading}): {first.got}"
         failure = ET.SubElement(case, "failure", type=first.rule.value, message=clean(message))
-        failure.text = told
-    if judgement.kind in OPEN_KINDS:
+        failure.text = details
+    if judgement.kind in INCONCLUSIVE:
         kind, message = (
             judgement.kind.value,
             deciding.decisive or "the sources do not rule it out",
         )
-        ET.SubElement(case, "error", type=kind, message=clean(message)).text = told
-    rests = (f"{heading}: {told}" for heading, told in resting_on(judged.grounds))
-    out = (*_readings(judgement), *rests, *judged.advice)
+        ET.SubElement(case, "error", type=kind, message=clean(message)).text = details
+    coverage = (f"{heading}: {text}" for heading, text in resting_on(judged.grounds))
+    out = (*_reading_lines(judgement), *coverage, *judged.advice)
     ET.SubElement(case, "system-out").text = clean("\n".join(out))
 
 
-def _violations(path: str, report: Report) -> Iterator[str]:
-    for one in report.violations:
-        yield f"{path}:{one.line} {one.event} violates {one.rule}"
-        yield from reasons(one)
+def _violation_lines(path: str, report: Report) -> Iterator[str]:
+    for violation in report.violations:
+        yield f"{path}:{violation.line} {violation.event} violates {violation.rule}"
+        yield from describe_violation(violation)
 
 
-def _readings(judgement: Judgement) -> Iterator[str]:
+def _reading_lines(judgement: Judgement) -> Iterator[str]:
     for name, report in judgement.reports.items():
         first = report.violation
         where = "" if first is None else f" {first.rule} at line {first.line}"

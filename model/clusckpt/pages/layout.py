@@ -67,7 +67,7 @@ def lanes(diagram: Diagram) -> tuple[Lane, ...]:
     >>> [lane.title for lane in lanes(diagram)]
     ['NODE1', 'NODE2', 'Quorum']
     """
-    found: list[Lane] = []
+    node_lanes: list[Lane] = []
     trees = first_of_name(diagram.roots).values()
     for node in diagram.scope.nodes:
         places = [
@@ -79,9 +79,9 @@ def lanes(diagram: Diagram) -> tuple[Lane, ...]:
                 *(Place("tree", node, root) for root in trees if root.resource == resource),
             )
         ]
-        found.append(_lane(diagram, node, diagram.names[node], places, found))
+        node_lanes.append(_lane(diagram, node, diagram.names[node], places, node_lanes))
     copies = [Place("copy", NOWHERE, root) for root in diagram.roots]
-    return (*found, _lane(diagram, NOWHERE, "Quorum", copies, found))
+    return (*node_lanes, _lane(diagram, NOWHERE, "Quorum", copies, node_lanes))
 
 
 def width(columns: Sequence[Lane]) -> float:
@@ -112,8 +112,8 @@ def _lane(
 ) -> Lane:
     x = left[-1].x + left[-1].width + GAP if left else TEXT_WIDTH
     columns = tuple(
-        Column(place, x + PAD + COLUMN * (at + 0.5), _heading(diagram, place))
-        for at, place in enumerate(places)
+        Column(place, x + PAD + COLUMN * (index + 0.5), _heading(diagram, place))
+        for index, place in enumerate(places)
     )
     return Lane(node, title, x, max(len(columns), 1) * COLUMN + 2 * PAD, columns)
 

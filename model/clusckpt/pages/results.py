@@ -59,7 +59,7 @@ class Judged:
 
 
 @dataclass(frozen=True, slots=True)
-class Together:
+class CombinedResult:
     """What several traces come to, if one implementation left them all.
 
     `consistent` are the readings that explain every one. `against` has, for each of the others,
@@ -70,16 +70,18 @@ class Together:
     against: Mapping[str, tuple[Judged, Report]]
 
 
-def together(judged: Sequence[Judged]) -> Together | None:
+def together(judged: Sequence[Judged]) -> CombinedResult | None:
     """What several traces come to; None if there is only one, or only one reading judged."""
     names = tuple(judged[0].judgement.reports) if judged else ()
     if len(judged) < 2 or len(names) < 2:  # noqa: PLR2004 - several
         return None
     against: dict[str, tuple[Judged, Report]] = {}
     for name in names:
-        reports = [(one, one.judgement.reports[name]) for one in judged]
-        left = [found for found in reports if found[1].kind is not VerdictKind.CONFORMS]
-        if left:
-            # A trace that breaks a rule says more than one that could not be decided.
-            against[name] = max(left, key=lambda found: found[1].kind is VerdictKind.VIOLATES)
-    return Together(tuple(name for name in names if name not in against), against)
+        reports = [(trace, trace.judgement.reports[name]) for trace in judged]
+        nonconforming = [pair for pair in reports if pair[1].kind is not VerdictKind.CONFORMS]
+        if nonconforming:
+            # Prefer a violation, which is more informative than an undecided trace.
+            against[name] = max(
+                nonconforming, key=lambda pair: pair[1].kind is VerdictKind.VIOLATES
+            )
+    return CombinedResult(tuple(name for name in names if name not in against), against)

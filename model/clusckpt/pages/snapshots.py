@@ -12,8 +12,8 @@ from clusckpt.core.state import CheckpointName, ClusterState, Container, Copy, N
 from clusckpt_spec.api.states import state_label
 from clusckpt_spec.formats.trace import Header, TraceLine
 
-MOST_NODES: Final = 8
-MOST_RESOURCES: Final = 8
+MAX_NODES: Final = 8
+MAX_RESOURCES: Final = 8
 """No more than these are drawn; those that the lines name come before all others."""
 
 
@@ -38,15 +38,17 @@ def scope_of(header: Header, lines: Sequence[TraceLine]) -> Scope:
     ('N8', 3)
     """
     nodes = [fold(node) for node in header.cluster.nodes]
-    resources = [fold(one.name) for one in header.cluster.resources]
-    named = [fold(name) for line in lines for name in _resources(line)]
+    resources = [fold(resource.name) for resource in header.cluster.resources]
+    named = [fold(name) for line in lines for name in _mentioned_resources(line)]
     every = list(dict.fromkeys((*resources, *named)))
-    drawn_nodes = _first(nodes, [fold(name) for line in lines for name in _nodes(line)], MOST_NODES)
-    drawn = _first(every, named, MOST_RESOURCES)
+    drawn_nodes = _select(
+        nodes, [fold(name) for line in lines for name in _mentioned_nodes(line)], MAX_NODES
+    )
+    drawn = _select(every, named, MAX_RESOURCES)
     return Scope(drawn_nodes, drawn, len(nodes) - len(drawn_nodes), len(every) - len(drawn))
 
 
-def _nodes(line: TraceLine) -> Iterator[str]:
+def _mentioned_nodes(line: TraceLine) -> Iterator[str]:
     name = getattr(line.event, "node", None)
     if name is not None:
         yield name
@@ -55,7 +57,7 @@ def _nodes(line: TraceLine) -> Iterator[str]:
         yield from line.observed.owners.values()
 
 
-def _resources(line: TraceLine) -> Iterator[str]:
+def _mentioned_resources(line: TraceLine) -> Iterator[str]:
     name = getattr(line.event, "resource", None)
     if name is not None:
         yield name
@@ -64,14 +66,14 @@ def _resources(line: TraceLine) -> Iterator[str]:
         yield from line.observed.stored
 
 
-def _first(names: Sequence[Folded], named: Iterable[Folded], most: int) -> tuple[Folded, ...]:
+def _select(names: Sequence[Folded], named: Iterable[Folded], limit: int) -> tuple[Folded, ...]:
     known = set(names)
     chosen = dict.fromkeys((*(name for name in named if name in known), *names))
-    kept = set(list(chosen)[:most])
+    kept = set(list(chosen)[:limit])
     return tuple(name for name in names if name in kept)
 
 
-MOST_STATES: Final = 64
+MAX_STATES: Final = 64
 """Where more states remain possible than this, nothing of them is drawn as certain."""
 
 UNCERTAIN: Final = "?"
@@ -79,7 +81,7 @@ ABSENT: Final = "∅"
 
 NOWHERE: Final = Folded("")
 
-Kind = Literal["node", "quorum", "state", "owner", "tree", "copy"]
+CellKind = Literal["node", "quorum", "state", "owner", "tree", "copy"]
 """What a cell shows: is a node up, what the quorum can do, a resource's state, its owner, the
 contents of a root on a node, the stored copy of a root."""
 
@@ -96,7 +98,7 @@ class Root:
 class Place:
     """A cell of a picture; `subject` is a node or a resource, empty for what the quorum has."""
 
-    kind: Kind
+    kind: CellKind
     subject: Folded = NOWHERE
     root: Root | None = None
 
@@ -111,48 +113,48 @@ class Blank:
 Cell = str | Copy | Blank
 """What a place has: a word, the contents of a tree or a copy, or nothing."""
 
-Picture = Mapping[Place, Cell]
+Snapshot = Mapping[Place, Cell]
 """What is certain; a place that is not there in any state is left out."""
 
 NOTHING: Final = Blank(ABSENT)
-OPEN: Final = Blank(UNCERTAIN)
+UNKNOWN: Final = Blank(UNCERTAIN)
 
 
 def first_of_name(roots: Iterable[Root]) -> dict[CheckpointName, Root]:
     """The first root of each name: roots of one name are one tree on a node, whosever they are."""
-    found: dict[CheckpointName, Root] = {}
+    first: dict[CheckpointName, Root] = {}
     for root in roots:
-        found.setdefault(root.name, root)
-    return found
+        first.setdefault(root.name, root)
+    return first
 
 
-def picture(states: Sequence[ClusterState], scope: Scope) -> Picture:
+def take_snapshot(states: Sequence[ClusterState], scope: Scope) -> Snapshot:
     """What is the same in every one of some states; all else is open.
 
     Args:
-        states: those that remain possible; if there are none, nothing is certain.
+        states: the possible states. If there are none or too many, the snapshot is empty.
         scope: the nodes and resources that are drawn.
 
     >>> from clusckpt.examples import two_nodes
     >>> from clusckpt.core.names import fold
     >>> scope = Scope((fold("N1"),), (fold("A"),))
-    >>> picture([two_nodes()], scope)[Place("state", fold("A"))]
+    >>> take_snapshot([two_nodes()], scope)[Place("state", fold("A"))]
     'Offline'
     """
-    told = states if len(states) <= MOST_STATES else ()
-    pictures = [dict(_cells(state, scope)) for state in told]
-    places = {place: None for one in pictures for place in one}
-    return {place: certain([one.get(place) for one in pictures]) for place in places}
+    considered = states if len(states) <= MAX_STATES else ()
+    per_state = [dict(_cells(state, scope)) for state in considered]
+    places = {place: None for cells in per_state for place in cells}
+    return {place: common_value([cells.get(place) for cells in per_state]) for place in places}
 
 
-def certain(cells: Sequence[Cell | None]) -> Cell:
+def common_value(cells: Sequence[Cell | None]) -> Cell:
     """What all cells have in common: the one thing in all of them, or that it is open.
 
-    >>> certain(["up", "up"]), certain(["up", None]).text
+    >>> common_value(["up", "up"]), common_value(["up", None]).text
     ('up', '?')
     """
     first = cells[0]
-    return OPEN if first is None or any(one != first for one in cells) else first
+    return UNKNOWN if first is None or any(cell != first for cell in cells) else first
 
 
 def _cells(state: ClusterState, scope: Scope) -> Iterator[tuple[Place, Cell]]:
@@ -161,33 +163,35 @@ def _cells(state: ClusterState, scope: Scope) -> Iterator[tuple[Place, Cell]]:
     yield Place("quorum"), state.quorum.value
     for name in scope.resources:
         if name in state.resources:
-            yield from _cells_of(state, scope, name)
+            yield from _resource_cells(state, scope, name)
     for (name, checkpoint), copy in state.copies.items():
         if name in scope.resources:
             yield Place("copy", NOWHERE, Root(name, checkpoint)), copy
 
 
-def _cells_of(state: ClusterState, scope: Scope, name: Folded) -> Iterator[tuple[Place, Cell]]:
+def _resource_cells(
+    state: ClusterState, scope: Scope, name: Folded
+) -> Iterator[tuple[Place, Cell]]:
     resource = state.resources[name]
     yield Place("state", name), state_label(resource.state)
     yield Place("owner", name), state.owner_of(name)
     for checkpoint in resource.checkpoints.values():
         root = Root(name, checkpoint.name)
         for node in scope.nodes:
-            there = local_copy(state, node, checkpoint)
-            yield Place("tree", node, root), NOTHING if there is None else there
+            local = local_copy(state, node, checkpoint)
+            yield Place("tree", node, root), NOTHING if local is None else local
         yield Place("copy", NOWHERE, root), NOTHING
 
 
-MOST_TOLD: Final = 12
+MAX_LEGEND_KEYS: Final = 12
 """No more keys of a tree than this are told."""
 
-MOST_CHARACTERS: Final = 400
+MAX_LEGEND_CHARACTERS: Final = 400
 """No more characters of one key are told."""
 
 
 @dataclass(frozen=True, slots=True)
-class Value:
+class LegendEntry:
     """The contents of a root or of several, as `label` everywhere; `told` says what they are.
 
     `number` counts from 0 and chooses colour and pattern.
@@ -195,18 +199,18 @@ class Value:
 
     number: int
     label: str
-    told: tuple[str, ...]
+    description: tuple[str, ...]
 
 
-class Naming:
+class Legend:
     """The labels of all contents in a diagram, in the order in which they come up."""
 
     def __init__(self) -> None:
         """Begin without any."""
-        self._values: dict[Copy, Value] = {}
+        self._values: dict[Copy, LegendEntry] = {}
 
     @property
-    def values(self) -> tuple[Value, ...]:
+    def values(self) -> tuple[LegendEntry, ...]:
         """Every value that has a label."""
         return tuple(self._values.values())
 
@@ -214,7 +218,9 @@ class Naming:
         """The label of some contents: the same for the same, wherever they are."""
         if content not in self._values:
             number = len(self._values)
-            self._values[content] = Value(number, letters(number), tuple(described(content)))
+            self._values[content] = LegendEntry(
+                number, letters(number), tuple(describe_contents(content))
+            )
         return self._values[content].label
 
 
@@ -228,11 +234,11 @@ def letters(number: int) -> str:
     return (letters(rest - 1) if rest else "") + ascii_uppercase[last]
 
 
-def described(content: Copy) -> Iterator[str]:
+def describe_contents(content: Copy) -> Iterator[str]:
     r"""What contents are, key by key.
 
     >>> from clusckpt.core.registry import tree_from_written
-    >>> list(described(tree_from_written({"Acme": {"Port": 80}})))
+    >>> list(describe_contents(tree_from_written({"Acme": {"Port": 80}})))
     ['Acme: Port = 80']
     """
     if isinstance(content, NoTree):
@@ -240,20 +246,20 @@ def described(content: Copy) -> Iterator[str]:
     elif isinstance(content, Container):
         yield f"keys {content.keys}" + ("" if content.exportable else " (cannot be exported)")
     else:
-        told = list(_keys(content, "", MOST_TOLD + 1))
-        yield from (told[:MOST_TOLD] or ["the key, without values"])
-        if len(told) > MOST_TOLD:
+        lines = list(_describe_keys(content, "", MAX_LEGEND_KEYS + 1))
+        yield from (lines[:MAX_LEGEND_KEYS] or ["the key, without values"])
+        if len(lines) > MAX_LEGEND_KEYS:
             yield "and more keys"
 
 
-def _keys(key: RegistryKey, path: str, most: int) -> list[str]:
+def _describe_keys(key: RegistryKey, path: str, limit: int) -> list[str]:
     """The keys that hold values or nothing at all, at most so many."""
-    found = []
+    lines = []
     if key.values or (path and not key.subkeys):
         names = dict.fromkeys(sorted(value.name for value in key.values.values()))
-        text = described_key(key, names)[:MOST_CHARACTERS]
-        found.append(f"{path}: {text}" if path else text)
-    for name, below in sorted(key.subkeys.values(), key=lambda one: one[0]):
-        if len(found) < most:
-            found += _keys(below, f"{path}\\{name}" if path else name, most - len(found))
-    return found
+        text = described_key(key, names)[:MAX_LEGEND_CHARACTERS]
+        lines.append(f"{path}: {text}" if path else text)
+    for name, below in sorted(key.subkeys.values(), key=lambda subkey: subkey[0]):
+        if len(lines) < limit:
+            lines += _describe_keys(below, f"{path}\\{name}" if path else name, limit - len(lines))
+    return lines

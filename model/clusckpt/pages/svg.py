@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from clusckpt.pages.diagram import Cells, Diagram, DrawnMove, MoveKind, Step
+from clusckpt.pages.diagram import Cells, Diagram, DiagramStep, DrawnMove, MoveKind
 from clusckpt.pages.layout import HEADING, TEXT_WIDTH, Column, Lane, lanes, width
 from clusckpt.pages.snapshots import ABSENT, NOWHERE, UNCERTAIN, Place
 from clusckpt.pages.text_wrap import fitted
@@ -88,7 +88,7 @@ class Row:
     y: float
     height: float
     text: tuple[str, ...]
-    step: Step | None
+    step: DiagramStep | None
     blocks: tuple[Block, ...] = ()
     bars: tuple[Bar, ...] = ()
     arrows: tuple[Arrow, ...] = ()
@@ -107,7 +107,7 @@ class Chart:
 
 
 @dataclass(frozen=True, slots=True)
-class Above:
+class PreviousRow:
     """What a row joins: the cells of the row above, and where its blocks and it end."""
 
     cells: Cells
@@ -128,24 +128,24 @@ def chart(diagram: Diagram) -> Chart:
     """
     columns = lanes(diagram)
     numbers = {value.label: value.number for value in diagram.values}
-    start = _row(None, diagram.start, Above({}), columns, numbers)
-    rows, above = [start], _below(start, diagram.start)
+    start = _row(None, diagram.start, PreviousRow({}), columns, numbers)
+    rows, above = [start], _as_previous(start, diagram.start)
     for step in diagram.steps:
         row = _row(step, step.cells, above, columns, numbers)
         rows.append(row)
-        above = _below(row, step.cells)
+        above = _as_previous(row, step.cells)
     return Chart(width(columns), above.end, HEADING, columns, tuple(rows))
 
 
-def _below(row: Row, cells: Cells | None) -> Above:
+def _as_previous(row: Row, cells: Cells | None) -> PreviousRow:
     blocks_end = row.blocks[0].y + BLOCK if row.blocks else 0
-    return Above(cells or {}, blocks_end, row.y + row.height)
+    return PreviousRow(cells or {}, blocks_end, row.y + row.height)
 
 
 def _row(
-    step: Step | None,
+    step: DiagramStep | None,
     cells: Cells | None,
-    above: Above,
+    above: PreviousRow,
     columns: Sequence[Lane],
     numbers: Mapping[str, int],
 ) -> Row:
@@ -170,7 +170,7 @@ def _row(
     )
 
 
-def _text(step: Step | None) -> Iterator[str]:
+def _text(step: DiagramStep | None) -> Iterator[str]:
     if step is None:
         yield "Initial state"
         return
@@ -183,8 +183,8 @@ def _text(step: Step | None) -> Iterator[str]:
 
 def _blocks(
     cells: Cells,
-    step: Step | None,
-    above: Above,
+    step: DiagramStep | None,
+    above: PreviousRow,
     columns: Sequence[Lane],
     known: tuple[float, Mapping[str, int]],
 ) -> Iterator[Block]:
@@ -200,7 +200,7 @@ def _blocks(
         yield Block(column.x, top, label, numbers.get(label), joined, _allowed(wrong, place), lost)
 
 
-def _bars(cells: Cells, step: Step | None, columns: Sequence[Lane]) -> Iterator[Bar]:
+def _bars(cells: Cells, step: DiagramStep | None, columns: Sequence[Lane]) -> Iterator[Bar]:
     """The state of each resource where it is hosted; in every lane, if that is open."""
     wrong = step.wrong if step else {}
     for lane in columns:
@@ -230,12 +230,12 @@ def _arrows(
     moved: Sequence[DrawnMove], columns: Sequence[Lane], y: float, top: float
 ) -> Iterator[Arrow]:
     middles = {column.place: column.x for column in _columns(columns)}
-    for at, move in enumerate(moved):
+    for index, move in enumerate(moved):
         node = middles.get(move.tree)
         quorum = middles.get(Place("copy", NOWHERE, move.root))
         if node is not None and quorum is not None:
             ends = (node, quorum) if move.kind is MoveKind.CAPTURE else (quorum, node)
-            height = y + 20 + ARROW * at
+            height = y + 20 + ARROW * index
             yield Arrow(move.kind.value, *ends, height, top, f"{move.kind.value} {move.label}")
 
 

@@ -18,7 +18,7 @@ _NARROW: Final = frozenset(" !'(),-./:;I[\\]fijlrt|")
 _WIDE: Final = frozenset("MW@%mw…")
 
 
-def fitted(text: str, width: float, most: int, size: float = TEXT_SIZE) -> list[str]:
+def fitted(text: str, width: float, max_lines: int, size: float = TEXT_SIZE) -> list[str]:
     r"""Text in lines of a width in pixels; the last ends in … if there are more than `most`.
 
     A line ends after a blank or a backslash; a word is broken only if it is longer than a line.
@@ -28,21 +28,21 @@ def fitted(text: str, width: float, most: int, size: float = TEXT_SIZE) -> list[
     """
     lines: list[str] = []
     room, rest = width / size, text
-    while (end := _fitting(rest, room)) < len(rest) and len(lines) < most - 1:
+    while (end := _fitting_length(rest, room)) < len(rest) and len(lines) < max_lines - 1:
         end = max(rest.rfind(" ", 0, end + 1), rest.rfind("\\", 0, end)) + 1 or max(end, 1)
         lines.append(rest[:end].rstrip())
         rest = rest[end:].lstrip()
     if end < len(rest):
-        rest = f"{rest[: _fitting(rest, room - _width('…'))].rstrip()}…"
+        rest = f"{rest[: _fitting_length(rest, room - _width('…'))].rstrip()}…"
     return [*lines, rest]
 
 
-def _fitting(text: str, room: float) -> int:
+def _fitting_length(text: str, room: float) -> int:
     """How many characters of a text fit."""
-    for at, letter in enumerate(text):
+    for index, letter in enumerate(text):
         room -= _width(letter)
         if room < 0:
-            return at
+            return index
     return len(text)
 
 

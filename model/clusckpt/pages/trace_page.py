@@ -56,19 +56,21 @@ def page(subjects: Sequence[Subject]) -> str:
         "page.html.j2",
         styles=[*PAGE_STYLES, STYLE],
         scripts=[SCRIPT],
-        subjects=[_filled(at, one) for at, one in enumerate(subjects, start=1)],
-        together=together([one.judged for one in subjects]),
+        subjects=[
+            _template_context(number, subject) for number, subject in enumerate(subjects, start=1)
+        ],
+        together=together([subject.judged for subject in subjects]),
         symbols=SYMBOLS,
         rule=rule,
         allowing=allowing,
         assumptions=assumptions,
         also_allowing=also_allowing,
         resting_on=resting_on,
-        questions={found: AMBIGUITIES[found].question for found in AMBIGUITIES},
+        questions={ambiguity: AMBIGUITIES[ambiguity].question for ambiguity in AMBIGUITIES},
     )
 
 
-def _filled(number: int, subject: Subject) -> Mapping[str, object]:
+def _template_context(number: int, subject: Subject) -> Mapping[str, object]:
     judgement = subject.judged.judgement
     deciding = judgement.deciding_report
     return {
@@ -78,11 +80,11 @@ def _filled(number: int, subject: Subject) -> Mapping[str, object]:
         "deciding_report": deciding,
         "slice_lines": list(describe_slice(subject.judged.slice)) if subject.judged.slice else [],
         "is_slice": subject.is_slice,
-        "others": [one for one in _others(judgement, deciding) if one.violations],
+        "others": [report for report in _other_reports(judgement, deciding) if report.violations],
         "figure": figure(f"t{number}", subject.diagram),
         "steps": {step.line: step.number for step in subject.diagram.steps},
     }
 
 
-def _others(judgement: Judgement, deciding: Report) -> list[Report]:
-    return [one for one in judgement.reports.values() if one is not deciding]
+def _other_reports(judgement: Judgement, deciding: Report) -> list[Report]:
+    return [report for report in judgement.reports.values() if report is not deciding]

@@ -37,7 +37,7 @@ def read_as(choices: Mapping[AmbiguityID, str]) -> Reading:
     return replace(MSCS_PAGE, choices={**MSCS_PAGE.choices, **choices})
 
 
-def told(
+def summarize_results(
     listed: tuple[tuple[str, ...], ...],
     buffer: OutputBuffer,
     choices: Mapping[AmbiguityID, str] | None = None,
@@ -59,12 +59,12 @@ def told(
 )
 def test_a_list_fits_or_its_size_is_told(size: int, status: Status) -> None:
     """A buffer of the required size takes the list; a smaller one is told that size."""
-    assert told(ACME, OutputBuffer(size)) == {status: {ACME_SIZE}}
+    assert summarize_results(ACME, OutputBuffer(size)) == {status: {ACME_SIZE}}
 
 
 def test_an_unknown_size_may_be_too_small() -> None:
     """Where the size of the buffer was not seen, both answers are possible."""
-    assert told(ACME, OutputBuffer()) == {
+    assert summarize_results(ACME, OutputBuffer()) == {
         Status.ERROR_SUCCESS: {ACME_SIZE},
         Status.ERROR_MORE_DATA: {ACME_SIZE},
     }
@@ -111,8 +111,10 @@ def test_there_is_always_an_answer(listed: tuple[tuple[str, ...], ...]) -> None:
 )
 def test_without_a_buffer(choice: str, expected: dict[Status, set[int]]) -> None:
     """NULL and zero may be answered with success, with the size, or with either (A17)."""
-    assert told(ACME, NULL, {AmbiguityID.A17: choice}) == expected
-    assert told(ACME, OutputBuffer(is_null=True), {AmbiguityID.A17: choice}) == expected
+    assert summarize_results(ACME, NULL, {AmbiguityID.A17: choice}) == expected
+    assert (
+        summarize_results(ACME, OutputBuffer(is_null=True), {AmbiguityID.A17: choice}) == expected
+    )
 
 
 def test_nothing_is_written_without_a_buffer() -> None:
@@ -142,19 +144,19 @@ def test_the_forms_of_an_empty_list(choice: str, forms: set[int]) -> None:
     """An empty list has no bytes, one terminator or two, or any of these (A16)."""
     reading = {AmbiguityID.A16: choice}
 
-    assert told((), OutputBuffer(8), reading) == {Status.ERROR_SUCCESS: forms}
-    assert told((), OutputBuffer(), reading)[Status.ERROR_SUCCESS] == forms
+    assert summarize_results((), OutputBuffer(8), reading) == {Status.ERROR_SUCCESS: forms}
+    assert summarize_results((), OutputBuffer(), reading)[Status.ERROR_SUCCESS] == forms
 
 
 def test_an_empty_list_can_be_too_long() -> None:
     """A form that does not fit is answered with its size, and one that fits with success."""
-    assert told((), OutputBuffer(2)) == {
+    assert summarize_results((), OutputBuffer(2)) == {
         Status.ERROR_SUCCESS: {0, 2},
         Status.ERROR_MORE_DATA: {4},
     }
-    assert told((), NULL, {AmbiguityID.A16: "no-bytes", AmbiguityID.A17: "more-data"}) == {
-        Status.ERROR_SUCCESS: {0}
-    }
+    assert summarize_results(
+        (), NULL, {AmbiguityID.A16: "no-bytes", AmbiguityID.A17: "more-data"}
+    ) == {Status.ERROR_SUCCESS: {0}}
 
 
 @pytest.mark.parametrize(

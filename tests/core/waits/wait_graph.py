@@ -265,9 +265,9 @@ def explain_cycle(calls: Iterable[ControlCall]) -> str:
 
     >>> from tests.core.waits.wait_graph import EntryPoint, OrdinaryCode
     >>> from clusckpt_spec.api.control_codes import ControlCode
-    >>> def told(code):
+    >>> def describe(code):
     ...     print(explain_cycle([ControlCall("SQL", EntryPoint.ONLINE, code, "SQL")]))
-    >>> told(OrdinaryCode.GET_PRIVATE_PROPERTIES)  # doctest: +NORMALIZE_WHITESPACE
+    >>> describe(OrdinaryCode.GET_PRIVATE_PROPERTIES)  # doctest: +NORMALIZE_WHITESPACE
     deadlock: 4 parties wait for each other in a cycle:
       Online of SQL
         waits for the cluster service, busy with call 1:
@@ -281,7 +281,7 @@ def explain_cycle(calls: Iterable[ControlCall]) -> str:
       ResourceControl of SQL
         waits for Online of SQL:
         a resource DLL handles only one call at a time for each resource
-    >>> told(ControlCode.ADD_REGISTRY_CHECKPOINT)  # doctest: +NORMALIZE_WHITESPACE
+    >>> describe(ControlCode.ADD_REGISTRY_CHECKPOINT)  # doctest: +NORMALIZE_WHITESPACE
     no deadlock: the wait-for graph has no cycle. The cluster service handles checkpoint
     codes itself and passes none to a resource DLL (CKPT-NOT-PASSED-TO-DLL).
     """
