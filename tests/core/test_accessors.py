@@ -1,4 +1,4 @@
-"""The public accessors of a state."""
+"""Tests for the public accessors of `ClusterState`."""
 
 import pytest
 

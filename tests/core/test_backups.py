@@ -1,4 +1,4 @@
-"""A backup on disk: the files that it has, and the paths that it takes."""
+"""Tests for the file names in a backup and the paths that it accepts."""
 
 import pytest
 

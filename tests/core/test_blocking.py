@@ -1,4 +1,4 @@
-"""A tree is blocked by an open or unwritable key in it, and by nothing else."""
+"""Tests that only an open or unwritable key blocks a tree."""
 
 from dataclasses import replace
 

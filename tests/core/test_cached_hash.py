@@ -1,4 +1,4 @@
-"""A state remembers its hash, and takes it nowhere else."""
+"""Tests that a state caches its hash and that copies of it do not inherit the cached value."""
 
 import copy
 import pickle

@@ -1,4 +1,4 @@
-r"""Key containers are read as `Type\Name\Key`, and all names of one container have one ID."""
+"""Tests for parsing key container names, and for the ID that equivalent names share."""
 
 import pytest
 from hypothesis import given

@@ -1,4 +1,4 @@
-"""The public names of the model say what they are for, and show it."""
+"""Tests that the public names of the model have docstrings with examples."""
 
 import inspect
 from dataclasses import is_dataclass
@@ -33,7 +33,7 @@ MODULES = [
 
 
 def public_names(module: ModuleType) -> list[str]:
-    """The names that a package exports, or the functions and classes that a module defines."""
+    """Return the names that a package exports, or the functions and classes a module defines."""
     if hasattr(module, "__all__"):
         return list(module.__all__)
     return [
@@ -44,10 +44,9 @@ def public_names(module: ModuleType) -> list[str]:
 
 
 def is_documented(module: ModuleType, name: str) -> bool:
-    """Whether a name is documented, with an example of its own or in that of its package.
+    """Return whether a name has a docstring and an example, either its own or its package's.
 
-    Data classes, enumerations and exceptions need no example, and constants none that can run:
-    what they are is said beside them.
+    Dataclasses, enumerations, exceptions and constants need no example.
     """
     entry = getattr(module, name)
     text = inspect.getdoc(entry) or ""

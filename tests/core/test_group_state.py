@@ -1,4 +1,4 @@
-"""The state of a group follows from the states of its resources, failed before pending."""
+"""Tests for deriving the state of a group from the states of its resources."""
 
 from dataclasses import replace
 

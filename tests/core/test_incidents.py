@@ -1,4 +1,4 @@
-"""Field incidents come out as the rules predict, and otherwise the oracle says which rule broke."""
+"""Tests that field incidents conform to the rules, and that altered ones violate the right rule."""
 
 import json
 from importlib import resources

@@ -1,4 +1,4 @@
-"""The start of a trace is made from its header."""
+"""Tests for building the initial state from a trace header."""
 
 import pytest
 

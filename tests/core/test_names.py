@@ -1,4 +1,4 @@
-"""Names are compared as Windows compares them."""
+"""Tests that names are compared the way Windows compares them."""
 
 import pytest
 from hypothesis import given

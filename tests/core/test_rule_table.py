@@ -1,4 +1,4 @@
-"""Every rule is tested under every reading, or the table says why not."""
+"""Tests that every rule is covered under every reading, or that the table gives a reason."""
 
 from pkgutil import resolve_name
 

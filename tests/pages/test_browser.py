@@ -1,4 +1,4 @@
-"""The page in a real browser: no error, and a step tells what happened when it is chosen."""
+"""Browser tests: the HTML report loads without errors and shows the details of a selected step."""
 
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""The diagram: what is certain, what moved, what was lost, and where a rule is broken."""
+"""Tests for the cells, data movements, losses and violations in a diagram."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""`clusckpt check --format html` and `--format junit`: what is written, and the exit status."""
+"""Tests for the output and exit status of `clusckpt check --format html` and `--format junit`."""
 
 from pathlib import Path
 from xml.etree import ElementTree as ET

@@ -1,4 +1,4 @@
-"""JUnit: one case a trace, failed or not as the exit status says."""
+"""Tests that the JUnit report has one case for each trace and agrees with the exit status."""
 
 from dataclasses import replace
 from xml.etree import ElementTree as ET

@@ -1,4 +1,4 @@
-"""The picture: columns and rows in order, bars where a resource is hosted, arrows between lanes."""
+"""Tests for the geometry of a diagram's columns, rows, bars and arrows."""
 
 from clusckpt.pages.svg import Chart, chart
 from clusckpt_spec.formats.events import AnyEvent

@@ -1,4 +1,4 @@
-"""The page: one file that stands alone, in order, with everything escaped."""
+"""Tests that the HTML report is self-contained, correctly ordered and fully escaped."""
 
 import unicodedata
 from dataclasses import replace

@@ -1,4 +1,4 @@
-"""Traces for the tests of the reports."""
+"""Example traces for the report tests."""
 
 from dataclasses import replace
 from functools import cache

@@ -1,4 +1,9 @@
-"""What all reports share: HTML, SVG, JUnit, diagrams, and sentences about what happened.
+"""Report components that several commands share: HTML, SVG diagrams, JUnit XML and prose.
 
-Start by reading `diagram`, which says what is drawn; `svg` says where, and `page` makes the HTML.
+Start with `trace_page`, the HTML report of `clusckpt check`. `descriptions` turns events and
+violations into sentences, and `html_frame` renders the templates of every HTML report.
+
+A space-time diagram is built in stages: `snapshots` extracts what is certain from model states,
+`diagram_builder` creates a `diagram.Diagram` from a trace, `layout` and `svg` compute coordinates,
+and `figure` passes the result to the template. Other packages may import any public name.
 """

@@ -1,4 +1,4 @@
-"""A story: what an implementation did in a program, step by step, and where it left the rules."""
+"""Describe a counterexample from a conformance run: the setup, the steps and the violation."""
 
 from collections.abc import Iterator
 
@@ -12,7 +12,7 @@ from clusckpt_spec.formats.trace import Trace, TraceLine
 
 
 def story(trace: Trace, violation: Violation) -> tuple[str, ...]:
-    """The lines of a story: the start, numbered steps, then got, allowed and because.
+    """Return the lines that describe the initial state, the numbered steps and the violation.
 
     Args:
         trace: the trace up to the violation.
@@ -31,7 +31,7 @@ def _trace_lines(trace: Trace) -> Iterator[str]:
 
 
 def describe_setup(start: ResetParams) -> tuple[str, ...]:
-    """The start of a program: nodes, groups with resources and roots, what is in registries."""
+    """Describe the initial nodes, groups, resources, checkpoints, registries and containers."""
     cluster = start.cluster
     lines = [f"Nodes {', '.join(cluster.nodes)}; every resource is offline."]
     for resource in cluster.resources:

@@ -1,4 +1,4 @@
-"""Sentences: what was called and seen, what the rules allow instead, and the lines that show it."""
+"""Describe events, observations and violations in English sentences."""
 
 from collections.abc import Callable, Iterator
 from typing import Any, Final
@@ -20,7 +20,8 @@ from clusckpt_spec.register import rule
 _EVENT_SENTENCES: Final[dict[type[AnyEvent], Callable[[Any], str]]] = {
     events.RegCreateKeyEx: lambda event: f"On {event.node} a process creates {event.key}",
     events.RegSetValueEx: lambda event: (
-        f"On {event.node} a process writes {event.key}\\{event.name} = {describe_value(event.value)}"
+        f"On {event.node} a process writes {event.key}\\{event.name} "
+        f"= {describe_value(event.value)}"
     ),
     events.RegDeleteValue: lambda event: (
         f"On {event.node} a process deletes {event.key}\\{event.name}"
@@ -36,10 +37,12 @@ _EVENT_SENTENCES: Final[dict[type[AnyEvent], Callable[[Any], str]]] = {
     ),
     events.RegCloseKey: lambda event: f"On {event.node} every handle to {event.key} is closed",
     events.RegSetKeySecurity: lambda event: (
-        f"On {event.node} the cluster service {_may_or_may_not(event.writable)} write {event.key} from now on"
+        f"On {event.node} the cluster service {_may_or_may_not(event.writable)} "
+        f"write {event.key} from now on"
     ),
     events.CryptSetProvParam: lambda event: (
-        f"On {event.node} the cluster service {_may_or_may_not(event.writable)} write container {event.container}"
+        f"On {event.node} the cluster service {_may_or_may_not(event.writable)} "
+        f"write container {event.container}"
     ),
     events.ClusterResourceControl: lambda event: (
         f"{event.resource} receives {event.code}{_with_input(event.input)}"
@@ -74,7 +77,7 @@ _EVENT_SENTENCES: Final[dict[type[AnyEvent], Callable[[Any], str]]] = {
 
 
 def describe_event(event: AnyEvent) -> str:
-    r"""A call in a sentence, with the name of the call.
+    r"""Describe an event in one sentence, followed by the event's name.
 
     >>> describe_event(events.RegSetValueEx("N1", "Software\\App", "v", 2))
     'On N1 a process writes Software\\App\\v = 2 (RegSetValueEx)'
@@ -96,7 +99,7 @@ def _with_input(text: str | None) -> str:
 
 
 def describe_status(line: TraceLine) -> str:
-    """What the call of a line returned; empty if that is not known.
+    """Format the status that a trace line returned, or return "" if it was not recorded.
 
     >>> from clusckpt_spec.formats.events import NodeCrash
     >>> describe_status(TraceLine(2, NodeCrash("N1"), 0))
@@ -118,7 +121,7 @@ def _describe_line(line: TraceLine) -> str:
 
 
 def describe_violation(violation: Violation) -> tuple[str, ...]:
-    r"""What came, what was allowed instead, and the rule that says so with its source.
+    r"""Return lines that show what happened, what was allowed, and the violated rule.
 
     >>> from clusckpt_spec.register import RuleID
     >>> broken = Violation(3, "NodeCrash", "a copy", ("no copy",), RuleID.CAPTURE_ONLINE)
@@ -141,7 +144,7 @@ def describe_violation(violation: Violation) -> tuple[str, ...]:
 
 
 def allowing(judgement: Judgement) -> str:
-    """The deciding readings that allow a trace, and those of which that is not known.
+    """List the deciding readings that allow a trace, then the undecided ones.
 
     >>> from clusckpt.oracle import Report, VerdictKind
     >>> kinds = {"a": VerdictKind.CONFORMS, "b": VerdictKind.UNDECIDED, "c": VerdictKind.VIOLATES}
@@ -155,7 +158,7 @@ def allowing(judgement: Judgement) -> str:
 
 
 def also_allowing(judgement: Judgement) -> str:
-    """What other readings about Windows make of a trace that the one which decides refuses.
+    """Name other Windows readings that allow a trace which the deciding reading rejects.
 
     >>> from clusckpt.oracle import Report, VerdictKind
     >>> kinds = {"ms-cmrp": VerdictKind.CONFORMS, "windows-observed": VerdictKind.VIOLATES}
@@ -171,11 +174,11 @@ def also_allowing(judgement: Judgement) -> str:
 
 
 MAX_UNOBSERVED: Final = 3
-"""No more places are named that nobody looked at."""
+"""The maximum number of unobserved roots that a report names."""
 
 
 def resting_on(grounds: Grounds | None) -> Iterator[tuple[str, str]]:
-    r"""What a verdict rests on, and what nobody looked at, each under a heading.
+    """Yield (heading, text) pairs for the rules that a trace tested and what it did not observe.
 
     >>> from clusckpt.oracle.rule_coverage import Unread
     >>> for heading, text in resting_on(Grounds((), (Unread(4, "Software", "N2"),), 3)):
@@ -201,7 +204,7 @@ def resting_on(grounds: Grounds | None) -> Iterator[tuple[str, str]]:
 
 
 def assumptions(report: Report) -> Iterator[str]:
-    """What a report assumes to have happened although the trace does not have it."""
+    """Yield a sentence for each unlogged event that a report assumes."""
     for assumed in report.assumed:
         place = "before" if assumed.before else "after"
         events = "; ".join(map(describe_event, assumed.events))
@@ -216,6 +219,6 @@ MADE_ANEW: Final = (
 
 
 def explaining(minimized: Slice) -> Iterator[str]:
-    """The lines that explain a violation, under a heading that says whether they are the fewest."""
+    """Yield a heading that says whether a slice is minimal, followed by its lines."""
     yield f"{'minimal set of lines' if minimized.is_shortest else 'lines'} showing the violation:"
     yield from (f"line {number}: {sentence}" for number, sentence in describe_slice(minimized))

@@ -1,6 +1,7 @@
-"""The space-time diagram of a trace: what is drawn, without saying where, and which data move.
+"""The data model of a space-time diagram, and detection of captures, restores and data loss.
 
-A diagram has one lane for each node and one for the quorum, and one row for each step.
+A diagram has one lane for each node, one lane for the quorum, and one row for each step. It has no
+coordinates; `layout` and `svg` compute those.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
@@ -28,7 +29,7 @@ from clusckpt_spec.formats.events import AnyEvent
 
 
 class MoveKind(StrEnum):
-    """What happens to data."""
+    """A kind of data movement."""
 
     CAPTURE = "capture"
     """Data is copied from the owner to the quorum."""
@@ -40,7 +41,7 @@ class MoveKind(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class DataMove:
-    """A move of the contents of a root, from or to a node; lost data was at `place`."""
+    """A capture, restore or loss of a root's contents. `place` is the cell that changes."""
 
     kind: MoveKind
     root: Root
@@ -52,7 +53,7 @@ class DataMove:
 def detect_moves(
     before: Snapshot, after: Snapshot, event: AnyEvent, possible: Sequence[Candidate]
 ) -> tuple[DataMove, ...]:
-    """Every move that is certain, by what is certain before and after a step.
+    """Return the data movements that certainly happened during a step.
 
     Args:
         before: the snapshot before the step.
@@ -75,16 +76,16 @@ def detect_moves(
 
 
 def carry_forward(before: Snapshot, after: Snapshot, event: AnyEvent) -> Snapshot:
-    """The picture before the next step, in which open contents are still what they last were.
+    """Return the snapshot `after`, with uncertain contents replaced by their last known value.
 
-    So a move is told at the step at which it becomes certain. A tree that somebody may have
-    written himself stays open.
+    The next step is compared with this snapshot, so a movement is drawn at the step where it
+    becomes certain. Trees stay uncertain after a write by an application.
 
     >>> from clusckpt.pages.snapshots import NOTHING, UNKNOWN
     >>> from clusckpt.core.state import CheckpointKind, CheckpointName
     >>> root = Root(Folded("A"), CheckpointName(CheckpointKind.CRYPTO, Folded("1")))
     >>> copy = Place("copy", root=root)
-    >>> carry_forward({copy: NOTHING}, {copy: OPEN}, events.NodeCrash("N1"))[copy] == NOTHING
+    >>> carry_forward({copy: NOTHING}, {copy: UNKNOWN}, events.NodeCrash("N1"))[copy] == NOTHING
     True
     """
     kept = {
@@ -123,7 +124,7 @@ def _restores(
 
 
 def _restored_in_this_step(root: Root, before: Snapshot, possible: Sequence[Candidate]) -> bool:
-    """Whether every state that remains has the checkpoint restored by this very step."""
+    """Return whether this step restored the checkpoint in every possible state."""
     restored = all(_has_restored(candidate, root) for candidate in possible) and bool(possible)
     stopped = before.get(Place("state", root.resource)) in ("Offline", "Failed")
     owners = {candidate.state.owner_of(root.resource) for candidate in possible if restored}
@@ -139,9 +140,10 @@ def _has_restored(candidate: Candidate, root: Root) -> bool:
 
 
 def _losses(before: Snapshot, after: Snapshot, event: AnyEvent) -> Iterator[DataMove]:
-    """What the cluster service replaced, or what went away, although nothing else has it.
+    """Yield the contents that were overwritten or deleted and of which no copy remains.
 
-    A copy that a newer one replaces is not lost: the newer one is what the users left.
+    A write by an application is not a loss, and neither is a capture that replaces an older stored
+    copy.
     """
     if is_write(event):
         return
@@ -170,7 +172,7 @@ def _is_content(cell: Cell) -> TypeGuard[Copy]:
 
 
 def is_write(event: AnyEvent) -> bool:
-    """Whether an event is somebody's own write to a registry or a container.
+    """Return whether an event is an application's write to a registry or key container.
 
     >>> is_write(events.RegDeleteTree("N1", "Software"))
     True
@@ -179,14 +181,14 @@ def is_write(event: AnyEvent) -> bool:
 
 
 Cells = Mapping[Place, str]
-"""What is shown at each place: a word, or the label of a value."""
+"""The text of each cell: a word such as "Online", or the label of some contents."""
 
 
 @dataclass(frozen=True, slots=True)
 class DrawnMove:
-    """A capture (node to quorum), a restore (quorum to node), or data lost at a place.
+    """A capture, restore or loss as it is drawn.
 
-    `tree` is where the root is drawn on the node.
+    `place` is the cell that changes, and `tree` is the root's cell in the node's lane.
     """
 
     kind: MoveKind
@@ -201,17 +203,17 @@ class DrawnMove:
 class DiagramStep:
     """One line of the trace, and the cells after it.
 
-    Args:
-        number: counted from 1.
-        line: the number of the line in the file.
-        sentence: the event.
-        answer: what it returned, or nothing.
-        observed: what was seen, one sentence a thing.
-        cells: what is certain after it, at a violation as it was seen; None where nothing is drawn.
-        wrong: the places that were seen otherwise, with what the rules allow there.
-        moves: the data that moved.
-        violation: the rule that is broken here, if one is.
-        why_blank: why nothing is drawn, where nothing is.
+    Attributes:
+        number: the position of the step, starting at 1.
+        line: the line number in the trace file.
+        sentence: a description of the event.
+        answer: the returned status, or an empty string.
+        observed: one sentence for each observation.
+        cells: what is certain after the step (at a violation, as observed); None if not drawn.
+        wrong: the cells that violate the rules, each with the allowed value.
+        moves: the captures, restores and losses.
+        violation: the violation at this step, if any.
+        why_blank: the reason why `cells` is None.
     """
 
     number: int
@@ -228,19 +230,19 @@ class DiagramStep:
 
 @dataclass(frozen=True, slots=True)
 class Diagram:
-    """A followed trace under one reading.
+    """The space-time diagram of a trace under one reading.
 
-    Args:
-        reading: its name.
+    Attributes:
+        reading: the name of the reading.
         scope: the nodes and resources that are drawn.
-        names: the nodes and resources, as they are written.
-        roots: the checkpoints that are drawn, as they were added.
-        values: the contents, by label.
+        names: the display names of the nodes and resources.
+        roots: the checkpoints that are drawn, with their names as added.
+        values: the legend of contents.
         start: the cells before the first step that is drawn.
-        steps: those that are drawn.
-        steps_left_out: how many are not.
-        roots_left_out: how many checkpoints are not.
-        is_likely: whether more states remain possible than can be drawn, and likely ones are.
+        steps: the steps that are drawn.
+        steps_left_out: the number of omitted steps.
+        roots_left_out: the number of omitted checkpoints.
+        is_likely: whether too many states were possible, so that only likely ones are drawn.
     """
 
     reading: str

@@ -1,4 +1,4 @@
-"""Drawing: from a trace, gone through once more, to its space-time diagram."""
+"""Build the space-time diagram of a trace by replaying it through the oracle."""
 
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import suppress
@@ -39,11 +39,14 @@ from clusckpt_spec.formats.trace import Header, TraceLine
 
 @dataclass(frozen=True, slots=True)
 class ReplayedLine:
-    """A line and what the rules leave possible after it.
+    """A trace line with the model states that are possible after it.
 
-    `possible` is what the oracle goes on from. At a `violation` that is what was seen, and
-    `allowed` is what the rules allow instead, as close to that as they do. A line that
-    `is_followed` is not has neither. `is_sample` means that more states are possible than listed.
+    Attributes:
+        allowed: at a violation, the allowed states that are closest to the observation.
+        possible: the states from which the oracle continues. At a violation they are adjusted to
+            match the observation.
+        is_followed: false if checking stopped earlier; both lists of states are then empty.
+        is_sample: whether more states are possible than are listed.
     """
 
     line: TraceLine
@@ -59,7 +62,7 @@ def replay_lines(
     lines: Iterable[TraceLine],
     rules: Rulebook,
 ) -> Iterator[ReplayedLine]:
-    """Every line of a trace, followed under one reading as far as the oracle follows it.
+    """Replay a trace under one reading, and yield each line with its possible states.
 
     >>> from clusckpt.testkit.predictions.bundled import bundled_trace
     >>> from clusckpt.core.rules import MSCS_PAGE_RULES
@@ -88,7 +91,7 @@ def replay_lines(
 
 
 def _possible_states(follower: FactoredFollower) -> tuple[list[Candidate], bool]:
-    """Return the possible states, or two of them if there are too many, and which it is."""
+    """Return the possible states, or a sample if there are too many, and whether it is a sample."""
     with suppress(TooManyCandidates):
         if len(every := follower.candidates(MAX_STATES)) <= MAX_STATES:
             return every, False
@@ -104,7 +107,7 @@ def _has_ended(follower: FactoredFollower) -> bool:
 def _nearest_allowed(
     before: Sequence[Candidate], line: TraceLine, rules: Rulebook
 ) -> Sequence[Candidate]:
-    """What the rules allow after a line: with the status that it returned, if any has it."""
+    """Return the allowed states closest to the observation, preferring the observed status."""
     limit = 4 * MAX_STATES
     unlogged = [replace(candidate, logged=frozenset()) for candidate in before]
     try:
@@ -123,23 +126,23 @@ def _nearest_allowed(
 
 
 def _distance(candidate: Candidate, line: TraceLine, rules: Rulebook) -> int:
-    """How many states and owners were seen otherwise."""
+    """Count the resource states and owners that differ from the observation."""
     differences = mismatches(candidate, line, rules.reading)
     return sum(mismatch.part in (Part.STATE, Part.OWNER) for mismatch in differences)
 
 
 MOST_STEPS: Final = 200
-"""No more steps than this are drawn; the first violation is among them."""
+"""The maximum number of steps in a diagram. The first violation is always included."""
 
 MOST_ROOTS: Final = 16
-"""No more checkpoints than this are drawn."""
+"""The maximum number of checkpoints in a diagram."""
 
 STEPS_AFTER: Final = 20
-"""So many steps after the first violation are drawn, where not all can be."""
+"""The number of steps kept from the first violation onward when a trace is truncated."""
 
 
 def drawn(header: Header, lines: Sequence[TraceLine], rules: Rulebook) -> Diagram:
-    """The diagram of a trace under one reading.
+    """Return the diagram of a trace under one reading.
 
     Args:
         header: the cluster at the start.
@@ -159,7 +162,7 @@ def drawn(header: Header, lines: Sequence[TraceLine], rules: Rulebook) -> Diagra
     drawing = DiagramBuilder(header, scope_of(header, lines))
     start = drawing.cells(drawing.before)
     replayed = list(replay_lines(header, lines, rules))
-    steps = [drawing.step(number, one) for number, one in enumerate(replayed, 1)]
+    steps = [drawing.step(number, line) for number, line in enumerate(replayed, 1)]
     first, last = _window(steps)
     return Diagram(
         rules.reading.name,
@@ -176,7 +179,7 @@ def drawn(header: Header, lines: Sequence[TraceLine], rules: Rulebook) -> Diagra
 
 
 def _why_blank(replayed: ReplayedLine) -> str:
-    """Why nothing can be drawn after a line; empty if something can."""
+    """Return why no cells can be drawn after a line, or "" if they can."""
     if not replayed.is_followed:
         return "not checked: checking stopped at an earlier line"
     if replayed.is_sample and replayed.violation:
@@ -185,17 +188,17 @@ def _why_blank(replayed: ReplayedLine) -> str:
 
 
 def _window(steps: Sequence[DiagramStep]) -> tuple[int, int]:
-    """The first step that is drawn and the one after the last, counted from 0."""
+    """Return the start and end indexes of the slice of steps to draw."""
     broken = next((index for index, step in enumerate(steps) if step.violation), 0)
     last = min(len(steps), max(MOST_STEPS, broken + STEPS_AFTER))
     return max(0, last - MOST_STEPS), last
 
 
 class DiagramBuilder:
-    """What is known while a trace is followed: the picture so far, names, roots and labels."""
+    """Accumulates the latest snapshot, names, roots and labels while a trace is replayed."""
 
     def __init__(self, header: Header, scope: Scope) -> None:
-        """Begin with the cluster of a header."""
+        """Start from the initial state that a header describes."""
         state = initial_state(header)
         self.scope = scope
         self.naming = Legend()
@@ -207,7 +210,7 @@ class DiagramBuilder:
         self.before: Snapshot = take_snapshot([state], scope)
 
     def step(self, number: int, replayed: ReplayedLine) -> DiagramStep:
-        """The step of a line; the picture after it is kept for the next one."""
+        """Return the diagram step for a line, and keep its snapshot for the next call."""
         line = replayed.line
         plain = DiagramStep(
             number,
@@ -233,7 +236,7 @@ class DiagramBuilder:
         return step
 
     def cells(self, seen: Snapshot) -> dict[Place, str]:
-        """What is shown at each place: a word, or the label of the contents."""
+        """Return the text of each cell in a snapshot."""
         return {
             self._drawn(place): self._shown(place, cell)
             for place, cell in seen.items()
@@ -241,7 +244,7 @@ class DiagramBuilder:
         }
 
     def _drawn(self, place: Place) -> Place:
-        """Where a place is drawn: a tree that several resources checkpoint is drawn once."""
+        """Return the cell that shows a place. A tree shared by several resources is drawn once."""
         if place.kind != "tree" or place.root is None:
             return place
         return replace(place, root=first_of_name(self.roots)[place.root.name])
@@ -254,7 +257,7 @@ class DiagramBuilder:
         return self.naming.label(cell)
 
     def _wrong(self, after: Snapshot, replayed: ReplayedLine) -> dict[Place, str]:
-        """The places that were seen otherwise than the rules allow, with what they allow."""
+        """Return the cells that violate the rules, each with the allowed value."""
         if replayed.violation is None:
             return {}
         allowed = take_snapshot([candidate.state for candidate in replayed.allowed], self.scope)
@@ -266,7 +269,7 @@ class DiagramBuilder:
         return self.cells(wrong)
 
     def _moves(self, after: Snapshot, replayed: ReplayedLine) -> tuple[DrawnMove, ...]:
-        """The moves of the roots that are drawn."""
+        """Return the data movements of the roots that are drawn."""
         return tuple(
             DrawnMove(
                 kind=move.kind,
@@ -281,7 +284,7 @@ class DiagramBuilder:
         )
 
     def _record_names(self, states: Sequence[ClusterState]) -> None:
-        """Note the names and the checkpoints that come up."""
+        """Record the resource names and checkpoints that appear in the states."""
         left_out = set()
         for state in states[:MAX_STATES]:
             for name in self.scope.resources:

@@ -1,4 +1,4 @@
-"""A space-time diagram as a page shows it: the picture, and what stands under it."""
+"""Prepare a space-time diagram and its legend for an HTML template."""
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
@@ -11,20 +11,20 @@ from clusckpt.pages.svg import COLOURS, PATTERNS, Chart, chart
 
 STYLE: Final = "diagram.css"
 SCRIPT: Final = "diagram.js"
-"""What a page with diagrams has to include, by which a step is told when it is chosen."""
+"""The assets that a report with diagrams needs. The script shows the details of a selected step."""
 
 
 @dataclass(frozen=True, slots=True)
 class Figure:
-    """A diagram on a page.
+    """A diagram with everything that `diagram.html.j2` needs to render it.
 
-    Args:
-        id: what the identifiers of its elements begin with.
-        diagram: what is drawn.
-        chart: where.
-        roots: the number of each root in headings and in the legend.
-        left_out: what is not drawn.
-        marked: the number of the step that it is all about, or 0.
+    Attributes:
+        id: the prefix of its HTML element IDs.
+        diagram: the contents.
+        chart: the geometry.
+        roots: the number of each root in the headings and the legend.
+        left_out: the counts of omitted items, such as "3 nodes".
+        marked: the number of the step to highlight, or 0.
     """
 
     id: str
@@ -39,7 +39,7 @@ class Figure:
 
 
 def figure(name: str, diagram: Diagram, marked: int = 0) -> Figure:
-    """A diagram made ready for the template `diagram.html.j2`; for the arguments see `Figure`.
+    """Lay out a diagram and return it as a `Figure` whose ID is `name`.
 
     >>> from clusckpt.testkit.predictions.bundled import bundled_trace
     >>> from clusckpt.pages.diagram_builder import drawn

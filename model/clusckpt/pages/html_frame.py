@@ -1,7 +1,7 @@
-"""The frame of every page: one HTML file that needs no network, and no script to be read.
+"""Render self-contained HTML reports, which are readable without a network or JavaScript.
 
-All that comes from a file is escaped, and characters that would not print, such as bidi overrides,
-are written out. No script runs but those of the page, whose digests its policy names.
+All input text is escaped, and unprintable characters such as bidi overrides are made visible. The
+Content Security Policy allows only the report's own scripts, identified by their hashes.
 """
 
 from base64 import b64encode
@@ -17,18 +17,18 @@ import jinja2
 from clusckpt.files.messages import printable, shortened
 
 SHARED: Final = "pages"
-"""The folder of `clusckpt` whose templates, styles and scripts every page can use."""
+"""The subpackage of `clusckpt` whose templates, styles and scripts every report can use."""
 
 COLOURS: Final = "colours.css"
-"""The style sheet with the colours of every page and picture, in light and in dark."""
+"""The style sheet that defines the light and dark colours of all reports and diagrams."""
 
 PAGE_STYLES: Final = (COLOURS, "page.css")
-"""The style sheets of every page."""
+"""The style sheets of every HTML report."""
 
 
 @dataclass(frozen=True, slots=True)
 class Script:
-    """A script of a page, with the digest by which the page's policy lets it run."""
+    """An inline script, with the SHA-256 hash that the Content Security Policy lists."""
 
     text: str
     digest: str
@@ -41,7 +41,7 @@ def rendered(
     scripts: Iterable[str] = (),
     **shown: object,
 ) -> str:
-    """A page or a picture, made from a template; that of a page extends `frame.html.j2`.
+    """Render an HTML or SVG template. HTML templates extend `frame.html.j2`.
 
     Args:
         template: the file name of the template.

@@ -1,4 +1,4 @@
-"""The judgements of the oracle as JUnit XML: one test case a trace, as build servers show it."""
+"""The JUnit XML report of `clusckpt check`, with one test case for each trace."""
 
 import re
 from collections.abc import Iterator, Sequence
@@ -13,7 +13,7 @@ _NOT_IN_XML: Final = re.compile("[^\t\n\r\x20-\ud7ff\ue000-\ufffd\U00010000-\U00
 
 
 def clean(text: str) -> str:
-    r"""The text with a replacement character for each one that XML has no way to write.
+    r"""Replace each character that XML cannot represent with U+FFFD.
 
     >>> clean("a\x00b") == "a\ufffdb"
     True
@@ -24,11 +24,11 @@ def clean(text: str) -> str:
 DECLARATION: Final = '<?xml version="1.0" encoding="UTF-8"?>'
 
 INCONCLUSIVE: Final = (JudgementKind.UNSPECIFIED, JudgementKind.UNDECIDED)
-"""Verdicts that are neither good nor bad: somebody has to look."""
+"""The verdicts that are neither a pass nor a failure. They are reported as errors."""
 
 
 def junit(judged: Sequence[Judged]) -> str:
-    """One test suite: a trace that violates a rule fails; one that cannot be judged is an error.
+    """Return a test suite in which a violation is a failure and an inconclusive trace an error.
 
     >>> print(junit([]).splitlines()[-1])
     <testsuite name="clusckpt check" tests="0" failures="0" errors="0" skipped="0" />

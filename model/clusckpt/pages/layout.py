@@ -1,4 +1,4 @@
-"""Layout: the lanes and columns of a diagram, from left to right, in pixels."""
+"""Compute the horizontal layout of a diagram: its lanes and columns, in pixels."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -11,7 +11,7 @@ from clusckpt.pages.snapshots import NOWHERE, Place, Root, first_of_name
 from clusckpt.pages.text_wrap import BOLD, fitted
 
 TEXT_WIDTH: Final = 352
-"""The width of the column in which the steps are told."""
+"""The width of the column that describes the steps."""
 
 COLUMN: Final = 92
 PAD: Final = 8
@@ -20,14 +20,14 @@ HEADING: Final = 84
 
 HEADING_SIZE: Final = 12
 TITLE_SIZE: Final = 16
-"""The sizes of the text over a column and over a lane."""
+"""The font sizes of column headings and lane titles."""
 
 
 @dataclass(frozen=True, slots=True)
 class Column:
-    """A column of a lane: of a resource's state, or of the contents of a root.
+    """A column that shows the state of a resource or the contents of a root.
 
-    `place` is what its cells show, `x` its middle, `heading` its name in short lines.
+    `place` identifies its cells, `x` is its centre, and `heading` is its name wrapped into lines.
     """
 
     place: Place
@@ -37,7 +37,7 @@ class Column:
 
 @dataclass(frozen=True, slots=True)
 class Lane:
-    """The lane of a node, or of the quorum."""
+    """The group of columns for one node, or for the quorum."""
 
     node: Folded
     title: str
@@ -47,17 +47,17 @@ class Lane:
 
     @property
     def middle(self) -> float:
-        """The middle of the lane."""
+        """The x coordinate of the centre of the lane."""
         return self.x + self.width / 2
 
     @property
     def short_title(self) -> str:
-        """As much of the title as there is room for."""
+        """The title, truncated to the width of the lane."""
         return fitted(escaped(self.title), self.width, 1, TITLE_SIZE * BOLD)[0]
 
 
 def lanes(diagram: Diagram) -> tuple[Lane, ...]:
-    """The lanes of a diagram: its nodes in order, then the quorum.
+    """Return one lane for each node, followed by the lane of the quorum.
 
     >>> from clusckpt.testkit.predictions.bundled import bundled_trace
     >>> from clusckpt.pages.diagram_builder import drawn
@@ -85,7 +85,7 @@ def lanes(diagram: Diagram) -> tuple[Lane, ...]:
 
 
 def width(columns: Sequence[Lane]) -> float:
-    """The width of the whole diagram.
+    """Return the width of the whole diagram.
 
     >>> width([Lane(NOWHERE, "Quorum", 352, 108, ())])
     472
@@ -94,7 +94,7 @@ def width(columns: Sequence[Lane]) -> float:
 
 
 def root_numbers(diagram: Diagram) -> dict[Root, int]:
-    """The number under which each root stands in headings and in the legend, from 1.
+    """Number the roots from 1, for use in the headings and the legend.
 
     >>> from clusckpt.testkit.predictions.bundled import bundled_trace
     >>> from clusckpt.pages.diagram_builder import drawn
@@ -128,7 +128,7 @@ def _heading(diagram: Diagram, place: Place) -> tuple[str, ...]:
 
 
 def _numbers(diagram: Diagram, shown: Root, *, alone: bool) -> list[str]:
-    """The numbers of a root, or of all that are one tree with it."""
+    """Return the number of a root and, unless `alone`, those of other roots of the same name."""
     return [
         str(number)
         for root, number in root_numbers(diagram).items()

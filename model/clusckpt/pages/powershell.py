@@ -1,4 +1,4 @@
-"""Text that stands in PowerShell, in a script that we write or a command that we tell."""
+"""Quote text for generated PowerShell scripts and suggested commands."""
 
 import re
 from typing import Final
@@ -6,11 +6,11 @@ from typing import Final
 _QUOTES: Final = re.compile(
     "['\N{LEFT SINGLE QUOTATION MARK}-\N{SINGLE HIGH-REVERSED-9 QUOTATION MARK}]"
 )
-"""What ends a text in single quotes in PowerShell, unless it is there twice."""
+"""The characters that end a single-quoted PowerShell string unless they are doubled."""
 
 
 def quoted_for_powershell(text: str) -> str:
-    """A text in single quotes, in which PowerShell reads nothing but the text.
+    """Return a single-quoted PowerShell literal, in which nothing is expanded.
 
     >>> print(quoted_for_powershell("Bob's"))
     'Bob''s'

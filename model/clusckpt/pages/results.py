@@ -1,4 +1,4 @@
-"""A trace with its judgement, as every format of `clusckpt check` tells it."""
+"""The results of `clusckpt check`, in the form that all output formats share."""
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
@@ -12,10 +12,10 @@ from clusckpt_spec.formats.trace import Header, TraceLine
 
 @dataclass(frozen=True, slots=True)
 class Weighed:
-    """What a trace says about the open choices, next to the reading of that name.
+    """The evidence that a trace gives about ambiguities, relative to the reading `next_to`.
 
-    It says nothing if no reading explains it (`next_to` is None), and what was only `inferred` is
-    no evidence.
+    There is no evidence if no reading allows the trace (`next_to` is None), or if the trace was
+    `inferred` and not observed.
     """
 
     evidence: tuple[Evidence, ...] = ()
@@ -25,18 +25,18 @@ class Weighed:
 
 @dataclass(frozen=True, slots=True)
 class Judged:
-    """A trace with its judgement.
+    """A trace with the result of checking it.
 
-    Args:
-        path: the file.
-        header: its first line.
-        lines: all others; they can be gone through again.
-        judgement: what it comes to.
-        reading: the one reading that judged, as the user named it; None if nobody chose one.
-        weighed: what it says about open choices, if that was asked for.
-        slice: the lines that explain the first violation of the deciding report, if it has one.
-        advice: what was lost as the rules have it, and what to do so that it is not.
-        grounds: what the verdict rests on, if the trace conforms and that can be told.
+    Attributes:
+        path: the trace file.
+        header: the first line of the trace.
+        lines: the other lines; they can be iterated more than once.
+        judgement: the overall result and the report for each reading.
+        reading: the reading that the user selected, as they named it, or None.
+        weighed: the evidence about ambiguities, if it was requested.
+        slice: the lines that reproduce the first violation in the deciding report, if any.
+        advice: data that was lost although no rule was violated, and how to prevent that.
+        grounds: the rules that a conforming trace tested, if known.
     """
 
     path: str
@@ -51,7 +51,7 @@ class Judged:
 
     @property
     def again(self) -> str:
-        """The command that shows the deciding report again."""
+        """The command that reproduces the deciding report."""
         if self.reading is None and len(self.judgement.deciding) == 1:
             return typed(("clusckpt", "check", self.path))
         reading = self.reading or self.judgement.deciding_report.reading
@@ -60,10 +60,10 @@ class Judged:
 
 @dataclass(frozen=True, slots=True)
 class CombinedResult:
-    """What several traces come to, if one implementation left them all.
+    """The combined result for several traces of the same implementation.
 
-    `consistent` are the readings that explain every one. `against` has, for each of the others,
-    the first trace that it does not explain and its report on that trace.
+    `consistent` lists the readings that allow every trace. `against` maps each other reading to a
+    trace that does not conform to it, with the report on that trace.
     """
 
     consistent: tuple[str, ...]
@@ -71,7 +71,7 @@ class CombinedResult:
 
 
 def together(judged: Sequence[Judged]) -> CombinedResult | None:
-    """What several traces come to; None if there is only one, or only one reading judged."""
+    """Combine the results of several traces, or return None for a single trace or reading."""
     names = tuple(judged[0].judgement.reports) if judged else ()
     if len(judged) < 2 or len(names) < 2:  # noqa: PLR2004 - several
         return None

@@ -1,4 +1,4 @@
-"""Pictures: what is certain of the nodes and resources that are drawn, cell by cell."""
+"""Reduce a set of possible model states to a snapshot of the diagram cells that are certain."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass
@@ -14,12 +14,12 @@ from clusckpt_spec.formats.trace import Header, TraceLine
 
 MAX_NODES: Final = 8
 MAX_RESOURCES: Final = 8
-"""No more than these are drawn; those that the lines name come before all others."""
+"""The limits for a diagram. Nodes and resources that the trace lines mention have priority."""
 
 
 @dataclass(frozen=True, slots=True)
 class Scope:
-    """The nodes and resources that are drawn, in the order of the header; how many are not."""
+    """The nodes and resources to draw, in header order, and how many are omitted."""
 
     nodes: tuple[Folded, ...]
     resources: tuple[Folded, ...]
@@ -28,7 +28,7 @@ class Scope:
 
 
 def scope_of(header: Header, lines: Sequence[TraceLine]) -> Scope:
-    """What is drawn of a trace.
+    """Select the nodes and resources to draw for a trace.
 
     >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group
     >>> from clusckpt_spec.formats.trace import TRACE_FORMAT
@@ -67,6 +67,7 @@ def _mentioned_resources(line: TraceLine) -> Iterator[str]:
 
 
 def _select(names: Sequence[Folded], named: Iterable[Folded], limit: int) -> tuple[Folded, ...]:
+    """Select up to `limit` names, preferring those in `named` and keeping the original order."""
     known = set(names)
     chosen = dict.fromkeys((*(name for name in named if name in known), *names))
     kept = set(list(chosen)[:limit])
@@ -74,7 +75,7 @@ def _select(names: Sequence[Folded], named: Iterable[Folded], limit: int) -> tup
 
 
 MAX_STATES: Final = 64
-"""Where more states remain possible than this, nothing of them is drawn as certain."""
+"""The maximum number of possible states from which a snapshot is computed."""
 
 UNCERTAIN: Final = "?"
 ABSENT: Final = "∅"
@@ -82,13 +83,12 @@ ABSENT: Final = "∅"
 NOWHERE: Final = Folded("")
 
 CellKind = Literal["node", "quorum", "state", "owner", "tree", "copy"]
-"""What a cell shows: is a node up, what the quorum can do, a resource's state, its owner, the
-contents of a root on a node, the stored copy of a root."""
+"""What a cell shows. `tree` is the contents of a root on a node, and `copy` its stored copy."""
 
 
 @dataclass(frozen=True, slots=True)
 class Root:
-    """A checkpoint of a resource, whose contents are drawn: a key or a container."""
+    """A registry or crypto checkpoint of a resource, whose contents are drawn."""
 
     resource: Folded
     name: CheckpointName
@@ -96,7 +96,7 @@ class Root:
 
 @dataclass(frozen=True, slots=True)
 class Place:
-    """A cell of a picture; `subject` is a node or a resource, empty for what the quorum has."""
+    """The address of a cell. `subject` is a node or resource, or empty for the quorum."""
 
     kind: CellKind
     subject: Folded = NOWHERE
@@ -105,23 +105,23 @@ class Place:
 
 @dataclass(frozen=True, slots=True)
 class Blank:
-    """There is nothing at a place: no tree, no copy, or more than can be told apart."""
+    """A cell whose contents are absent or uncertain."""
 
     text: str
 
 
 Cell = str | Copy | Blank
-"""What a place has: a word, the contents of a tree or a copy, or nothing."""
+"""The value of a cell: a word, the contents of a tree or stored copy, or a blank."""
 
 Snapshot = Mapping[Place, Cell]
-"""What is certain; a place that is not there in any state is left out."""
+"""The value of each cell at one moment. Places that exist in no state are omitted."""
 
 NOTHING: Final = Blank(ABSENT)
 UNKNOWN: Final = Blank(UNCERTAIN)
 
 
 def first_of_name(roots: Iterable[Root]) -> dict[CheckpointName, Root]:
-    """The first root of each name: roots of one name are one tree on a node, whosever they are."""
+    """Return the first root of each name. Roots of the same name share one tree on a node."""
     first: dict[CheckpointName, Root] = {}
     for root in roots:
         first.setdefault(root.name, root)
@@ -129,7 +129,7 @@ def first_of_name(roots: Iterable[Root]) -> dict[CheckpointName, Root]:
 
 
 def take_snapshot(states: Sequence[ClusterState], scope: Scope) -> Snapshot:
-    """What is the same in every one of some states; all else is open.
+    """Return the cells on which all states agree, and mark the others as uncertain.
 
     Args:
         states: the possible states. If there are none or too many, the snapshot is empty.
@@ -148,7 +148,7 @@ def take_snapshot(states: Sequence[ClusterState], scope: Scope) -> Snapshot:
 
 
 def common_value(cells: Sequence[Cell | None]) -> Cell:
-    """What all cells have in common: the one thing in all of them, or that it is open.
+    """Return the value that all cells share, or `UNKNOWN` if they differ.
 
     >>> common_value(["up", "up"]), common_value(["up", None]).text
     ('up', '?')
@@ -184,17 +184,17 @@ def _resource_cells(
 
 
 MAX_LEGEND_KEYS: Final = 12
-"""No more keys of a tree than this are told."""
+"""The maximum number of keys of one tree that the legend lists."""
 
 MAX_LEGEND_CHARACTERS: Final = 400
-"""No more characters of one key are told."""
+"""The maximum length of the description of one key in the legend."""
 
 
 @dataclass(frozen=True, slots=True)
 class LegendEntry:
-    """The contents of a root or of several, as `label` everywhere; `told` says what they are.
+    """The label and description of some contents, wherever they appear in the diagram.
 
-    `number` counts from 0 and chooses colour and pattern.
+    `number` starts at 0 and selects the colour and pattern.
     """
 
     number: int
@@ -203,19 +203,19 @@ class LegendEntry:
 
 
 class Legend:
-    """The labels of all contents in a diagram, in the order in which they come up."""
+    """Assigns labels to the contents in a diagram, in order of first appearance."""
 
     def __init__(self) -> None:
-        """Begin without any."""
+        """Create an empty legend."""
         self._values: dict[Copy, LegendEntry] = {}
 
     @property
     def values(self) -> tuple[LegendEntry, ...]:
-        """Every value that has a label."""
+        """The entries of the legend."""
         return tuple(self._values.values())
 
     def label(self, content: Copy) -> str:
-        """The label of some contents: the same for the same, wherever they are."""
+        """Return the label for some contents. Equal contents get the same label."""
         if content not in self._values:
             number = len(self._values)
             self._values[content] = LegendEntry(
@@ -225,7 +225,7 @@ class Legend:
 
 
 def letters(number: int) -> str:
-    """The label of a number: A to Z, then AA.
+    """Convert a number to a label: A to Z, then AA, AB and so on.
 
     >>> [letters(number) for number in (0, 25, 26, 27)]
     ['A', 'Z', 'AA', 'AB']
@@ -235,7 +235,7 @@ def letters(number: int) -> str:
 
 
 def describe_contents(content: Copy) -> Iterator[str]:
-    r"""What contents are, key by key.
+    """Yield a description of a tree or container, one line for each key.
 
     >>> from clusckpt.core.registry import tree_from_written
     >>> list(describe_contents(tree_from_written({"Acme": {"Port": 80}})))
@@ -253,7 +253,7 @@ def describe_contents(content: Copy) -> Iterator[str]:
 
 
 def _describe_keys(key: RegistryKey, path: str, limit: int) -> list[str]:
-    """The keys that hold values or nothing at all, at most so many."""
+    """Describe up to `limit` keys, skipping those that have subkeys but no values."""
     lines = []
     if key.values or (path and not key.subkeys):
         names = dict.fromkeys(sorted(value.name for value in key.values.values()))

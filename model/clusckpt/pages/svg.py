@@ -1,6 +1,7 @@
-"""The picture of a diagram: rows, bars, blocks and arrows, in pixels.
+"""Compute the pixel geometry of a diagram's rows, bars, blocks and arrows.
 
-Time runs downward. A row holds what is so after its step; what moves is drawn at its top.
+Time runs downward. Each row shows the state after its step, with arrows for data movements at the
+top. The template `diagram.svg.j2` turns the result into SVG.
 """
 
 from collections.abc import Iterator, Mapping, Sequence
@@ -22,7 +23,7 @@ ARROW: Final = 20
 
 COLOURS: Final = 8
 PATTERNS: Final = 5
-"""A value has one of so many colours and, on its own count, one of so many patterns."""
+"""The numbers of colours and fill patterns. Labels cycle through each independently."""
 
 STATE_CLASSES: Final = {
     "Online": "online",
@@ -34,11 +35,13 @@ STATE_CLASSES: Final = {
 
 @dataclass(frozen=True, slots=True)
 class Block:
-    """The contents of a root at a place after a step.
+    """A box that shows the contents of a tree or stored copy after a step.
 
-    `value` counts the contents from 0, and is None for what is open or not there; `joined` is
-    where the block above ends if it has the same, else 0; `allowed` is what the rules allow where
-    something else was seen; `lost` are the labels of contents that were lost here.
+    Attributes:
+        value: the index of the contents in the legend; None if they are uncertain or absent.
+        joined: the bottom edge of the block above if it has the same contents, else 0.
+        allowed: the allowed contents, if the observed ones violate the rules.
+        lost: the labels of contents that were lost here.
     """
 
     x: float
@@ -52,7 +55,7 @@ class Block:
 
 @dataclass(frozen=True, slots=True)
 class Bar:
-    """The state of a resource in the lane of the node that hosts it."""
+    """A bar that shows the state of a resource, in the lane of its owner."""
 
     x: float
     label: str
@@ -62,7 +65,7 @@ class Bar:
 
 @dataclass(frozen=True, slots=True)
 class Arrow:
-    """Data that moves: from `x1` to `x2` at height `y`, into the blocks at height `end`."""
+    """A capture or restore. It runs from `x1` to `x2` at height `y`, then down to `end`."""
 
     kind: str
     x1: float
@@ -74,7 +77,7 @@ class Arrow:
 
 @dataclass(frozen=True, slots=True)
 class Mark:
-    """A word about a whole lane in one row: the node is down, the quorum is full."""
+    """A label across a lane in one row, for example for a node that is down."""
 
     x: float
     width: float
@@ -83,7 +86,7 @@ class Mark:
 
 @dataclass(frozen=True, slots=True)
 class Row:
-    """A row of the picture; `step` is None for the start."""
+    """A row of the chart. `step` is None for the initial state."""
 
     y: float
     height: float
@@ -97,7 +100,7 @@ class Row:
 
 @dataclass(frozen=True, slots=True)
 class Chart:
-    """A whole picture: its size, its lanes and its rows."""
+    """The geometry of a whole diagram: its size, lanes and rows."""
 
     width: float
     height: float
@@ -108,7 +111,7 @@ class Chart:
 
 @dataclass(frozen=True, slots=True)
 class PreviousRow:
-    """What a row joins: the cells of the row above, and where its blocks and it end."""
+    """The cells of the row above, the bottom edge of its blocks, and its own bottom edge."""
 
     cells: Cells
     blocks_end: float = 0
@@ -116,7 +119,7 @@ class PreviousRow:
 
 
 def chart(diagram: Diagram) -> Chart:
-    """The picture of a diagram, row by row.
+    """Compute the geometry of a diagram, row by row.
 
     >>> from clusckpt.testkit.predictions.bundled import bundled_trace
     >>> from clusckpt.pages.diagram_builder import drawn
@@ -201,7 +204,7 @@ def _blocks(
 
 
 def _bars(cells: Cells, step: DiagramStep | None, columns: Sequence[Lane]) -> Iterator[Bar]:
-    """The state of each resource where it is hosted; in every lane, if that is open."""
+    """Yield a bar for each resource in its owner's lane, or in every lane if that is uncertain."""
     wrong = step.wrong if step else {}
     for lane in columns:
         for column in lane.columns:

@@ -1,7 +1,7 @@
-"""Text that fits a width, where nothing breaks lines by itself: in a picture.
+"""Wrap text to a width in pixels, because SVG does not wrap text itself.
 
-Nobody knows the font that a reader has. Widths are those of the widest that pages ask for, so that
-text may end early but never leaves its box.
+The viewer's font is unknown. Character widths are those of the widest font in the style sheets, so
+a line may end early but never overflows its box.
 """
 
 import unicodedata
@@ -9,19 +9,19 @@ from functools import cache
 from typing import Final
 
 TEXT_SIZE: Final = 14
-"""The size of most text in a picture, in pixels."""
+"""The default font size in a diagram, in pixels."""
 
 BOLD: Final = 1.12
-"""How much wider bold text is."""
+"""The width of bold text relative to regular text."""
 
 _NARROW: Final = frozenset(" !'(),-./:;I[\\]fijlrt|")
 _WIDE: Final = frozenset("MW@%mw…")
 
 
 def fitted(text: str, width: float, max_lines: int, size: float = TEXT_SIZE) -> list[str]:
-    r"""Text in lines of a width in pixels; the last ends in … if there are more than `most`.
+    r"""Wrap text to `width` pixels, and truncate it with … after `max_lines` lines.
 
-    A line ends after a blank or a backslash; a word is broken only if it is longer than a line.
+    Lines break after a space or a backslash. A word is split only if it is longer than a line.
 
     >>> fitted(r"Software\Microsoft\Example", 170, 2), fitted("L" * 99, 50, 1)
     (['Software\\Microsoft\\', 'Example'], ['LLL…'])
@@ -38,7 +38,7 @@ def fitted(text: str, width: float, max_lines: int, size: float = TEXT_SIZE) -> 
 
 
 def _fitting_length(text: str, room: float) -> int:
-    """How many characters of a text fit."""
+    """Return how many characters of a text fit into `room` ems."""
     for index, letter in enumerate(text):
         room -= _width(letter)
         if room < 0:
@@ -48,7 +48,7 @@ def _fitting_length(text: str, room: float) -> int:
 
 @cache
 def _width(letter: str) -> float:
-    """The width of a character, in sizes of the font."""
+    """Return the estimated width of a character in ems."""
     if unicodedata.combining(letter):
         return 0
     if letter in _NARROW:

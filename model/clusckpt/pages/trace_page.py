@@ -1,4 +1,4 @@
-"""The page: verdicts, reasons and space-time diagrams of traces, in one HTML file."""
+"""The HTML report of `clusckpt check`: verdicts, reasons and space-time diagrams in one file."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
@@ -33,12 +33,12 @@ SYMBOLS: Final = {
 
 @dataclass(frozen=True, slots=True)
 class Subject:
-    """A trace on the page.
+    """The part of the HTML report that shows one trace.
 
-    Args:
-        judged: the trace with its judgement.
-        diagram: what is drawn of it, under the reading of the report that tells most.
-        is_slice: whether that is only the slice that explains the violation.
+    Attributes:
+        judged: the trace with its result.
+        diagram: the diagram of the trace under the reading of the deciding report.
+        is_slice: whether the diagram shows only the slice that reproduces the violation.
     """
 
     judged: Judged
@@ -47,7 +47,7 @@ class Subject:
 
 
 def page(subjects: Sequence[Subject]) -> str:
-    """The page about some traces.
+    """Return the HTML report for the given traces.
 
     >>> page([]).splitlines()[0]
     '<!DOCTYPE html>'

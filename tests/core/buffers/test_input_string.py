@@ -1,4 +1,4 @@
-"""Input buffers: what bytes hold, what is wrong with them, and which of them a call accepts."""
+"""Tests for decoding input buffers, detecting their flaws and accepting them under A8."""
 
 import pytest
 from hypothesis import given

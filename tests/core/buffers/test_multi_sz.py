@@ -1,4 +1,4 @@
-"""MULTI_SZ: lists to bytes and back, and bytes that are no list."""
+"""Tests for encoding and decoding MULTI_SZ lists, including malformed ones."""
 
 import random
 from contextlib import suppress

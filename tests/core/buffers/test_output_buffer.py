@@ -1,4 +1,4 @@
-"""The output buffer rule, under every choice that the documents leave."""
+"""Tests for the results of GET control codes by output buffer size, under every choice."""
 
 from collections.abc import Mapping
 from dataclasses import replace

@@ -1,4 +1,4 @@
-"""Excluded keys follow the documented table of RegRep, its odd row included."""
+"""Tests that key exclusion follows the table in the Veritas RegRep documentation."""
 
 import pytest
 from hypothesis import given

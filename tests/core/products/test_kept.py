@@ -1,4 +1,4 @@
-"""A restore leaves what is not replicated as it is, and everything else becomes the copy."""
+"""Tests that a restore keeps excluded keys and replaces everything else with the stored copy."""
 
 from hypothesis import given
 from hypothesis import strategies as st

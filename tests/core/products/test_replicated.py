@@ -1,4 +1,4 @@
-"""The replicated part of a tree is the tree without what the product leaves out."""
+"""Tests that the replicated part of a tree omits the keys that the product excludes."""
 
 import pytest
 

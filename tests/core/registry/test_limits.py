@@ -1,4 +1,4 @@
-"""Names, trees and values are as large as the published limits let them be, and no larger."""
+"""Tests for the documented size limits of registry names, trees and values."""
 
 import pytest
 

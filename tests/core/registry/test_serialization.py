@@ -1,4 +1,4 @@
-"""Values of every registry type are kept with all their bytes."""
+"""Tests that values of every registry type are converted without losing bytes."""
 
 import re
 

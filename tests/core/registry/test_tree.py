@@ -1,4 +1,4 @@
-"""Registry trees are immutable values."""
+"""Tests for the operations on immutable registry trees."""
 
 import pytest
 

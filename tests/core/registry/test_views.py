@@ -1,4 +1,4 @@
-"""Every name of a key leads to the one path under which the model keeps it."""
+"""Tests that every alias of a registry key maps to the same canonical path."""
 
 import pytest
 from hypothesis import given

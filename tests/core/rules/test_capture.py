@@ -1,4 +1,4 @@
-"""A change of a checkpointed tree reaches its stored copy, as soon as the reading says."""
+"""Tests for when a change to a checkpointed tree reaches the stored copy under each reading."""
 
 import pytest
 

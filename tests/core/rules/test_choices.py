@@ -1,4 +1,4 @@
-"""Each choice of a reading calls for its own clause, and the clause shows in what happens."""
+"""Tests that each choice of a reading selects a clause with the expected effect."""
 
 import pytest
 

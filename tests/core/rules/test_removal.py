@@ -1,4 +1,4 @@
-"""What goes with a checkpoint, with a resource, and into a backup."""
+"""Tests for what deleting a checkpoint or resource removes, and what a backup contains."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""A stored copy takes the place of what its node has, on the owner and nowhere else."""
+"""Tests that a restore replaces the tree on the owner and on no other node."""
 
 from dataclasses import replace
 

@@ -1,4 +1,4 @@
-"""A rulebook has the clauses that its reading calls for."""
+"""Tests that a rulebook contains the clauses that its reading selects."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Processes and administrators can block keys and lock containers, and change nothing else."""
+"""Tests that blocking a key or locking a container has no other effect on the state."""
 
 from dataclasses import replace
 

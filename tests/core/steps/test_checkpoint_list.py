@@ -1,4 +1,4 @@
-"""What an add does to the list and to the copies, by the choices of a reading."""
+"""Tests for how adding a checkpoint changes the list and stored copies under each reading."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Restores in every order that matters, and in one where none does."""
+"""Tests that the model explores several orders of restores only when the order matters."""
 
 import pytest
 

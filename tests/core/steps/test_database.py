@@ -1,4 +1,4 @@
-"""Backups of the cluster database have the checkpoints, and bring them back."""
+"""Tests for backing up and restoring the cluster database with its checkpoints."""
 
 import pytest
 

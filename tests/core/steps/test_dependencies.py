@@ -1,4 +1,4 @@
-"""What a resource depends on is online before it, and offline after it."""
+"""Tests that dependencies come online before their dependents and go offline after them."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Elementary steps: when each may be taken, and what it leaves under way."""
+"""Tests for the guards and effects of the elementary steps."""
 
 import pytest
 

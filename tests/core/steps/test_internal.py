@@ -1,4 +1,4 @@
-"""What the cluster service does by itself happens only where it can."""
+"""Tests that an internal event has outcomes only in states where it is enabled."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""What the cluster service may do without being asked is exactly what can happen."""
+"""Tests that `internal_events` lists exactly the enabled internal events."""
 
 import pytest
 from hypothesis import given

@@ -1,4 +1,4 @@
-"""Requests about a resource answer by its state, and checkpoints follow them."""
+"""Tests for the status codes and checkpoint effects of the resource API calls."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Groups move and fail over, and their checkpoints follow them."""
+"""Tests that checkpoints follow their group through moves and failovers."""
 
 from dataclasses import replace
 

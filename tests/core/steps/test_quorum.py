@@ -1,4 +1,4 @@
-"""The quorum: full, lost and back; copies that get lost, and are made anew."""
+"""Tests for a full or lost quorum, and for lost and recreated stored copies."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Registry calls and key containers: what they answer, and whom a change concerns."""
+"""Tests for the results of registry and key container calls, and the captures they cause."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Restores that fail: what is logged, what is restored all the same, what is not."""
+"""Tests for failed restores: the logged events and the effect on other checkpoints."""
 
 from dataclasses import replace
 

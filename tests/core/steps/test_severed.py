@@ -1,4 +1,4 @@
-"""A45: a root that is deleted and made anew while its resource is online."""
+"""Tests for a root that is deleted and recreated while its resource is online (A45)."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""What some readings and products do beside every step: other nodes, other keys, memory."""
+"""Tests for replication to other nodes, key exclusion and skipping a same-node restore."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""A delayed capture may read a tree first and store it later (A1)."""
+"""Tests for delayed captures that read a tree first and store it later (A1)."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Several resources come online, or go offline, to the end of the way."""
+"""Tests for bringing several resources fully online or offline in one call."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""No checkpoint code closes a cycle of waits, wherever it is issued; an ordinary one can."""
+"""Tests that checkpoint control codes cannot deadlock, although ordinary control codes can."""
 
 from itertools import product
 

@@ -1,20 +1,18 @@
-"""Who waits for whom while a control code is answered, and why no checkpoint code can deadlock.
+"""A wait-for graph of control code calls, which shows that checkpoint codes cannot deadlock.
 
 MsCS "Checkpointing": "the Cluster service does not pass any of the control codes involved with
 checkpointing to resource DLLs, which means that resource DLLs can use the checkpointing control
 codes freely without risking deadlocks" (CKPT-NOT-PASSED-TO-DLL). Start with `wait_for_graph`.
-The transition system `clusckpt_spec.system.calls` says the same in another way, and
+`clusckpt_spec.system.calls` models the same behaviour as a transition system, and
 `tests.proofs.agreement.wait_comparison` compares the two.
 
-Startup is left out: it is called once for the whole DLL, before there is any resource whose
-checkpoints could be spoken of.
+A cycle in the graph is a deadlock. An entry point that has issued no control code always returns,
+so it is omitted. Startup is also omitted, because it runs once for the whole DLL, before any
+resource exists.
 
-Nobody in a closed cycle can go on. An entry point that has issued no code waits for nobody and
-returns by itself, so only those with a call are in the graph.
-
-The one subtle fact: the cluster service is one waiter for each call, because it answers a call
-while others wait. One single waiter for all of them would close cycles that do not exist: a DLL
-that adds a checkpoint while another DLL's code is on its way to it would then wait for itself.
+The Cluster service has one vertex for each call, because it handles calls concurrently. A single
+vertex would create false cycles, for example when a DLL adds a checkpoint while the service is
+forwarding another DLL's control code to it.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -47,7 +45,7 @@ __all__ = [
 
 
 class EntryPoint(StrEnum):
-    """An entry point, by its published name (MsCS, resource DLL entry-point functions)."""
+    """A resource DLL entry point, by its documented name (MsCS, entry-point functions)."""
 
     OPEN = "Open"
     """The DLL gets to know a resource; it may add checkpoints here (MsCS/implementing-open)."""
@@ -74,7 +72,7 @@ class EntryPoint(StrEnum):
 
 
 class OrdinaryCode(StrEnum):
-    """Some control codes that are not about checkpoints, and that a DLL must answer itself.
+    """Examples of control codes unrelated to checkpoints, which the resource DLL handles.
 
     Source: MsCS, pages of these codes and of the ResourceControl entry point.
     """
@@ -92,12 +90,11 @@ Code = ControlCode | OrdinaryCode
 
 @dataclass(frozen=True, slots=True)
 class ControlCall:
-    """A control code that has been issued and not been answered yet.
+    """A control code call that has not returned yet.
 
-    `resource` is the resource from inside whose DLL it was issued and `inside` the entry point;
-    None for both if a program outside every DLL issued it. `target` is the resource that the code
-    is for. `on_its_way` is false for an ordinary code that the cluster service has not passed on
-    so far.
+    `resource` and `inside` are the resource and entry point that issued it; both are None for an
+    external program. `target` is the resource that receives it. `on_its_way` is false for an
+    ordinary code that the Cluster service has not forwarded yet.
     """
 
     resource: str | None
@@ -127,7 +124,7 @@ class ControlCall:
 
 @dataclass(frozen=True, slots=True)
 class Caller:
-    """A program outside every resource DLL, such as an administrator's tool; of call `call`."""
+    """The external program, such as an administration tool, that issued the call `call`."""
 
     call: int
 
@@ -138,7 +135,7 @@ class Caller:
 
 @dataclass(frozen=True, slots=True)
 class ClusterService:
-    """The cluster service, as far as it is busy with call `call`."""
+    """The part of the Cluster service that handles the call `call`."""
 
     call: int
 
@@ -160,7 +157,7 @@ class ResourceMonitor:
 
 @dataclass(frozen=True, slots=True)
 class DllEntryPoint:
-    """An entry point of a resource's DLL: one that runs, or one that is due to run."""
+    """An entry point of a resource's DLL that is running or waiting to run."""
 
     resource: str
     entry_point: EntryPoint

@@ -1,4 +1,4 @@
-"""Key containers: which names the codes accept, and which of them are the same."""
+"""Tests for which key container names the control codes accept and treat as equal."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""The control codes answer what their pages say."""
+"""Tests that the control codes return the documented results."""
 
 import pytest
 

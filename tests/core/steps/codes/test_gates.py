@@ -1,4 +1,4 @@
-"""Gates: access, server state, version and node decide whether a code is carried out."""
+"""Tests for the preconditions of control codes: access, server state, version and node."""
 
 import pytest
 

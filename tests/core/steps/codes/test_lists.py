@@ -1,4 +1,4 @@
-"""Lists: what the list codes leave in the buffer of the caller."""
+"""Tests for the output of the GET control codes."""
 
 from itertools import permutations
 

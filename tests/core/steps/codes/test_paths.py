@@ -1,4 +1,4 @@
-"""Paths and views: which roots the codes accept and which of them are the same."""
+"""Tests for which registry paths and views the control codes accept and treat as equal."""
 
 import pytest
 
