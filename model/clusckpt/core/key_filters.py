@@ -22,37 +22,11 @@ from clusckpt.core.names import FoldedPath, fold_path, lies_under, parse_path
 from clusckpt.core.registry.tree import EMPTY_KEY, RegistryKey, delete_key, find
 from clusckpt_spec.readings import Product
 
-__all__ = [
-    "effective_excludes",
-    "ignored_excludes",
-    "is_excluded",
-    "merge_excluded",
-    "replicated_part",
-]
+__all__ = ["effective_excludes", "merge_excluded", "replicated_part"]
 
 
 PARENT_EXCLUSION_DEPTH = 2
 """The minimum depth below a root at which excluding a key also excludes its parent."""
-
-
-def is_excluded(
-    roots: Iterable[FoldedPath], exclude_keys: Iterable[FoldedPath], key: FoldedPath
-) -> bool:
-    """Return whether a key is excluded from replication.
-
-    Args:
-        roots: The roots of the resource, folded.
-        exclude_keys: The configured exclusions, folded, in any order.
-        key: The key to test, folded.
-
-    Source: Veritas RegRep agent, ExcludeKeys.
-
-    >>> from clusckpt.core.names import fold_path
-    >>> root, branch, leaf = (fold_path(("R", "Y", "Z")[:size]) for size in (1, 2, 3))
-    >>> [is_excluded([root], [leaf], key) for key in (root, branch, leaf)]
-    [False, True, True]
-    """
-    return any(lies_under(top, key) for top in effective_excludes(roots, exclude_keys))
 
 
 def effective_excludes(
@@ -75,20 +49,6 @@ def effective_excludes(
         if not _contains_root(known, key):
             effective.add(_excluded_top(known, key))
     return frozenset(effective)
-
-
-def ignored_excludes(
-    roots: Iterable[FoldedPath], exclude_keys: Iterable[FoldedPath]
-) -> tuple[FoldedPath, ...]:
-    """Return the exclusions that the product ignores and logs as errors, in the given order.
-
-    >>> from clusckpt.core.names import fold_path
-    >>> root = fold_path(("Software", "R"))
-    >>> ignored_excludes([root], [root, root[:1], (*root, root[0])]) == (root, root[:1])
-    True
-    """
-    known = frozenset(roots)
-    return tuple(key for key in exclude_keys if _contains_root(known, key))
 
 
 def _excluded_top(roots: frozenset[FoldedPath], key: FoldedPath) -> FoldedPath:

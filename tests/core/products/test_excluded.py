@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from clusckpt.core.key_filters import effective_excludes, ignored_excludes, is_excluded
+from clusckpt.core.key_filters import effective_excludes
 from clusckpt.core.names import FoldedPath, fold_path, lies_under, parse_path
 
 
@@ -16,6 +16,16 @@ def at(path: str) -> FoldedPath:
 ROOT = at("Software\\Acme")
 paths = st.lists(st.sampled_from("AB"), min_size=1, max_size=4).map(lambda one: at("\\".join(one)))
 several = st.lists(paths, max_size=3)
+
+
+def is_excluded(roots, excludes, key) -> bool:
+    """Return whether a key is excluded from replication."""
+    return any(lies_under(top, key) for top in effective_excludes(roots, excludes))
+
+
+def ignored_excludes(roots, excludes) -> tuple[FoldedPath, ...]:
+    """Return the exclusions that have no effect, in the given order."""
+    return tuple(key for key in excludes if not effective_excludes(roots, [key]))
 
 
 def left_out(exclude: str, *keys: str) -> list[bool]:
