@@ -11,9 +11,8 @@ that is already under `Wow6432Node` is not redirected again.
 The tables follow the HKEY_LOCAL_MACHINE entries of win32 WinProg64/shared-registry-keys for Windows
 Server 2008 R2 and later. They were written without access to that page, so verify an entry before
 you rely on it. A key that is not listed inherits the behaviour of its nearest listed ancestor.
-For example, `Software\Classes\.txt` is shared because
-`Software\Classes` is, and `Software\Classes\CLSID\{...}` is redirected.
-All keys outside `Software` are shared.
+For example, `Software\Classes\.txt` is shared because `Software\Classes` is, and
+`Software\Classes\CLSID\{...}` is redirected. All keys outside `Software` are shared.
 """
 
 from functools import cache

@@ -183,7 +183,7 @@ def control_resource(
         return failure
     failed = unchanged(Status.UNSPECIFIED_FAILURE, state, code.rule)
     is_owner_up = state.nodes[state.owner_of(name)].up
-    # Every node has the list, and no document says whether another one answers for the owner.
+    # Every node has the list. Whether another node serves it for the owner is undocumented.
     if not is_owner_up and code.needs_all_access:
         return failed
     call = CodeCall(code, name, _executor(state, name, event), event)
