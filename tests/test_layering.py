@@ -2,7 +2,7 @@
 
 The layers of a package are the modules and sub-packages right under it, lowest first. A module
 may import from its own layer and from those before it. The package's own `__init__` and
-`__main__` stand above all its layers. Imports are read from the source, never run, so one in a
+`__main__` are above all its layers. Imports are read from the source, never run, so one in a
 function or under `TYPE_CHECKING` counts as much as one at the top.
 """
 
@@ -85,11 +85,16 @@ PACKAGES = {
         "proofs", "PROOFS_LAYERS", PROOFS_LAYERS, ("clusckpt_spec", "clusckpt")
     ),
 }
-APART = {"design": "testkit", "testkit": "design"}
-"""Wings of the model that know nothing of each other, although one has to stand above the other."""
+FORBIDDEN = {
+    "oracle": {"importers"},
+    "testkit": {"design", "explain"},
+    "stateful": {"design", "explain"},
+    "pytest_plugin": {"design", "explain", "testkit", "stateful"},
+}
+"""Lower layers of the model that a layer must not import either."""
 
 IN_FUNCTIONS_ONLY = {("clusckpt", "cli", "clusckpt_proofs")}
-"""The exceptions: (package, layer, other package), an import that may stand in a function."""
+"""The exceptions: (package, layer, other package), an import that is allowed inside a function."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -146,7 +151,7 @@ def modules_of(package: str) -> list[Module]:
 
 @cache
 def imports_of(module: Module) -> tuple[Import, ...]:
-    """Every import that the module's source states, wherever it stands."""
+    """Return every import in the module, including those in functions."""
     return tuple(_imports(module))
 
 
@@ -182,7 +187,7 @@ def _parent(module: Module, level: int) -> str:
 
 
 def wrong_packages(module: Module) -> list[str]:
-    """What to mend in the module's imports from the other two packages."""
+    """List the forbidden imports from the other two packages."""
     allowed = (module.package, *PACKAGES[module.package].may_import)
     faults = []
     for found in imports_of(module):
@@ -198,7 +203,7 @@ def wrong_packages(module: Module) -> list[str]:
 
 
 def wrong_layers(module: Module) -> list[str]:
-    """What to mend in the module's imports from its own package."""
+    """List the forbidden imports from its own package."""
     package = PACKAGES[module.package]
     if module.layer is None:
         return []
@@ -206,7 +211,7 @@ def wrong_layers(module: Module) -> list[str]:
         advice = f"add it to {package.layers_name} in tests/test_layering.py, after all it imports"
         return [f"{module.name}: layer {module.layer!r} is in no table; {advice}"]
     allowed = set(package.layers[: package.layers.index(module.layer) + 1])
-    allowed -= {APART.get(module.layer)}
+    allowed -= FORBIDDEN.get(module.layer, set())
     return [
         f"{module.name}:{found.line}: layer {module.layer!r} imports {found.name}, "
         f"which is not at or below it in {package.layers_name}"
@@ -232,17 +237,15 @@ def test_layers_import_downward(package: str) -> None:
 
 
 def test_no_modules_import_each_other() -> None:
-    """Imports at the top of modules form no circle, so each can be read after what it uses."""
+    """There is no import cycle, even through an import inside a function."""
     modules = {one.name: one for package in PACKAGES for one in modules_of(package)}
     uses = {
         name: {
             found.name if found.name in modules else found.name.rpartition(".")[0]
             for found in imports_of(module)
-            if not found.in_function
         }
         - {name}
         for name, module in modules.items()
-        if not module.is_package
     }
 
     assert len(tuple(TopologicalSorter(uses).static_order())) >= len(uses)
@@ -337,6 +340,13 @@ def test_upward_import_is_flagged(source: str, fault: str) -> None:
     assert wrong_layers(Module("clusckpt_spec.register.record", source)) == [
         f"clusckpt_spec.register.record:{fault}, which is not at or below it in SPEC_LAYERS"
     ]
+
+
+def test_the_pytest_plugin_may_not_import_the_test_kit():
+    """A lower layer can be forbidden too."""
+    (fault,) = wrong_layers(Module("clusckpt.pytest_plugin.oracle", "import clusckpt.testkit"))
+
+    assert "layer 'pytest_plugin' imports clusckpt.testkit" in fault
 
 
 def test_unknown_layer_is_flagged() -> None:
