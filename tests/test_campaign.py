@@ -1,4 +1,4 @@
-"""The campaign counts what it does, ends with status 0 if nothing is found, and tells what is."""
+"""A campaign counts its runs, exits with 0 if it finds nothing, and reports what it finds."""
 
 from dataclasses import replace
 

@@ -1,4 +1,4 @@
-"""The wheel carries everything that the commands need, and the locks say what goes with it."""
+"""The wheel contains everything that the commands need, and the lock files match it."""
 
 import os
 import re

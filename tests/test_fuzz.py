@@ -1,4 +1,4 @@
-"""The fuzzer notices what no reader of exports may do."""
+"""The fuzzer detects a reader that crashes on bad input."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Installations are planned so that every two choices meet, and one that fails is told."""
+"""The installation matrix covers every pair of options, and reports a failure."""
 
 from collections.abc import Iterator
 from itertools import combinations

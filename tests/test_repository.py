@@ -1,4 +1,4 @@
-"""The repository keeps its shape: what lies at the top, how modules begin, what is ignored."""
+"""Repository conventions: top-level files, module length, lint exceptions and the lock file."""
 
 import re
 import tomllib

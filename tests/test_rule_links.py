@@ -1,4 +1,4 @@
-"""Every rule is tied to everything that it must be tied to, or the tie is visibly pending."""
+"""Every rule is linked to its clauses, proofs, tests and planted bugs."""
 
 import pytest
 

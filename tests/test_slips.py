@@ -1,4 +1,4 @@
-"""The campaign of slips draws what could be a mistake, tries it, and counts what came of it."""
+"""Mutation testing of the example cluster: drawing, running and counting mutants."""
 
 from collections.abc import Sequence
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""Beyond the small carriers, model and transition system agree on random runs."""
+"""The model and the transition system agree on random runs beyond the exhaustive scopes."""
 
 import pytest
 from hypothesis import Phase, settings

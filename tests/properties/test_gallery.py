@@ -1,4 +1,4 @@
-"""The transition system disagrees with a planted bug, or a monitor accuses it."""
+"""The transition system or a monitor detects every planted bug."""
 
 from collections.abc import Callable
 

@@ -1,4 +1,4 @@
-"""No monitor accuses the model, under any reading, through every kind of event."""
+"""No monitor reports a violation by the model, under any reading."""
 
 from typing import get_args
 
