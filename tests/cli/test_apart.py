@@ -10,7 +10,7 @@ import pytest
 from typer.testing import CliRunner
 
 from clusckpt.cli.app import SUMMARIES, app
-from clusckpt.cli.arguments import WRITTEN
+from clusckpt.cli.arguments import OUTPUT_PARAMETERS
 from clusckpt.files.errors import UnusableInput
 
 DATA = Path(str(resources.files("clusckpt").joinpath("data")))
@@ -56,7 +56,7 @@ def test_every_path_is_read_or_written() -> None:
         if "Path" in str(parameter.annotation)
     }
 
-    assert paths == READ | set(WRITTEN)
+    assert paths == READ | set(OUTPUT_PARAMETERS)
 
 
 @pytest.mark.parametrize(

@@ -18,7 +18,7 @@ from typer.testing import CliRunner, Result
 
 from clusckpt.cli import review_fleet as module
 from clusckpt.cli.app import app
-from clusckpt.cli.review import require_fitting
+from clusckpt.cli.review import validate_options
 from clusckpt.design.fleet.results import FILE_NAME
 from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.formats.schemas import committed_schema
@@ -144,11 +144,11 @@ def test_no_file_is_no_argument() -> None:
     said = SimpleNamespace(name="COMMANDLINE")
     context = SimpleNamespace(get_parameter_source=lambda _: said)
     context.params = {"fleet": Path("a"), "jobs": 2, "files": None}
-    require_fitting(cast("typer.Context", context))
+    validate_options(cast("typer.Context", context))
     context.params["files"] = [Path("b")]
 
     with pytest.raises(typer.BadParameter, match="FILE cannot be used with --fleet"):
-        require_fitting(cast("typer.Context", context))
+        validate_options(cast("typer.Context", context))
 
 
 @pytest.mark.parametrize(

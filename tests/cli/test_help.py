@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from clusckpt.cli.app import SUMMARIES, TASKS
-from clusckpt.cli.output import PlainConsole, write_exactly
+from clusckpt.cli.output import PlainConsole, write_verbatim
 from tests.commands import run
 
 DATA = Path(str(resources.files("clusckpt").joinpath("data")))
@@ -73,6 +73,6 @@ def test_piped_text_has_no_padding(command):
 def test_exact_output_keeps_trailing_spaces():
     """In a diff, a blank context line is a single space."""
     file = StringIO()
-    write_exactly(PlainConsole(file=file), "-a \n \n")
+    write_verbatim(PlainConsole(file=file), "-a \n \n")
 
     assert file.getvalue() == "-a \n \n"

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 import typer
 
-from clusckpt.cli.options import chosen_reading, names_a_file
+from clusckpt.cli.options import is_reading_path, resolve_reading
 from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.readings import READINGS
 from tests.commands import run
@@ -27,15 +27,15 @@ reasons = {A15 = "Seen on our cluster."}
 @pytest.mark.parametrize("name", READINGS)
 def test_shipped_reading(name: str) -> None:
     """A shipped reading is chosen by its name."""
-    assert chosen_reading(name) is READINGS[name]
+    assert resolve_reading(name) is READINGS[name]
 
 
 def test_reading_in_a_file(monkeypatch: pytest.MonkeyPatch) -> None:
     """A file is chosen by its path, absolute or not."""
     monkeypatch.chdir(EXAMPLE.parent)
 
-    assert chosen_reading(str(EXAMPLE)).name == "acme-cluster"
-    assert chosen_reading("example.toml") == chosen_reading("./example.toml")
+    assert resolve_reading(str(EXAMPLE)).name == "acme-cluster"
+    assert resolve_reading("example.toml") == resolve_reading("./example.toml")
 
 
 def test_shipped_name_wins(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -43,16 +43,16 @@ def test_shipped_name_wins(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> N
     monkeypatch.chdir(tmp_path)
     (tmp_path / "mscs-page").write_text("not a reading", encoding="utf-8")
 
-    assert chosen_reading("mscs-page") is READINGS["mscs-page"]
+    assert resolve_reading("mscs-page") is READINGS["mscs-page"]
 
 
 @pytest.mark.parametrize("chosen", ["mscs", "", "MSCS-PAGE", "toml", "\0", "z" * 100_000])
 def test_neither(chosen: str) -> None:
     """What is neither is refused with the allowed names and the way to name a file, in short."""
     with pytest.raises(typer.BadParameter) as refused:
-        chosen_reading(chosen)
+        resolve_reading(chosen)
 
-    assert not names_a_file(chosen)
+    assert not is_reading_path(chosen)
     assert refused.value.message.startswith("unknown reading ")
     assert refused.value.message.endswith(
         f"; expected one of {', '.join(READINGS)}, or the path of a clusckpt-reading/1 file "
@@ -65,7 +65,7 @@ def test_neither(chosen: str) -> None:
 def test_no_such_file(chosen: str) -> None:
     """A path without a file is unusable input."""
     with pytest.raises(UnusableInput):
-        chosen_reading(chosen)
+        resolve_reading(chosen)
 
 
 @pytest.mark.parametrize("command", [("check", TRACE), ("review", CLUSTER)])

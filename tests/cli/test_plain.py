@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 from rich.console import Console
 
-from clusckpt.cli.output import write_exactly, write_json
+from clusckpt.cli.output import write_json, write_verbatim
 from tests.commands import run
 
 HOSTILE = '[red]x[/red] \x9b31m\u202e<b>&amp;|`"'
@@ -100,7 +100,7 @@ def test_a_format_is_exact_but_for_terminals(file: StringIO, shown: str) -> None
     console = Console(file=file)
     write_json(console, {"name": HOSTILE})
     written = file.getvalue()
-    write_exactly(console, f"\ufeff{HOSTILE}")
+    write_verbatim(console, f"\ufeff{HOSTILE}")
 
     assert json.loads(written) == {"name": HOSTILE}
     assert file.getvalue().removeprefix(written).removeprefix("\ufeff") == shown

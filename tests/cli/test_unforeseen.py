@@ -8,7 +8,7 @@ import pytest
 from z3 import Z3Exception
 
 from clusckpt.cli import check, main
-from clusckpt.cli.errors import TRACEBACK
+from clusckpt.cli.errors import TRACEBACK_VARIABLE
 from tests.commands import run
 
 
@@ -25,7 +25,7 @@ def test_it_is_one_line(
     """Type, place and version, and how to get the traceback, which comes first if it was asked."""
     monkeypatch.setattr(check, "read_trace", failing)
     monkeypatch.setattr(sys, "argv", ["clusckpt", "check", "a.jsonl"])
-    monkeypatch.setenv(TRACEBACK, asked)
+    monkeypatch.setenv(TRACEBACK_VARIABLE, asked)
     with pytest.raises(SystemExit) as ended:
         main()
     *trace, line = capsys.readouterr().err.splitlines()
@@ -36,7 +36,7 @@ def test_it_is_one_line(
     assert told == (r"clusckpt: internal error: ArithmeticError (no\u001b[31m\u000away)")
     assert rest.partition(", ")[2] == (
         f"version {metadata.version('clusckpt')}; please report this message, "
-        f"and set {TRACEBACK}=1 for a traceback"
+        f"and set {TRACEBACK_VARIABLE}=1 for a traceback"
     )
 
 

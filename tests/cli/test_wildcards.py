@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt.cli.arguments import expanded
+from clusckpt.cli.arguments import expand_wildcards
 
 
 def test_a_shell_of_windows_leaves_patterns_to_the_program(
@@ -17,9 +17,9 @@ def test_a_shell_of_windows_leaves_patterns_to_the_program(
     plain = ["Why is it gone?", "--glob=*.jsonl", "%TEMP%"]
     typed = ["check", "*.jsonl", "a[1].*", *plain]
     monkeypatch.setattr("sys.platform", "linux")
-    on_linux = expanded(typed)
+    on_linux = expand_wildcards(typed)
     monkeypatch.setattr("sys.platform", "win32")
-    on_windows = expanded(typed)
+    on_windows = expand_wildcards(typed)
 
     assert on_linux == typed
     assert on_windows == ["check", "a1.jsonl", "a[1].jsonl", "b.jsonl", "a[1].jsonl", *plain]
@@ -33,5 +33,5 @@ def test_explain_repeats_the_option(tmp_path: Path, monkeypatch: pytest.MonkeyPa
         Path(name).touch()
     both = ["--file", "N1.reg", "--file", "N2.reg"]
 
-    assert expanded(["explain", "*", "--file", "*.reg"]) == ["explain", "*", *both]
-    assert expanded(["explain", "--file=N?.reg"]) == ["explain", *both]
+    assert expand_wildcards(["explain", "*", "--file", "*.reg"]) == ["explain", "*", *both]
+    assert expand_wildcards(["explain", "--file=N?.reg"]) == ["explain", *both]

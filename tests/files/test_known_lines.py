@@ -5,7 +5,7 @@ import pytest
 from clusckpt.files import trace_line as known_lines
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_checks import ClusterNames
-from clusckpt.files.trace_line import KnownLines
+from clusckpt.files.trace_line import CachingLineParser
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group
 
 ONLINE = '{"call": "OnlineClusterResource", "resource": "A"}'
@@ -13,9 +13,9 @@ CREATE = '{"call": "CreateClusterResource", "resource": "A", "group": "G"}'
 CRASH = '{"call": "NodeCrash", "node": "N1"}'
 
 
-def _lines() -> KnownLines:
+def _lines() -> CachingLineParser:
     cluster = Cluster(CLUSTER_FORMAT, ("N1",), (Group("G"),), ())
-    return KnownLines("trace.jsonl", ClusterNames.of(cluster))
+    return CachingLineParser("trace.jsonl", ClusterNames.of(cluster))
 
 
 def test_only_the_number_differs() -> None:
@@ -40,7 +40,7 @@ def test_a_refusal_is_not_known() -> None:
     assert lines.parsed(ONLINE, 4).number == 4
 
 
-@pytest.mark.parametrize("limit", ["MOST_KNOWN", "LONGEST_KNOWN"])
+@pytest.mark.parametrize("limit", ["MAX_CACHED_LINES", "MAX_CACHED_LENGTH"])
 def test_what_is_known_is_bounded(monkeypatch: pytest.MonkeyPatch, limit: str) -> None:
     """After many other lines, and if it is long, a line is read again."""
     monkeypatch.setattr(known_lines, limit, 1)

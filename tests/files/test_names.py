@@ -1,6 +1,6 @@
 """Names in files are there once, are well written, and belong to the cluster."""
 
-from clusckpt.files.key_checks import KnownNames, faulty, repeated
+from clusckpt.files.key_checks import KnownNames, duplicate_faults, invalid_name_faults
 from clusckpt.files.locations import Fault, Found
 
 
@@ -18,13 +18,13 @@ def test_repeated() -> None:
     )
     expected: list[Found] = [(("nodes", 2), fault)]
 
-    assert list(repeated("node", of_nodes(["N1", "N2", "n1"]))) == expected
-    assert list(repeated("node", of_nodes(["N1", "N2"]))) == []
+    assert list(duplicate_faults("node", of_nodes(["N1", "N2", "n1"]))) == expected
+    assert list(duplicate_faults("node", of_nodes(["N1", "N2"]))) == []
 
 
 def test_faulty() -> None:
     """A name is not empty and holds no control characters."""
-    found = list(faulty("node", of_nodes(["N1", "", "N\n2", "N\x7f"])))
+    found = list(invalid_name_faults("node", of_nodes(["N1", "", "N\n2", "N\x7f"])))
 
     assert [location for location, _ in found] == [("nodes", 1), ("nodes", 2), ("nodes", 3)]
     assert found[1][1] == Fault(

@@ -5,7 +5,7 @@ import math
 import pytest
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.syntax import allowed_integer, checked_number, checked_text
+from clusckpt.files.syntax import checked_number, checked_text, fits_64_bits
 
 
 @pytest.mark.parametrize("number", [0, -(2**63), 2**64 - 1, 2.5, -0.0])
@@ -29,8 +29,8 @@ def test_refused_numbers(number: float) -> None:
 
 def test_allowed_integer() -> None:
     """Both ends of the range belong to it."""
-    assert allowed_integer(2**64 - 1)
-    assert not allowed_integer(2**64)
+    assert fits_64_bits(2**64 - 1)
+    assert not fits_64_bits(2**64)
 
 
 def test_text() -> None:

@@ -11,19 +11,19 @@ import typer
 from typer.core import TyperCommand, TyperGroup
 from typer.main import get_command
 
-from clusckpt.cli.arguments import expanded, require_apart
+from clusckpt.cli.arguments import expand_wildcards, reject_path_conflicts
 from clusckpt.cli.errors import (
+    BROKEN_PIPE,
     INTERRUPTED,
-    READER_GONE,
     UNDECIDED,
     UNUSABLE,
+    describe_internal_error,
     is_out_of_memory,
-    tell,
-    unforeseen,
+    print_error,
 )
 from clusckpt.cli.help import unpadded_stdout, with_metavar
 from clusckpt.cli.interrupts import interruptible
-from clusckpt.cli.streams import ReaderGone, standard_streams
+from clusckpt.cli.streams import OutputClosed, standard_streams
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import printable
 from clusckpt_spec.register import UnknownRule
@@ -53,23 +53,23 @@ TASKS: Final = {
 SUMMARIES: Final = {name: text for task in TASKS.values() for name, text in task.items()}
 
 
-WRONG_USAGE: Any = typer.BadParameter.__base__
+USAGE_ERROR: Any = typer.BadParameter.__base__
 """What typer raises for options and arguments that it does not know, too."""
 
 
 @contextmanager
-def _plainly() -> Iterator[None]:
+def _clean_exits() -> Iterator[None]:
     """Mend what typer makes of two things: it shows wrong usage as it came, and fails at Ctrl-C."""
     try:
         yield
     except KeyboardInterrupt:
         raise typer.Exit(INTERRUPTED) from None
-    except WRONG_USAGE as wrong:
-        wrong.message = printable(wrong.message)
+    except USAGE_ERROR as error:
+        error.message = printable(error.message)
         raise
 
 
-class _Help:
+class _HelpMixin:
     """Help without Python types or trailing spaces, for the application and its commands."""
 
     def get_params(self, ctx: Any) -> list[Any]:  # noqa: ANN401 - typer's own types
@@ -82,7 +82,7 @@ class _Help:
             super().format_help(ctx, formatter)  # type: ignore[misc]
 
 
-class Commands(_Help, TyperGroup):
+class LazyGroup(_HelpMixin, TyperGroup):
     """The commands of the application; `check` need not wait for what `conform` imports."""
 
     def list_commands(self, _: object) -> list[str]:
@@ -93,17 +93,17 @@ class Commands(_Help, TyperGroup):
         """The command of that name; if there is none, all are known, so that one is suggested."""
         for name in (cmd_name,) if cmd_name in SUMMARIES else SUMMARIES:
             if name not in self.commands:
-                self.add_command(_loaded(name))
+                self.add_command(_load_command(name))
         return self.commands.get(cmd_name)
 
-    def make_context(self, *given: Any, **options: Any) -> Any:  # noqa: ANN401 - typer's own types
+    def make_context(self, *args: Any, **options: Any) -> Any:  # noqa: ANN401 - typer's own types
         """Take the options that stand before a command."""
-        with _plainly():
-            return super().make_context(*given, **options)
+        with _clean_exits():
+            return super().make_context(*args, **options)
 
     def invoke(self, ctx: Any) -> Any:  # noqa: ANN401 - typer's own types
         """Run a command."""
-        with _plainly():
+        with _clean_exits():
             return super().invoke(ctx)
 
     def format_help(self, ctx: Any, formatter: Any) -> None:  # noqa: ANN401 - typer's own types
@@ -116,19 +116,19 @@ class Commands(_Help, TyperGroup):
         super().format_help(ctx, formatter)
 
 
-class Command(_Help, TyperCommand):
+class Command(_HelpMixin, TyperCommand):
     """A command; whichever it is, it writes to no file that it reads."""
 
     def invoke(self, ctx: Any) -> Any:  # noqa: ANN401 - typer's own types
         """Run it."""
-        require_apart(ctx.params)
+        reject_path_conflicts(ctx.params)
         return super().invoke(ctx)
 
 
-def _loaded(name: str) -> Any:  # noqa: ANN401 - as above
-    alone = typer.Typer(add_completion=False, rich_markup_mode="rich")
-    alone.command(name, cls=Command)(getattr(import_module(f"clusckpt.cli.{name}"), name))
-    command = get_command(alone)
+def _load_command(name: str) -> Any:  # noqa: ANN401 - as above
+    single = typer.Typer(add_completion=False, rich_markup_mode="rich")
+    single.command(name, cls=Command)(getattr(import_module(f"clusckpt.cli.{name}"), name))
+    command = get_command(single)
     # Typer keeps the line ends of a docstring, and wraps the lines once more.
     command.help = re.sub(r"(?<=\S)\n(?!\n|Example)", " ", command.help or "")
     return command
@@ -136,7 +136,7 @@ def _loaded(name: str) -> Any:  # noqa: ANN401 - as above
 
 app = typer.Typer(
     name="clusckpt",
-    cls=Commands,
+    cls=LazyGroup,
     no_args_is_help=True,
     add_completion=False,
     pretty_exceptions_enable=False,
@@ -150,7 +150,7 @@ app = typer.Typer(
 )
 
 
-def _version(value: bool) -> None:  # noqa: FBT001 - as typer calls it
+def _print_version(value: bool) -> None:  # noqa: FBT001 - as typer calls it
     if value:
         from importlib import metadata  # noqa: PLC0415 - slow to import, and nothing else needs it
 
@@ -162,7 +162,10 @@ def _version(value: bool) -> None:  # noqa: FBT001 - as typer calls it
 def options(
     *,
     version: Annotated[
-        bool, typer.Option("--version", callback=_version, is_eager=True, help="Print the version.")
+        bool,
+        typer.Option(
+            "--version", callback=_print_version, is_eager=True, help="Print the version."
+        ),
     ] = False,
 ) -> None:
     """Take the options that stand before a command."""
@@ -171,29 +174,29 @@ def options(
 def main() -> None:
     """Run the command line; whatever goes wrong is a message and a status, never a traceback."""
     with standard_streams(), interruptible():
-        sys.exit(_status())
+        sys.exit(_run_app())
 
 
-def _status() -> str | int | None:
+def _run_app() -> str | int | None:
     try:
         try:
-            app(expanded(sys.argv[1:]))
+            app(expand_wildcards(sys.argv[1:]))
         finally:
             sys.stdout.flush()
-    except SystemExit as ended:
-        return ended.code
+    except SystemExit as exit_request:
+        return exit_request.code
     except KeyboardInterrupt:
         return INTERRUPTED
-    except ReaderGone:
-        return READER_GONE
+    except OutputClosed:
+        return BROKEN_PIPE
     except UnusableInput as error:
-        tell(*error.lines)
+        print_error(*error.lines)
     except UnknownRule as error:
-        tell(str(error))
+        print_error(str(error))
     except Exception as error:  # noqa: BLE001 - whatever it is
         # Checked first: describing an internal error imports modules, which needs memory too.
         if is_out_of_memory(error):
-            tell("out of memory; free some memory or use a smaller --jobs")
+            print_error("out of memory; free some memory or use a smaller --jobs")
             return UNDECIDED
-        tell(unforeseen(error))
+        print_error(describe_internal_error(error))
     return UNUSABLE

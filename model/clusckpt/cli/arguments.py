@@ -10,7 +10,7 @@ from typing import Final
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import quoted
 
-WRITTEN: Final = {
+OUTPUT_PARAMETERS: Final = {
     "output": "--output",
     "reg": "--reg",
     "slices": "--slice",
@@ -22,11 +22,11 @@ WRITTEN: Final = {
 }
 """The parameters that name what is written, with their options; every other path is read."""
 
-NAMES_OF_FILES: Final = {"reading", "model", "command"}
+TEXT_PATH_PARAMETERS: Final = {"reading", "model", "command"}
 """The parameters whose text can be the path of a file that is read."""
 
 
-def require_apart(parameters: Mapping[str, object]) -> None:
+def reject_path_conflicts(parameters: Mapping[str, object]) -> None:
     """Make sure that no file is written which the command also reads, or writes as another.
 
     Args:
@@ -37,19 +37,19 @@ def require_apart(parameters: Mapping[str, object]) -> None:
     """
     paths = list(_paths(parameters))
     for name, path in reversed(paths):
-        for other, used in paths if name in WRITTEN else ():
-            if other != name and _meet(path, used, other):
-                _refuse(path, name, used, other)
+        for other, used in paths if name in OUTPUT_PARAMETERS else ():
+            if other != name and _conflicts(path, used, other):
+                _raise_conflict(path, name, used, other)
 
 
 def _paths(parameters: Mapping[str, object]) -> Iterator[tuple[str, Path]]:
     """Every path among the parameters, with the name of its parameter."""
     for name, value in parameters.items():
-        for one in value if isinstance(value, list | tuple) else [value]:
-            if isinstance(one, Path):
-                yield name, one
-            elif isinstance(one, str) and name in NAMES_OF_FILES and _is_file(Path(one)):
-                yield name, Path(one)
+        for item in value if isinstance(value, list | tuple) else [value]:
+            if isinstance(item, Path):
+                yield name, item
+            elif isinstance(item, str) and name in TEXT_PATH_PARAMETERS and _is_file(Path(item)):
+                yield name, Path(item)
 
 
 def _is_file(path: Path) -> bool:
@@ -60,7 +60,7 @@ def _is_file(path: Path) -> bool:
         return False
 
 
-def _meet(written: Path, used: Path, parameter: str) -> bool:
+def _conflicts(written: Path, used: Path, parameter: str) -> bool:
     """Whether a file is written that is used otherwise, or one that is there in a folder of inputs.
 
     The results of a fleet may lie in its folder: they are no cluster. Devices are no files.
@@ -68,35 +68,35 @@ def _meet(written: Path, used: Path, parameter: str) -> bool:
     if _is_file(written) and _is_file(used):
         return written.samefile(used)
     try:
-        place, other = (Path(os.path.normcase(os.path.realpath(one))) for one in (written, used))
+        target, other = (Path(os.path.normcase(os.path.realpath(path))) for path in (written, used))
     except ValueError:
         return False
-    if parameter in WRITTEN:
-        return place == other and not written.exists()
-    lies_in_it = other in place.parents and written.exists() and parameter != "fleet"
-    return used.is_dir() and (place == other or lies_in_it)
+    if parameter in OUTPUT_PARAMETERS:
+        return target == other and not written.exists()
+    is_inside = other in target.parents and written.exists() and parameter != "fleet"
+    return used.is_dir() and (target == other or is_inside)
 
 
-def _refuse(path: Path, name: str, used: Path, other: str) -> None:
-    option = WRITTEN[name]
-    conflict = WRITTEN.get(other, "an input")
+def _raise_conflict(path: Path, name: str, used: Path, other: str) -> None:
+    option = OUTPUT_PARAMETERS[name]
+    conflict = OUTPUT_PARAMETERS.get(other, "an input")
     alias = "" if path == used else f" ({quoted(str(used))})"
     problem = f"a path for {option} that conflicts with {conflict}{alias}"
     allowed = "a path that is neither an input nor another output"
     raise UnusableInput(str(path), None, problem, allowed, f"choose another path for {option}")
 
 
-def expanded(arguments: Sequence[str]) -> list[str]:
+def expand_wildcards(arguments: Sequence[str]) -> list[str]:
     """The arguments, on Windows with the files that a pattern stands for; all else is as typed."""
     is_windows = sys.platform == "win32"
     if not is_windows:
         return list(arguments)
     if list(arguments[:1]) == ["explain"]:
-        return list(_file_options(arguments))
+        return list(_expand_file_options(arguments))
     return [file for argument in arguments for file in _matching_files(argument)]
 
 
-def _file_options(arguments: Sequence[str]) -> Iterator[str]:
+def _expand_file_options(arguments: Sequence[str]) -> Iterator[str]:
     """Expand only the values of --file, and repeat the option, which takes one file at a time."""
     rest = iter(arguments)
     for argument in rest:

@@ -12,22 +12,22 @@ import typer
 from rich.console import Console
 
 from clusckpt.cli.check_report import (
-    described,
-    described_unreadable,
-    show_all,
-    show_unreadable,
+    add_junit_errors,
+    print_results,
+    print_unreadable,
+    results_json,
+    unreadable_json,
     warn_of_unreadable,
-    with_errors,
 )
 from clusckpt.cli.errors import UNUSABLE
 from clusckpt.cli.options import (
     OutputOption,
-    StandInsOption,
-    chosen_reading,
-    chosen_stand_ins,
-    keep,
+    PseudonymsOption,
+    open_pseudonyms,
+    resolve_reading,
+    save_pseudonyms,
 )
-from clusckpt.cli.output import notes, opened, write_exactly, write_json
+from clusckpt.cli.output import opened, stderr_console, write_json, write_verbatim
 from clusckpt.core.rules import rulebook
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import typed
@@ -52,7 +52,7 @@ from clusckpt_spec.formats.events import RegDeleteTree
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Trace
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED, Reading
 
-STATUS = {
+EXIT_STATUS = {
     JudgementKind.CONFORMS: 0,
     JudgementKind.ALLOWED_ONLY_UNDER: 0,
     JudgementKind.VIOLATES: 1,
@@ -61,16 +61,16 @@ STATUS = {
 }
 
 
-BROKEN: Final = (JudgementKind.VIOLATES, JudgementKind.UNSPECIFIED)
+SLICEABLE: Final = (JudgementKind.VIOLATES, JudgementKind.UNSPECIFIED)
 """The judgements on traces that no shipped reading explains."""
 
-SMALL_TRACE: Final = 20
+MAX_SMALL_TRACE: Final = 20
 """With more lines or checkpoints, other readings judge only the minimized trace."""
 
-MOST_FAILURES: Final = 3
+MAX_FAILURE_NOTES: Final = 3
 """No more resources are named that have failed."""
 
-QUICK: Final = 3_000
+QUICK_SLICE_WORK: Final = 3_000
 """So much is tried, in lines times states, if the slice is not to be written."""
 
 MAX_SNIFFED_BYTES: Final = 1 << 20
@@ -102,7 +102,7 @@ ALL: Final = "all"
 
 EVERY_READING: Final = tuple(READINGS.values())
 
-ChosenReading = Annotated[
+ReadingOption = Annotated[
     str | None,
     typer.Option(
         "--reading",
@@ -133,13 +133,13 @@ SliceFolder = Annotated[
 
 def check(
     traces: Traces,
-    reading: ChosenReading = None,
+    reading: ReadingOption = None,
     form: FormatOption = CheckFormat.TEXT,
     output: OutputOption = None,
     *,
     with_evidence: WithEvidence = False,
     slices: SliceFolder = None,
-    stand_ins: StandInsOption = None,
+    stand_ins: PseudonymsOption = None,
 ) -> None:
     """Check traces against the reference model and report rule violations.
 
@@ -157,18 +157,18 @@ def check(
     3 undecided or unspecified.
     """
     if slices is not None:
-        require_no_trace(traces, slices)
+        reject_overwriting_traces(traces, slices)
     by_all = reading == ALL
-    chosen = None if by_all or reading is None else chosen_reading(reading)
+    chosen = None if by_all or reading is None else resolve_reading(reading)
     named = None if chosen is None else reading
     # Text speaks of other readings only beside a violation, and each takes as long as the first.
     is_brief = reading is None and form is CheckFormat.TEXT and not with_evidence
     readings = (WINDOWS_OBSERVED,) if is_brief else EVERY_READING
-    judged, unreadable, replacing = [], [], chosen_stand_ins(stand_ins)
+    judged, unreadable, pseudonyms = [], [], open_pseudonyms(stand_ins)
     for path in traces:
         try:
-            trace = read_trace(path) if replacing is None else replacing.trace(read_trace(path))
-            found = checked(
+            trace = read_trace(path) if pseudonyms is None else pseudonyms.trace(read_trace(path))
+            result = check_trace(
                 trace,
                 chosen,
                 named,
@@ -177,16 +177,16 @@ def check(
                 with_evidence=with_evidence,
                 writes_slice=slices is not None,
             )
-            judged.append(_with_other_readings(found) if is_brief else found)
-        except UnusableInput as reason:
-            if replacing is not None:
+            judged.append(_with_other_readings(result) if is_brief else result)
+        except UnusableInput as error:
+            if pseudonyms is not None:
                 raise
-            unreadable.append(reason)
-    keep(replacing, stand_ins)
-    is_for_people = form in {CheckFormat.TEXT, CheckFormat.HTML}
-    if judged or not is_for_people:
+            unreadable.append(error)
+    save_pseudonyms(pseudonyms, stand_ins)
+    is_human_readable = form in {CheckFormat.TEXT, CheckFormat.HTML}
+    if judged or not is_human_readable:
         with opened(output) as console:
-            _write(console, form, judged, unreadable, chosen)
+            _write_report(console, form, judged, unreadable, chosen)
     if output is not None or form is not CheckFormat.TEXT or not judged:
         warn_of_unreadable(unreadable)
     if slices is not None:
@@ -232,7 +232,7 @@ def _is_review_input(path: Path) -> bool:
         return False
 
 
-def _write(
+def _write_report(
     console: Console,
     form: CheckFormat,
     judged: Sequence[Judged],
@@ -241,19 +241,19 @@ def _write(
 ) -> None:
     match form:
         case CheckFormat.JSON:
-            write_json(console, described(judged) | described_unreadable(unreadable))
+            write_json(console, results_json(judged) | unreadable_json(unreadable))
         case CheckFormat.JUNIT:
-            write_exactly(console, with_errors(junit(judged), unreadable))
+            write_verbatim(console, add_junit_errors(junit(judged), unreadable))
         case CheckFormat.HTML:
-            from clusckpt.cli.check_html import judged_page  # noqa: PLC0415 - Jinja is slow to import
+            from clusckpt.cli.check_html import html_report  # noqa: PLC0415 - Jinja is slow to import
 
-            write_exactly(console, judged_page(judged, chosen))
+            write_verbatim(console, html_report(judged, chosen))
         case CheckFormat.TEXT:
-            show_all(console, judged)
-            show_unreadable(console, unreadable)
+            print_results(console, judged)
+            print_unreadable(console, unreadable)
 
 
-def checked(
+def check_trace(
     trace: TraceFile,
     chosen: Reading | None = None,
     reading: str | None = None,
@@ -286,10 +286,10 @@ def checked(
         if not by_all:
             trace = replace(trace, lines=with_failures)
         judgement = judge(trace.header, trace.lines, readings, deciding)
-    weighed = _weighed(trace, judgement, readings) if with_evidence else None
-    advice = list(islice(starmap(_own_failure, with_failures.failures.items()), MOST_FAILURES))
+    weighed = _collect_evidence(trace, judgement, readings) if with_evidence else None
+    advice = list(islice(starmap(_failure_note, with_failures.failures.items()), MAX_FAILURE_NOTES))
     is_explained = WINDOWS_OBSERVED.name in judgement.consistent
-    if is_explained and file.has(RegDeleteTree) and _loses_a_new_key(trace):
+    if is_explained and file.has(RegDeleteTree) and _loses_recreated_key(trace):
         advice.append(MADE_ANEW)
     judged = Judged(
         trace.path,
@@ -299,7 +299,7 @@ def checked(
         reading,
         weighed,
         advice=tuple(advice),
-        grounds=_grounds(trace, judgement, readings),
+        grounds=_rule_coverage(trace, judgement, readings),
     )
     judged = with_slice(judged, chosen, is_written=writes_slice)
     if chosen is not None:
@@ -319,13 +319,13 @@ def _with_other_readings(judged: Judged) -> Judged:
     judgement = judged.judgement
     if judgement.kind is not JudgementKind.VIOLATES:
         return judged
-    others = [one for one in WINDOWS_READINGS if one.name not in judgement.reports]
+    others = [other for other in WINDOWS_READINGS if other.name not in judgement.reports]
     if judged.slice is not None:
         short = judged.slice.trace
         allowing = judge(short.header, short.lines, others, goes_on=False).consistent
         others = [reading for reading in others if reading.name in allowing]
-        is_long = next(islice(judged.lines, SMALL_TRACE, None), None) is not None
-        if allowing and (is_long or width(judged.header) > SMALL_TRACE):
+        is_long = next(islice(judged.lines, MAX_SMALL_TRACE, None), None) is not None
+        if allowing and (is_long or width(judged.header) > MAX_SMALL_TRACE):
             names = ", ".join(allowing)
             note = f"{names} would allow these lines, but observed Windows behaviour differs"
             return replace(judged, advice=(note, *judged.advice))
@@ -333,31 +333,37 @@ def _with_other_readings(judged: Judged) -> Judged:
     return replace(judged, judgement=replace(judgement, reports={**reports, **judgement.reports}))
 
 
-def _own_failure(resource: str, line: int) -> str:
+def _failure_note(resource: str, line: int) -> str:
     return (
         f"{resource} was Failed after line {line}; this is treated as an unrelated resource "
         "failure, which the checkpoint rules allow"
     )
 
 
-def _grounds(trace: TraceFile, judgement: Judgement, readings: Sequence[Reading]) -> Grounds | None:
+def _rule_coverage(
+    trace: TraceFile, judgement: Judgement, readings: Sequence[Reading]
+) -> Grounds | None:
     """What a verdict rests on that a trace conforms."""
     if judgement.kind is not JudgementKind.CONFORMS:
         return None
-    by = next(one for one in readings if one.name == judgement.deciding_report.reading)
-    return grounds(trace.header, trace.lines, rulebook(by))
+    deciding = next(
+        reading for reading in readings if reading.name == judgement.deciding_report.reading
+    )
+    return grounds(trace.header, trace.lines, rulebook(deciding))
 
 
-def _loses_a_new_key(trace: TraceFile) -> bool:
+def _loses_recreated_key(trace: TraceFile) -> bool:
     """Whether Windows explains a trace only because it does not follow a key that is made anew."""
     followed = [with_choice(WINDOWS_OBSERVED, AmbiguityID.A45, "followed")]
     return not judge(trace.header, trace.lines, followed, goes_on=False).consistent
 
 
-def _weighed(trace: TraceFile, judgement: Judgement, readings: Sequence[Reading]) -> Weighed:
+def _collect_evidence(
+    trace: TraceFile, judgement: Judgement, readings: Sequence[Reading]
+) -> Weighed:
     """What a trace says about open choices, next to a reading that explains it."""
     inferred = trace.header.outcome == "inferred"
-    base = _explaining(readings, judgement.consistent)
+    base = _base_reading(readings, judgement.consistent)
     if base is None:
         return Weighed(inferred=inferred)
     whole = Trace(trace.header, tuple(trace.lines))
@@ -366,11 +372,11 @@ def _weighed(trace: TraceFile, judgement: Judgement, readings: Sequence[Reading]
 
 def exit_status(judged: Sequence[Judged]) -> int:
     """1 if any trace violates a rule, else 3 if any is undecided or unspecified, else 0."""
-    statuses = {STATUS[one.judgement.kind] for one in judged}
+    statuses = {EXIT_STATUS[result.judgement.kind] for result in judged}
     return next((status for status in (1, 3) if status in statuses), 0)
 
 
-def _explaining(readings: Sequence[Reading], consistent: Sequence[str]) -> Reading | None:
+def _base_reading(readings: Sequence[Reading], consistent: Sequence[str]) -> Reading | None:
     """The reading next to which choices are tried: what was observed first, then the page."""
     by_name = {reading.name: reading for reading in readings}
     preferred = [WINDOWS_OBSERVED.name, MSCS_PAGE.name, *consistent]
@@ -386,20 +392,20 @@ def with_slice(judged: Judged, chosen: Reading | None, *, is_written: bool) -> J
         is_written: whether the slice is to be written, and may take longer to be the shortest.
     """
     violation = judged.judgement.deciding_report.violation
-    if judged.judgement.kind not in BROKEN or violation is None:
+    if judged.judgement.kind not in SLICEABLE or violation is None:
         return judged
     from clusckpt.oracle.minimization import NotViolated, sliced  # noqa: PLC0415 - only where a rule is broken
     from clusckpt.oracle.minimization.trials import MOST_WORK  # noqa: PLC0415 - as above
 
     rules = rulebook(chosen or READINGS[judged.judgement.deciding_report.reading])
-    with notes().status("minimizing") as status:
+    with stderr_console().status("minimizing") as status:
         try:
-            found = sliced(
+            minimized = sliced(
                 judged.header,
                 judged.lines,
                 rules,
                 violation,
-                most_work=MOST_WORK if is_written else QUICK,
+                most_work=MOST_WORK if is_written else QUICK_SLICE_WORK,
                 progress=lambda trial, left: status.update(
                     f"minimizing: {left} lines, run {trial}"
                 ),
@@ -407,7 +413,7 @@ def with_slice(judged: Judged, chosen: Reading | None, *, is_written: bool) -> J
         except NotViolated:
             # It depends on what is assumed, or on lines in no known order.
             return judged
-    return replace(judged, slice=found)
+    return replace(judged, slice=minimized)
 
 
 def write_slices(judged: Sequence[Judged], folder: Path, chosen: Reading | None) -> None:
@@ -423,26 +429,28 @@ def write_slices(judged: Sequence[Judged], folder: Path, chosen: Reading | None)
     """
     from clusckpt.testkit.regression_files import write_slice  # noqa: PLC0415 - slow to import
 
-    console = notes()
-    for one, name in zip(judged, _names([one.path for one in judged]), strict=True):
-        if one.judgement.kind not in BROKEN:
+    console = stderr_console()
+    for result, name in zip(judged, _unique_stems([result.path for result in judged]), strict=True):
+        if result.judgement.kind not in SLICEABLE:
             continue
-        if one.slice is None:
+        if result.slice is None:
             console.print(
-                f"{one.path}: no slice: the violation depends on unlogged events or timing"
+                f"{result.path}: no slice: the violation depends on unlogged events or timing"
             )
             continue
-        rules = rulebook(chosen or READINGS[one.judgement.deciding_report.reading])
-        written = write_slice(folder, name, one.slice, rules)
-        console.print(f"{one.path}:{one.slice.lines[-1]} minimized to {len(one.slice.lines)} lines")
+        rules = rulebook(chosen or READINGS[result.judgement.deciding_report.reading])
+        written = write_slice(folder, name, result.slice, rules)
+        console.print(
+            f"{result.path}:{result.slice.lines[-1]} minimized to {len(result.slice.lines)} lines"
+        )
         console.print(f"   slice    {written.trace}")
         console.print(f"   vector   {written.vector or written.why_no_vector}")
-        reading = one.reading or one.judgement.deciding_report.reading
-        again = replace(one, path=str(written.trace), reading=reading).again
-        console.print(f"   rerun    {again}")
+        reading = result.reading or result.judgement.deciding_report.reading
+        rerun = replace(result, path=str(written.trace), reading=reading).again
+        console.print(f"   rerun    {rerun}")
 
 
-def require_no_trace(traces: Sequence[Path], folder: Path) -> None:
+def reject_overwriting_traces(traces: Sequence[Path], folder: Path) -> None:
     """Make sure that no slice takes the place of one of the traces.
 
     Raises:
@@ -450,18 +458,20 @@ def require_no_trace(traces: Sequence[Path], folder: Path) -> None:
     """
     from clusckpt.testkit.regression_files import names_of_files  # noqa: PLC0415 - slow to import
 
-    written = [folder / file for name in _names(traces) for file in names_of_files(name)]
-    for path in (one for one in written if one.exists()):
-        if any(one.exists() and one.samefile(path) for one in traces):
-            came, allowed = "an input trace that a slice would overwrite", "a separate folder"
-            raise UnusableInput(str(path), None, came, allowed, "choose another folder for --slice")
+    written = [folder / file for name in _unique_stems(traces) for file in names_of_files(name)]
+    for path in filter(Path.exists, written):
+        if any(trace.exists() and trace.samefile(path) for trace in traces):
+            problem, allowed = "an input trace that a slice would overwrite", "a separate folder"
+            raise UnusableInput(
+                str(path), None, problem, allowed, "choose another folder for --slice"
+            )
 
 
-def _names(traces: Sequence[str | Path]) -> Iterator[str]:
+def _unique_stems(traces: Sequence[str | Path]) -> Iterator[str]:
     """The name of each file without its ending, with a number if another one has it too."""
     taken: set[str] = set()
-    for one in traces:
-        stem, number = Path(one).stem, 1
+    for path in traces:
+        stem, number = Path(path).stem, 1
         name = stem
         while normcase(name) in taken:
             number += 1

@@ -15,7 +15,7 @@ from clusckpt.pages.trace_page import Subject, page
 from clusckpt_spec.readings import READINGS, Reading
 
 
-def judged_page(judged: Sequence[Judged], chosen: Reading | None) -> str:
+def html_report(judged: Sequence[Judged], chosen: Reading | None) -> str:
     """The page about some traces, each drawn under the reading that tells most of it.
 
     Args:
@@ -23,26 +23,29 @@ def judged_page(judged: Sequence[Judged], chosen: Reading | None) -> str:
         chosen: the one reading that judged, if there was one.
     """
     return page(
-        [_drawn(one, chosen or READINGS[one.judgement.deciding_report.reading]) for one in judged]
+        [
+            _draw_trace(result, chosen or READINGS[result.judgement.deciding_report.reading])
+            for result in judged
+        ]
     )
 
 
-def _drawn(judged: Judged, by: Reading) -> Subject:
+def _draw_trace(judged: Judged, reading: Reading) -> Subject:
     """A trace as it stands on the page: what explains its violation, if all is too much to draw."""
     first = tuple(islice(judged.lines, MOST_STEPS + 1))
     if judged.slice is not None and (len(first) > MOST_STEPS or width(judged.header) > MOST_ROOTS):
-        return _slice_drawn(judged, judged.slice, by)
-    diagram = drawn(judged.header, first[:MOST_STEPS], rulebook(by))
+        return _draw_slice(judged, judged.slice, reading)
+    diagram = drawn(judged.header, first[:MOST_STEPS], rulebook(reading))
     if judged.slice is not None and any(step.cells is None for step in diagram.steps):
-        return _slice_drawn(judged, judged.slice, by)
+        return _draw_slice(judged, judged.slice, reading)
     rest = max(0, judged.judgement.deciding_report.explained - len(diagram.steps))
     return Subject(judged, replace(diagram, steps_left_out=rest))
 
 
-def _slice_drawn(judged: Judged, found: Slice, by: Reading) -> Subject:
+def _draw_slice(judged: Judged, minimized: Slice, reading: Reading) -> Subject:
     """The slice alone, its lines numbered as in the whole trace."""
     lines = [
         msgspec.structs.replace(line, number=number)
-        for line, number in zip(found.trace.lines, found.lines, strict=True)
+        for line, number in zip(minimized.trace.lines, minimized.lines, strict=True)
     ]
-    return Subject(judged, drawn(found.trace.header, lines, rulebook(by)), is_slice=True)
+    return Subject(judged, drawn(minimized.trace.header, lines, rulebook(reading)), is_slice=True)

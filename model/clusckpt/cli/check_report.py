@@ -9,7 +9,7 @@ import msgspec
 from rich.console import Console
 from rich.markup import escape
 
-from clusckpt.cli.errors import tell
+from clusckpt.cli.errors import print_error
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import typed
 from clusckpt.oracle import (
@@ -35,43 +35,43 @@ from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.formats.check import CHECK_FORMAT
 from clusckpt_spec.register import rule
 
-MAX_LINES: Final = 100
+MAX_SEARCHED_LINES: Final = 100
 """If a trace has no slice, only this many lines are searched for a lost setting."""
 
 
-def show_all(console: Console, judged: Sequence[Judged]) -> None:
+def print_results(console: Console, judged: Sequence[Judged]) -> None:
     """Write the verdict on each trace; if several readings judge, also what all come to."""
-    by_several = any(len(one.judgement.deciding) > 1 for one in judged)
-    for one in judged:
-        show_verdict(console, one)
-        for heading, told in resting_on(one.grounds):
-            console.print(f"  {heading:<14} {escape(told)}")
-        for told in (*assumptions(one.judgement.deciding_report), *one.advice):
-            console.print(f"  {escape(told)}")
+    by_several = any(len(result.judgement.deciding) > 1 for result in judged)
+    for result in judged:
+        print_verdict(console, result)
+        for heading, text in resting_on(result.grounds):
+            console.print(f"  {heading:<14} {escape(text)}")
+        for text in (*assumptions(result.judgement.deciding_report), *result.advice):
+            console.print(f"  {escape(text)}")
         if by_several:
-            _show_readings(console, one.judgement)
-        if one.weighed is not None:
-            _show_evidence(console, one.weighed)
-        if one.reading is None and not by_several:
-            _show_help(console, one, in_full=len(judged) == 1)
-    found = together(judged) if by_several else None
-    if found is not None:
-        names = ", ".join(found.consistent) or "none of the readings"
+            _print_readings(console, result.judgement)
+        if result.weighed is not None:
+            _print_evidence(console, result.weighed)
+        if result.reading is None and not by_several:
+            _print_recovery_steps(console, result, in_full=len(judged) == 1)
+    combined = together(judged) if by_several else None
+    if combined is not None:
+        names = ", ".join(combined.consistent) or "none of the readings"
         console.print(f"all {len(judged)} traces together are consistent with {escape(names)}")
-        for one, report in found.against.values():
-            console.print(escape(f"{_against(report)}, {one.path}"))
+        for result, report in combined.against.values():
+            console.print(escape(f"{_rejection_line(report)}, {result.path}"))
 
 
-def _show_help(console: Console, judged: Judged, *, in_full: bool) -> None:
+def _print_recovery_steps(console: Console, judged: Judged, *, in_full: bool) -> None:
     """Print what to do about a lost setting; among several traces, only the command for that."""
     from clusckpt.explain.answer import explain  # noqa: PLC0415 - for text only
     from clusckpt.explain.output import format_answer  # noqa: PLC0415 - as above
     from clusckpt.explain.traces import incident_in_trace  # noqa: PLC0415 - as above
 
     # What is wrong in a long trace is explained by the few lines that show it.
-    is_long = judged.judgement.deciding_report.explained > MAX_LINES
+    is_long = judged.judgement.deciding_report.explained > MAX_SEARCHED_LINES
     lines = judged.slice.trace.lines if judged.slice and is_long else judged.lines
-    incident = incident_in_trace(judged.header, lines, MAX_LINES)
+    incident = incident_in_trace(judged.header, lines, MAX_SEARCHED_LINES)
     if incident is None:
         return
     if in_full:
@@ -82,7 +82,7 @@ def _show_help(console: Console, judged: Judged, *, in_full: bool) -> None:
         console.print(f"  a setting was lost; for recovery steps, run: {escape(command)}")
 
 
-def show_verdict(console: Console, judged: Judged) -> None:
+def print_verdict(console: Console, judged: Judged) -> None:
     """Write the verdict on one trace."""
     judgement, name = judged.judgement, escape(judged.path)
     deciding = judgement.deciding_report
@@ -97,29 +97,31 @@ def show_verdict(console: Console, judged: Judged) -> None:
             listed = escape(f"{{{allowing(judgement)}}}")
             console.print(f"[yellow]allowed only under readings[/yellow] {listed} {name}")
         case JudgementKind.UNSPECIFIED:
-            _show_open_choices(console, name, judgement.open_choices)
-            _show_violation(console, judged)
+            _print_open_choices(console, name, judgement.open_choices)
+            _print_violations(console, judged)
         case JudgementKind.UNDECIDED:
             console.print(f"[yellow]undecided[/yellow] {name}: {escape(deciding.decisive)}")
         case JudgementKind.VIOLATES:
-            _show_violation(console, judged)
+            _print_violations(console, judged)
 
 
-def _show_open_choices(console: Console, name: str, open_choices: Sequence[OpenChoice]) -> None:
+def _print_open_choices(console: Console, name: str, open_choices: Sequence[OpenChoice]) -> None:
     console.print(f"[yellow]unspecified[/yellow] {name}: the sources do not rule it out")
-    for one in open_choices:
-        record = AMBIGUITIES[one.ambiguity]
-        chosen = f"{one.choice} (a variant of {one.reading})"
-        console.print(f"  {one.ambiguity}  {escape(record.question)} Allowed by: {escape(chosen)}")
+    for option in open_choices:
+        record = AMBIGUITIES[option.ambiguity]
+        chosen = f"{option.choice} (a variant of {option.reading})"
+        console.print(
+            f"  {option.ambiguity}  {escape(record.question)} Allowed by: {escape(chosen)}"
+        )
         console.print(f"       {escape(record.evidence)}")
     console.print("  no built-in reading makes that choice; without it:")
 
 
-def _show_violation(console: Console, judged: Judged) -> None:
+def _print_violations(console: Console, judged: Judged) -> None:
     report = judged.judgement.deciding_report
     for violation in report.violations:
         where = f"{judged.path}:{violation.line} ({report.reading})"
-        _show_one(console, escape(where), violation)
+        _print_violation(console, escape(where), violation)
     if len(report.violations) > 1:
         console.print(
             f"  {len(report.violations)} violations; checking resumed from each observed state"
@@ -136,7 +138,7 @@ def _show_violation(console: Console, judged: Judged) -> None:
     console.print(f"  rerun    {escape(judged.again)}")
 
 
-def _show_one(console: Console, where: str, violation: Violation) -> None:
+def _print_violation(console: Console, where: str, violation: Violation) -> None:
     broken = rule(violation.rule)
     console.print(f"[red]violates {broken.id}[/red] {where}")
     console.print(f"  got      {violation.event}: {escape(violation.got)}")
@@ -149,15 +151,15 @@ def _show_one(console: Console, where: str, violation: Violation) -> None:
     console.print(f"  rule     clusckpt rules {broken.id}")
 
 
-def _show_readings(console: Console, judgement: Judgement) -> None:
+def _print_readings(console: Console, judgement: Judgement) -> None:
     names = ", ".join(judgement.consistent) or "none of the readings"
     console.print(f"  consistent with  {escape(names)}")
     for name, report in judgement.reports.items():
         if name not in judgement.consistent:
-            console.print(escape(_against(report)))
+            console.print(escape(_rejection_line(report)))
 
 
-def _against(report: Report) -> str:
+def _rejection_line(report: Report) -> str:
     """Why a reading does not explain a trace, or what would decide whether it does."""
     if report.violation is None:
         return f"  undecided under  {report.reading}: {report.decisive}"
@@ -165,7 +167,7 @@ def _against(report: Report) -> str:
     return f"  rejected by      {report.reading}: {first.rule} at line {first.line}"
 
 
-def _show_evidence(console: Console, weighed: Weighed) -> None:
+def _print_evidence(console: Console, weighed: Weighed) -> None:
     if weighed.next_to is None:
         console.print("  no evidence: no reading allows the trace")
         return
@@ -173,46 +175,49 @@ def _show_evidence(console: Console, weighed: Weighed) -> None:
         console.print("  the outcome was inferred, not reported, so this is not evidence:")
     if not weighed.evidence:
         console.print(f"  no evidence for or against any choice (base: {escape(weighed.next_to)})")
-    for found in weighed.evidence:
-        question = AMBIGUITIES[found.ambiguity].question
-        console.print(f"  {found.ambiguity}  {escape(question)}")
-        console.print(f"       supported  {', '.join(sorted(found.supported))}")
-        console.print(f"       refuted    {', '.join(sorted(found.refuted))}")
+    for item in weighed.evidence:
+        question = AMBIGUITIES[item.ambiguity].question
+        console.print(f"  {item.ambiguity}  {escape(question)}")
+        console.print(f"       supported  {', '.join(sorted(item.supported))}")
+        console.print(f"       refuted    {', '.join(sorted(item.refuted))}")
 
 
-def described(judged: Sequence[Judged]) -> dict[str, Any]:
+def results_json(judged: Sequence[Judged]) -> dict[str, Any]:
     """The judgements on some traces; of several also what they come to together."""
-    document: dict[str, Any] = {"format": CHECK_FORMAT, "traces": [_trace(one) for one in judged]}
-    found = together(judged)
-    if found is not None:
+    document: dict[str, Any] = {
+        "format": CHECK_FORMAT,
+        "traces": [_trace_json(result) for result in judged],
+    }
+    combined = together(judged)
+    if combined is not None:
         document["together"] = {
-            "consistent_with": list(found.consistent),
+            "consistent_with": list(combined.consistent),
             "against": [
-                {"reading": name, "trace": one.path, "verdict": report.kind.value}
-                for name, (one, report) in found.against.items()
+                {"reading": name, "trace": result.path, "verdict": report.kind.value}
+                for name, (result, report) in combined.against.items()
             ],
         }
     return document
 
 
-def _trace(judged: Judged) -> dict[str, Any]:
+def _trace_json(judged: Judged) -> dict[str, Any]:
     """Judged by one reading, it is that reading's report; judged by several, it has theirs."""
     judgement = judged.judgement
     document: dict[str, Any] = {"trace": judged.path}
     if len(judgement.reports) == 1:
-        document |= _report(judgement.deciding_report)
+        document |= _report_json(judgement.deciding_report)
     else:
         document["verdict"] = judgement.kind.value
         document["consistent_with"] = list(judgement.consistent)
         document["silences"] = [
-            {"reading": one.reading, "ambiguity": one.ambiguity.value, "choice": one.choice}
-            for one in judgement.open_choices
+            {"reading": item.reading, "ambiguity": item.ambiguity.value, "choice": item.choice}
+            for item in judgement.open_choices
         ]
-        document["readings"] = [_report(report) for report in judgement.reports.values()]
+        document["readings"] = [_report_json(report) for report in judgement.reports.values()]
     if judged.grounds is not None and (judged.grounds.rules or judged.grounds.is_whole):
         document["rests_on"] = {
             "rules": list(judged.grounds.rules),
-            "not_looked_at": [asdict(one) for one in judged.grounds.unread],
+            "not_looked_at": [asdict(item) for item in judged.grounds.unread],
         }
     if judged.advice:
         document["advice"] = list(judged.advice)
@@ -220,38 +225,40 @@ def _trace(judged: Judged) -> dict[str, Any]:
     if judged.slice is not None:
         document["slice"] = {
             "is_shortest": judged.slice.is_shortest,
-            "lines": [{"line": at, "told": told} for at, told in describe_slice(judged.slice)],
+            "lines": [
+                {"line": number, "told": text} for number, text in describe_slice(judged.slice)
+            ],
         }
     if judged.weighed is not None:
         document["evidence"] = {
             "next_to": judged.weighed.next_to,
             "outcome": "inferred" if judged.weighed.inferred else "reported",
-            "ambiguities": [_weighed(found) for found in judged.weighed.evidence],
+            "ambiguities": [_evidence_json(evidence) for evidence in judged.weighed.evidence],
         }
     return document
 
 
-def _report(report: Report) -> dict[str, Any]:
+def _report_json(report: Report) -> dict[str, Any]:
     document: dict[str, Any] = {
         "reading": report.reading,
         "verdict": report.kind.value,
         "explained": report.explained,
     }
     if report.violations:
-        document["violations"] = [_violation(one) for one in report.violations]
+        document["violations"] = [_violation_json(item) for item in report.violations]
     if report.assumed:
-        document["assumed"] = [_assumed(one) for one in report.assumed]
+        document["assumed"] = [_assumption_json(item) for item in report.assumed]
     if report.decisive:
         document["decisive"] = report.decisive
     return document
 
 
-def _assumed(assumed: Assumption) -> dict[str, Any]:
+def _assumption_json(assumed: Assumption) -> dict[str, Any]:
     events = [msgspec.to_builtins(event) for event in assumed.events]
     return {"line": assumed.line, "before": assumed.before, "events": events}
 
 
-def _violation(violation: Violation) -> dict[str, Any]:
+def _violation_json(violation: Violation) -> dict[str, Any]:
     return {
         "rule": violation.rule.value,
         "line": violation.line,
@@ -264,46 +271,46 @@ def _violation(violation: Violation) -> dict[str, Any]:
     }
 
 
-def _weighed(found: Evidence) -> dict[str, Any]:
+def _evidence_json(evidence: Evidence) -> dict[str, Any]:
     return {
-        "ambiguity": found.ambiguity.value,
-        "question": AMBIGUITIES[found.ambiguity].question,
-        "supported": sorted(found.supported),
-        "refuted": sorted(found.refuted),
+        "ambiguity": evidence.ambiguity.value,
+        "question": AMBIGUITIES[evidence.ambiguity].question,
+        "supported": sorted(evidence.supported),
+        "refuted": sorted(evidence.refuted),
     }
 
 
-def show_unreadable(console: Console, unreadable: Sequence[UnusableInput]) -> None:
+def print_unreadable(console: Console, unreadable: Sequence[UnusableInput]) -> None:
     """Write why each of them cannot be read."""
-    for reason in unreadable:
-        console.print(f"[red]unreadable[/red] {escape(reason.message)}")
+    for error in unreadable:
+        console.print(f"[red]unreadable[/red] {escape(error.message)}")
 
 
-def described_unreadable(unreadable: Sequence[UnusableInput]) -> dict[str, Any]:
+def unreadable_json(unreadable: Sequence[UnusableInput]) -> dict[str, Any]:
     """The same as a field of a report, if there are any."""
-    told = [
-        {"trace": one.path, "got": one.came, "allowed": one.allowed, "next": one.advice}
-        | ({} if one.line is None else {"line": one.line})
-        for one in unreadable
+    entries = [
+        {"trace": error.path, "got": error.came, "allowed": error.allowed, "next": error.advice}
+        | ({} if error.line is None else {"line": error.line})
+        for error in unreadable
     ]
-    return {"unreadable": told} if told else {}
+    return {"unreadable": entries} if entries else {}
 
 
-def with_errors(suite: str, unreadable: Sequence[UnusableInput]) -> str:
+def add_junit_errors(suite: str, unreadable: Sequence[UnusableInput]) -> str:
     """A JUnit suite with one case more, an error, for each of them."""
     if not unreadable:
         return suite
-    whole = ET.fromstring(suite)  # noqa: S314 - our own document
+    root = ET.fromstring(suite)  # noqa: S314 - our own document
     for count in ("tests", "errors"):
-        whole.set(count, str(int(whole.get(count, "0")) + len(unreadable)))
-    for one in unreadable:
-        case = ET.SubElement(whole, "testcase", classname="clusckpt check", name=clean(one.path))
-        ET.SubElement(case, "error", type="unreadable", message=clean(one.message))
-    ET.indent(whole)
-    return f"{DECLARATION}\n{ET.tostring(whole, encoding='unicode')}\n"
+        root.set(count, str(int(root.get(count, "0")) + len(unreadable)))
+    for error in unreadable:
+        case = ET.SubElement(root, "testcase", classname="clusckpt check", name=clean(error.path))
+        ET.SubElement(case, "error", type="unreadable", message=clean(error.message))
+    ET.indent(root)
+    return f"{DECLARATION}\n{ET.tostring(root, encoding='unicode')}\n"
 
 
 def warn_of_unreadable(unreadable: Sequence[UnusableInput]) -> None:
     """Tell them on standard error, as any input that cannot be used."""
-    for reason in unreadable:
-        tell(*reason.lines)
+    for error in unreadable:
+        print_error(*error.lines)

@@ -241,11 +241,11 @@ def conform(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
 
     Compare two reports: clusckpt conform --diff old.json new.json
     """
-    from clusckpt.cli.conform_runner import Asked, compared, conformance
+    from clusckpt.cli.conform_runner import RunOptions, diff_reports, run_conformance
 
     if diff is not None:
-        raise typer.Exit(compared(*diff, output))
-    asked = Asked(
+        raise typer.Exit(diff_reports(*diff, output))
+    options = RunOptions(
         command=tuple(command or ()),
         model=model,
         console=console,
@@ -266,4 +266,4 @@ def conform(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
         dry_run=dry_run,
         required=tuple(require or ()),
     )
-    raise typer.Exit(conformance(asked))
+    raise typer.Exit(run_conformance(options))

@@ -14,8 +14,8 @@ import typer
 from hypothesis.configuration import set_hypothesis_home_dir
 
 from clusckpt.cli.errors import INTERRUPTED
-from clusckpt.cli.options import ReportFormat, chosen_reading
-from clusckpt.cli.output import notes, opened, write_exactly, write_json_text
+from clusckpt.cli.options import ReportFormat, resolve_reading
+from clusckpt.cli.output import opened, stderr_console, write_json_text, write_verbatim
 from clusckpt.cli.progress import progress
 from clusckpt.core.rules import rulebook
 from clusckpt.files.errors import UnusableInput
@@ -40,12 +40,12 @@ from clusckpt_spec.formats.adapter import Capabilities
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import rule
 
-STATUS: Final = {VerdictKind.CONFORMS: 0, VerdictKind.VIOLATES: 1, VerdictKind.UNDECIDED: 3}
-NEWLY_BROKEN: Final = 1
+EXIT_STATUS: Final = {VerdictKind.CONFORMS: 0, VerdictKind.VIOLATES: 1, VerdictKind.UNDECIDED: 3}
+REGRESSION_STATUS: Final = 1
 
 QUICK_FOLDER: Final = Path("clusckpt-quick")
 
-BY_HAND: Final = Budget(programs=12)
+MANUAL_BUDGET: Final = Budget(programs=12)
 """What a person is asked for at most; each program tests something that the others do not."""
 
 
@@ -59,7 +59,7 @@ _DISRUPTIVE: Final = {
 
 
 @dataclass(frozen=True, slots=True)
-class Asked:
+class RunOptions:
     """What a run was asked for: the implementation (one of the first three), and how to test it."""
 
     command: tuple[str, ...]
@@ -83,7 +83,7 @@ class Asked:
     required: tuple[str, ...]
 
 
-def conformance(asked: Asked) -> int:
+def run_conformance(options: RunOptions) -> int:
     """Test an implementation and write the report; the exit status.
 
     Raises:
@@ -91,37 +91,37 @@ def conformance(asked: Asked) -> int:
         UnknownRule: if there is no rule of a name.
         typer.BadParameter: if an option is wrong.
     """
-    plan = _plan(asked)
-    _check_suite(asked)
-    if asked.dry_run:
-        with opened(asked.output) as console:
-            console.out("\n".join(_dry_run(asked, plan)), highlight=False)
+    plan = _plan(options)
+    _reject_ignored_options(options)
+    if options.dry_run:
+        with opened(options.output) as console:
+            console.out("\n".join(_dry_run(options, plan)), highlight=False)
         return 0
-    _check_one(asked.command, asked.model, asked.console)
-    result = _tested(_system(asked), plan, asked)
-    if asked.artifacts is not None:
-        write_artifacts(result, asked.artifacts)
-        write_vectors(result, asked.artifacts)
-    _write(result, asked.form, asked.output)
-    return INTERRUPTED if result.interrupted else STATUS[result.verdict]
+    _require_one_system(options.command, options.model, options.console)
+    result = _run_suite(_system(options), plan, options)
+    if options.artifacts is not None:
+        write_artifacts(result, options.artifacts)
+        write_vectors(result, options.artifacts)
+    _write_report(result, options.form, options.output)
+    return INTERRUPTED if result.interrupted else EXIT_STATUS[result.verdict]
 
 
-def compared(old: Path, new: Path, output: Path | None) -> int:
+def diff_reports(old: Path, new: Path, output: Path | None) -> int:
     """Write the difference between two reports; the exit status."""
-    found = difference(load_report(old), load_report(new))
+    changes = difference(load_report(old), load_report(new))
     with opened(output) as console:
-        for line in told(found):
+        for line in told(changes):
             console.out(line, highlight=False)
-    return NEWLY_BROKEN if found.newly_broken else 0
+    return REGRESSION_STATUS if changes.newly_broken else 0
 
 
-def _check_one(*systems: object) -> None:
+def _require_one_system(*systems: object) -> None:
     """Hold that one system is named.
 
     Raises:
         typer.BadParameter: if none is, or more than one.
     """
-    number = sum(bool(one) for one in systems)
+    number = sum(bool(system) for system in systems)
     if number != 1:
         message = (
             "give exactly one of COMMAND, --model and --console. "
@@ -130,22 +130,26 @@ def _check_one(*systems: object) -> None:
         raise typer.BadParameter(message, param_hint="COMMAND")
 
 
-def _check_suite(asked: Asked) -> None:
+def _reject_ignored_options(options: RunOptions) -> None:
     """Reject options that the chosen suite would ignore."""
-    ignored: dict[str, object] = {"--allow": asked.allow, "--shrink": asked.shrink}
-    if asked.quick:
-        ignored = {"--budget": asked.budgets, "--rules": asked.rules, "--database": asked.database}
+    ignored: dict[str, object] = {"--allow": options.allow, "--shrink": options.shrink}
+    if options.quick:
+        ignored = {
+            "--budget": options.budgets,
+            "--rules": options.rules,
+            "--database": options.database,
+        }
     for option, value in ignored.items():
         if value:
-            message = f"cannot be used with --suite {'quick' if asked.quick else 'random'}"
+            message = f"cannot be used with --suite {'quick' if options.quick else 'random'}"
             raise typer.BadParameter(message, param_hint=option)
 
 
-def _dry_run(asked: Asked, plan: Plan) -> Iterator[str]:
+def _dry_run(options: RunOptions, plan: Plan) -> Iterator[str]:
     keys, containers, disruptive = plan.sandbox.keys, TEST_CONTAINERS, list(_DISRUPTIVE)
     yield "Dry run: nothing was changed. A real run sends only calls that the adapter declares."
-    if asked.quick:
-        cases = [case for case in CASES if case.disruption in {"", *asked.allow}]
+    if options.quick:
+        cases = [case for case in CASES if case.disruption in {"", *options.allow}]
         calls = Counter(type(event).__name__ for case in cases for event in case.events)
         disruptive = [name for name in disruptive if calls[name]]
         keys = tuple(key for key in keys if key.endswith("\\App"))
@@ -166,26 +170,28 @@ def _dry_run(asked: Asked, plan: Plan) -> Iterator[str]:
         yield from ("", f"{title}:", *(f"  {item}" for item in items))
 
 
-def _plan(asked: Asked) -> Plan:
+def _plan(options: RunOptions) -> Plan:
     return Plan(
-        readings=tuple(map(chosen_reading, asked.readings)) or PRODUCT_READINGS,
-        budget=_budget(asked.budgets) if asked.budgets or asked.console is None else BY_HAND,
-        seed=asked.seed,
-        rules=frozenset(rule(one).id for one in asked.rules),
-        database=asked.database,
-        keep_going=asked.keep_going,
-        by_hand=asked.console is not None,
-        sandbox=Sandbox.under(asked.key_prefix),
-        required=frozenset(rule(name).id for name in asked.required),
+        readings=tuple(map(resolve_reading, options.readings)) or PRODUCT_READINGS,
+        budget=_budget(options.budgets)
+        if options.budgets or options.console is None
+        else MANUAL_BUDGET,
+        seed=options.seed,
+        rules=frozenset(rule(name).id for name in options.rules),
+        database=options.database,
+        keep_going=options.keep_going,
+        by_hand=options.console is not None,
+        sandbox=Sandbox.under(options.key_prefix),
+        required=frozenset(rule(name).id for name in options.required),
     )
 
 
-def _system(asked: Asked) -> SystemUnderTest:
-    if asked.model is not None:
-        return ModelSystem(chosen_reading(asked.model), seed=asked.seed)
-    if asked.console is not None:
-        return ConsoleSystem(Dialogue(sys.stdin, sys.stderr, asked.console))
-    return ProcessSystem(asked.command, timeout_s=asked.timeout)
+def _system(options: RunOptions) -> SystemUnderTest:
+    if options.model is not None:
+        return ModelSystem(resolve_reading(options.model), seed=options.seed)
+    if options.console is not None:
+        return ConsoleSystem(Dialogue(sys.stdin, sys.stderr, options.console))
+    return ProcessSystem(options.command, timeout_s=options.timeout)
 
 
 def _budget(texts: Sequence[str]) -> Budget:
@@ -195,16 +201,20 @@ def _budget(texts: Sequence[str]) -> Budget:
         raise typer.BadParameter(str(error), param_hint="--budget") from None
 
 
-def _tested(system: SystemUnderTest, plan: Plan, asked: Asked) -> Result:
+def _run_suite(system: SystemUnderTest, plan: Plan, options: RunOptions) -> Result:
     """The result of a run; the implementation is closed whatever happens."""
     try:
-        capabilities = _initialized(system)
-        with _files_of_hypothesis(), ExitStack() as stack:
+        capabilities = _initialize(system)
+        with _temporary_hypothesis_home(), ExitStack() as stack:
             work = partial(run, system, capabilities, plan)
-            if asked.quick:
-                options = QuickOptions(asked.allow, asked.artifacts or QUICK_FOLDER, asked.shrink)
-                notes().print(f"traces and progress are saved in {options.folder}")
-                work = partial(run_quick, system, capabilities, plan, options, notes().print)
+            if options.quick:
+                quick_options = QuickOptions(
+                    options.allow, options.artifacts or QUICK_FOLDER, options.shrink
+                )
+                stderr_console().print(f"traces and progress are saved in {quick_options.folder}")
+                work = partial(
+                    run_quick, system, capabilities, plan, quick_options, stderr_console().print
+                )
             elif not plan.by_hand:
                 work = partial(
                     work, stack.enter_context(progress("programs", plan.budget.programs))
@@ -214,22 +224,22 @@ def _tested(system: SystemUnderTest, plan: Plan, asked: Asked) -> Result:
         try:
             system.close()
         except SystemFault as error:  # it changes no verdict, and the report is due
-            notes().print(f"warning: the adapter may not have cleaned up: {error}")
+            stderr_console().print(f"warning: the adapter may not have cleaned up: {error}")
 
 
-def _initialized(system: SystemUnderTest) -> Capabilities:
+def _initialize(system: SystemUnderTest) -> Capabilities:
     try:
         return system.initialize()
     except SystemFault as error:
         fault = error.fault
-        came = f"{fault.kind} at {fault.method}: {fault.detail}"
+        problem = f"{fault.kind} at {fault.method}: {fault.detail}"
         allowed = "a clusckpt-adapter/1 adapter that responds to initialize"
         place = "adapter"
-        raise UnusableInput(place, None, came, allowed, fault.advice) from error
+        raise UnusableInput(place, None, problem, allowed, fault.advice) from error
 
 
 @contextmanager
-def _files_of_hypothesis() -> Iterator[None]:
+def _temporary_hypothesis_home() -> Iterator[None]:
     """Whatever Hypothesis keeps for itself goes to a directory that is removed afterwards."""
     with tempfile.TemporaryDirectory(prefix="clusckpt-") as directory:
         set_hypothesis_home_dir(directory)
@@ -239,14 +249,14 @@ def _files_of_hypothesis() -> Iterator[None]:
             set_hypothesis_home_dir(None)
 
 
-def _write(result: Result, form: ReportFormat, output: Path | None) -> None:
+def _write_report(result: Result, form: ReportFormat, output: Path | None) -> None:
     document = report(result)
     with opened(output) as console:
         match form:
             case ReportFormat.JSON:
                 write_json_text(console, dump_report(document))
             case ReportFormat.JUNIT:
-                write_exactly(console, junit(document))
+                write_verbatim(console, junit(document))
             case ReportFormat.TEXT:
                 for line in text(document):
                     console.out(line, highlight=False)
@@ -258,19 +268,19 @@ def write_vectors(result: Result, directory: Path) -> None:
     Raises:
         UnusableInput: if the directory cannot be written to.
     """
-    console = notes()
+    console = stderr_console()
     readings = {reading.name: reading for reading in result.plan.readings}
     for stem, finding in named(result):
-        reason = _written(finding, readings[finding.readings[0]], directory, stem)
+        reason = _write_vector(finding, readings[finding.readings[0]], directory, stem)
         if reason:
             console.print(f"no test vector written for {stem}: {reason}")
 
 
-def _written(finding: Finding, reading: Reading, directory: Path, stem: str) -> str:
+def _write_vector(finding: Finding, reading: Reading, directory: Path, stem: str) -> str:
     """Why there is no vector; empty if there is one."""
     rules, trace = rulebook(reading), finding.execution.trace
     violation = replay(trace.header, trace.lines, rules).violation
     if violation is None:
         return f"the trace alone does not violate {reading.name}"
-    found = sliced(trace.header, trace.lines, rules, violation)
-    return write_slice(directory, stem, found, rules).why_no_vector
+    minimized = sliced(trace.header, trace.lines, rules, violation)
+    return write_slice(directory, stem, minimized, rules).why_no_vector

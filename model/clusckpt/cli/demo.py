@@ -9,10 +9,10 @@ import typer
 from rich.console import Console
 
 from clusckpt.cli import check, prove
-from clusckpt.cli.check_report import show_verdict
+from clusckpt.cli.check_report import print_verdict
 from clusckpt.cli.options import OutputOption
 from clusckpt.cli.output import opened
-from clusckpt.cli.prove_report import show_totals
+from clusckpt.cli.prove_report import print_totals
 from clusckpt.design.review import document_of, read_design, review_design, show_review
 from clusckpt.files.trace_file import trace_file
 from clusckpt_spec.readings import WINDOWS_OBSERVED
@@ -55,20 +55,20 @@ def _review(console: Console, data: Path) -> bool:
 def _check(console: Console, data: Path) -> bool:
     console.rule("2. clusckpt check: check traces of published incidents against the rules")
     results = {
-        path.name: check.checked(trace_file(path))
+        path.name: check.check_trace(trace_file(path))
         for path in sorted((data / "incidents").glob("*.jsonl"))
     }
     statuses = {name: check.exit_status([result]) for name, result in results.items()}
     failed = {name: status for name, status in statuses.items() if status}
     console.print(f"{len(results) - len(failed)} of {len(results)} traces conform.")
     for name in failed:
-        show_verdict(console, results[name])
+        print_verdict(console, results[name])
     return failed == {VIOLATING_TRACE: 1}
 
 
 def _prove(console: Console) -> bool:
     console.rule("3. clusckpt prove: prove the invariants with Z3 for any cluster size")
     started = perf_counter()
-    verdicts = list(prove.progressing([WINDOWS_OBSERVED], None))
-    show_totals(console, verdicts, perf_counter() - started)
+    verdicts = list(prove.run_proofs([WINDOWS_OBSERVED], None))
+    print_totals(console, verdicts, perf_counter() - started)
     return prove.exit_status(verdicts) == 0

@@ -16,10 +16,10 @@ UNDECIDED: Final = 3
 INTERRUPTED: Final = 130
 """The exit status after Ctrl-C, as in POSIX shells."""
 
-READER_GONE: Final = 141
+BROKEN_PIPE: Final = 141
 """The exit status after a broken pipe, as in POSIX shells."""
 
-TRACEBACK: Final = "CLUSCKPT_TRACEBACK"
+TRACEBACK_VARIABLE: Final = "CLUSCKPT_TRACEBACK"
 """The environment variable that asks for the traceback as well."""
 
 
@@ -27,7 +27,7 @@ _OUT_OF_MEMORY: Final = ("out of memory", "can't start new thread", "failed to m
 """How Z3, `threading` and the dynamic loader report it."""
 
 
-def tell(*lines: str) -> None:
+def print_error(*lines: str) -> None:
     """Print an error message to standard error."""
     print("clusckpt:", "\n".join(map(escaped, lines)), file=sys.stderr)  # noqa: T201 - the command line's message
 
@@ -37,27 +37,27 @@ def is_out_of_memory(error: Exception) -> bool:
     return isinstance(error, MemoryError) or any(text in str(error) for text in _OUT_OF_MEMORY)
 
 
-def unforeseen(error: Exception) -> str:
+def describe_internal_error(error: Exception) -> str:
     """What to tell of an error; its traceback goes to standard error if it was asked for."""
     import traceback  # noqa: PLC0415 - slow to import, and rarely needed
     from importlib import metadata  # noqa: PLC0415 - as above
 
-    if os.environ.get(TRACEBACK):
+    if os.environ.get(TRACEBACK_VARIABLE):
         traceback.print_exception(error)
-    said = f" ({cut(str(error))})" if str(error) else ""
+    detail = f" ({cut(str(error))})" if str(error) else ""
     return (
-        f"internal error: {type(error).__name__}{said} at "
-        f"{_place(error.__traceback__)}, version {metadata.version('clusckpt')}; "
-        f"please report this message, and set {TRACEBACK}=1 for a traceback"
+        f"internal error: {type(error).__name__}{detail} at "
+        f"{_innermost_project_line(error.__traceback__)}, version {metadata.version('clusckpt')}; "
+        f"please report this message, and set {TRACEBACK_VARIABLE}=1 for a traceback"
     )
 
 
-def _place(trace: TracebackType | None) -> str:
+def _innermost_project_line(trace: TracebackType | None) -> str:
     """The last line of ours on the way to an error."""
-    place = "an unknown location"
+    location = "an unknown location"
     while trace is not None:
         module = trace.tb_frame.f_globals.get("__name__", "")
         if module.startswith("clusckpt"):
-            place = f"{module}:{trace.tb_lineno}"
+            location = f"{module}:{trace.tb_lineno}"
         trace = trace.tb_next
-    return place
+    return location

@@ -35,7 +35,7 @@ from clusckpt_spec.formats.trace import TRACE_FORMAT
 _HEAD_BYTES: Final = 65_536
 
 
-class Known(StrEnum):
+class Answer(StrEnum):
     """The answer to a closed question."""
 
     YES = "yes"
@@ -45,23 +45,23 @@ class Known(StrEnum):
     @property
     def fact(self) -> bool | None:
         """True, False, or None if it is not known."""
-        return {Known.YES: True, Known.NO: False}.get(self)
+        return {Answer.YES: True, Answer.NO: False}.get(self)
 
 
-NAMES = "The setting and the service"
-FACTS = "What happened (leave out what you do not know)"
+_NAMES_PANEL = "The setting and the service"
+_FACTS_PANEL = "What happened (leave out what you do not know)"
 
 
-def _name(option: str, metavar: str, text: str) -> Any:  # noqa: ANN401 - typer's own type
+def _name_option(option: str, metavar: str, text: str) -> Any:  # noqa: ANN401 - typer's own type
     return typer.Option(
-        option, metavar=metavar, help=text, show_default=False, rich_help_panel=NAMES
+        option, metavar=metavar, help=text, show_default=False, rich_help_panel=_NAMES_PANEL
     )
 
 
-def _closed(field: str) -> Any:  # noqa: ANN401 - typer's own type
+def _question_option(field: str) -> Any:  # noqa: ANN401 - typer's own type
     question = QUESTIONS[field]
     return typer.Option(
-        question.option, help=question.text, show_default=False, rich_help_panel=FACTS
+        question.option, help=question.text, show_default=False, rich_help_panel=_FACTS_PANEL
     )
 
 
@@ -82,24 +82,28 @@ FilesOption = Annotated[
         "Repeat for more files.",
     ),
 ]
-SettingOption = Annotated[str, _name("--setting", "NAME", "The name of the registry value.")]
-KeyOption = Annotated[str, _name("--key", "KEY", r"The registry key, such as HKLM\SOFTWARE\Acme.")]
+SettingOption = Annotated[str, _name_option("--setting", "NAME", "The name of the registry value.")]
+KeyOption = Annotated[
+    str, _name_option("--key", "KEY", r"The registry key, such as HKLM\SOFTWARE\Acme.")
+]
 ServiceOption = Annotated[
-    str, _name("--service", "NAME", "The name of the service's cluster resource.")
+    str, _name_option("--service", "NAME", "The name of the service's cluster resource.")
 ]
 ChangedOnOption = Annotated[
-    str, _name("--changed-on", "NODE", "The node where the setting was changed.")
+    str, _name_option("--changed-on", "NODE", "The node where the setting was changed.")
 ]
 RunningOnOption = Annotated[
-    str, _name("--running-on", "NODE", "The node that owned the service at that time.")
+    str, _name_option("--running-on", "NODE", "The node that owned the service at that time.")
 ]
 RightOption = Annotated[
     str | None,
-    _name("--should-be", "VALUE", "The correct value; empty if the value should not exist."),
+    _name_option("--should-be", "VALUE", "The correct value; empty if the value should not exist."),
 ]
 NowOption = Annotated[
     list[str] | None,
-    _name("--now", "NODE=VALUE", "A node's current value; write NODE= if the value is missing."),
+    _name_option(
+        "--now", "NODE=VALUE", "A node's current value; write NODE= if the value is missing."
+    ),
 ]
 RegOption = Annotated[
     Path | None,
@@ -117,22 +121,22 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
     service: ServiceOption = "",
     changed_on: ChangedOnOption = "",
     running_on: RunningOnOption = "",
-    online: Annotated[Known, _closed("online")] = Known.UNKNOWN,
-    then: Annotated[Then | None, _closed("then")] = None,
+    online: Annotated[Answer, _question_option("online")] = Answer.UNKNOWN,
+    then: Annotated[Then | None, _question_option("then")] = None,
     right: RightOption = None,
     now: NowOption = None,
-    listed: Annotated[Known, _closed("listed")] = Known.UNKNOWN,
+    listed: Annotated[Answer, _question_option("listed")] = Answer.UNKNOWN,
     reg: RegOption = None,
     form: FormatOption = Format.TEXT,
     output: OutputOption = None,
-    starts: Annotated[Known, _closed("starts")] = Known.UNKNOWN,
-    on_owner: Annotated[Known, _closed("on_owner")] = Known.UNKNOWN,
-    owner_right: Annotated[Known, _closed("owner_right")] = Known.UNKNOWN,
-    restore_failed: Annotated[Known, _closed("restore_failed")] = Known.UNKNOWN,
-    recreated: Annotated[Known, _closed("recreated")] = Known.UNKNOWN,
-    crashed: Annotated[Known, _closed("crashed")] = Known.UNKNOWN,
-    started_outside: Annotated[Known, _closed("started_outside")] = Known.UNKNOWN,
-    alternates: Annotated[Known, _closed("alternates")] = Known.UNKNOWN,
+    starts: Annotated[Answer, _question_option("starts")] = Answer.UNKNOWN,
+    on_owner: Annotated[Answer, _question_option("on_owner")] = Answer.UNKNOWN,
+    owner_right: Annotated[Answer, _question_option("owner_right")] = Answer.UNKNOWN,
+    restore_failed: Annotated[Answer, _question_option("restore_failed")] = Answer.UNKNOWN,
+    recreated: Annotated[Answer, _question_option("recreated")] = Answer.UNKNOWN,
+    crashed: Annotated[Answer, _question_option("crashed")] = Answer.UNKNOWN,
+    started_outside: Annotated[Answer, _question_option("started_outside")] = Answer.UNKNOWN,
+    alternates: Annotated[Answer, _question_option("alternates")] = Answer.UNKNOWN,
 ) -> None:
     r"""Diagnose why a setting of a clustered service reverted or disappeared.
 
@@ -162,20 +166,20 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
         started_outside=started_outside.fact,
         alternates=alternates.fact,
     )
-    incident, given = read_incident(facts, names, now or (), files or ())
+    incident, inputs = read_incident(facts, names, now or (), files or ())
     incident = interview(incident, question)
     if reg is not None:
-        write_stored_copy(reg, incident, given)
-    raise typer.Exit(write_answer(incident, given, form, output))
+        write_stored_copy(reg, incident, inputs)
+    raise typer.Exit(write_answer(incident, inputs, form, output))
 
 
-def checked_key(given: str) -> str:
+def checked_key(text: str) -> str:
     """Return a key as the cluster lists it, below HKEY_LOCAL_MACHINE.
 
     Raises:
         typer.BadParameter: it is not a key of the computer.
     """
-    key = without_hive(given.strip("\\"))
+    key = without_hive(text.strip("\\"))
     if key and (fault := key_fault(key)):
         raise typer.BadParameter(describe_fault(fault), param_hint="--key")
     return key
@@ -193,20 +197,20 @@ def read_incident(
     values = dict(map(_node_value, now))
     traces = [path for path in files if path.is_file() and _is_trace(path)]
     others = [path for path in files if path not in traces]
-    given = read_design(others) if others else None
+    inputs = read_design(others) if others else None
     right = [node for node, value in values.items() if value == names.should_be]
     moved = facts.then in {Then.FAILOVER, Then.FAILBACK}
     if moved and len(right) == 1 and not (names.changed_on or names.running_on):
         names = replace(names, changed_on=right[0])
-    evidence, topology = read_evidence(names, given) if given else (Facts(), locate(names))
-    owners = {group.name: group.owner for group in given.cluster.groups} if given else {}
+    evidence, topology = read_evidence(names, inputs) if inputs else (Facts(), locate(names))
+    owners = {group.name: group.owner for group in inputs.cluster.groups} if inputs else {}
     facts = facts.over(from_nodes(facts, names, values, owners.get(topology.group) or ""))
     for trace in map(trace_file, traces):
-        if found := incident_in_trace(trace.header, WithOwnFailures(trace.lines)):
+        if traced := incident_in_trace(trace.header, WithOwnFailures(trace.lines)):
             # Options that contradict the trace describe another run than the one it ends in.
-            observed = found.observed if facts.agrees_with(found.facts) else None
-            return replace(found, facts=facts.over(found.facts), observed=observed), given
-    return Incident(facts.over(evidence), names, topology), given
+            observed = traced.observed if facts.agrees_with(traced.facts) else None
+            return replace(traced, facts=facts.over(traced.facts), observed=observed), inputs
+    return Incident(facts.over(evidence), names, topology), inputs
 
 
 def _node_value(written: str) -> tuple[str, str]:
@@ -261,24 +265,24 @@ def _ask(question: Question, facts: Facts) -> Facts:
         typer.echo(f"{quoted(answer)} is not a valid answer", err=True)
 
 
-def write_stored_copy(path: Path, incident: Incident, given: ReviewInput | None) -> None:
+def write_stored_copy(path: Path, incident: Incident, inputs: ReviewInput | None) -> None:
     """Write the stored copy as a file for `reg import`.
 
     Raises:
         UnusableInput: the files have no stored copy, or the file cannot be written.
     """
-    if given is None:
+    if inputs is None:
         message = "requires a stored copy; pass --file with a file such as 00000001.CPT"
         raise typer.BadParameter(message, param_hint="--reg")
-    write_file(path, stored_copy_as_reg(given, incident.topology), "--reg")
+    write_file(path, stored_copy_as_reg(inputs, incident.topology), "--reg")
 
 
 def write_answer(
-    incident: Incident, given: ReviewInput | None, form: Format, output: Path | None
+    incident: Incident, inputs: ReviewInput | None, form: Format, output: Path | None
 ) -> int:
     """Write the answer, and return the exit status: 3 if the cause is open."""
     answer = explain_incident(incident)
-    files = given.facts if given else ()
+    files = inputs.facts if inputs else ()
     compared, logs = comparisons(files), log_messages(files)
     with opened(output) as console:
         if form is Format.JSON:

@@ -10,8 +10,8 @@ import typer
 from msgspec.structs import replace
 from rich.console import Console
 
-from clusckpt.cli.options import OutputOption, StandInsOption, chosen_stand_ins, keep
-from clusckpt.cli.output import notes, opened, write_exactly, write_json_text
+from clusckpt.cli.options import OutputOption, PseudonymsOption, open_pseudonyms, save_pseudonyms
+from clusckpt.cli.output import opened, stderr_console, write_json_text, write_verbatim
 from clusckpt.design.review import ReviewInput, read_design
 from clusckpt.files.cluster_file import dump_cluster
 from clusckpt.files.errors import UnusableInput
@@ -68,7 +68,7 @@ def export(
     inputs: Inputs = None,
     output: OutputOption = None,
     skew: SkewOption = SKEW,
-    stand_ins: StandInsOption = None,
+    stand_ins: PseudonymsOption = None,
 ) -> None:
     """Convert cluster exports and logs to a design or a trace, or write the collector script.
 
@@ -83,34 +83,34 @@ def export(
     if to is Target.SCRIPT:
         written = SCRIPT.read_text(encoding="utf-8-sig")
     elif inputs:
-        replacing = chosen_stand_ins(stand_ins)
-        written = _exported(inputs, to, skew, replacing)
-        keep(replacing, stand_ins)
+        pseudonyms = open_pseudonyms(stand_ins)
+        written = _convert(inputs, to, skew, pseudonyms)
+        save_pseudonyms(pseudonyms, stand_ins)
     else:
         message = f"--to {to} needs at least one file that describes the cluster"
         raise typer.BadParameter(message, param_hint="FILE")
     with opened(output) as console:
-        write = write_exactly if to is Target.SCRIPT else write_json_text
+        write = write_verbatim if to is Target.SCRIPT else write_json_text
         write(console, written)
 
 
-def _exported(inputs: Sequence[Path], to: Target, skew: float, replacing: StandIns | None) -> str:
+def _convert(inputs: Sequence[Path], to: Target, skew: float, pseudonyms: StandIns | None) -> str:
     """The text of a cluster or a trace, with notes on what was not read."""
-    console = notes()
+    console = stderr_console()
     with console.status("reading"):  # which shows on a terminal only; a log may have gigabytes
         given = read_design(inputs)
-    for one in given.unreadable:
-        console.print(f"{_place(one.path, one.line)}: not read: {escaped(one.reason)}")
-    for assumed in (one for facts in given.facts for one in facts.assumed):
+    for entry in given.unreadable:
+        console.print(f"{_location(entry.path, entry.line)}: not read: {escaped(entry.reason)}")
+    for assumed in (entry for facts in given.facts for entry in facts.assumed):
         console.print(f"assumed: {assumed}")
     if to is Target.CLUSTER:
         cluster = given.exported()
-        return dump_cluster(replacing.cluster(cluster) if replacing else cluster)
-    trace = _retold(given, skew, console)
-    return dump_trace(replacing.whole_trace(trace, given.files[0]) if replacing else trace)
+        return dump_cluster(pseudonyms.cluster(cluster) if pseudonyms else cluster)
+    trace = _trace_from_logs(given, skew, console)
+    return dump_trace(pseudonyms.whole_trace(trace, given.files[0]) if pseudonyms else trace)
 
 
-def _retold(given: ReviewInput, skew: float, console: Console) -> Trace:
+def _trace_from_logs(given: ReviewInput, skew: float, console: Console) -> Trace:
     """The trace, with a note on whatever is not in it.
 
     Raises:
@@ -126,18 +126,18 @@ def _retold(given: ReviewInput, skew: float, console: Console) -> Trace:
         named = {seen.node: None for log in logs.values() for seen in log if seen.node}
         cluster = replace(cluster, nodes=tuple(named))
     trace, left_out = trace_of(cluster, logs, skew)
-    for one in left_out:
-        place = _place(one.log, one.sighting.line)
-        console.print(f'{place}: skipped "{one.sighting.kind}" entry: {one.reason}')
+    for entry in left_out:
+        location = _location(entry.log, entry.sighting.line)
+        console.print(f'{location}: skipped "{entry.sighting.kind}" entry: {entry.reason}')
     if not trace.lines:
-        came = "no log entries about this cluster's checkpoints"
+        problem = "no log entries about this cluster's checkpoints"
         allowed = "a cluster design, and a log with a save or restore of one of its checkpoints"
         advice = "check that the design and the logs come from the same cluster and period"
-        raise UnusableInput(given.files[0], None, came, allowed, advice)
-    if found := next(header_faults(trace.header), None):
-        raise FileLine(given.files[0]).refusal(*found)
+        raise UnusableInput(given.files[0], None, problem, allowed, advice)
+    if fault := next(header_faults(trace.header), None):
+        raise FileLine(given.files[0]).refusal(*fault)
     return trace
 
 
-def _place(path: str, line: int | None) -> str:
+def _location(path: str, line: int | None) -> str:
     return escaped(path) if line is None else f"{escaped(path)}:{line}"

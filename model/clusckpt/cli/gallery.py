@@ -15,10 +15,10 @@ from clusckpt.testkit.gallery import EXHIBITS, UNSEEN, GalleryReport, Showing, g
 from clusckpt.testkit.gallery.result import dump_gallery, text
 from clusckpt.testkit.gallery.runner import showings
 
-PROGRAMS = 200
+DEFAULT_PROGRAMS = 200
 """As many programs as `clusckpt conform` tries by default."""
 
-MOST_JOBS = 64
+MAX_JOBS = 64
 
 OnlyOption = Annotated[
     list[str] | None,
@@ -34,7 +34,7 @@ BudgetOption = Annotated[
         "--budget",
         metavar="LIMIT",
         help="Limit per test case, in programs (200) or seconds (60s). Repeat to set both.",
-        show_default=f"{PROGRAMS} programs",
+        show_default=f"{DEFAULT_PROGRAMS} programs",
     ),
 ]
 SeedOption = Annotated[
@@ -43,7 +43,7 @@ SeedOption = Annotated[
 JobsOption = Annotated[
     int,
     typer.Option(
-        "--jobs", min=1, max=MOST_JOBS, metavar="N", help="Number of test cases to run in parallel."
+        "--jobs", min=1, max=MAX_JOBS, metavar="N", help="Number of test cases to run in parallel."
     ),
 ]
 
@@ -69,24 +69,24 @@ def gallery(
     Exit status: 0 if every result is as expected, otherwise 1.
     """
     if listed:
-        _list(output)
+        _list_cases(output)
         return
-    names = _chosen(only or [])
-    chosen = _budget(budgets or [])
+    names = _select_cases(only or [])
+    limit = _budget(budgets or [])
     with progress("test cases", len(names)) as done:
-        shown = _each(showings(names, chosen, seed, jobs), done)
-        report = gallery_report(shown, chosen, seed, None if only else UNSEEN)
-    _write(report, form, output)
+        shown = _with_progress(showings(names, limit, seed, jobs), done)
+        report = gallery_report(shown, limit, seed, None if only else UNSEEN)
+    _write_report(report, form, output)
     raise typer.Exit(0 if report.is_as_it_should_be else 1)
 
 
-def _list(output: Path | None) -> None:
+def _list_cases(output: Path | None) -> None:
     with opened(output) as console:
         for name, exhibit in EXHIBITS.items():
             console.out(f"{exhibit.kind:3}  {name}: {exhibit.description}", highlight=False)
 
 
-def _chosen(only: Sequence[str]) -> list[str]:
+def _select_cases(only: Sequence[str]) -> list[str]:
     for name in only:
         if name not in EXHIBITS:
             advice = did_you_mean(name, EXHIBITS, "list the names with clusckpt gallery --list")
@@ -97,18 +97,18 @@ def _chosen(only: Sequence[str]) -> list[str]:
 
 def _budget(texts: Sequence[str]) -> Budget:
     try:
-        return budget(*texts) if texts else Budget(PROGRAMS)
+        return budget(*texts) if texts else Budget(DEFAULT_PROGRAMS)
     except BadBudget as error:
         raise typer.BadParameter(str(error), param_hint="--budget") from None
 
 
-def _each(coming: Iterator[Showing], done: Callable[[int], None]) -> Iterator[Showing]:
-    for number, showing in enumerate(coming, 1):
+def _with_progress(results: Iterator[Showing], done: Callable[[int], None]) -> Iterator[Showing]:
+    for number, showing in enumerate(results, 1):
         done(number)
         yield showing
 
 
-def _write(report: GalleryReport, form: Format, output: Path | None) -> None:
+def _write_report(report: GalleryReport, form: Format, output: Path | None) -> None:
     with opened(output) as console:
         if form is Format.JSON:
             write_json_text(console, dump_gallery(report))

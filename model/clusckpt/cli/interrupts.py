@@ -7,14 +7,14 @@ from contextlib import contextmanager
 from types import FrameType
 from typing import Final
 
-_AGAIN_AFTER_S: Final = 0.01
+_RETRY_DELAY_S: Final = 0.01
 
 
 @contextmanager
 def interruptible() -> Iterator[None]:
     """Let Ctrl-C raise `KeyboardInterrupt` where nobody takes it for something else."""
-    heard = signal.getsignal(signal.SIGINT) is signal.default_int_handler
-    if not heard or threading.current_thread() is not threading.main_thread():
+    has_default_handler = signal.getsignal(signal.SIGINT) is signal.default_int_handler
+    if not has_default_handler or threading.current_thread() is not threading.main_thread():
         yield  # whoever started this process wants it otherwise
         return
     signal.signal(signal.SIGINT, _interrupt)
@@ -27,19 +27,19 @@ def interruptible() -> Iterator[None]:
 def _interrupt(_: int, frame: FrameType | None) -> None:
     """Interrupt, or do so a little later."""
     while frame is not None:
-        if _is_deaf(frame):
-            threading.Timer(_AGAIN_AFTER_S, signal.raise_signal, [signal.SIGINT]).start()
+        if _is_unsafe_to_interrupt(frame):
+            threading.Timer(_RETRY_DELAY_S, signal.raise_signal, [signal.SIGINT]).start()
             return
         frame = frame.f_back
     raise KeyboardInterrupt
 
 
-def _is_deaf(frame: FrameType) -> bool:
+def _is_unsafe_to_interrupt(frame: FrameType) -> bool:
     """Whether Python would make something else of an interruption here.
 
     It drops what is raised while an object ends, and calls the argument wrong that it was just
     passing to a function in C. Half an object may complain when it ends.
     """
     name = frame.f_code.co_name
-    is_half = name == "__init__" and hasattr(frame.f_locals.get("self"), "__del__")
-    return is_half or name in {"__del__", "from_param"}
+    is_partly_initialized = name == "__init__" and hasattr(frame.f_locals.get("self"), "__del__")
+    return is_partly_initialized or name in {"__del__", "from_param"}

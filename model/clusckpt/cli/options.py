@@ -61,7 +61,7 @@ ReadingOption = Annotated[
 ]
 
 
-StandInsOption = Annotated[
+PseudonymsOption = Annotated[
     Path | None,
     typer.Option(
         "--stand-ins",
@@ -72,34 +72,34 @@ StandInsOption = Annotated[
 ]
 
 
-def chosen_reading(chosen: str) -> Reading:
+def resolve_reading(name: str) -> Reading:
     """The reading of that name, or the one in the file with that path.
 
     Raises:
         UnusableInput: if it is the path of a file that holds no reading.
         typer.BadParameter: if it is neither; the message lists the allowed names.
     """
-    if chosen in READINGS:
-        return READINGS[chosen]
-    if names_a_file(chosen):
-        return load_reading(chosen)
+    if name in READINGS:
+        return READINGS[name]
+    if is_reading_path(name):
+        return load_reading(name)
     message = (
-        f"unknown reading {quoted(chosen)}; expected one of {', '.join(READINGS)}, or the path of "
+        f"unknown reading {quoted(name)}; expected one of {', '.join(READINGS)}, or the path of "
         f"a {READING_FORMAT} file (it must end in {READING_SUFFIX} or contain a path separator)"
     )
     raise typer.BadParameter(message, param_hint="--reading")
 
 
-def names_a_file(chosen: str) -> bool:
+def is_reading_path(name: str) -> bool:
     r"""Whether a reading is chosen by path: by its ending or a separator, never by what exists.
 
-    >>> [names_a_file(chosen) for chosen in ("mscs-page", "ours.toml", "./ours", "c:\\ours")]
+    >>> [is_reading_path(chosen) for chosen in ("mscs-page", "ours.toml", "./ours", "c:\\ours")]
     [False, True, True, True]
     """
-    return chosen.lower().endswith(READING_SUFFIX) or "/" in chosen or "\\" in chosen
+    return name.lower().endswith(READING_SUFFIX) or "/" in name or "\\" in name
 
 
-def chosen_stand_ins(path: Path | None) -> StandIns | None:
+def open_pseudonyms(path: Path | None) -> StandIns | None:
     """Those of a file, to go on with; None if nobody asked for stand-ins.
 
     Raises:
@@ -108,11 +108,11 @@ def chosen_stand_ins(path: Path | None) -> StandIns | None:
     return None if path is None else load_stand_ins(path)
 
 
-def keep(stand_ins: StandIns | None, path: Path | None) -> None:
+def save_pseudonyms(pseudonyms: StandIns | None, path: Path | None) -> None:
     """Write the list of names, before anything is written that needs it.
 
     Raises:
         UnusableInput: it cannot be written.
     """
-    if stand_ins is not None and path is not None:
-        write_file(path, dump_stand_ins(stand_ins).encode(), "--stand-ins")
+    if pseudonyms is not None and path is not None:
+        write_file(path, dump_stand_ins(pseudonyms).encode(), "--stand-ins")

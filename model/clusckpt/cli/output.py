@@ -29,7 +29,7 @@ class PlainConsole(Console):
         return super().render_str(printable(text), **options)
 
     def _render_buffer(self, buffer: Iterable[Segment]) -> str:
-        # Rich pads tables and wrapped text. `write_exactly` does not come through here.
+        # Rich pads tables and wrapped text. `write_verbatim` does not come through here.
         rendered = super()._render_buffer(buffer)
         return rendered if self.is_terminal else without_padding(rendered)
 
@@ -52,12 +52,12 @@ def opened(output: Path | None) -> Iterator[Console]:
         yield PlainConsole(file=stream, highlight=False, soft_wrap=True, width=PLAIN_WIDTH)
 
 
-def notes() -> Console:
+def stderr_console() -> Console:
     """A console on standard error, for what is said beside an answer."""
     return PlainConsole(stderr=True, highlight=False, soft_wrap=True, markup=False)
 
 
-def write_exactly(console: Console, text: str) -> None:
+def write_verbatim(console: Console, text: str) -> None:
     """Write what a program reads: every character as it is, unless a terminal would obey it."""
     shown = printable(text.removeprefix("\ufeff")) if console.file.isatty() else text
     console.file.write(shown)
@@ -72,4 +72,4 @@ def write_json_text(console: Console, text: str) -> None:
     """Write encoded JSON. On standard output it is ASCII: PowerShell's `>` garbles the rest."""
     if console.file is sys.stdout:
         text = re.sub(r"[^\x00-\x7e]+", lambda match: json.dumps(match[0])[1:-1], text)
-    write_exactly(console, text)
+    write_verbatim(console, text)

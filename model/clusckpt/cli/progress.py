@@ -9,7 +9,7 @@ from typing import Final
 from rich.console import Console
 from rich.progress import Progress
 
-from clusckpt.cli.output import notes
+from clusckpt.cli.output import stderr_console
 
 LOG_INTERVAL: Final = 10.0
 """Seconds between two lines."""
@@ -29,7 +29,9 @@ def progress(unit: str, total: int | None) -> Iterator[Callable[[int], None]]:
         nonlocal last
         if time.monotonic() - last >= LOG_INTERVAL:
             last = time.monotonic()
-            notes().print(f"{done}{f' of {total}' if total else ''} {unit}, {last - began:.0f} s")
+            stderr_console().print(
+                f"{done}{f' of {total}' if total else ''} {unit}, {last - began:.0f} s"
+            )
 
     yield log
 

@@ -14,15 +14,15 @@ import typer
 from rich.console import Console
 
 from clusckpt.cli.errors import UNDECIDED
-from clusckpt.cli.options import Format, FormatOption, OutputOption, chosen_reading
-from clusckpt.cli.output import notes, opened, write_json
+from clusckpt.cli.options import Format, FormatOption, OutputOption, resolve_reading
+from clusckpt.cli.output import opened, stderr_console, write_json
 from clusckpt.cli.progress import transient_bar
 from clusckpt.cli.prove_report import (
     Verdict,
-    described,
-    show,
-    show_explanation,
-    show_totals,
+    print_explanation,
+    print_totals,
+    print_verdict,
+    verdict_json,
     write_counterexamples,
 )
 from clusckpt.files.atomic_write import make_folder, write_file
@@ -31,7 +31,7 @@ from clusckpt.files.trace_file import dump_trace
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID, rule
 
-_LONGEST_NAME = 200
+_MAX_COMPARED_LENGTH = 200
 """How much of an unknown name is compared."""
 
 
@@ -162,41 +162,41 @@ def prove(  # noqa: PLR0913, PLR0917 - what can be asked for is a parameter each
         if only or certificates or explain:
             message = "cannot be combined with --only, --certificates or --explain"
             raise typer.BadParameter(message, param_hint="--invariant")
-        readings = [chosen_reading(name) for name in reading or [WINDOWS_OBSERVED.name]]
+        readings = [resolve_reading(name) for name in reading or [WINDOWS_OBSERVED.name]]
         folder = counterexamples or Path("counterexamples")
         with opened(output) as console:
-            status = check_file(
+            status = check_queries(
                 console, invariant, readings, (*scope, steps), timeout, folder, form
             )
         raise typer.Exit(status)
     chosen = None if only is None else rule(only).id
-    readings = [chosen_reading(name) for name in reading or _default_readings()]
+    readings = [resolve_reading(name) for name in reading or _default_readings()]
     with opened(output) as console:
         if explain is not None:
-            status = explaining(console, readings, explain, form)
+            status = explain_obligation(console, readings, explain, form)
         elif counterexamples is not None:
             write_counterexamples(console, readings, counterexamples)
             status = 0
         else:
-            coming = progressing(readings, chosen, jobs, certificates)
-            status = show_verdicts(console, coming, form, summary=summary)
+            stream = run_proofs(readings, chosen, jobs, certificates)
+            status = print_verdicts(console, stream, form, summary=summary)
     raise typer.Exit(status)
 
 
-def show_verdicts(
-    console: Console, coming: Iterable[Verdict], form: Format, *, summary: bool
+def print_verdicts(
+    console: Console, stream: Iterable[Verdict], form: Format, *, summary: bool
 ) -> int:
     """Write each verdict as it comes, then the totals; the exit status."""
     began = perf_counter()
     verdicts = []
-    for verdict in coming:
+    for verdict in stream:
         verdicts.append(verdict)
         if form is Format.TEXT and not summary:
-            show(console, verdict)
+            print_verdict(console, verdict)
     if form is Format.JSON:
-        write_json(console, [described(verdict) for verdict in verdicts])
+        write_json(console, [verdict_json(verdict) for verdict in verdicts])
     else:
-        show_totals(console, verdicts, perf_counter() - began)
+        print_totals(console, verdicts, perf_counter() - began)
     return exit_status(verdicts)
 
 
@@ -208,7 +208,7 @@ def exit_status(verdicts: Sequence[Verdict]) -> int:
     return 3 if "unknown" in results or not results else 0
 
 
-def progressing(
+def run_proofs(
     readings: Sequence[Reading],
     only: RuleID | None,
     jobs: int | None = None,
@@ -232,7 +232,7 @@ def progressing(
             if certificates is None:
                 yield from prove(readings, only, jobs=processes, done=done)
             else:
-                _require_all(only)
+                _reject_only_option(only)
                 yield from certify(certificates, readings, jobs=processes, done=done)
     except WorkerCrashed as error:
         raise ProofsUnfinished(str(error)) from error
@@ -246,7 +246,7 @@ class ProofsUnfinished(typer.Exit):
 
     def __init__(self, message: str) -> None:
         """Say why on the standard error stream."""
-        notes().print(f"clusckpt: {message}")
+        stderr_console().print(f"clusckpt: {message}")
         super().__init__(UNDECIDED)
 
 
@@ -260,13 +260,15 @@ def _require_covered(readings: Sequence[Reading]) -> None:
             raise typer.BadParameter(message, param_hint="--reading")
 
 
-def _require_all(only: RuleID | None) -> None:
+def _reject_only_option(only: RuleID | None) -> None:
     if only is not None:
         message = "cannot be combined with --certificates, which must cover all rules"
         raise typer.BadParameter(message, param_hint="--only")
 
 
-def explaining(console: Console, readings: Sequence[Reading], name: str, form: Format) -> int:
+def explain_obligation(
+    console: Console, readings: Sequence[Reading], name: str, form: Format
+) -> int:
     """Explain the obligation of that name; the exit status that its result stands for.
 
     Raises:
@@ -276,17 +278,17 @@ def explaining(console: Console, readings: Sequence[Reading], name: str, form: F
     from clusckpt_proofs.explanation import explained
 
     _require_covered(readings)
-    found = {obligation.name: obligation for obligation in obligations(readings)}
-    if name not in found:
-        near = difflib.get_close_matches(name[:_LONGEST_NAME], found, cutoff=0.4)
+    by_name = {obligation.name: obligation for obligation in obligations(readings)}
+    if name not in by_name:
+        near = difflib.get_close_matches(name[:_MAX_COMPARED_LENGTH], by_name, cutoff=0.4)
         hint = f"similar names: {', '.join(near)}" if near else "`clusckpt prove` lists the names"
         message = f"unknown obligation {quoted(name)}; {hint}"
         raise typer.BadParameter(message, param_hint="--explain")
-    explanation = explained(found[name])
+    explanation = explained(by_name[name])
     if form is Format.JSON:
         write_json(console, asdict(explanation))
     else:
-        show_explanation(console, explanation)
+        print_explanation(console, explanation)
     return {"holds": 0, "fails": 1}.get(str(explanation.result), UNDECIDED)
 
 
@@ -296,7 +298,7 @@ def _default_readings() -> list[str]:
     return [entry.name for entry in PROVED_READINGS if entry.name in READINGS]
 
 
-def check_file(
+def check_queries(
     console: Console,
     path: Path,
     readings: Sequence[Reading],
@@ -318,7 +320,7 @@ def check_file(
         lemmas = [other for other in queries if other is not query and not other.asks_reachable]
         result = check_invariant(query, reading, lemmas=lemmas, bounds=bounds, timeout=timeout)
         trace = (
-            _saved(folder, f"{reading.name}-{query.name}", dump_trace(result.trace).encode())
+            _save_trace(folder, f"{reading.name}-{query.name}", dump_trace(result.trace).encode())
             if result.trace
             else None
         )
@@ -338,7 +340,7 @@ def check_file(
     return 1 if 1 in statuses else max(statuses)
 
 
-def _saved(folder: Path, name: str, content: bytes) -> str:
+def _save_trace(folder: Path, name: str, content: bytes) -> str:
     """Write a trace without replacing a different file, and return its path."""
     make_folder(folder, "--counterexamples")
     stem = re.sub(r"[^\w-]", "_", name)[:100]

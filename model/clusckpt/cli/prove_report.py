@@ -61,7 +61,7 @@ class Explanation(Protocol):
     def ending(self) -> str: ...  # noqa: D102 - as there
 
 
-def show(console: Console, verdict: Verdict) -> None:
+def print_verdict(console: Console, verdict: Verdict) -> None:
     """Write one line for people, and the story of what does not hold."""
     colour = _COLOURS[str(verdict.result)]
     first = verdict.rules[0].value if verdict.rules else ""
@@ -74,7 +74,7 @@ def show(console: Console, verdict: Verdict) -> None:
             console.print(f"        {line}", markup=False)
 
 
-def show_totals(
+def print_totals(
     console: Console, verdicts: Sequence[Verdict], elapsed: float | None = None
 ) -> None:
     """Write how many obligations of each kind hold, fail or are unknown.
@@ -88,7 +88,7 @@ def show_totals(
     console.print(f"{len(verdicts):5} obligations in {seconds:.1f} s")
 
 
-def described(verdict: Verdict) -> dict[str, Any]:
+def verdict_json(verdict: Verdict) -> dict[str, Any]:
     """A verdict for programs."""
     return {
         "name": verdict.name,
@@ -100,7 +100,7 @@ def described(verdict: Verdict) -> dict[str, Any]:
     }
 
 
-def show_explanation(console: Console, explanation: Explanation) -> None:
+def print_explanation(console: Console, explanation: Explanation) -> None:
     """Write what an obligation says, and its run as a table of steps."""
     console.print(f"{explanation.result}  {explanation.name}", markup=False)
     for line in (*explanation.rules, "", *explanation.says):
@@ -128,10 +128,12 @@ def write_counterexamples(console: Console, readings: Sequence[Reading], folder:
     for column in table.columns:
         column.overflow = "fold"  # never truncate a file name
     for reading in readings:
-        for found, trace in told_as_traces(reading):
-            path = folder / f"{reading.name}-{found.invariant.name}.jsonl"
+        for counterexample, trace in told_as_traces(reading):
+            path = folder / f"{reading.name}-{counterexample.invariant.name}.jsonl"
             _write_new(path, dump_trace(trace))
-            table.add_row(reading.name, found.invariant.name, found.cause, path.name)
+            table.add_row(
+                reading.name, counterexample.invariant.name, counterexample.cause, path.name
+            )
     console.print(table)
     console.print(f"Output folder: {escape(str(folder))}")
     console.print("Each trace conforms to its own reading. To confirm this, run:")

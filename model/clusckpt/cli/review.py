@@ -10,14 +10,14 @@ import typer
 
 from clusckpt.cli.options import (
     OutputOption,
+    PseudonymsOption,
     ReadingOption,
     ReviewFormat,
-    StandInsOption,
-    chosen_reading,
-    chosen_stand_ins,
-    keep,
+    open_pseudonyms,
+    resolve_reading,
+    save_pseudonyms,
 )
-from clusckpt.cli.output import opened, write_exactly, write_json
+from clusckpt.cli.output import opened, write_json, write_verbatim
 from clusckpt.core.rules import rulebook
 from clusckpt.design.fleet.discovery import EVERY_ENTRY
 from clusckpt.design.repairs import Means
@@ -37,8 +37,8 @@ from clusckpt.files.baseline_file import load_baseline
 from clusckpt_spec.formats.review import ReviewDocument
 from clusckpt_spec.readings import MSCS_PAGE
 
-ANALYSIS = "Analysis"
-GATING = "Baseline and exit status"
+_ANALYSIS_PANEL = "Analysis"
+_GATING_PANEL = "Baseline and exit status"
 
 Files = Annotated[
     list[Path] | None,
@@ -54,7 +54,7 @@ WitnessOption = Annotated[
     typer.Option(
         "--witness",
         help="Show a run on the reference model that loses data, for each finding.",
-        rich_help_panel=ANALYSIS,
+        rich_help_panel=_ANALYSIS_PANEL,
     ),
 ]
 FailOption = Annotated[
@@ -64,7 +64,7 @@ FailOption = Annotated[
         metavar="NODE",
         help="Simulate the failure of this node. Repeat for nodes that fail together.",
         show_default=False,
-        rich_help_panel=ANALYSIS,
+        rich_help_panel=_ANALYSIS_PANEL,
     ),
 ]
 RepairOption = Annotated[
@@ -72,7 +72,7 @@ RepairOption = Annotated[
     typer.Option(
         "--repair",
         help="The kind of repair to try first: rename keys or restrict possible owners.",
-        rich_help_panel=ANALYSIS,
+        rich_help_panel=_ANALYSIS_PANEL,
     ),
 ]
 FailOnOption = Annotated[
@@ -81,7 +81,7 @@ FailOnOption = Annotated[
         "--fail-on",
         metavar="SEVERITY",
         help=f"The lowest severity that gives exit status 1: {', '.join(FailOn)}.",
-        rich_help_panel=GATING,
+        rich_help_panel=_GATING_PANEL,
     ),
 ]
 BaselineOption = Annotated[
@@ -90,7 +90,7 @@ BaselineOption = Annotated[
         "--baseline",
         metavar="FILE",
         help="Accept the known findings in this clusckpt-baseline/1 file.",
-        rich_help_panel=GATING,
+        rich_help_panel=_GATING_PANEL,
     ),
 ]
 SinceOption = Annotated[
@@ -100,7 +100,7 @@ SinceOption = Annotated[
         metavar="FILE",
         help="Compare with an earlier review (--format json) or export of this cluster, and list "
         "new, resolved and remaining findings.",
-        rich_help_panel=GATING,
+        rich_help_panel=_GATING_PANEL,
     ),
 ]
 FormatOption = Annotated[
@@ -117,13 +117,13 @@ FormatOption = Annotated[
 ]
 
 
-PANEL = "Fleet (many clusters)"
+_FLEET_PANEL = "Fleet (many clusters)"
 
-LONGEST_REVIEW_S = 300.0
+DEFAULT_TIMEOUT_S = 300.0
 """How long the review of one cluster may take, in seconds, unless the user says otherwise."""
 
-OF_ONE_CLUSTER = frozenset({"files", "witness", "fail", "reading", "since", "stand_ins"})
-OF_A_FLEET = frozenset({"glob", "jobs", "timeout", "scheduler", "parquet"})
+SINGLE_CLUSTER_PARAMETERS = frozenset({"files", "witness", "fail", "reading", "since", "stand_ins"})
+FLEET_PARAMETERS = frozenset({"glob", "jobs", "timeout", "scheduler", "parquet"})
 """The arguments that go with one cluster, and with a fleet; the others go with both."""
 
 FleetOption = Annotated[
@@ -135,7 +135,7 @@ FleetOption = Annotated[
             "Review each file and each subfolder of FOLDER as one cluster. --output then names a "
             "folder for the tables and the HTML report; a later run resumes from it."
         ),
-        rich_help_panel=PANEL,
+        rich_help_panel=_FLEET_PANEL,
     ),
 ]
 GlobOption = Annotated[
@@ -147,7 +147,7 @@ GlobOption = Annotated[
             "Select the entries of the fleet folder, as in --glob=*.json or --glob=*/*. "
             "Use the = form so that the pattern is not expanded on Windows."
         ),
-        rich_help_panel=PANEL,
+        rich_help_panel=_FLEET_PANEL,
     ),
 ]
 JobsOption = Annotated[
@@ -158,7 +158,7 @@ JobsOption = Annotated[
         metavar="N",
         help="Number of worker processes.",
         show_default="all cores",
-        rich_help_panel=PANEL,
+        rich_help_panel=_FLEET_PANEL,
     ),
 ]
 TimeoutOption = Annotated[
@@ -168,7 +168,7 @@ TimeoutOption = Annotated[
         min=1,
         metavar="SECONDS",
         help="Time limit for each cluster.",
-        rich_help_panel=PANEL,
+        rich_help_panel=_FLEET_PANEL,
     ),
 ]
 SchedulerOption = Annotated[
@@ -177,11 +177,14 @@ SchedulerOption = Annotated[
         "--scheduler",
         metavar="ADDRESS",
         help="Run the reviews on this Dask scheduler, such as tcp://127.0.0.1:8786.",
-        rich_help_panel=PANEL,
+        rich_help_panel=_FLEET_PANEL,
     ),
 ]
 ParquetOption = Annotated[
-    bool, typer.Option("--parquet", help="Also write the tables as Parquet.", rich_help_panel=PANEL)
+    bool,
+    typer.Option(
+        "--parquet", help="Also write the tables as Parquet.", rich_help_panel=_FLEET_PANEL
+    ),
 ]
 
 
@@ -200,10 +203,10 @@ def review(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them
     fleet: FleetOption = None,
     glob: GlobOption = EVERY_ENTRY,
     jobs: JobsOption = None,
-    timeout: TimeoutOption = LONGEST_REVIEW_S,
+    timeout: TimeoutOption = DEFAULT_TIMEOUT_S,
     scheduler: SchedulerOption = None,
     parquet: ParquetOption = False,  # noqa: FBT002 - a command-line switch
-    stand_ins: StandInsOption = None,
+    stand_ins: PseudonymsOption = None,
 ) -> None:
     """Find checkpoint key collisions in a cluster design and propose repairs.
 
@@ -222,22 +225,22 @@ def review(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them
     Example: clusckpt review today.json --since review-of-may.json
     Example: clusckpt review --fleet exports --output results
     """
-    require_fitting(context)
+    validate_options(context)
     known = load_baseline(baseline) if baseline else None
     accepted = accepted_on(known, datetime.now(UTC).date()) if known else {}
     if fleet is not None:
-        from clusckpt.cli.review_fleet import FleetOptions, fleet_status
+        from clusckpt.cli.review_fleet import FleetOptions, run_fleet_review
         from clusckpt.design.fleet.task import Task
 
-        asked = FleetOptions(fleet, glob, jobs, timeout, scheduler, parquet, form, output)
-        raise typer.Exit(fleet_status(asked, Task(repair, fail_on, accepted)))
-    given, replacing = read_design(files or ()), chosen_stand_ins(stand_ins)
-    if replacing is not None:
-        given = with_stand_ins(given, replacing)
-        fail = [replacing.node(one) for one in fail]
-        keep(replacing, stand_ins)
+        options = FleetOptions(fleet, glob, jobs, timeout, scheduler, parquet, form, output)
+        raise typer.Exit(run_fleet_review(options, Task(repair, fail_on, accepted)))
+    given, pseudonyms = read_design(files or ()), open_pseudonyms(stand_ins)
+    if pseudonyms is not None:
+        given = with_stand_ins(given, pseudonyms)
+        fail = [pseudonyms.node(node) for node in fail]
+        save_pseudonyms(pseudonyms, stand_ins)
     terms = Terms(
-        rules=rulebook(chosen_reading(reading)),
+        rules=rulebook(resolve_reading(reading)),
         means=repair,
         fail_on=fail_on,
         accepted=accepted,
@@ -256,27 +259,27 @@ def review(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them
         elif form is ReviewFormat.TEXT:
             show_review(console, document)
         else:
-            write_exactly(console, _render(form, document, reviewed))
+            write_verbatim(console, _render(form, document, reviewed))
     raise typer.Exit(document.status)
 
 
-def require_fitting(context: typer.Context) -> None:
+def validate_options(context: typer.Context) -> None:
     """Make sure that the arguments are about one cluster or about a fleet, and not about both.
 
     Raises:
         typer.BadParameter: they are about both, or about neither.
     """
-    sources = {one: context.get_parameter_source(one) for one in context.params}
-    given = {one for one, source in sources.items() if source and source.name == "COMMANDLINE"}
+    sources = {name: context.get_parameter_source(name) for name in context.params}
+    given = {name for name, source in sources.items() if source and source.name == "COMMANDLINE"}
     if not context.params["files"]:
         given.discard("files")  # some releases of click name the command line as their source
     fleet = "fleet" in given
-    wrong = sorted(given & (OF_ONE_CLUSTER if fleet else OF_A_FLEET))
+    wrong = sorted(given & (SINGLE_CLUSTER_PARAMETERS if fleet else FLEET_PARAMETERS))
     if wrong:
-        told = " and ".join(
-            "FILE" if one == "files" else f"--{one.replace('_', '-')}" for one in wrong
+        names = " and ".join(
+            "FILE" if name == "files" else f"--{name.replace('_', '-')}" for name in wrong
         )
-        message = f"{told} {'cannot be used' if fleet else 'can only be used'} with --fleet"
+        message = f"{names} {'cannot be used' if fleet else 'can only be used'} with --fleet"
         raise typer.BadParameter(message)
     compared = sorted(given & {"baseline", "since"})
     if compared and "stand_ins" in given:

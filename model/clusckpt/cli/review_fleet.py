@@ -16,7 +16,7 @@ from rich.console import Console
 
 from clusckpt.cli.errors import INTERRUPTED
 from clusckpt.cli.options import ReviewFormat
-from clusckpt.cli.output import notes, opened, write_exactly, write_json
+from clusckpt.cli.output import opened, stderr_console, write_json, write_verbatim
 from clusckpt.cli.progress import transient_bar
 from clusckpt.design.fleet.discovery import clusters_in
 from clusckpt.design.fleet.page import fleet_page
@@ -29,10 +29,10 @@ from clusckpt.files.atomic_write import write_file
 from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.formats.fleet import FleetSummary
 
-FORMS: Final[Mapping[str, Callable[[Console, FleetSummary], None]]] = {
-    ReviewFormat.TEXT: lambda console, told: console.print(fleet_text(told), soft_wrap=False),
-    ReviewFormat.JSON: lambda console, told: write_json(console, msgspec.to_builtins(told)),
-    ReviewFormat.HTML: lambda console, told: write_exactly(console, fleet_page(told)),
+WRITERS: Final[Mapping[str, Callable[[Console, FleetSummary], None]]] = {
+    ReviewFormat.TEXT: lambda console, summary: console.print(fleet_text(summary), soft_wrap=False),
+    ReviewFormat.JSON: lambda console, summary: write_json(console, msgspec.to_builtins(summary)),
+    ReviewFormat.HTML: lambda console, summary: write_verbatim(console, fleet_page(summary)),
 }
 """The forms in which a summary can be written."""
 
@@ -51,75 +51,75 @@ class FleetOptions:
     output: Path | None
 
 
-def fleet_status(asked: FleetOptions, task: Task) -> int:
+def run_fleet_review(options: FleetOptions, task: Task) -> int:
     """Review a fleet and write what it came to; the exit status.
 
     Raises:
         UnusableInput: there is no cluster, an extra is missing, or a file cannot be written.
         typer.BadParameter: a fleet has no answer in that form, or tables have no folder.
     """
-    if asked.form not in FORMS:
-        message = f"{asked.form} is not available with --fleet; choose from {', '.join(FORMS)}"
+    if options.form not in WRITERS:
+        message = f"{options.form} is not available with --fleet; choose from {', '.join(WRITERS)}"
         raise typer.BadParameter(message, param_hint="--format")
-    if asked.parquet and asked.output is None:
+    if options.parquet and options.output is None:
         message = "no output folder; specify one with --output"
         raise typer.BadParameter(message, param_hint="--parquet")
     try:
-        summary = _summary(asked, task)
+        summary = _review_and_summarize(options, task)
     except KeyboardInterrupt:
-        saved = "rerun the command to resume" if asked.output else "use --output to save progress"
-        notes().print(f"clusckpt: interrupted; {saved}")
+        saved = "rerun the command to resume" if options.output else "use --output to save progress"
+        stderr_console().print(f"clusckpt: interrupted; {saved}")
         return INTERRUPTED
     with opened(None) as console:
-        FORMS[asked.form](console, summary)
+        WRITERS[options.form](console, summary)
     return summary.status
 
 
-def _summary(asked: FleetOptions, task: Task) -> FleetSummary:
+def _review_and_summarize(options: FleetOptions, task: Task) -> FleetSummary:
     """Review what is new, and write the tables and the page if a folder is named for them."""
-    reviewers = _reviewers(asked, task)
-    write_tables = _tables(parquet=asked.parquet)
-    clusters = clusters_in(asked.folder, asked.pattern, asked.output)
-    with _results_folder(asked.output) as folder, open_results(folder) as results:
+    reviewers = _reviewers(options, task)
+    write_tables = _table_writers(parquet=options.parquet)
+    clusters = clusters_in(options.folder, options.pattern, options.output)
+    with _results_folder(options.output) as folder, open_results(folder) as results:
         with transient_bar("reviewing", len(clusters)) as advance:
             done = partial(advance, 1, len(clusters))
-            review_fleet(asked.folder, clusters, task, results, reviewers, done)
-        summary = summarised(str(asked.folder), results)
-        if asked.output is not None:
+            review_fleet(options.folder, clusters, task, results, reviewers, done)
+        summary = summarised(str(options.folder), results)
+        if options.output is not None:
             for write in write_tables:
                 write(folder, results)
             write_file(folder / "summary.html", fleet_page(summary).encode())
     return summary
 
 
-def require(package: str, option: str) -> None:
+def require_package(package: str, option: str) -> None:
     """Make sure that a package of the extra is there, before anything is reviewed.
 
     Raises:
         UnusableInput: it is not installed.
     """
     if find_spec(package) is None:
-        came, allowed = f"missing Python package {package}", 'the optional "fleet" dependencies'
-        raise UnusableInput(option, None, came, allowed, f"run: pip install {package}")
+        problem, allowed = f"missing Python package {package}", 'the optional "fleet" dependencies'
+        raise UnusableInput(option, None, problem, allowed, f"run: pip install {package}")
 
 
-def _reviewers(asked: FleetOptions, task: Task) -> Reviewers:
-    if asked.scheduler is None:
-        jobs = asked.jobs or os.cpu_count() or 1
-        return partial(review_in_processes, task=task, jobs=jobs, timeout_s=asked.timeout_s)
-    require("distributed", "--scheduler")
+def _reviewers(options: FleetOptions, task: Task) -> Reviewers:
+    if options.scheduler is None:
+        jobs = options.jobs or os.cpu_count() or 1
+        return partial(review_in_processes, task=task, jobs=jobs, timeout_s=options.timeout_s)
+    require_package("distributed", "--scheduler")
     from clusckpt.design.fleet.scheduler import review_on_scheduler
 
     return partial(
-        review_on_scheduler, task=task, address=asked.scheduler, timeout_s=asked.timeout_s
+        review_on_scheduler, task=task, address=options.scheduler, timeout_s=options.timeout_s
     )
 
 
-def _tables(*, parquet: bool) -> Iterable[Callable[[Path, Results], None]]:
+def _table_writers(*, parquet: bool) -> Iterable[Callable[[Path, Results], None]]:
     """What writes the tables."""
     if not parquet:
         return (write_json_lines,)
-    require("pyarrow", "--parquet")
+    require_package("pyarrow", "--parquet")
     from clusckpt.design.fleet.parquet import write_parquet
 
     return write_json_lines, write_parquet

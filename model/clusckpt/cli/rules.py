@@ -22,51 +22,53 @@ from clusckpt_spec.register import RULES, Rule, RuleID, rule
 from clusckpt_spec.register.record import PENDING, LinkKind
 
 
-def chosen_advice(identifier: str | None) -> tuple[Advice, ...]:
+def select_advice(identifier: str | None) -> tuple[Advice, ...]:
     """The piece of advice with that ID, or all.
 
     Raises:
         typer.BadParameter: if there is none; the message lists the IDs.
     """
-    chosen = tuple(one for one in EVERY_ADVICE if identifier in {None, one.id})
+    chosen = tuple(advice for advice in EVERY_ADVICE if identifier in {None, advice.id})
     if not chosen:
-        allowed = ", ".join(one.id for one in EVERY_ADVICE)
+        allowed = ", ".join(advice.id for advice in EVERY_ADVICE)
         message = f"unknown advice ID {quoted(identifier or '')}; expected one of: {allowed}"
         raise typer.BadParameter(message, param_hint="ID")
     return chosen
 
 
-def show_advice(console: Console, chosen: Iterable[Advice]) -> None:
+def print_advice(console: Console, chosen: Iterable[Advice]) -> None:
     """Write each piece of advice with its example and its source."""
-    console.print(Group(*(part for one in chosen for part in _told(one))), soft_wrap=False)
+    console.print(
+        Group(*(part for advice in chosen for part in _render_advice(advice))), soft_wrap=False
+    )
 
 
-def _told(advice: Advice) -> Iterator[RenderableType]:
+def _render_advice(advice: Advice) -> Iterator[RenderableType]:
     yield plain(f"{advice.id} ({advice.level}): {advice.title}", "bold")
     yield indented(plain(f"{advice.reason} {advice.advice}"))
-    yield indented(plain(f"example: {'; '.join(_example(advice))}"))
+    yield indented(plain(f"example: {'; '.join(_example_locations(advice))}"))
     yield indented(plain(f"source: {advice.source}"))
     yield ""
 
 
-def described_advice(chosen: Iterable[Advice]) -> list[dict[str, Any]]:
+def advice_json(chosen: Iterable[Advice]) -> list[dict[str, Any]]:
     """Advice for programs; each example is a design that `clusckpt review` reads."""
     return [
         {
-            "id": one.id,
-            "level": one.level,
-            "title": one.title,
-            "reason": one.reason,
-            "advice": one.advice,
-            "source": one.source,
-            "example": msgspec.to_builtins(one.example),
-            "places": _example(one),
+            "id": advice.id,
+            "level": advice.level,
+            "title": advice.title,
+            "reason": advice.reason,
+            "advice": advice.advice,
+            "source": advice.source,
+            "example": msgspec.to_builtins(advice.example),
+            "places": _example_locations(advice),
         }
-        for one in chosen
+        for advice in chosen
     ]
 
 
-def _example(advice: Advice) -> list[str]:
+def _example_locations(advice: Advice) -> list[str]:
     """Where its example has what is advised against."""
     return [str(place) for place in places_of_advice(advice.example, [advice])[advice.id]]
 
@@ -75,21 +77,21 @@ UNEXPLAINED = "?"
 """Stands where a column is empty and nothing says why; there must be none."""
 
 
-def show_table(console: Console, rules: Iterable[RuleID]) -> None:
+def print_table(console: Console, rules: Iterable[RuleID]) -> None:
     """Write a line per rule: of every reading three counts, or the letter of a reason."""
     chosen = set(rules)
     cells = [cell for cell in table() if cell.rule in chosen]
-    letters = _lettered(cells)
+    letters = _letters_by_reason(cells)
     width = max(len(rule) for rule in chosen)
     columns = {name: max(len(name), 9) for name in READINGS}
     heading = "  ".join(f"{name:{size}}" for name, size in columns.items())
     console.print(f"{'':{width}}  {heading}".rstrip())
-    for one in (one for one in RuleID if one in chosen):
-        row = {cell.reading: cell for cell in cells if cell.rule is one}
+    for rule_id in (rule_id for rule_id in RuleID if rule_id in chosen):
+        row = {cell.reading: cell for cell in cells if cell.rule is rule_id}
         counts = "  ".join(
             f"{_counts(row[name], letters):{size}}" for name, size in columns.items()
         )
-        console.print(f"{one:{width}}  {counts}".rstrip())
+        console.print(f"{rule_id:{width}}  {counts}".rstrip())
     console.print(f"\nEach cell counts: {', '.join(Column)}.")
     if letters:
         console.print("A letter means that the count is zero, for this reason:")
@@ -97,7 +99,7 @@ def show_table(console: Console, rules: Iterable[RuleID]) -> None:
         console.print(f"  {letter}  {escape(reason)}")
 
 
-def described_table(rules: Iterable[RuleID]) -> list[dict[str, Any]]:
+def table_json(rules: Iterable[RuleID]) -> list[dict[str, Any]]:
     """Every cell for programs, with names instead of counts."""
     chosen = set(rules)
     return [
@@ -113,7 +115,7 @@ def described_table(rules: Iterable[RuleID]) -> list[dict[str, Any]]:
     ]
 
 
-def _lettered(cells: Sequence[Cell]) -> dict[str, str]:
+def _letters_by_reason(cells: Sequence[Cell]) -> dict[str, str]:
     """A letter for every reason, in the order in which the reasons come."""
     reasons = dict.fromkeys(reason for cell in cells for reason in cell.reasons.values())
     return dict(zip(reasons, ascii_lowercase, strict=False))
@@ -169,12 +171,12 @@ def rules(
     no formal clause, model clause, proof, test, planted bug or test vector.
     """
     if as_advice:
-        advice = chosen_advice(identifier)
+        advice = select_advice(identifier)
         with opened(output) as console:
             if form is Format.JSON:
-                write_json(console, described_advice(advice))
+                write_json(console, advice_json(advice))
             else:
-                show_advice(console, advice)
+                print_advice(console, advice)
         return
     orphans = list(faults())
     chosen = list(RULES.values()) if identifier is None else [rule(identifier)]
@@ -182,21 +184,21 @@ def rules(
         if as_table:
             ids = [entry.id for entry in chosen]
             if form is Format.JSON:
-                write_json(console, described_table(ids))
+                write_json(console, table_json(ids))
             else:
-                show_table(console, ids)
+                print_table(console, ids)
         elif form is Format.JSON:
-            write_json(console, [described(entry) for entry in chosen])
+            write_json(console, [rule_json(entry) for entry in chosen])
         elif identifier is not None:
-            show(console, chosen[0])
+            print_rule(console, chosen[0])
         else:
-            show_list(console, chosen)
+            print_list(console, chosen)
             for fault in orphans:
                 console.print(f"[red]orphan[/red] {fault.rule} {fault.kind}: {fault.reason}")
     raise typer.Exit(1 if orphans and identifier is None else 0)
 
 
-def show_list(console: Console, chosen: list[Rule]) -> None:
+def print_list(console: Console, chosen: list[Rule]) -> None:
     """Write a line per rule, then how many links are pending for which issue."""
     for entry in chosen:
         console.print(f"[bold]{entry.id.value:29}[/bold] {entry.grade.value:17} {entry.title}")
@@ -206,7 +208,7 @@ def show_list(console: Console, chosen: list[Rule]) -> None:
         console.print(f"pending  {reason}: {counted}")
 
 
-def show(console: Console, entry: Rule) -> None:
+def print_rule(console: Console, entry: Rule) -> None:
     """Write everything about one rule."""
     console.print(f"[bold]{entry.id}[/bold]  {entry.title}  ({entry.grade})")
     console.print(f"“{escape(entry.sentence)}”")
@@ -223,7 +225,7 @@ def show(console: Console, entry: Rule) -> None:
             console.print("  none")
 
 
-def described(entry: Rule) -> dict[str, Any]:
+def rule_json(entry: Rule) -> dict[str, Any]:
     """A rule for programs."""
     return {
         "id": entry.id.value,

@@ -16,7 +16,7 @@ from typing import Any, NoReturn, TextIO
 from clusckpt.files.errors import UnusableInput
 
 
-class ReaderGone(Exception):
+class OutputClosed(Exception):
     """Raised when nobody reads standard output any more."""
 
 
@@ -24,13 +24,13 @@ class ReaderGone(Exception):
 def standard_streams() -> Iterator[None]:
     """Let all that is printed meanwhile go through streams that do as the module says.
 
-    What is written to standard output then raises `ReaderGone` if nobody reads it any more, and
+    What is written to standard output then raises `OutputClosed` if nobody reads it any more, and
     `UnusableInput` if it cannot be written. Of standard error, nobody could be told.
     """
-    _open_closed_ones()
+    _reopen_closed_streams()
     with (
-        redirect_stdout(_made_of(sys.stdout, _end)),
-        redirect_stderr(_made_of(sys.stderr, lambda _: None)),
+        redirect_stdout(_wrap(sys.stdout, _raise_output_error)),
+        redirect_stderr(_wrap(sys.stderr, lambda _: None)),
     ):
         try:
             yield
@@ -39,7 +39,7 @@ def standard_streams() -> Iterator[None]:
             sys.stdout.flush()
 
 
-def _open_closed_ones() -> None:
+def _reopen_closed_streams() -> None:
     """Put something in the place of closed streams, so that no other file gets their numbers."""
     if sys.stdin is None:
         sys.stdin = os.fdopen(os.open(os.devnull, os.O_RDONLY), encoding="utf-8")
@@ -49,24 +49,24 @@ def _open_closed_ones() -> None:
         sys.stderr = os.fdopen(os.open(os.devnull, os.O_WRONLY), "w", encoding="utf-8")
 
 
-def _made_of(stream: TextIO, failed: Callable[[OSError], None]) -> TextIO:
+def _wrap(stream: TextIO, on_error: Callable[[OSError], None]) -> TextIO:
     """A stream that writes where another does."""
     if not isinstance(stream, TextIOWrapper):
         return stream
     stream.flush()
-    bytes_ = BufferedWriter(_Bytes(getattr(stream.buffer, "raw", stream.buffer), failed))
+    buffer = BufferedWriter(_GuardedWriter(getattr(stream.buffer, "raw", stream.buffer), on_error))
     if stream.isatty():
-        return TextIOWrapper(bytes_, stream.encoding, errors="replace", line_buffering=True)
-    at_once = stream is sys.stderr
-    return TextIOWrapper(bytes_, "utf-8", "backslashreplace", "\n", line_buffering=at_once)
+        return TextIOWrapper(buffer, stream.encoding, errors="replace", line_buffering=True)
+    line_buffered = stream is sys.stderr
+    return TextIOWrapper(buffer, "utf-8", "backslashreplace", "\n", line_buffering=line_buffered)
 
 
-class _Bytes(RawIOBase):
+class _GuardedWriter(RawIOBase):
     """The bytes of a stream, up to the first that cannot be written; none is tried after it."""
 
-    def __init__(self, raw: Any, failed: Callable[[OSError], None]) -> None:  # noqa: ANN401 - any file
+    def __init__(self, raw: Any, on_error: Callable[[OSError], None]) -> None:  # noqa: ANN401 - any file
         self._raw = raw
-        self._failed = failed
+        self._failed = on_error
         self._has_failed = False
 
     def writable(self) -> bool:
@@ -78,26 +78,26 @@ class _Bytes(RawIOBase):
     def fileno(self) -> int:
         return int(self._raw.fileno())
 
-    def write(self, some: Any) -> int | None:  # noqa: ANN401 - whatever has bytes
+    def write(self, data: Any) -> int | None:  # noqa: ANN401 - whatever has bytes
         if not self._has_failed:
             try:
-                written: int | None = self._raw.write(some)
+                written: int | None = self._raw.write(data)
             except OSError as error:
                 self._has_failed = True
                 self._failed(error)
             else:
                 return written
-        return len(some)
+        return len(data)
 
 
-def _end(error: OSError) -> NoReturn:
+def _raise_output_error(error: OSError) -> NoReturn:
     """End the command because of what is wrong with standard output."""
     # Windows calls it an invalid argument.
     if isinstance(error, BrokenPipeError) or error.errno == errno.EINVAL:
-        raise ReaderGone from error
+        raise OutputClosed from error
     place = "standard output"
     reason = error.strerror or error
-    came = f"output that cannot be written ({reason})"
+    problem = f"output that cannot be written ({reason})"
     allowed = "a terminal, an open pipe, or a file on a disk with free space"
     advice = "use --output to write to another file"
-    raise UnusableInput(place, None, came, allowed, advice, f"cannot write: {reason}") from error
+    raise UnusableInput(place, None, problem, allowed, advice, f"cannot write: {reason}") from error

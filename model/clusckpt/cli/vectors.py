@@ -73,18 +73,18 @@ def vectors(
         raise typer.BadParameter(message, param_hint="--regenerate")
     with opened(None) as console:
         if check:
-            raise typer.Exit(1 if _differences(console) else 0)
+            raise typer.Exit(1 if _print_differences(console) else 0)
         if output is not None:
-            _write(console, output, _anew() if regenerate else shipped())
+            _write_files(console, output, _regenerate() if regenerate else shipped())
         elif case is not None:
-            _explain(console, case)
+            _explain_case(console, case)
         elif every or of_rule is not None:
-            _list(console, None if of_rule is None else rule(of_rule).id.value)
+            _list_cases(console, None if of_rule is None else rule(of_rule).id.value)
         else:
-            _summary(console)
+            _print_summary(console)
 
 
-def _summary(console: Console) -> None:
+def _print_summary(console: Console) -> None:
     manifest = committed_manifest()
     for name, entry in manifest.files.items():
         title = committed()[name].title
@@ -97,51 +97,51 @@ def _summary(console: Console) -> None:
         console.print(f"{what} covered: {len(getattr(covered, what))}")
 
 
-def _list(console: Console, of_rule: str | None) -> None:
+def _list_cases(console: Console, of_rule: str | None) -> None:
     for name, file in committed().items():
-        for one in file.cases:
-            if of_rule is None or of_rule in one.rules:
-                console.print(escape(f"{one.id}  {name.removesuffix('.json'):10}  {one.title}"))
+        for case in file.cases:
+            if of_rule is None or of_rule in case.rules:
+                console.print(escape(f"{case.id}  {name.removesuffix('.json'):10}  {case.title}"))
 
 
-def _explain(console: Console, identity: str) -> None:
-    if reason := ledger().withdrawn.get(identity):
-        console.print(escape(f"{identity} is withdrawn. {reason}"))
+def _explain_case(console: Console, case_id: str) -> None:
+    if reason := ledger().withdrawn.get(case_id):
+        console.print(escape(f"{case_id} is withdrawn. {reason}"))
         return
     try:
-        file, case = found(identity)
+        file, case = found(case_id)
     except UnknownCase as unknown:
         raise typer.BadParameter(str(unknown), param_hint="--explain") from unknown
     for line in told(file, case):
         console.print(escape(line))
 
 
-def _differences(console: Console) -> int:
+def _print_differences(console: Console) -> int:
     """Compare what is generated with what is shipped, and say how many files differ."""
     files = generated()
-    wrong = unaccounted(ledger(), ids_of(files))
+    problems = unaccounted(ledger(), ids_of(files))
     for name, content in files.items():
         file = folder().joinpath(name)
         if not file.is_file() or file.read_bytes() != content:
-            wrong.append(f"{name} differs from the generated file")
-    for fault in wrong:
+            problems.append(f"{name} differs from the generated file")
+    for fault in problems:
         console.print(f"[red]{escape(fault)}[/red]")
-    if wrong:
+    if problems:
         console.print(
             "run `clusckpt vectors --regenerate --output FOLDER` and review the differences"
         )
     else:
         console.print(f"{len(files)} files are up to date")
-    return len(wrong)
+    return len(problems)
 
 
-def _anew() -> dict[str, bytes]:
+def _regenerate() -> dict[str, bytes]:
     files = generated()
     files[LEDGER_NAME] = extended(ledger(), ids_of(files))
     return files
 
 
-def _write(console: Console, output: Path, files: Mapping[str, bytes]) -> None:
+def _write_files(console: Console, output: Path, files: Mapping[str, bytes]) -> None:
     make_folder(output)
     for name, content in files.items():
         write_file(output / name, content)

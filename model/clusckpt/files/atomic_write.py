@@ -31,7 +31,7 @@ def replaced(path: Path, option: str = "--output") -> Iterator[BinaryIO]:
         UnusableInput: it cannot be written.
     """
     try:
-        target, old = _target(path)
+        target, old = _resolve(path)
         if old is not None and not _is_replaceable(old):
             with path.open("wb") as stream:
                 yield stream
@@ -44,12 +44,12 @@ def replaced(path: Path, option: str = "--output") -> Iterator[BinaryIO]:
             with part.open("xb") as stream:
                 yield stream
             if old is not None:
-                _resemble(part, old)
+                _copy_permissions(part, old)
             part.replace(target)
         finally:
             part.unlink(missing_ok=True)
     except OSError as error:
-        raise _refusal(path, "file", error, option) from error
+        raise _write_error(path, "file", error, option) from error
 
 
 def write_file(path: Path, content: bytes, option: str = "--output") -> None:
@@ -71,10 +71,10 @@ def make_folder(path: Path, option: str = "--output") -> None:
     try:
         path.mkdir(parents=True, exist_ok=True)
     except (OSError, ValueError) as error:
-        raise _refusal(path, "folder", error, option) from error
+        raise _write_error(path, "folder", error, option) from error
 
 
-def _target(path: Path) -> tuple[Path, os.stat_result | None]:
+def _resolve(path: Path) -> tuple[Path, os.stat_result | None]:
     """What a path leads to, and its status if it is there."""
     try:
         target = Path(os.path.realpath(path))
@@ -94,7 +94,7 @@ def _is_replaceable(old: os.stat_result) -> bool:
     return stat.S_ISREG(old.st_mode)
 
 
-def _resemble(part: Path, old: os.stat_result) -> None:
+def _copy_permissions(part: Path, old: os.stat_result) -> None:
     """Give a file the owner, if that can be, and the permissions of another."""
     if sys.platform != "win32":
         with suppress(OSError):
@@ -102,7 +102,7 @@ def _resemble(part: Path, old: os.stat_result) -> None:
     part.chmod(stat.S_IMODE(old.st_mode))
 
 
-def _refusal(path: Path, kind: str, error: OSError | ValueError, option: str) -> UnusableInput:
-    came = f"a {kind} that cannot be written ({getattr(error, 'strerror', None) or error})"
+def _write_error(path: Path, kind: str, error: OSError | ValueError, option: str) -> UnusableInput:
+    problem = f"a {kind} that cannot be written ({getattr(error, 'strerror', None) or error})"
     allowed = "a path in a writable folder with enough free space"
-    return UnusableInput(str(path), None, came, allowed, f"choose another {option}")
+    return UnusableInput(str(path), None, problem, allowed, f"choose another {option}")

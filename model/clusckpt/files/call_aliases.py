@@ -28,17 +28,17 @@ _CMDLETS: Final[Mapping[str, type[AnyEvent]]] = MappingProxyType(
     }
 )
 
-_CHECKPOINT: Final = (
+_CHECKPOINT_ADVICE: Final = (
     'use ClusterResourceControl with the "resource", the "code" '
     'CLUSCTL_RESOURCE_{}_REGISTRY_CHECKPOINT and the key as "input"'
 )
 
-_INSTEAD: Final[Mapping[str, str]] = MappingProxyType(
+_ALTERNATIVES: Final[Mapping[str, str]] = MappingProxyType(
     {
         "startclustergroup": "use one OnlineClusterResource event for each resource in the group",
         "stopclustergroup": "use one OfflineClusterResource event for each resource in the group",
-        "addclustercheckpoint": _CHECKPOINT.format("ADD"),
-        "removeclustercheckpoint": _CHECKPOINT.format("DELETE"),
+        "addclustercheckpoint": _CHECKPOINT_ADVICE.format("ADD"),
+        "removeclustercheckpoint": _CHECKPOINT_ADVICE.format("DELETE"),
         "newitem": (
             "use RegCreateKeyEx; New-Item -Force deletes an existing key, so in that case put "
             "RegDeleteTree first"
@@ -46,14 +46,14 @@ _INSTEAD: Final[Mapping[str, str]] = MappingProxyType(
     }
 )
 
-_STOPS: Final = re.compile(
+_NODE_STOP: Final = re.compile(
     r"reboot|shut.?down|(?:stop|restart|suspend|drain).*(?:node|computer|server)"
     r"|(?:node|computer|server).*(?:stop|restart|down|drain)",
     re.IGNORECASE,
 )
 """Words for a node that somebody stops, or stops and starts."""
 
-_IN_ORDER: Final = (
+_NODE_STOP_ADVICE: Final = (
     "for a clean shutdown, use MoveClusterGroup for each group that moved, or "
     "OfflineClusterResource for each resource that went offline, then NodeCrash, and NodeJoin if "
     "the node restarted; for an abrupt stop, use NodeCrash alone"
@@ -66,17 +66,19 @@ def event_of_cmdlet(call: str) -> type[AnyEvent] | None:
     >>> event_of_cmdlet("Stop-ClusterResource").__name__
     'OfflineClusterResource'
     """
-    return _CMDLETS.get(_plain(call))
+    return _CMDLETS.get(_normalize(call))
 
 
-def written_instead(call: str) -> str | None:
+def suggest_events(call: str) -> str | None:
     """What to write for something that is no single event; None if nobody knows what is meant.
 
-    >>> written_instead("Stop-ClusterGroup")
+    >>> suggest_events("Stop-ClusterGroup")
     'use one OfflineClusterResource event for each resource in the group'
     """
-    return _INSTEAD.get(_plain(call)) or (_IN_ORDER if _STOPS.search(call) else None)
+    return _ALTERNATIVES.get(_normalize(call)) or (
+        _NODE_STOP_ADVICE if _NODE_STOP.search(call) else None
+    )
 
 
-def _plain(call: str) -> str:
+def _normalize(call: str) -> str:
     return call.replace("-", "").lower()

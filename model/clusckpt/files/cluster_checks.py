@@ -9,40 +9,40 @@ from graphlib import CycleError, TopologicalSorter
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.files.key_checks import (
-    WELL_WRITTEN,
+    VALID_KEY,
     KnownNames,
     crypto_fault,
-    faulty,
+    duplicate_faults,
+    invalid_name_faults,
     key_fault,
-    repeated,
 )
 from clusckpt.files.locations import Fault, Found, Location
 from clusckpt.files.messages import listed, quoted
 from clusckpt_spec.formats.cluster import Cluster, Resource
 
 
-def checkpoint_faults(resource: Resource, at: Location) -> Iterator[Found]:
+def checkpoint_faults(resource: Resource, parent: Location) -> Iterator[Found]:
     """Find what is wrong with the checkpoints of a resource.
 
     Args:
         resource: The resource.
-        at: Where it stands in the document.
+        parent: Where it stands in the document.
     """
-    yield from _registry_faults(resource, at)
-    yield from _crypto_faults(resource, at)
+    yield from _registry_faults(resource, parent)
+    yield from _crypto_faults(resource, parent)
 
 
-def _registry_faults(resource: Resource, at: Location) -> Iterator[Found]:
-    if _are_well_written([entry.key for entry in resource.registry_checkpoints]):
+def _registry_faults(resource: Resource, parent: Location) -> Iterator[Found]:
+    if _are_valid_and_unique([entry.key for entry in resource.registry_checkpoints]):
         return
     named: list[tuple[Location, str]] = [
-        ((*at, "registry_checkpoints", place, "key"), checkpoint.key)
-        for place, checkpoint in enumerate(resource.registry_checkpoints)
+        ((*parent, "registry_checkpoints", index, "key"), checkpoint.key)
+        for index, checkpoint in enumerate(resource.registry_checkpoints)
     ]
     for location, key in named:
         if fault := key_fault(key):
             yield location, fault
-    for location, fault in repeated("key", named):
+    for location, fault in duplicate_faults("key", named):
         allowed = (
             "each key at most once per resource, ignoring case and registry view "
             "(CKPT-ADD-REGISTRY: ERROR_ALREADY_EXISTS 183; A10)"
@@ -50,25 +50,25 @@ def _registry_faults(resource: Resource, at: Location) -> Iterator[Found]:
         yield location, fault._replace(allowed=allowed, advice="remove one of the two checkpoints")
 
 
-def _are_well_written(keys: list[str]) -> bool:
+def _are_valid_and_unique(keys: list[str]) -> bool:
     """Whether no key has a fault and none is there twice, which is nearly always so."""
-    return all(map(WELL_WRITTEN.fullmatch, keys)) and len(set(map(fold, keys))) == len(keys)
+    return all(map(VALID_KEY.fullmatch, keys)) and len(set(map(fold, keys))) == len(keys)
 
 
-def _crypto_faults(resource: Resource, at: Location) -> Iterator[Found]:
+def _crypto_faults(resource: Resource, parent: Location) -> Iterator[Found]:
     seen: set[str] = set()
-    for place, checkpoint in enumerate(resource.crypto_checkpoints):
-        location: Location = (*at, "crypto_checkpoints", place)
+    for index, checkpoint in enumerate(resource.crypto_checkpoints):
+        location: Location = (*parent, "crypto_checkpoints", index)
         if fault := crypto_fault(checkpoint):
             yield location, fault
         if checkpoint in seen:
-            came = f"duplicate crypto checkpoint {quoted(checkpoint)}"
+            problem = f"duplicate crypto checkpoint {quoted(checkpoint)}"
             allowed = "each crypto checkpoint at most once per resource"
-            yield location, Fault(came, allowed, "remove one of the two checkpoints")
+            yield location, Fault(problem, allowed, "remove one of the two checkpoints")
         seen.add(checkpoint)
 
 
-Named = list[tuple[Location, str]]
+LocatedNames = list[tuple[Location, str]]
 
 
 def cluster_faults(cluster: Cluster) -> Iterator[Found]:
@@ -79,84 +79,86 @@ def cluster_faults(cluster: Cluster) -> Iterator[Found]:
     nodes = KnownNames("node", cluster.nodes)
     groups = KnownNames("group", (group.name for group in cluster.groups))
     resources = KnownNames("resource", (resource.name for resource in cluster.resources))
-    for place, resource in enumerate(cluster.resources):
-        at: Location = ("resources", place)
-        yield from groups.unknown([((*at, "group"), resource.group)])
-        yield from _possible_owner_faults(resource, at, nodes)
-        yield from _dependency_faults(resource, at, resources, owners)
-        yield from checkpoint_faults(resource, at)
-        for index, required in enumerate(resource.required_keys):
+    for index, resource in enumerate(cluster.resources):
+        parent: Location = ("resources", index)
+        yield from groups.unknown([((*parent, "group"), resource.group)])
+        yield from _possible_owner_faults(resource, parent, nodes)
+        yield from _dependency_faults(resource, parent, resources, owners)
+        yield from checkpoint_faults(resource, parent)
+        for key_index, required in enumerate(resource.required_keys):
             if fault := key_fault(required.key):
-                yield (*at, "required_keys", index, "key"), fault
+                yield (*parent, "required_keys", key_index, "key"), fault
     yield from _cycle_faults(cluster)
 
 
 def _name_faults(cluster: Cluster) -> Iterator[Found]:
-    kinds: dict[str, Named] = {
-        "node": [(("nodes", place), name) for place, name in enumerate(cluster.nodes)],
+    kinds: dict[str, LocatedNames] = {
+        "node": [(("nodes", index), name) for index, name in enumerate(cluster.nodes)],
         "group": [
-            (("groups", place, "name"), group.name) for place, group in enumerate(cluster.groups)
+            (("groups", index, "name"), group.name) for index, group in enumerate(cluster.groups)
         ],
         "resource": [
-            (("resources", place, "name"), resource.name)
-            for place, resource in enumerate(cluster.resources)
+            (("resources", index, "name"), resource.name)
+            for index, resource in enumerate(cluster.resources)
         ],
     }
     if not cluster.nodes and "nodes" not in cluster.not_known:
         advice = "list the nodes; collisions cannot be analyzed without them"
         yield ("nodes",), Fault("a cluster without nodes", "at least one node", advice)
     for kind, named in kinds.items():
-        yield from faulty(kind, named)
-        yield from repeated(kind, named)
+        yield from invalid_name_faults(kind, named)
+        yield from duplicate_faults(kind, named)
     identified = [
-        (("resources", place, "id"), resource.id)
-        for place, resource in enumerate(cluster.resources)
+        (("resources", index, "id"), resource.id)
+        for index, resource in enumerate(cluster.resources)
         if resource.id
     ]
-    yield from repeated("resource id", identified)
+    yield from duplicate_faults("resource id", identified)
 
 
 def _group_faults(cluster: Cluster) -> Iterator[Found]:
     nodes = KnownNames("node", cluster.nodes)
-    for place, group in enumerate(cluster.groups):
+    for index, group in enumerate(cluster.groups):
         if group.owner is not None:
-            yield from nodes.unknown([(("groups", place, "owner"), group.owner)])
-        preferred: Named = [
-            (("groups", place, "preferred_owners", at), name)
-            for at, name in enumerate(group.preferred_owners)
+            yield from nodes.unknown([(("groups", index, "owner"), group.owner)])
+        preferred: LocatedNames = [
+            (("groups", index, "preferred_owners", position), name)
+            for position, name in enumerate(group.preferred_owners)
         ]
         yield from nodes.unknown(preferred)
-        yield from repeated("preferred owner", preferred)
+        yield from duplicate_faults("preferred owner", preferred)
 
 
-def _possible_owner_faults(resource: Resource, at: Location, nodes: KnownNames) -> Iterator[Found]:
+def _possible_owner_faults(
+    resource: Resource, parent: Location, nodes: KnownNames
+) -> Iterator[Found]:
     if resource.possible_owners is None:
         return
     if not resource.possible_owners:
         yield (
-            (*at, "possible_owners"),
+            (*parent, "possible_owners"),
             Fault(
                 f"no possible owners for the resource {quoted(resource.name)}",
                 "at least one node, or no such field if the possible owners are unknown",
                 "list the nodes that can host the resource, or remove the field",
             ),
         )
-    named: Named = [
-        ((*at, "possible_owners", place), name)
-        for place, name in enumerate(resource.possible_owners)
+    named: LocatedNames = [
+        ((*parent, "possible_owners", index), name)
+        for index, name in enumerate(resource.possible_owners)
     ]
     yield from nodes.unknown(named)
-    yield from repeated("possible owner", named)
+    yield from duplicate_faults("possible owner", named)
 
 
 def _dependency_faults(
-    resource: Resource, at: Location, resources: KnownNames, groups: dict[Folded, Folded]
+    resource: Resource, parent: Location, resources: KnownNames, groups: dict[Folded, Folded]
 ) -> Iterator[Found]:
-    named: Named = [
-        ((*at, "dependencies", place), name) for place, name in enumerate(resource.dependencies)
+    named: LocatedNames = [
+        ((*parent, "dependencies", index), name) for index, name in enumerate(resource.dependencies)
     ]
     yield from resources.unknown(named)
-    yield from repeated("dependency", named)
+    yield from duplicate_faults("dependency", named)
     for location, name in named:
         if groups.get(fold(name)) not in {None, fold(resource.group)}:
             yield (
@@ -171,7 +173,7 @@ def _dependency_faults(
 
 def _cycle_faults(cluster: Cluster) -> Iterator[Found]:
     """Find dependencies that end where they began: no order of bringing online obeys them."""
-    places = {fold(resource.name): place for place, resource in enumerate(cluster.resources)}
+    places = {fold(resource.name): index for index, resource in enumerate(cluster.resources)}
     sorter = TopologicalSorter(
         {
             fold(resource.name): [fold(name) for name in resource.dependencies]

@@ -45,8 +45,8 @@ def parse_cluster(content: object, source: Source) -> Cluster:
     """
     check_format(content, CLUSTER_FORMAT, source)
     cluster = cluster_without_hives(converted(content, Cluster, source))
-    if found := next(cluster_faults(cluster), None):
-        raise source.refusal(*found)
+    if located := next(cluster_faults(cluster), None):
+        raise source.refusal(*located)
     return cluster
 
 
@@ -65,7 +65,7 @@ def check_format(content: object, expected: str, source: Source) -> None:
         return
     advice = "check the file name and the format version"
     if "format" in content:
-        came = f"unexpected format {shown(content['format'])}"
-        raise source.refusal(("format",), Fault(came, quoted(expected), advice))
+        problem = f"unexpected format {shown(content['format'])}"
+        raise source.refusal(("format",), Fault(problem, quoted(expected), advice))
     fault = Fault('missing field "format"', quoted(expected), advice)
     raise source.refusal((), fault)

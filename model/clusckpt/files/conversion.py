@@ -16,7 +16,7 @@ from clusckpt.files.messages import did_you_mean, invalid, listed, quoted
 
 
 @cache
-def _described(kind: type) -> msgspec.inspect.Type:
+def _type_info(kind: type) -> msgspec.inspect.Type:
     return msgspec.inspect.type_info(kind)
 
 
@@ -27,52 +27,52 @@ def type_at(kind: type, location: Location) -> msgspec.inspect.Type:
     >>> expectation(type_at(Cluster, ("nodes", 0)))
     'text'
     """
-    described = _described(kind)
+    info = _type_info(kind)
     for step in location:
-        inner = _inner(described, step)
+        inner = _child_type(info, step)
         if inner is None:
             break
-        described = inner
-    return described
+        info = inner
+    return info
 
 
-def fields_of(described: msgspec.inspect.Type) -> list[str]:
+def fields_of(info: msgspec.inspect.Type) -> list[str]:
     """Name the fields of a structure, the one that tags it first; of all, if there are several."""
-    if isinstance(described, msgspec.inspect.UnionType):
-        return [name for member in described.types for name in fields_of(member)]
-    if not isinstance(described, msgspec.inspect.StructType):
+    if isinstance(info, msgspec.inspect.UnionType):
+        return [name for member in info.types for name in fields_of(member)]
+    if not isinstance(info, msgspec.inspect.StructType):
         return []
-    tag = [] if described.tag_field is None else [described.tag_field]
-    return tag + [field.encode_name for field in described.fields]
+    tag = [] if info.tag_field is None else [info.tag_field]
+    return tag + [field.encode_name for field in info.fields]
 
 
-def expectation(described: msgspec.inspect.Type) -> str:
+def expectation(info: msgspec.inspect.Type) -> str:
     """Say in words what a type allows.
 
     >>> expectation(msgspec.inspect.type_info(str | None))
     'text or null'
     """
-    match described:
+    match info:
         case msgspec.inspect.UnionType():
-            return " or ".join(expectation(member) for member in described.types)
+            return " or ".join(expectation(member) for member in info.types)
         case msgspec.inspect.LiteralType():
-            return listed(str(value) for value in described.values)
+            return listed(str(value) for value in info.values)
         case msgspec.inspect.StrType(pattern=str() as pattern):
             return f"text that matches {pattern}"
-        case msgspec.inspect.IntType(ge=int() as least, le=int() as most):
-            return f"an integer from {least} to {most}"
+        case msgspec.inspect.IntType(ge=int() as minimum, le=int() as maximum):
+            return f"an integer from {minimum} to {maximum}"
         case msgspec.inspect.StructType():
-            needed = [name for name in fields_of(described) if name not in _optional(described)]
+            needed = [name for name in fields_of(info) if name not in _optional_fields(info)]
             return f"an object with the fields {listed(needed)}" if needed else "an object"
         case _:
-            return _PLAIN.get(type(described), "a value that the format allows")
+            return _SIMPLE_TYPES.get(type(info), "a value that the format allows")
 
 
-def _optional(described: msgspec.inspect.StructType) -> set[str]:
-    return {field.encode_name for field in described.fields if not field.required}
+def _optional_fields(info: msgspec.inspect.StructType) -> set[str]:
+    return {field.encode_name for field in info.fields if not field.required}
 
 
-_PLAIN: dict[type[msgspec.inspect.Type], str] = {
+_SIMPLE_TYPES: dict[type[msgspec.inspect.Type], str] = {
     msgspec.inspect.StrType: "text",
     msgspec.inspect.IntType: "an integer",
     msgspec.inspect.BoolType: "true or false",
@@ -83,19 +83,19 @@ _PLAIN: dict[type[msgspec.inspect.Type], str] = {
 }
 
 
-def _inner(described: msgspec.inspect.Type, step: str | int) -> msgspec.inspect.Type | None:
+def _child_type(info: msgspec.inspect.Type, step: str | int) -> msgspec.inspect.Type | None:
     """Find the type one step further inside; None if there is nothing inside."""
-    match described:
+    match info:
         case msgspec.inspect.UnionType():
-            found = (_inner(member, step) for member in described.types)
-            return next((inner for inner in found if inner is not None), None)
+            children = (_child_type(member, step) for member in info.types)
+            return next((inner for inner in children if inner is not None), None)
         case msgspec.inspect.StructType():
-            named = {field.encode_name: field.type for field in described.fields}
+            named = {field.encode_name: field.type for field in info.fields}
             return named.get(step) if isinstance(step, str) else None
         case msgspec.inspect.DictType():
-            return described.value_type if isinstance(step, str) else None
+            return info.value_type if isinstance(step, str) else None
         case msgspec.inspect.VarTupleType() | msgspec.inspect.ListType():
-            return described.item_type if isinstance(step, int) else None
+            return info.item_type if isinstance(step, int) else None
         case _:
             return None
 
@@ -104,8 +104,8 @@ Structure = TypeVar("Structure")
 
 DESCRIPTION = "see docs/reference/formats.md for the format"
 
-_PLACE = re.compile(r" - at `(\$[^`]*)`$")
-_STEP = re.compile(r"\.(?P<field>\w+)|\[(?P<index>\d+)\]|(?P<entry>\[\.\.\.\])")
+_PATH = re.compile(r" - at `(\$[^`]*)`$")
+_PATH_PART = re.compile(r"\.(?P<field>\w+)|\[(?P<index>\d+)\]|(?P<entry>\[\.\.\.\])")
 _MISSING = re.compile(r"Object missing required field `(.*?)`")
 _UNKNOWN = "Object contains unknown field `"
 
@@ -125,7 +125,7 @@ def converted(content: object, kind: type[Structure], source: Source) -> Structu
         return msgspec.convert(content, kind)
     except msgspec.ValidationError as error:
         message = str(error)
-        raise source.refusal(*_found(message, content, kind)) from error
+        raise source.refusal(*_explain(message, content, kind)) from error
 
 
 def plain(value: object, source: Source) -> object:
@@ -151,23 +151,23 @@ def plain(value: object, source: Source) -> object:
         raise source.refusal((), fault) from error
 
 
-def _found(message: str, content: object, kind: type) -> Found:
+def _explain(message: str, content: object, kind: type) -> Found:
     """Word one of msgspec's messages, and find the place that it is about."""
     location = _location(message, content, kind)
     expected = type_at(kind, location)
     allowed = expectation(expected)
     if missing := _MISSING.match(message):
-        came = f"missing field {quoted(missing.group(1))}"
-        return location, Fault(came, allowed, f"add the field; {DESCRIPTION}")
+        problem = f"missing field {quoted(missing.group(1))}"
+        return location, Fault(problem, allowed, f"add the field; {DESCRIPTION}")
     if message.startswith(_UNKNOWN):
         return _unknown_field(message, content, kind, location)
     value = value_at(content, location)
     return location, Fault(invalid(value), allowed, _advice(value, allowed))
 
 
-def _unknown_field(message: str, content: object, kind: type, at: Location) -> Found:
+def _unknown_field(message: str, content: object, kind: type, parent: Location) -> Found:
     """Find the field itself: its name may be made to look like a part of the message."""
-    location = at if _unknown_names(message, content, kind, at) else ()
+    location = parent if _unknown_names(message, content, kind, parent) else ()
     name = max(_unknown_names(message, content, kind, location), key=len, default="")
     fields = fields_of(type_at(kind, location))
     advice = did_you_mean(name, fields, f"remove the field; {DESCRIPTION}")
@@ -175,10 +175,12 @@ def _unknown_field(message: str, content: object, kind: type, at: Location) -> F
     return (*location, name), fault
 
 
-def _unknown_names(message: str, content: object, kind: type, at: Location) -> list[str]:
+def _unknown_names(message: str, content: object, kind: type, parent: Location) -> list[str]:
     """List the unknown fields of an object that the message may be about."""
-    value = value_at(content, at)
-    present = set(value) - set(fields_of(type_at(kind, at))) if isinstance(value, dict) else set()
+    value = value_at(content, parent)
+    present = (
+        set(value) - set(fields_of(type_at(kind, parent))) if isinstance(value, dict) else set()
+    )
     return [name for name in present if message.startswith(f"{_UNKNOWN}{name}`")]
 
 
@@ -193,30 +195,30 @@ def _advice(value: object, allowed: str) -> str:
 
 def _location(message: str, content: object, kind: type) -> Location:
     """Read msgspec's place, such as `$.registry[...]`, and find the entry behind `[...]`."""
-    place = _PLACE.search(message)
+    path = _PATH.search(message)
     location: Location = ()
-    for step in _STEP.finditer(place.group(1) if place else ""):
+    for step in _PATH_PART.finditer(path.group(1) if path else ""):
         if step["field"] is not None:
             location += (step["field"],)
         elif step["index"] is not None:
             location += (int(step["index"]),)
         else:
-            entry = _culprit(message, content, location, kind)
+            entry = _failing_entry(message, content, location, kind)
             if entry is None:
                 break
-            content = _reduced(content, location, {entry})
+            content = _keep_only(content, location, {entry})
             location += (entry,)
     return location
 
 
-def _culprit(message: str, content: object, location: Location, kind: type) -> str | None:
+def _failing_entry(message: str, content: object, location: Location, kind: type) -> str | None:
     """Find the first entry of an object for which msgspec says this, by halving the object."""
     entries = value_at(content, location)
     names = list(entries) if isinstance(entries, dict) else []
     while len(names) > 1:
         half = names[: len(names) // 2]
         try:
-            msgspec.convert(_reduced(content, location, set(half)), kind)
+            msgspec.convert(_keep_only(content, location, set(half)), kind)
         except msgspec.ValidationError as error:
             names = half if str(error) == message else names[len(half) :]
         else:
@@ -224,11 +226,11 @@ def _culprit(message: str, content: object, location: Location, kind: type) -> s
     return names[0] if names else None
 
 
-def _reduced(content: object, location: Location, names: set[str]) -> object:
+def _keep_only(content: object, location: Location, names: set[str]) -> object:
     """Copy a document with only some entries left in the object at a location."""
     container = cast("dict[str | int, object]", content)  # a list is indexed in the same way
     if not location:
         return {name: container[name] for name in container if name in names}
     changed = copy(container)
-    changed[location[0]] = _reduced(container[location[0]], location[1:], names)
+    changed[location[0]] = _keep_only(container[location[0]], location[1:], names)
     return changed

@@ -9,7 +9,7 @@ from pathlib import Path
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.json_text import json_steps, parse_json
-from clusckpt.files.locations import Fault, Location, line_at, refusal_at
+from clusckpt.files.locations import Fault, Location, error_at, line_at
 from clusckpt.files.source_text import read_source_text
 from clusckpt.files.yaml_text import parse_yaml, yaml_steps
 
@@ -28,12 +28,12 @@ class Document:
         >>> parse_document("nodes:\n- N1\n- N2\n", "a.yaml").line_of(("nodes", 1))
         3
         """
-        give_steps = json_steps if is_json(self.text) else yaml_steps
-        return line_at(give_steps(self.text, self.path), location)
+        tokenize = json_steps if is_json(self.text) else yaml_steps
+        return line_at(tokenize(self.text, self.path), location)
 
     def refusal(self, location: Location, fault: Fault) -> UnusableInput:
         """Give the exception for a fault at a location."""
-        return refusal_at(self.path, self.line_of(location), location, fault)
+        return error_at(self.path, self.line_of(location), location, fault)
 
 
 def is_json(text: str) -> bool:

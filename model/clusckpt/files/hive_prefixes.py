@@ -18,7 +18,7 @@ from clusckpt_spec.formats.trace import Header, Observation
 HIVE: Final = re.compile(r"(?:HKLM:?|HKEY_LOCAL_MACHINE)(?:\\|\Z)", re.IGNORECASE)
 """The hive in front of a key, or alone."""
 
-Held = TypeVar("Held")
+Value = TypeVar("Value")
 
 
 def without_hive(key: str) -> str:
@@ -27,23 +27,23 @@ def without_hive(key: str) -> str:
     >>> print(without_hive("HKLM:\\SOFTWARE\\Acme"), without_hive("Software\\HKLM\\x"))
     SOFTWARE\Acme Software\HKLM\x
     """
-    found = HIVE.match(key)
-    return key[found.end() :] or key if found else key
+    prefix = HIVE.match(key)
+    return key[prefix.end() :] or key if prefix else key
 
 
 def cluster_without_hives(cluster: Cluster) -> Cluster:
     """The cluster with the keys of its checkpoints below the hive."""
-    if not any(map(_names_a_hive, cluster.resources)):
+    if not any(map(_has_hive_prefix, cluster.resources)):
         return cluster
-    return replace(cluster, resources=tuple(map(_resource, cluster.resources)))
+    return replace(cluster, resources=tuple(map(_resource_without_hives, cluster.resources)))
 
 
-def _names_a_hive(resource: Resource) -> bool:
+def _has_hive_prefix(resource: Resource) -> bool:
     entries = (*resource.registry_checkpoints, *resource.required_keys)
     return any(HIVE.match(entry.key) for entry in entries)
 
 
-def _resource(resource: Resource) -> Resource:
+def _resource_without_hives(resource: Resource) -> Resource:
     checkpoints, required = (
         tuple(replace(entry, key=without_hive(entry.key)) for entry in entries)
         for entries in (resource.registry_checkpoints, resource.required_keys)
@@ -53,7 +53,7 @@ def _resource(resource: Resource) -> Resource:
 
 def header_without_hives(header: Header) -> Header:
     """The header with the keys of its cluster and of each node below the hive."""
-    registry = {node: _tree(tree) for node, tree in header.registry.items()}
+    registry = {node: _keys_without_hives(tree) for node, tree in header.registry.items()}
     return replace(header, cluster=cluster_without_hives(header.cluster), registry=registry)
 
 
@@ -66,24 +66,26 @@ def event_without_hive(event: AnyEvent) -> AnyEvent:
     return event
 
 
-def observation_without_hives(seen: Observation) -> Observation:
+def observation_without_hives(observed: Observation) -> Observation:
     """The observation with every key that somebody looked at below the hive."""
-    if not seen.registry and not seen.stored and not seen.logged:
-        return seen
-    logged = seen.logged and tuple(
-        one if one.about is None else replace(one, about=without_hive(one.about))
-        for one in seen.logged
+    if not observed.registry and not observed.stored and not observed.logged:
+        return observed
+    logged = observed.logged and tuple(
+        entry if entry.about is None else replace(entry, about=without_hive(entry.about))
+        for entry in observed.logged
     )
     stored = {
-        resource: _tree({root: copy and _tree(copy) for root, copy in roots.items()})
-        for resource, roots in seen.stored.items()
+        resource: _keys_without_hives(
+            {root: copy and _keys_without_hives(copy) for root, copy in roots.items()}
+        )
+        for resource, roots in observed.stored.items()
     }
-    registry = {node: _tree(tree) for node, tree in seen.registry.items()}
-    return replace(seen, registry=registry, stored=stored, logged=logged)
+    registry = {node: _keys_without_hives(tree) for node, tree in observed.registry.items()}
+    return replace(observed, registry=registry, stored=stored, logged=logged)
 
 
-def _tree(tree: Mapping[str, Held]) -> dict[str, Held]:
+def _keys_without_hives(tree: Mapping[str, Value]) -> dict[str, Value]:
     """The keys below the hive; one that is there already without it stays, and is refused later."""
     return {
-        key if (named := without_hive(key)) in tree else named: held for key, held in tree.items()
+        key if (named := without_hive(key)) in tree else named: value for key, value in tree.items()
     }

@@ -13,16 +13,16 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import quoted
 from clusckpt.files.syntax import (
     DEPTH_LIMIT,
-    LONGEST_NUMBER,
+    MAX_NUMBER_LENGTH,
     Scalar,
     Step,
-    allowed_integer,
     assemble,
     checked_number,
     checked_text,
+    depth_error,
+    fits_64_bits,
     is_too_deep,
-    refused_number,
-    too_deep,
+    number_error,
 )
 
 COMMA_LIMIT = 5_000_000
@@ -35,10 +35,10 @@ _NUMBER = re.compile(r"-?(?:0|[1-9][0-9]*)(?P<fraction>\.[0-9]+)?(?P<exponent>[e
 _CONSTANTS = {"NaN", "Infinity", "-Infinity"}
 _ALLOWED = "JSON (RFC 8259) without comments"
 _BACKSLASHES = "escape each backslash in a string as \\\\"
-_WORDS: dict[str, Scalar] = {"true": True, "false": False, "null": None}
+_LITERALS: dict[str, Scalar] = {"true": True, "false": False, "null": None}
 
 
-class _SuspiciousError(ValueError):
+class _NeedsSlowParse(ValueError):
     """The standard library met something that the formats do not allow."""
 
 
@@ -56,19 +56,19 @@ def parse_json(text: str, path: str, first_line: int = 1) -> object:
     >>> parse_json('{"nodes": ["N1"]}', "a.json")
     {'nodes': ['N1']}
     """
-    _refuse_size(text, path, first_line)
+    _check_size(text, path, first_line)
     try:
         content: object = _DECODER.decode(text)
     except json.JSONDecodeError as error:
-        _refuse_depth(text, path, first_line)
-        raise _not_json(error, path, first_line) from error
+        _check_depth(text, path, first_line)
+        raise _syntax_error(error, path, first_line) from error
     except RecursionError:
-        _refuse_depth(text, path, first_line)
+        _check_depth(text, path, first_line)
         raise
-    except _SuspiciousError:
+    except _NeedsSlowParse:
         return assemble(json_steps(text, path, first_line), path)
     if is_too_deep(content):
-        _refuse_depth(text, path, first_line)
+        _check_depth(text, path, first_line)
     if _SURROGATE_ESCAPE.search(text):
         return assemble(json_steps(text, path, first_line), path)
     return content
@@ -86,7 +86,7 @@ def parse_documents(text: str, path: str) -> list[tuple[int, object]]:
     try:
         return [(1, parse_json(text, path))]
     except UnusableInput:
-        parts = [*_cut(text)]
+        parts = [*_split_documents(text)]
         if len(parts) == 1:
             raise
     return [(line, parse_json(part, path, line)) for line, part in parts]
@@ -110,35 +110,35 @@ def json_steps(text: str, path: str, first_line: int = 1) -> Iterator[Step]:
 def _scalar(lexeme: str, path: str, line: int) -> Scalar:
     if lexeme.startswith('"'):
         return checked_text(str(json.loads(lexeme)), path, line)
-    if lexeme in _WORDS:
-        return _WORDS[lexeme]
-    if lexeme in _CONSTANTS or len(lexeme) > LONGEST_NUMBER:
-        raise refused_number(lexeme, path, line)
+    if lexeme in _LITERALS:
+        return _LITERALS[lexeme]
+    if lexeme in _CONSTANTS or len(lexeme) > MAX_NUMBER_LENGTH:
+        raise number_error(lexeme, path, line)
     number = _NUMBER.fullmatch(lexeme)
     if number is None:
-        came = f"unquoted text {quoted(lexeme)}"
-        raise UnusableInput(path, line, came, _ALLOWED, "put text in double quotes")
+        problem = f"unquoted text {quoted(lexeme)}"
+        raise UnusableInput(path, line, problem, _ALLOWED, "put text in double quotes")
     if number["fraction"] or number["exponent"]:
         return checked_number(float(lexeme), lexeme, path, line)
     return checked_number(int(lexeme), lexeme, path, line)
 
 
-def _cut(text: str) -> Iterator[tuple[int, str]]:
+def _split_documents(text: str) -> Iterator[tuple[int, str]]:
     """Cut text behind each bracket that closes the outermost one."""
-    depth, begun, line = 0, 0, 1
+    depth, start, line = 0, 0, 1
     for match in _BRACKET.finditer(text):
         lexeme = match.group()
         depth += (lexeme in {"[", "{"}) - (lexeme in {"]", "}"})
         if depth == 0 and lexeme in {"]", "}"}:
-            part = text[begun : match.end()]
+            part = text[start : match.end()]
             blank = len(part) - len(part.lstrip())
             yield line + part.count("\n", 0, blank), part[blank:]
-            begun, line = match.end(), line + part.count("\n")
-    if text[begun:].strip() or not begun:
-        yield line, text[begun:]
+            start, line = match.end(), line + part.count("\n")
+    if text[start:].strip() or not start:
+        yield line, text[start:]
 
 
-def _refuse_size(text: str, path: str, first_line: int) -> None:
+def _check_size(text: str, path: str, first_line: int) -> None:
     commas = text.count(",")
     if commas > COMMA_LIMIT:
         raise UnusableInput(
@@ -150,7 +150,7 @@ def _refuse_size(text: str, path: str, first_line: int) -> None:
         )
 
 
-def _refuse_depth(text: str, path: str, first_line: int) -> None:
+def _check_depth(text: str, path: str, first_line: int) -> None:
     """Find the first bracket that is too deep; this is slow, and only for what is refused."""
     depth = 0
     for match in _BRACKET.finditer(text):
@@ -158,12 +158,12 @@ def _refuse_depth(text: str, path: str, first_line: int) -> None:
         if lexeme in "[{":
             depth += 1
             if depth > DEPTH_LIMIT:
-                raise too_deep(path, first_line + text.count("\n", 0, match.start()))
+                raise depth_error(path, first_line + text.count("\n", 0, match.start()))
         elif lexeme in "]}":
             depth = max(depth - 1, 0)
 
 
-def _not_json(error: json.JSONDecodeError, path: str, first_line: int) -> UnusableInput:
+def _syntax_error(error: json.JSONDecodeError, path: str, first_line: int) -> UnusableInput:
     line = first_line + error.lineno - 1
     if error.pos >= len(error.doc.rstrip()) or error.msg.startswith("Unterminated string"):
         return UnusableInput(
@@ -185,24 +185,24 @@ def _not_json(error: json.JSONDecodeError, path: str, first_line: int) -> Unusab
 def _object(pairs: list[tuple[str, object]]) -> dict[str, object]:
     content = dict(pairs)
     if len(content) != len(pairs):
-        raise _SuspiciousError
+        raise _NeedsSlowParse
     return content
 
 
 def _integer(written: str) -> int:
-    if len(written) > LONGEST_NUMBER or not allowed_integer(number := int(written)):
-        raise _SuspiciousError
+    if len(written) > MAX_NUMBER_LENGTH or not fits_64_bits(number := int(written)):
+        raise _NeedsSlowParse
     return number
 
 
 def _float(written: str) -> float:
-    if len(written) > LONGEST_NUMBER or not math.isfinite(number := float(written)):
-        raise _SuspiciousError
+    if len(written) > MAX_NUMBER_LENGTH or not math.isfinite(number := float(written)):
+        raise _NeedsSlowParse
     return number
 
 
 def _constant(_written: str) -> object:
-    raise _SuspiciousError
+    raise _NeedsSlowParse
 
 
 _DECODER = json.JSONDecoder(

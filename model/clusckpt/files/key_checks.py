@@ -28,7 +28,7 @@ from clusckpt.files.messages import did_you_mean, listed, quoted
 from clusckpt_spec.formats.values import RawValue, RegistryType, WrittenValue
 
 CONTROL_CHARACTER = re.compile("[\x00-\x1f\x7f]")
-WRITE_BACKSLASHES = (
+_BACKSLASH_ADVICE = (
     "double each backslash in JSON and in double-quoted strings; use single backslashes elsewhere"
 )
 
@@ -39,10 +39,10 @@ _CRYPTO_EXAMPLE = (
 )
 
 
-_SOUND_NAME = rf"[^\x00-\x1f\x7f\\\U00010000-\U0010ffff]{{1,{LONGEST_KEY_NAME}}}"
-WELL_WRITTEN = re.compile(
-    rf"(?!(?i:HKLM:?|HKEY_LOCAL_MACHINE)(?:\\|\Z)){_SOUND_NAME}"
-    rf"(?:\\{_SOUND_NAME}){{0,{MOST_LEVELS - 1}}}"
+_VALID_COMPONENT = rf"[^\x00-\x1f\x7f\\\U00010000-\U0010ffff]{{1,{LONGEST_KEY_NAME}}}"
+VALID_KEY = re.compile(
+    rf"(?!(?i:HKLM:?|HKEY_LOCAL_MACHINE)(?:\\|\Z)){_VALID_COMPONENT}"
+    rf"(?:\\{_VALID_COMPONENT}){{0,{MOST_LEVELS - 1}}}"
 )
 """A key that has no fault, found in one go: a design may have a million of them."""
 
@@ -73,7 +73,7 @@ def spelling_fault(key: str) -> Fault | None:
         return Fault(
             f"control character in key {quoted(key)}",
             f"{_KEY_ALLOWED}, with printable characters only (SysInfo/structure-of-the-registry)",
-            WRITE_BACKSLASHES,
+            _BACKSLASH_ADVICE,
         )
     if "" in key.split("\\"):
         return Fault(
@@ -98,7 +98,7 @@ def length_fault(key: str) -> Fault | None:
     """
     if len(key) <= LONGEST_KEY_NAME // 2:  # some letters count as two characters
         return None
-    part = next((one for one in key.split("\\") if not key_fits((one,))), None)
+    part = next((component for component in key.split("\\") if not key_fits((component,))), None)
     if part is None:
         return None
     return Fault(
@@ -145,17 +145,17 @@ def crypto_fault(container: str, called: str = "crypto checkpoint") -> Fault | N
     """
     provider_type, _, rest = container.partition("\\")
     key = rest.partition("\\")[2]
-    hidden = CONTROL_CHARACTER.search(container)
-    if _DECIMAL.fullmatch(provider_type) and key and not hidden:
+    has_control = CONTROL_CHARACTER.search(container)
+    if _DECIMAL.fullmatch(provider_type) and key and not has_control:
         return None
     return Fault(
         f"invalid {called} {quoted(container)}",
         r"Type\Name\Key with a decimal provider type (CKPT-ADD-CRYPTO)",
-        WRITE_BACKSLASHES if hidden else _CRYPTO_EXAMPLE,
+        _BACKSLASH_ADVICE if has_control else _CRYPTO_EXAMPLE,
     )
 
 
-def repeated(kind: str, named: Iterable[tuple[Location, str]]) -> Iterator[Found]:
+def duplicate_faults(kind: str, named: Iterable[tuple[Location, str]]) -> Iterator[Found]:
     """Find names that are there twice, in any spelling.
 
     Args:
@@ -165,22 +165,22 @@ def repeated(kind: str, named: Iterable[tuple[Location, str]]) -> Iterator[Found
     first: dict[Folded, str] = {}
     for location, name in named:
         folded = fold(name)
-        known = first.get(folded)
-        if known is None:
+        earlier = first.get(folded)
+        if earlier is None:
             first[folded] = name
             continue
-        came = f"duplicate {kind} {quoted(name)} (first defined as {quoted(known)})"
+        problem = f"duplicate {kind} {quoted(name)} (first defined as {quoted(earlier)})"
         allowed = f"each {kind} at most once; names are case-insensitive (CKPT-NAMES-CASELESS)"
-        yield location, Fault(came, allowed, "remove or rename one of the two")
+        yield location, Fault(problem, allowed, "remove or rename one of the two")
 
 
-def faulty(kind: str, named: Iterable[tuple[Location, str]]) -> Iterator[Found]:
+def invalid_name_faults(kind: str, named: Iterable[tuple[Location, str]]) -> Iterator[Found]:
     """Find names that are empty or hold control characters."""
     for location, name in named:
         if not name or CONTROL_CHARACTER.search(name):
-            came = f"invalid {kind} name {quoted(name)}"
+            problem = f"invalid {kind} name {quoted(name)}"
             allowed = "a non-empty name without control characters"
-            yield location, Fault(came, allowed, f"correct the {kind} name")
+            yield location, Fault(problem, allowed, f"correct the {kind} name")
 
 
 class KnownNames:
@@ -215,7 +215,9 @@ class KnownNames:
         )
 
 
-def known(field: str, names: Iterable[str], among: KnownNames, kind: str) -> Iterator[Found]:
+def reference_faults(
+    field: str, names: Iterable[str], among: KnownNames, kind: str
+) -> Iterator[Found]:
     """Find names in a field that are unknown, or there twice.
 
     Args:
@@ -226,7 +228,7 @@ def known(field: str, names: Iterable[str], among: KnownNames, kind: str) -> Ite
     """
     named: list[tuple[Location, str]] = [((field, name), name) for name in names]
     yield from among.unknown(named)
-    yield from repeated(kind, named)
+    yield from duplicate_faults(kind, named)
 
 
 Tree = Mapping[str, Mapping[str, WrittenValue | None] | None]
@@ -235,24 +237,24 @@ Tree = Mapping[str, Mapping[str, WrittenValue | None] | None]
 _BYTES = re.compile("(?:[0-9A-Fa-f][0-9A-Fa-f])*+")
 
 
-def tree_faults(at: Location, tree: Tree) -> Iterator[Found]:
+def tree_faults(parent: Location, tree: Tree) -> Iterator[Found]:
     """Find badly written keys and values, and names that differ in case only.
 
     Args:
-        at: Where the tree stands in the document.
+        parent: Where the tree stands in the document.
         tree: The keys with their values.
     """
-    yield from repeated("key", _inside(at, tree))
-    yield from _otherwise_named("key", at, tree, _place)
+    yield from duplicate_faults("key", _with_locations(parent, tree))
+    yield from _alias_faults("key", parent, tree, _canonical_key)
     for key, values in tree.items():
         if fault := key_fault(key):
-            yield (*at, key), fault
+            yield (*parent, key), fault
         if values is None:
             continue
-        yield from repeated("value", _inside((*at, key), values))
+        yield from duplicate_faults("value", _with_locations((*parent, key), values))
         for name, value in values.items():
             if fault := value_name_fault(name) or value_fault(value):
-                yield (*at, key, name), fault
+                yield (*parent, key, name), fault
 
 
 def value_fault(value: WrittenValue | None) -> Fault | None:
@@ -283,14 +285,14 @@ def bytes_fault(digits: str | None) -> Fault | None:
     return None if digits is None else value_fault(RawValue(RegistryType.REG_BINARY.name, digits))
 
 
-def container_faults(at: Location, containers: Iterable[str]) -> Iterator[Found]:
+def container_faults(parent: Location, containers: Iterable[str]) -> Iterator[Found]:
     """Find badly written key containers, and those that are there under two names."""
     containers = list(containers)
-    yield from repeated("key container", _inside(at, containers))
-    yield from _otherwise_named("key container", at, containers, container_id)
+    yield from duplicate_faults("key container", _with_locations(parent, containers))
+    yield from _alias_faults("key container", parent, containers, container_id)
     for container in containers:
         if fault := container_fault(container):
-            yield (*at, container), fault
+            yield (*parent, container), fault
 
 
 def container_fault(container: str) -> Fault | None:
@@ -298,31 +300,36 @@ def container_fault(container: str) -> Fault | None:
     return crypto_fault(container, "key container")
 
 
-def stored_faults(at: Location, roots: Mapping[str, Tree | None]) -> Iterator[Found]:
+def stored_faults(parent: Location, roots: Mapping[str, Tree | None]) -> Iterator[Found]:
     """Find badly written roots, and faults in their stored copies."""
-    yield from repeated("root", _inside(at, (root for root in roots if crypto_fault(root))))
+    yield from duplicate_faults(
+        "root", _with_locations(parent, (root for root in roots if crypto_fault(root)))
+    )
     for root, tree in roots.items():
         fault = key_fault(root)
         if fault and crypto_fault(root):
-            yield (*at, root), fault
+            yield (*parent, root), fault
         if tree is not None:
-            yield from tree_faults((*at, root), tree)
+            yield from tree_faults((*parent, root), tree)
 
 
-def _otherwise_named(
-    kind: str, at: Location, names: Iterable[str], meant: Callable[[str], Folded]
+def _alias_faults(
+    kind: str, parent: Location, names: Iterable[str], canonicalize: Callable[[str], Folded]
 ) -> Iterator[Found]:
     """Find what is there a second time under a name that differs in more than case."""
     first: dict[Folded, str] = {}
     for name in names:
-        known = first.setdefault(meant(name), name)
-        if fold(known) != fold(name):
-            came = f"duplicate {kind} {quoted(name)} (an alias of {quoted(known)})"
-            yield (*at, name), Fault(came, f"each {kind} at most once", "remove one of the two")
+        earlier = first.setdefault(canonicalize(name), name)
+        if fold(earlier) != fold(name):
+            problem = f"duplicate {kind} {quoted(name)} (an alias of {quoted(earlier)})"
+            yield (
+                (*parent, name),
+                Fault(problem, f"each {kind} at most once", "remove one of the two"),
+            )
 
 
 @lru_cache(maxsize=1024)
-def _place(key: str) -> Folded:
+def _canonical_key(key: str) -> Folded:
     """The canonical path of a key; a badly written key stands for itself."""
     try:
         return fold(join_path(canonical(parse_path(without_hive(key)))))
@@ -330,5 +337,5 @@ def _place(key: str) -> Folded:
         return fold(key)
 
 
-def _inside(at: Location, names: Iterable[str]) -> Iterator[tuple[Location, str]]:
-    return (((*at, name), name) for name in names)
+def _with_locations(parent: Location, names: Iterable[str]) -> Iterator[tuple[Location, str]]:
+    return (((*parent, name), name) for name in names)

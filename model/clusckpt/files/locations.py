@@ -49,13 +49,13 @@ class FileLine:
 
     def refusal(self, location: Location, fault: Fault) -> UnusableInput:
         """Give the exception for a fault at a location."""
-        return refusal_at(self.path, self.line, self.prefix + location, fault)
+        return error_at(self.path, self.line, self.prefix + location, fault)
 
 
-def refusal_at(path: str, line: int | None, location: Location, fault: Fault) -> UnusableInput:
+def error_at(path: str, line: int | None, location: Location, fault: Fault) -> UnusableInput:
     """Put a fault, its location and its line together."""
-    came = f"{fault.came} at {spelled(location)}" if location else fault.came
-    return UnusableInput(path, line, came, fault.allowed, fault.advice)
+    problem = f"{fault.came} at {spelled(location)}" if location else fault.came
+    return UnusableInput(path, line, problem, fault.allowed, fault.advice)
 
 
 def spelled(location: Location) -> str:
@@ -87,7 +87,7 @@ def value_at(content: object, location: Location) -> object:
 
 
 @dataclass(slots=True)
-class _Open:
+class _Frame:
     """A list or object on the way; `position` is the place or the key of its next value."""
 
     is_object: bool
@@ -103,37 +103,37 @@ class _Open:
             self.position += 1
 
 
-def line_at(steps: Iterable[Step], location: Location) -> int | None:
+def line_at(tokens: Iterable[Step], location: Location) -> int | None:
     """Find the line of a location, or of the nearest place above it that exists.
 
     For a field it is the line of the field's name. The documents that arrive here have no
     duplicate keys, so the first match is the only one.
     """
     line: int | None = None
-    stack: list[_Open] = []
+    stack: list[_Frame] = []
     matched = 0
-    for step in steps:
-        if step.kind == "end":
+    for token in tokens:
+        if token.kind == "end":
             stack.pop()
             if len(stack) == matched:
                 return line
             continue
         if stack and stack[-1].awaits_key():
-            stack[-1].position, stack[-1].key_line = step.value, step.line
+            stack[-1].position, stack[-1].key_line = token.value, token.line
             continue
         if _is_next(stack, matched, location):
             matched = len(stack)
-            line = stack[-1].key_line or step.line if stack else step.line
-            if matched == len(location) or step.kind == "scalar":
+            line = stack[-1].key_line or token.line if stack else token.line
+            if matched == len(location) or token.kind == "scalar":
                 return line
         if stack:
             stack[-1].advance()
-        if step.kind != "scalar":
-            stack.append(_Open(step.kind == "mapping", 0 if step.kind == "sequence" else None))
+        if token.kind != "scalar":
+            stack.append(_Frame(token.kind == "mapping", 0 if token.kind == "sequence" else None))
     return line
 
 
-def scalars(steps: Iterable[Step]) -> Iterator[tuple[Location, Step]]:
+def scalars(tokens: Iterable[Step]) -> Iterator[tuple[Location, Step]]:
     r"""Every plain value of a document with its location, in order.
 
     >>> from clusckpt.files.yaml_text import yaml_steps
@@ -142,23 +142,23 @@ def scalars(steps: Iterable[Step]) -> Iterator[tuple[Location, Step]]:
     ('nodes', 0) 2 N1
     ('nodes', 1) 3 N2
     """
-    stack: list[_Open] = []
-    for step in steps:
-        if step.kind == "end":
+    stack: list[_Frame] = []
+    for token in tokens:
+        if token.kind == "end":
             stack.pop()
         elif stack and stack[-1].awaits_key():
-            stack[-1].position, stack[-1].key_line = step.value, step.line
+            stack[-1].position, stack[-1].key_line = token.value, token.line
             continue
-        elif step.kind != "scalar":
-            stack.append(_Open(step.kind == "mapping", 0 if step.kind == "sequence" else None))
+        elif token.kind != "scalar":
+            stack.append(_Frame(token.kind == "mapping", 0 if token.kind == "sequence" else None))
             continue
         else:
-            yield tuple(cast("str | int", one.position) for one in stack), step
+            yield tuple(cast("str | int", frame.position) for frame in stack), token
         if stack:
             stack[-1].advance()
 
 
-def _is_next(stack: list[_Open], matched: int, location: Location) -> bool:
+def _is_next(stack: list[_Frame], matched: int, location: Location) -> bool:
     if not stack:
         return True
     depth = len(stack)

@@ -8,12 +8,12 @@ from difflib import get_close_matches
 from itertools import islice
 from subprocess import list2cmdline
 
-SHOWN_CHARACTERS = 80
-SHOWN_NAMES = 12
-COMPARED_NAMES = 1000
+MAX_SHOWN_CHARACTERS = 80
+MAX_SHOWN_NAMES = 12
+MAX_COMPARED_NAMES = 1000
 MAX_REPORT_CHARACTERS = 400
 
-_PERHAPS_HIDDEN = re.compile("[^\n\x20-\x7e]")
+_NOT_PRINTABLE_ASCII = re.compile("[^\n\x20-\x7e]")
 
 
 def escaped(text: str) -> str:
@@ -34,7 +34,7 @@ def printable(text: str) -> str:
     Grüße
     \u202e
     """
-    return _PERHAPS_HIDDEN.sub(lambda found: escaped(found.group()), text)
+    return _NOT_PRINTABLE_ASCII.sub(lambda match: escaped(match.group()), text)
 
 
 def cut(text: str) -> str:
@@ -43,9 +43,9 @@ def cut(text: str) -> str:
     >>> len(cut("name" * 1000))
     81
     """
-    if len(text) <= SHOWN_CHARACTERS:
+    if len(text) <= MAX_SHOWN_CHARACTERS:
         return escaped(text)
-    return f"{escaped(text[:SHOWN_CHARACTERS])}…"
+    return f"{escaped(text[:MAX_SHOWN_CHARACTERS])}…"
 
 
 def quoted(text: str) -> str:
@@ -54,7 +54,7 @@ def quoted(text: str) -> str:
     >>> print(quoted("Software\\Example"))
     "Software\Example"
     """
-    size = f" ({len(text)} characters)" if len(text) > SHOWN_CHARACTERS else ""
+    size = f" ({len(text)} characters)" if len(text) > MAX_SHOWN_CHARACTERS else ""
     return f'"{cut(text)}"{size}'
 
 
@@ -92,8 +92,8 @@ def listed(names: Iterable[str]) -> str:
     "N1", "N2"
     """
     every = list(names)
-    first = ", ".join(quoted(name) for name in every[:SHOWN_NAMES])
-    rest = len(every) - SHOWN_NAMES
+    first = ", ".join(quoted(name) for name in every[:MAX_SHOWN_NAMES])
+    rest = len(every) - MAX_SHOWN_NAMES
     return f"{first} and {rest} more" if rest > 0 else first or "none"
 
 
@@ -103,11 +103,11 @@ def closest(name: str, known: Iterable[str]) -> str | None:
     >>> closest("OnlineClusterResourse", ["OnlineClusterResource", "NodeCrash"])
     'OnlineClusterResource'
     """
-    if len(name) > SHOWN_CHARACTERS:
+    if len(name) > MAX_SHOWN_CHARACTERS:
         return None
-    by_small_letters = {candidate.lower(): candidate for candidate in islice(known, COMPARED_NAMES)}
-    matches = get_close_matches(name.lower(), by_small_letters, n=1, cutoff=0.75)
-    return by_small_letters[matches[0]] if matches else None
+    by_lowercase = {candidate.lower(): candidate for candidate in islice(known, MAX_COMPARED_NAMES)}
+    matches = get_close_matches(name.lower(), by_lowercase, n=1, cutoff=0.75)
+    return by_lowercase[matches[0]] if matches else None
 
 
 def did_you_mean(name: str, known: Iterable[str], otherwise: str) -> str:

@@ -60,8 +60,8 @@ SQL_RESOURCE_NAME: Final = re.compile(r"SQL Server(?: ?\((?P<name>[^()]+)\))?", 
 _DEFAULT_INSTANCES: Final = frozenset({"MSSQLSERVER", "SQLEXPRESS"})
 
 _PUBLISHED_TYPES: Final = frozenset(
-    fold(one)
-    for one in (
+    fold(name)
+    for name in (
         "DFS Replicated Folder",
         "DHCP Service",
         "Distributed File System",
@@ -106,8 +106,8 @@ class StandIns:
     def __post_init__(self) -> None:
         """Know the names that were given before, in any letter case."""
         for kind, names in self.given.items():
-            for name, stand_in in names.items():
-                self._spellings(kind, name).append(stand_in)
+            for name, pseudonym in names.items():
+                self._spellings(kind, name).append(pseudonym)
 
     def of(self, kind: str, name: str) -> str:
         """The stand-in for a name; an empty name stays."""
@@ -119,7 +119,7 @@ class StandIns:
         if name not in given:
             spellings = self._spellings(kind, name)
             first = spellings[0] if spellings else _PATTERNS[kind].format(len(self._spelled[kind]))
-            given[name] = _in_other_case(first, len(spellings))
+            given[name] = _case_variant(first, len(spellings))
             spellings.append(given[name])
         return given[name]
 
@@ -129,17 +129,17 @@ class StandIns:
 
     def cluster(self, cluster: Cluster) -> Cluster:
         """The cluster with stand-ins."""
-        for one in cluster.resources:  # their names say which instances there are
-            self._keep_instance_name(one)
-            self._resource(one.name)
+        for resource in cluster.resources:  # their names say which instances there are
+            self._keep_instance_name(resource)
+            self._resource(resource.name)
         return self._replaced(cluster, self._cluster)
 
     def _keep_instance_name(self, resource: Resource) -> None:
         """Name a SQL Server resource as setup does: the coverage check finds its keys that way."""
-        found = SQL_RESOURCE_NAME.fullmatch(resource.name)
-        if found and fold(resource.type) in {"", "SQL SERVER"}:
+        match = SQL_RESOURCE_NAME.fullmatch(resource.name)
+        if match and fold(resource.type) in {"", "SQL SERVER"}:
             spellings = self._spellings("resources", resource.name)
-            name = found["name"]
+            name = match["name"]
             if not spellings:
                 is_default = name is None or fold(name) in _DEFAULT_INSTANCES
                 kept = resource.name if is_default else f"SQL Server ({self.of('instances', name)})"
@@ -157,11 +157,11 @@ class StandIns:
     def trace(self, trace: TraceFile) -> TraceFile:
         """The trace with stand-ins, read as often as it is gone through."""
         path = self.of("files", Path(trace.path).name)
-        return TraceFile(path, self.header(trace.header), _Replaced(trace, self))
+        return TraceFile(path, self.header(trace.header), _PseudonymizedLines(trace, self))
 
     def whole_trace(self, trace: Trace, path: str) -> Trace:
         """A trace that is in memory, with stand-ins; the path is for messages."""
-        lines = tuple(self.line(one, path) for one in trace.lines)
+        lines = tuple(self.line(line, path) for line in trace.lines)
         return Trace(self.header(trace.header), lines)
 
     def line(self, line: TraceLine, path: str) -> TraceLine:
@@ -171,12 +171,12 @@ class StandIns:
             UnusableInput: it has the bytes or the size of a buffer, which depend on the names.
         """
         fields = msgspec.to_builtins(line.event) | msgspec.to_builtins(line.observed or {})
-        buffers = [one for one in _OF_BUFFERS if fields.get(one) is not None]
+        buffers = [name for name in _BUFFER_FIELDS if fields.get(name) is not None]
         if buffers:
             allowed = "a trace without raw buffers or buffer sizes, which depend on the real names"
             advice = "remove these fields, or run the command without --stand-ins"
-            came = f"buffer data that cannot be pseudonymized ({', '.join(buffers)})"
-            raise UnusableInput(path, line.number, came, allowed, advice)
+            problem = f"buffer data that cannot be pseudonymized ({', '.join(buffers)})"
+            raise UnusableInput(path, line.number, problem, allowed, advice)
         seen = line.observed
         return msgspec.structs.replace(
             line,
@@ -199,8 +199,8 @@ class StandIns:
         levels = key.split(SEPARATOR)
         first = 1 if HIVE.match(key) else 0
         return SEPARATOR.join(
-            self._level(SEPARATOR.join(levels[min(first, at) : at + 1]), one)
-            for at, one in enumerate(levels)
+            self._level(SEPARATOR.join(levels[min(first, index) : index + 1]), level)
+            for index, level in enumerate(levels)
         )
 
     def container(self, given: str) -> str:
@@ -221,18 +221,18 @@ class StandIns:
     def _level(self, path: str, level: str) -> str:
         """One level of a key; the path ends with it."""
         if not _WELL_KNOWN.fullmatch(fold(path)):
-            found = _INSTANCE.fullmatch(level)
-            return self._instance(found) if found else self.of("keys", level)
-        if found := _INSTANCE.fullmatch(level):
-            return self._instance(found)
+            match = _INSTANCE.fullmatch(level)
+            return self._instance(match) if match else self.of("keys", level)
+        if match := _INSTANCE.fullmatch(level):
+            return self._instance(match)
         # Older releases name the key of an instance like the instance.
         is_instance = fold(level) in self._spelled.get("instances", {})
         return self.of("instances", level) if is_instance else level
 
-    def _instance(self, found: re.Match[str]) -> str:
-        name = found["name"]
+    def _instance(self, match: re.Match[str]) -> str:
+        name = match["name"]
         is_default = fold(name) in _DEFAULT_INSTANCES
-        return found["before"] + (name if is_default else self.of("instances", name))
+        return match["before"] + (name if is_default else self.of("instances", name))
 
     def checkpoint(self, given: str) -> str:
         r"""What a checkpoint names: `Type\Name\Key` is a container, everything else a key."""
@@ -243,8 +243,8 @@ class StandIns:
         return self.container(given)
 
     def _resource(self, name: str) -> str:
-        if found := re.search(r"\((?P<name>[^()]+)\)\Z", name):
-            self._instance_of_resource(found["name"])
+        if match := re.search(r"\((?P<name>[^()]+)\)\Z", name):
+            self._instance_of_resource(match["name"])
         return self.of("resources", name)
 
     def _instance_of_resource(self, name: str) -> None:
@@ -282,7 +282,7 @@ class StandIns:
         return f"{self.of('ids', folder)}{separator}{file}" if folder else file
 
     def _replaced(self, part: _Part, shape: _Shape) -> _Part:
-        return msgspec.convert(_shaped(msgspec.to_builtins(part), shape), type(part))
+        return msgspec.convert(_apply_shape(msgspec.to_builtins(part), shape), type(part))
 
     @property
     def _cluster(self) -> _Shape:
@@ -361,39 +361,42 @@ _PATTERNS: Final[Mapping[str, str]] = {
 
 
 @dataclass(frozen=True, slots=True)
-class _Replaced:
+class _PseudonymizedLines:
     """The lines of a trace with stand-ins."""
 
     trace: TraceFile
     stand_ins: StandIns
 
     def __iter__(self) -> Iterator[TraceLine]:
-        return (self.stand_ins.line(one, self.trace.path) for one in self.trace.lines)
+        return (self.stand_ins.line(line, self.trace.path) for line in self.trace.lines)
 
 
-_OF_BUFFERS: Final = ("input_bytes", "output_size", "output", "bytes_returned")
+_BUFFER_FIELDS: Final = ("input_bytes", "output_size", "output", "bytes_returned")
 
 
-def _in_other_case(stand_in: str, number: int) -> str:
+def _case_variant(pseudonym: str, number: int) -> str:
     """The stand-in as it is, or another spelling for each number.
 
-    >>> [_in_other_case("Key1", number) for number in range(4)]
+    >>> [_case_variant("Key1", number) for number in range(4)]
     ['Key1', 'key1', 'KEy1', 'kEy1']
     """
-    return "".join(one.swapcase() if number >> at & 1 else one for at, one in enumerate(stand_in))
+    return "".join(
+        letter.swapcase() if number >> index & 1 else letter
+        for index, letter in enumerate(pseudonym)
+    )
 
 
-def _shaped(value: Any, shape: _Shape) -> Any:  # noqa: ANN401 - as JSON has it
+def _apply_shape(value: Any, shape: _Shape) -> Any:  # noqa: ANN401 - as JSON has it
     """A value with stand-ins where the shape says that names stand."""
     if value is None or shape is None:
         return value
     if isinstance(shape, dict):
-        return {name: _shaped(one, shape.get(name)) for name, one in value.items()}
+        return {name: _apply_shape(item, shape.get(name)) for name, item in value.items()}
     if isinstance(shape, list):
-        return [_shaped(one, shape[0]) for one in value]
+        return [_apply_shape(item, shape[0]) for item in value]
     if isinstance(shape, tuple):
         names, inner = shape
-        return {names(name): _shaped(one, inner) for name, one in value.items()}
+        return {names(name): _apply_shape(item, inner) for name, item in value.items()}
     change: Callable[[Any], Any] = shape
     return change(value)
 

@@ -20,7 +20,7 @@ from clusckpt.files.hive_prefixes import without_hive
 from clusckpt.files.key_checks import key_fault
 from clusckpt.files.locations import Fault, Found, Location, Source, value_at
 from clusckpt.files.messages import did_you_mean, invalid, listed, quoted
-from clusckpt.files.source_text import empty
+from clusckpt.files.source_text import empty_file_error
 from clusckpt.files.toml_text import load_toml
 from clusckpt_spec.ambiguities import AMBIGUITIES, LATER_QUESTIONS, AmbiguityID
 from clusckpt_spec.formats.reading import LONGEST_SUMMARY, READING_FORMAT, ProductTable, ReadingFile
@@ -41,12 +41,12 @@ def contradiction_faults(file: ReadingFile, reading: Reading) -> Iterator[Found]
     """Find choices that exclude each other in the reading that a file makes of its base."""
     for ambiguity, allowed in contradictions(reading.choices, reading.product):
         origin = "" if ambiguity in file.choices else f" inherited from {quoted(file.base)}"
-        came = f"conflicting choice {quoted(reading[ambiguity])}{origin} for {ambiguity}"
+        problem = f"conflicting choice {quoted(reading[ambiguity])}{origin} for {ambiguity}"
         advice = (
             f"select compatible choices and give a reason for each; see {ambiguity} in "
             "spec/README.md"
         )
-        yield ("choices", ambiguity.value), Fault(came, allowed, advice)
+        yield ("choices", ambiguity.value), Fault(problem, allowed, advice)
 
 
 def _name_faults(file: ReadingFile) -> Iterator[Found]:
@@ -56,34 +56,34 @@ def _name_faults(file: ReadingFile) -> Iterator[Found]:
         allowed = "lowercase letters, digits and hyphens"
         yield ("name",), Fault(f"invalid reading name {quoted(file.name)}", allowed, own)
     if file.name in READINGS:
-        came = f"reserved name {quoted(file.name)} (used by a built-in reading)"
-        yield ("name",), Fault(came, f"a name other than {listed(READINGS)}", own)
+        problem = f"reserved name {quoted(file.name)} (used by a built-in reading)"
+        yield ("name",), Fault(problem, f"a name other than {listed(READINGS)}", own)
     summary = file.summary
     if not summary.strip() or not summary.isprintable() or len(summary) > LONGEST_SUMMARY:
         allowed = f"one line of 1 to {LONGEST_SUMMARY} characters"
         advice = "describe the reading in one line"
         yield ("summary",), Fault(f"invalid summary {quoted(summary)}", allowed, advice)
     if file.base not in READINGS:
-        came = f"unknown base reading {quoted(file.base)}"
+        problem = f"unknown base reading {quoted(file.base)}"
         otherwise = "use the closest built-in reading as the base"
         advice = did_you_mean(file.base, READINGS, otherwise)
-        yield ("base",), Fault(came, f"a built-in reading: {listed(READINGS)}", advice)
+        yield ("base",), Fault(problem, f"a built-in reading: {listed(READINGS)}", advice)
 
 
 def _choice_faults(file: ReadingFile) -> Iterator[Found]:
     for name, choice in file.choices.items():
-        at = ("choices", name)
+        location = ("choices", name)
         if name not in AMBIGUITIES:
-            came = f"unknown ambiguity {quoted(name)}"
+            problem = f"unknown ambiguity {quoted(name)}"
             advice = "see spec/README.md for the list of ambiguities"
-            yield at, Fault(came, _AMBIGUITIES, advice)
+            yield location, Fault(problem, _AMBIGUITIES, advice)
             continue
         ambiguity = AMBIGUITIES[AmbiguityID(name)]
-        allowed = [one.name for one in ambiguity.choices]
+        allowed = [option.name for option in ambiguity.choices]
         if choice not in allowed:
-            came = f"unknown choice {quoted(choice)} for {name} ({ambiguity.question})"
+            problem = f"unknown choice {quoted(choice)} for {name} ({ambiguity.question})"
             advice = did_you_mean(choice, allowed, "use one of these choices, or remove the entry")
-            yield at, Fault(came, listed(allowed), advice)
+            yield location, Fault(problem, listed(allowed), advice)
 
 
 def _reason_faults(file: ReadingFile) -> Iterator[Found]:
@@ -94,20 +94,20 @@ def _reason_faults(file: ReadingFile) -> Iterator[Found]:
     }
     for name, table in decided.items():
         if not file.reasons.get(name, "").strip():
-            came = f"missing reason for {quoted(name)}"
+            problem = f"missing reason for {quoted(name)}"
             allowed = "a reason, with its source, for each entry in [choices] and [product]"
-            yield (table, name), Fault(came, allowed, f"add {name} to the [reasons] table")
+            yield (table, name), Fault(problem, allowed, f"add {name} to the [reasons] table")
     for name in file.reasons:
         if name not in decided:
-            came = f"unused reason for {quoted(name)}"
+            problem = f"unused reason for {quoted(name)}"
             allowed = f"reasons only for entries in [choices] and [product]: {listed(decided)}"
             yield (
                 ("reasons", name),
-                Fault(came, allowed, "add the matching entry, or remove the reason"),
+                Fault(problem, allowed, "add the matching entry, or remove the reason"),
             )
 
 
-TABLE = "product"
+_PRODUCT_TABLE = "product"
 
 _FIELDS = {field.encode_name: field.type for field in msgspec.structs.fields(ProductTable)}
 _KEY_LISTS = ("exclude-keys", "ignore-subkeys")
@@ -115,37 +115,37 @@ _KEY_LISTS = ("exclude-keys", "ignore-subkeys")
 
 def product_faults(content: object) -> Iterator[Found]:
     """Find what is wrong with the product of a document; its other parts are not looked at."""
-    table = value_at(content, (TABLE,))
+    table = value_at(content, (_PRODUCT_TABLE,))
     if not isinstance(table, dict):
         return
     for name, value in table.items():
         yield from _field_faults(content, str(name), value)
     for name in _KEY_LISTS:
-        for place, key in enumerate(table.get(name, ())):
+        for index, key in enumerate(table.get(name, ())):
             if fault := key_fault(without_hive(key)):
-                yield (TABLE, name, place), fault
+                yield (_PRODUCT_TABLE, name, index), fault
 
 
 def _field_faults(content: object, name: str, value: object) -> Iterator[Found]:
     if name not in _FIELDS:
-        came = f"unknown field {quoted(name)}"
+        problem = f"unknown field {quoted(name)}"
         advice = did_you_mean(name, _FIELDS, f"remove the field; {DESCRIPTION}")
-        yield (TABLE, name), Fault(came, f"the fields {listed(_FIELDS)}", advice)
+        yield (_PRODUCT_TABLE, name), Fault(problem, f"the fields {listed(_FIELDS)}", advice)
         return
     try:
         msgspec.convert(value, _FIELDS[name])
     except msgspec.ValidationError:
-        at = (TABLE, name, *_first_that_is_no_text(value))
-        allowed = expectation(type_at(ReadingFile, at))
+        location = (_PRODUCT_TABLE, name, *_first_non_string(value))
+        allowed = expectation(type_at(ReadingFile, location))
         advice = f"correct the value; {DESCRIPTION}"
-        yield at, Fault(invalid(value_at(content, at)), allowed, advice)
+        yield location, Fault(invalid(value_at(content, location)), allowed, advice)
 
 
-def _first_that_is_no_text(value: object) -> Location:
+def _first_non_string(value: object) -> Location:
     """The place in a list of what should be text and is not; nothing for any other value."""
     entries = value if isinstance(value, list) else []
-    places = (place for place, entry in enumerate(entries) if not isinstance(entry, str))
-    return tuple(place for place in [next(places, None)] if place is not None)
+    indexes = (index for index, entry in enumerate(entries) if not isinstance(entry, str))
+    return tuple(index for index in [next(indexes, None)] if index is not None)
 
 
 def load_reading(path: str | Path) -> Reading:
@@ -157,7 +157,7 @@ def load_reading(path: str | Path) -> Reading:
     try:
         document = load_toml(path)
     except UnusableInput as unusable:
-        raise _about_readings(unusable, path) from unusable
+        raise _reword_empty_file(unusable, path) from unusable
     return parse_reading(document.content, document)
 
 
@@ -178,18 +178,18 @@ def parse_reading(content: object, source: Source) -> Reading:
     'eventual'
     """
     check_format(content, READING_FORMAT, source)
-    if found := next(product_faults(content), None):
-        raise source.refusal(*found)
+    if located := next(product_faults(content), None):
+        raise source.refusal(*located)
     file = converted(content, ReadingFile, source)
-    if found := next(reading_faults(file), None):
-        raise source.refusal(*found)
-    reading = _based(file)
-    if found := next(contradiction_faults(file, reading), None):
-        raise source.refusal(*found)
+    if located := next(reading_faults(file), None):
+        raise source.refusal(*located)
+    reading = _apply_to_base(file)
+    if located := next(contradiction_faults(file, reading), None):
+        raise source.refusal(*located)
     return reading
 
 
-def _based(file: ReadingFile) -> Reading:
+def _apply_to_base(file: ReadingFile) -> Reading:
     """The base with every difference of the file applied.
 
     A question that is younger than the format is not answered by the base: it would change what
@@ -203,11 +203,11 @@ def _based(file: ReadingFile) -> Reading:
         summary=file.summary,
         choices=MappingProxyType({**base.choices, **LATER_QUESTIONS, **decided}),
         reasons=MappingProxyType({**known, **file.reasons}),
-        product=_changed(base.product, file.product),
+        product=_apply_to_product(base.product, file.product),
     )
 
 
-def _changed(product: Product, table: ProductTable) -> Product:
+def _apply_to_product(product: Product, table: ProductTable) -> Product:
     fields = msgspec.structs.asdict(table).items()
     stated = {name: value for name, value in fields if value is not msgspec.UNSET}
     for name in ("exclude_keys", "ignore_subkeys"):
@@ -216,9 +216,9 @@ def _changed(product: Product, table: ProductTable) -> Product:
     return replace(product, **stated)
 
 
-def _about_readings(unusable: UnusableInput, path: str | Path) -> UnusableInput:
+def _reword_empty_file(unusable: UnusableInput, path: str | Path) -> UnusableInput:
     """The same refusal; what is said to be allowed instead of an empty file is a reading."""
-    if unusable.came != empty(path).came:
+    if unusable.came != empty_file_error(path).came:
         return unusable
     allowed = f"a reading in {READING_FORMAT}"
     return UnusableInput(

@@ -23,9 +23,9 @@ FILE_LIMIT = 256 * 1024 * 1024
 
 _CHUNK = 64 * 1024
 
-NUL_CAME = "NUL character (the file appears to be binary)"
-TEXT_ALLOWED = "UTF-8 or UTF-16 text, not a Windows code page such as 1252"
-SAVE_AGAIN = (
+_NUL_PROBLEM = "NUL character (the file appears to be binary)"
+_TEXT_EXPECTED = "UTF-8 or UTF-16 text, not a Windows code page such as 1252"
+_ENCODING_ADVICE = (
     "save the file as UTF-8 (Windows PowerShell: Get-Content OLD | Out-File -Encoding utf8 NEW)"
 )
 _DECLARED = re.compile(rb"""\s*<\?xml[^>]*\sencoding=["'](windows-125[0-8])["']""", re.IGNORECASE)
@@ -46,15 +46,15 @@ def opened(path: str | Path) -> BufferedReader:
 def unreadable(path: str | Path, error: OSError | ValueError) -> UnusableInput:
     """Give the exception for a file that the operating system does not let us read."""
     reason = getattr(error, "strerror", None) or error
-    came, summary = f"a file that cannot be read ({reason})", f"cannot read the file: {reason}"
+    problem, summary = f"a file that cannot be read ({reason})", f"cannot read the file: {reason}"
     if isinstance(error, FileNotFoundError):
-        came, summary = "no such file", "file not found"
+        problem, summary = "no such file", "file not found"
     elif isinstance(error, IsADirectoryError):
-        came, summary = "a directory", "is a directory, not a file"
+        problem, summary = "a directory", "is a directory, not a file"
     return UnusableInput(
         str(path),
         None,
-        came,
+        problem,
         "a file that exists and can be read",
         "check the file name and its permissions",
         summary,
@@ -120,11 +120,11 @@ def contains_text(raw: bytes, text: str) -> bool:
     return text.encode("utf-16-le") in raw or text.encode("utf-16-be") in raw
 
 
-def _archive(path: str | Path) -> UnusableInput:
+def _archive_error(path: str | Path) -> UnusableInput:
     """Give the exception for what Windows shows as a folder, and for a workbook, which is one."""
-    came, allowed = "a ZIP archive or an Excel workbook", "text files, or a folder of text files"
+    problem, allowed = "a ZIP archive or an Excel workbook", "text files, or a folder of text files"
     advice = "extract the archive and pass its folder, or save the workbook as CSV UTF-8"
-    return UnusableInput(str(path), None, came, allowed, advice)
+    return UnusableInput(str(path), None, problem, allowed, advice)
 
 
 def decoded_text(raw: bytes, path: str | Path) -> str:
@@ -137,8 +137,8 @@ def decoded_text(raw: bytes, path: str | Path) -> str:
     'a'
     """
     if raw.startswith(b"PK\3\4"):
-        raise _archive(path)
-    return _checked(_decoded(raw, path), path)
+        raise _archive_error(path)
+    return _check_text(_decode(raw, path), path)
 
 
 def encoding_of(head: bytes) -> str:
@@ -155,12 +155,12 @@ def encoding_of(head: bytes) -> str:
     return "utf-16-be" if zeros == [True, False, True, False] else "utf-8-sig"
 
 
-def not_text(path: str | Path, line: int | None, came: str) -> UnusableInput:
+def encoding_error(path: str | Path, line: int | None, problem: str) -> UnusableInput:
     """Give the exception for bytes or characters that no text file holds."""
-    return UnusableInput(str(path), line, came, TEXT_ALLOWED, SAVE_AGAIN)
+    return UnusableInput(str(path), line, problem, _TEXT_EXPECTED, _ENCODING_ADVICE)
 
 
-def empty(path: str | Path) -> UnusableInput:
+def empty_file_error(path: str | Path) -> UnusableInput:
     """Give the exception for a file without contents."""
     return UnusableInput(
         str(path),
@@ -171,23 +171,23 @@ def empty(path: str | Path) -> UnusableInput:
     )
 
 
-def _decoded(raw: bytes, path: str | Path) -> str:
+def _decode(raw: bytes, path: str | Path) -> str:
     declared = _DECLARED.match(raw)
     encoding = declared[1].decode() if declared else encoding_of(raw)
     try:
         return raw.decode(encoding)
     except UnicodeDecodeError as error:
         before = error.object[: error.start].decode(encoding, errors="replace")
-        came = f"invalid {encoding.upper().removesuffix('-SIG')} data"
-        raise not_text(path, before.count("\n") + 1, came) from error
+        problem = f"invalid {encoding.upper().removesuffix('-SIG')} data"
+        raise encoding_error(path, before.count("\n") + 1, problem) from error
 
 
-def _checked(text: str, path: str | Path) -> str:
-    at = text.find("\0")
-    if at >= 0:
-        raise not_text(path, text.count("\n", 0, at) + 1, NUL_CAME)
+def _check_text(text: str, path: str | Path) -> str:
+    position = text.find("\0")
+    if position >= 0:
+        raise encoding_error(path, text.count("\n", 0, position) + 1, _NUL_PROBLEM)
     if not text.strip():
-        raise empty(path)
+        raise empty_file_error(path)
     return text
 
 
@@ -209,27 +209,27 @@ def text_lines(path: str | Path) -> Iterator[Iterator[tuple[int, str]]]:
             raise unreadable(path, error) from error
         errors = "surrogatepass" if encoding.startswith("utf-16") else "surrogateescape"
         with TextIOWrapper(stream, encoding, errors, newline="\n") as text:
-            yield _numbered(text, path)
+            yield _numbered_lines(text, path)
 
 
-def _numbered(text: TextIOWrapper, path: str | Path) -> Iterator[tuple[int, str]]:
+def _numbered_lines(text: TextIOWrapper, path: str | Path) -> Iterator[tuple[int, str]]:
     number = 0
     while True:
         number += 1
         try:
             line = text.readline(LINE_LIMIT + len("\r\n"))
         except UnicodeDecodeError as error:
-            raise not_text(
+            raise encoding_error(
                 path, None, "truncated UTF-16 character at the end of the file"
             ) from error
         except OSError as error:
             raise unreadable(path, error) from error
         if not line:
             return
-        yield number, _checked_line(line, path, number)
+        yield number, _check_line(line, path, number)
 
 
-def _checked_line(line: str, path: str | Path, number: int) -> str:
+def _check_line(line: str, path: str | Path, number: int) -> str:
     text = line.removesuffix("\n").removesuffix("\r")
     if len(text) > LINE_LIMIT:
         raise UnusableInput(
@@ -240,7 +240,7 @@ def _checked_line(line: str, path: str | Path, number: int) -> str:
             "check that the file is a trace in JSON Lines format, with one event per line",
         )
     if not text.isascii() and SURROGATE.search(text):
-        raise not_text(path, number, "bytes that are invalid in the file's encoding")
+        raise encoding_error(path, number, "bytes that are invalid in the file's encoding")
     if "\0" in text:
-        raise not_text(path, number, NUL_CAME)
+        raise encoding_error(path, number, _NUL_PROBLEM)
     return text

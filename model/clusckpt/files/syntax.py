@@ -14,17 +14,17 @@ from clusckpt.files.messages import quoted
 
 Scalar = str | int | float | bool | None
 
-SMALLEST = -(2**63)
-LARGEST = 2**64 - 1
-LONGEST_NUMBER = 40
+MIN_INTEGER = -(2**63)
+MAX_INTEGER = 2**64 - 1
+MAX_NUMBER_LENGTH = 40
 """Characters; longer numbers are refused before anything is computed from them."""
 
 SURROGATE = re.compile("[\ud800-\udfff]")
 
 
-def allowed_integer(number: int) -> bool:
+def fits_64_bits(number: int) -> bool:
     """Whether a whole number fits 64 bits, signed or unsigned."""
-    return SMALLEST <= number <= LARGEST
+    return MIN_INTEGER <= number <= MAX_INTEGER
 
 
 def checked_number(number: float, written: str, path: str, line: int) -> int | float:
@@ -34,20 +34,20 @@ def checked_number(number: float, written: str, path: str, line: int) -> int | f
         UnusableInput: It is not.
     """
     if isinstance(number, int):
-        if allowed_integer(number):
+        if fits_64_bits(number):
             return number
     elif math.isfinite(number):
         return number
-    raise refused_number(written, path, line)
+    raise number_error(written, path, line)
 
 
-def refused_number(written: str, path: str, line: int) -> UnusableInput:
+def number_error(written: str, path: str, line: int) -> UnusableInput:
     """Give the exception for a number that no format has a use for."""
     return UnusableInput(
         path,
         line,
         f"unsupported number {quoted(written)}",
-        f"a finite number; integers must be from {SMALLEST} to {LARGEST}",
+        f"a finite number; integers must be from {MIN_INTEGER} to {MAX_INTEGER}",
         "correct the number, or put it in double quotes if it is text",
     )
 
@@ -87,7 +87,7 @@ class Step(NamedTuple):
 
 
 @dataclass(slots=True)
-class _Open:
+class _Frame:
     """A list or object that has not ended; `key` is the one that waits for its value."""
 
     container: dict[str, object] | list[object]
@@ -111,39 +111,39 @@ def is_too_deep(content: object) -> bool:
     """
     inside = [content]
     for _ in range(DEPTH_LIMIT + 1):
-        containers = [one for one in inside if isinstance(one, (dict, list))]
+        containers = [item for item in inside if isinstance(item, (dict, list))]
         inside = [
             child
-            for one in containers
-            for child in (one.values() if isinstance(one, dict) else one)
+            for item in containers
+            for child in (item.values() if isinstance(item, dict) else item)
             if isinstance(child, (dict, list))
         ]
     return bool(containers)
 
 
-def assemble(steps: Iterable[Step], path: str) -> object:
+def assemble(tokens: Iterable[Step], path: str) -> object:
     """Build the document that the steps describe; None if there are no steps.
 
     Raises:
         UnusableInput: A key is there twice or is not text, or the nesting is too deep.
     """
     top: list[object] = []
-    stack = [_Open(top)]
-    for step in steps:
-        if step.kind == "end":
+    stack = [_Frame(top)]
+    for token in tokens:
+        if token.kind == "end":
             stack.pop()
-        elif step.kind == "scalar":
-            stack[-1].accept(step.value, step.line, path)
+        elif token.kind == "scalar":
+            stack[-1].accept(token.value, token.line, path)
         else:
-            opened = _Open({} if step.kind == "mapping" else [])
-            stack[-1].accept(opened.container, step.line, path)
+            opened = _Frame({} if token.kind == "mapping" else [])
+            stack[-1].accept(opened.container, token.line, path)
             stack.append(opened)
             if len(stack) > DEPTH_LIMIT + 1:
-                raise too_deep(path, step.line)
+                raise depth_error(path, token.line)
     return top[0] if top else None
 
 
-def too_deep(path: str, line: int) -> UnusableInput:
+def depth_error(path: str, line: int) -> UnusableInput:
     """Give the exception for lists and objects that stand too deep inside each other."""
     return UnusableInput(
         path,

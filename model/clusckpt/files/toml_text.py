@@ -10,7 +10,7 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.locations import Fault, Location, refusal_at
+from clusckpt.files.locations import Fault, Location, error_at
 from clusckpt.files.messages import cut
 from clusckpt.files.source_text import read_source_text
 from clusckpt.files.syntax import DEPTH_LIMIT
@@ -22,11 +22,11 @@ LINE_LIMIT = 2000
 """The most characters of one of its lines."""
 
 _ALLOWED = "TOML 1.0"
-_MEND = "fix the syntax at that position; keys must be unique and strings must be quoted"
-_PLACE = re.compile(r" \(at (?:line (?P<line>\d+), column (?P<column>\d+)|end of document)\)")
+_SYNTAX_ADVICE = "fix the syntax at that position; keys must be unique and strings must be quoted"
+_POSITION = re.compile(r" \(at (?:line (?P<line>\d+), column (?P<column>\d+)|end of document)\)")
 _TABLE = re.compile(r"\s*\[\s*(?P<name>[\w-]+)\s*\]\s*(?:#.*)?")
 _KEY = re.compile(r"""\s*["']?(?P<name>[\w-]+)["']?\s*[=.]""")
-_LONG_TEXT = re.compile(r'"""|' + "'''")
+_MULTILINE_STRING = re.compile(r'"""|' + "'''")
 
 
 @dataclass(frozen=True, slots=True)
@@ -44,7 +44,7 @@ class TomlDocument:
         3
         """
         # The parser keeps no lines; inside texts of several lines anything may look like a field.
-        if _LONG_TEXT.search(self.text):
+        if _MULTILINE_STRING.search(self.text):
             return None
         table, best = "", None
         for number, line in enumerate(self.text.splitlines(), start=1):
@@ -60,7 +60,7 @@ class TomlDocument:
 
     def refusal(self, location: Location, fault: Fault) -> UnusableInput:
         """Give the exception for a fault at a location."""
-        return refusal_at(self.path, self.line_of(location), location, fault)
+        return error_at(self.path, self.line_of(location), location, fault)
 
 
 def load_toml(path: str | Path) -> TomlDocument:
@@ -78,16 +78,16 @@ def parse_toml(text: str, path: str) -> TomlDocument:
     Raises:
         UnusableInput: The text is too long, or it is not TOML.
     """
-    _refuse_size(text, path)
+    _check_size(text, path)
     try:
         return TomlDocument(path, text, tomllib.loads(text))
     except ValueError as error:
-        raise _not_toml(error, path) from error
+        raise _syntax_error(error, path) from error
     except RecursionError as error:
-        raise _too_deep(path) from error
+        raise _depth_error(path) from error
 
 
-def _refuse_size(text: str, path: str) -> None:
+def _check_size(text: str, path: str) -> None:
     if len(text) > TEXT_LIMIT:
         raise UnusableInput(
             path,
@@ -107,18 +107,18 @@ def _refuse_size(text: str, path: str) -> None:
             )
 
 
-def _not_toml(error: ValueError, path: str) -> UnusableInput:
+def _syntax_error(error: ValueError, path: str) -> UnusableInput:
     message = str(error)
-    place = _PLACE.search(message)
-    if place is None:
-        return UnusableInput(path, None, f"invalid TOML ({cut(message)})", _ALLOWED, _MEND)
-    line = int(place["line"]) if place["line"] else None
-    column = f", column {place['column']}" if place["column"] else ""
-    came = f"invalid TOML ({cut(message[: place.start()])}{column})"
-    return UnusableInput(path, line, came, _ALLOWED, _MEND)
+    position = _POSITION.search(message)
+    if position is None:
+        return UnusableInput(path, None, f"invalid TOML ({cut(message)})", _ALLOWED, _SYNTAX_ADVICE)
+    line = int(position["line"]) if position["line"] else None
+    column = f", column {position['column']}" if position["column"] else ""
+    problem = f"invalid TOML ({cut(message[: position.start()])}{column})"
+    return UnusableInput(path, line, problem, _ALLOWED, _SYNTAX_ADVICE)
 
 
-def _too_deep(path: str) -> UnusableInput:
+def _depth_error(path: str) -> UnusableInput:
     return UnusableInput(
         path,
         None,

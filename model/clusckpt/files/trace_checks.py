@@ -14,10 +14,10 @@ from clusckpt.files.key_checks import (
     bytes_fault,
     container_fault,
     container_faults,
-    faulty,
-    known,
+    duplicate_faults,
+    invalid_name_faults,
     length_fault,
-    repeated,
+    reference_faults,
     spelling_fault,
     stored_faults,
     tree_faults,
@@ -68,8 +68,8 @@ class ClusterNames:
             self.resource.learn(event.resource)
 
 
-NAMES_A_KEY: Final = RegistryWrite | RegOpenKeyEx | RegCloseKey | RegSetKeySecurity
-NAMES_A_CONTAINER: Final = CryptGenKey | CryptSetProvParam
+KEY_EVENTS: Final = RegistryWrite | RegOpenKeyEx | RegCloseKey | RegSetKeySecurity
+CONTAINER_EVENTS: Final = CryptGenKey | CryptSetProvParam
 
 
 def header_faults(header: Header) -> Iterator[Found]:
@@ -77,10 +77,10 @@ def header_faults(header: Header) -> Iterator[Found]:
     for location, fault in cluster_faults(header.cluster):
         yield ("cluster", *location), fault
     nodes = KnownNames("node", header.cluster.nodes)
-    yield from known("registry", header.registry, nodes, "node")
+    yield from reference_faults("registry", header.registry, nodes, "node")
     for node, tree in header.registry.items():
         yield from tree_faults(("registry", node), tree)
-    yield from known("containers", header.containers, nodes, "node")
+    yield from reference_faults("containers", header.containers, nodes, "node")
     for node, containers in header.containers.items():
         yield from container_faults(("containers", node), containers)
 
@@ -94,12 +94,12 @@ def event_faults(event: AnyEvent, names: ClusterNames) -> Iterator[Found]:
             kind: KnownNames = getattr(names, field)
             yield from kind.unknown([((field,), name)])
     if isinstance(event, CreateClusterResource):
-        yield from faulty("resource", [(("resource",), event.resource)])
-    if isinstance(event, NAMES_A_KEY) and (fault := spelling_fault(event.key)):
+        yield from invalid_name_faults("resource", [(("resource",), event.resource)])
+    if isinstance(event, KEY_EVENTS) and (fault := spelling_fault(event.key)):
         yield ("key",), fault
     if isinstance(event, RegSetValueEx) and (fault := value_fault(event.value)):
         yield ("value",), fault
-    if isinstance(event, NAMES_A_CONTAINER) and (fault := container_fault(event.container)):
+    if isinstance(event, CONTAINER_EVENTS) and (fault := container_fault(event.container)):
         yield ("container",), fault
     if isinstance(event, ClusterResourceControl):
         yield from _control_faults(event, names)
@@ -109,9 +109,9 @@ def _control_faults(event: ClusterResourceControl, names: ClusterNames) -> Itera
     if event.host_node is not None:
         yield from names.node.unknown([(("host_node",), event.host_node)])
     if event.input is not None and event.input_bytes is not None:
-        came = 'both "input" and "input_bytes" in one control call'
+        problem = 'both "input" and "input_bytes" in one control call'
         allowed = "either the string or the bytes of the input buffer"
-        yield ("input_bytes",), Fault(came, allowed, "remove one of the two fields")
+        yield ("input_bytes",), Fault(problem, allowed, "remove one of the two fields")
     if fault := bytes_fault(event.input_bytes):
         yield ("input_bytes",), fault
 
@@ -127,15 +127,15 @@ def length_faults(event: AnyEvent) -> Iterator[Found]:
 
 
 def _lengths(event: AnyEvent) -> Iterator[tuple[str, Fault | None]]:
-    if isinstance(event, NAMES_A_KEY):
+    if isinstance(event, KEY_EVENTS):
         yield "key", length_fault(event.key)
     if isinstance(event, RegSetValueEx | RegDeleteValue):
         yield "name", value_name_fault(event.name)
-    if isinstance(event, ClusterResourceControl) and _is_of_registry(event.code):
+    if isinstance(event, ClusterResourceControl) and _takes_registry_key(event.code):
         yield "input", length_fault(event.input or "")
 
 
-def _is_of_registry(code: str | int) -> bool:
+def _takes_registry_key(code: str | int) -> bool:
     """Whether a control code takes a registry key."""
     try:
         return "REGISTRY" in control_code(code).name
@@ -143,7 +143,7 @@ def _is_of_registry(code: str | int) -> bool:
         return False
 
 
-MOST_EVENT_ID = 65535
+MAX_EVENT_ID = 65535
 """The number of an event has 16 bits; what tools show above them are its severity and source."""
 
 _RESOURCE_STATES = tuple(map(state_label, ResourceState))
@@ -152,24 +152,24 @@ _GROUP_STATES = tuple(map(group_label, GroupState))
 
 def observation_faults(observation: Observation, names: ClusterNames) -> Iterator[Found]:
     """Find everything that is wrong with an observation whose structure is right."""
-    yield from known("states", observation.states, names.resource, "resource")
+    yield from reference_faults("states", observation.states, names.resource, "resource")
     for resource, label in observation.states.items():
         if fault := _state_fault(label, _RESOURCE_STATES, "Get-ClusterResource"):
             yield ("states", resource), fault
-    yield from known("owners", observation.owners, names.group, "group")
+    yield from reference_faults("owners", observation.owners, names.group, "group")
     yield from names.node.unknown(
         (("owners", group), node) for group, node in observation.owners.items()
     )
-    yield from known("registry", observation.registry, names.node, "node")
+    yield from reference_faults("registry", observation.registry, names.node, "node")
     for node, tree in observation.registry.items():
         yield from tree_faults(("registry", node), tree)
-    yield from known("containers", observation.containers, names.node, "node")
+    yield from reference_faults("containers", observation.containers, names.node, "node")
     for node, containers in observation.containers.items():
         yield from container_faults(("containers", node), containers)
-    yield from known("stored", observation.stored, names.resource, "resource")
+    yield from reference_faults("stored", observation.stored, names.resource, "resource")
     for resource, roots in observation.stored.items():
         yield from stored_faults(("stored", resource), roots)
-    yield from known("checkpoints", observation.checkpoints, names.resource, "resource")
+    yield from reference_faults("checkpoints", observation.checkpoints, names.resource, "resource")
     if fault := bytes_fault(observation.output):
         yield ("output",), fault
     yield from _group_faults(observation, names)
@@ -178,30 +178,30 @@ def observation_faults(observation: Observation, names: ClusterNames) -> Iterato
 
 
 def _group_faults(observation: Observation, names: ClusterNames) -> Iterator[Found]:
-    yield from known("groups", observation.groups, names.group, "group")
+    yield from reference_faults("groups", observation.groups, names.group, "group")
     for group, label in observation.groups.items():
         if fault := _state_fault(label, _GROUP_STATES, "Get-ClusterGroup"):
             yield ("groups", group), fault
 
 
 def _log_faults(observation: Observation, names: ClusterNames) -> Iterator[Found]:
-    for place, event in enumerate(observation.logged or ()):
-        if not 0 <= event.id <= MOST_EVENT_ID:
-            allowed = f"an event ID from 0 to {MOST_EVENT_ID}"
+    for index, event in enumerate(observation.logged or ()):
+        if not 0 <= event.id <= MAX_EVENT_ID:
+            allowed = f"an event ID from 0 to {MAX_EVENT_ID}"
             advice = "use the ID shown in the event log, such as 1024"
-            yield ("logged", place, "id"), Fault(f"invalid event ID {event.id}", allowed, advice)
+            yield ("logged", index, "id"), Fault(f"invalid event ID {event.id}", allowed, advice)
         if event.resource is not None:
-            yield from names.resource.unknown([(("logged", place, "resource"), event.resource)])
+            yield from names.resource.unknown([(("logged", index, "resource"), event.resource)])
 
 
 def _backup_faults(observation: Observation) -> Iterator[Found]:
     paths = [(("backup_files", path), path) for path in observation.backup_files]
-    yield from faulty("backup", paths)
-    yield from repeated("backup", paths)
+    yield from invalid_name_faults("backup", paths)
+    yield from duplicate_faults("backup", paths)
     for path, files in observation.backup_files.items():
-        named = [(("backup_files", path, place), file) for place, file in enumerate(files)]
-        yield from faulty("file", named)
-        yield from repeated("file", named)
+        named = [(("backup_files", path, index), file) for index, file in enumerate(files)]
+        yield from invalid_name_faults("file", named)
+        yield from duplicate_faults("file", named)
 
 
 def _state_fault(label: str, labels: Iterable[str], shown_by: str) -> Fault | None:

@@ -19,12 +19,12 @@ from clusckpt.files.hive_prefixes import (
     header_without_hives,
 )
 from clusckpt.files.locations import Fault, FileLine
-from clusckpt.files.source_text import empty, text_lines
+from clusckpt.files.source_text import empty_file_error, text_lines
 from clusckpt.files.trace_checks import (
     ClusterNames,
     header_faults,
 )
-from clusckpt.files.trace_line import KnownLines, parse_object
+from clusckpt.files.trace_line import CachingLineParser, parse_object
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import (
     TRACE_FORMAT,
@@ -54,13 +54,15 @@ def open_trace(path: str | Path) -> Iterator[OpenTrace]:
         UnusableInput: The file is not a trace; for a line, as soon as the line is asked for.
     """
     with text_lines(path) as every:
-        numbered = ((at, line) for at, line in every if line.strip())
+        numbered = ((number, line) for number, line in every if line.strip())
         first = next(numbered, None)
         if first is None:
-            raise empty(path)
+            raise empty_file_error(path)
         header = _parse_header(first[1], str(path), first[0])
-        known = KnownLines(str(path), ClusterNames.of(header.cluster))
-        yield OpenTrace(header, (known.parsed(line, at) for at, line in numbered), known.calls)
+        parser = CachingLineParser(str(path), ClusterNames.of(header.cluster))
+        yield OpenTrace(
+            header, (parser.parsed(line, number) for number, line in numbered), parser.calls
+        )
 
 
 @dataclass(frozen=True, slots=True)
@@ -73,12 +75,12 @@ class TraceFile:
 
     def has(self, event: type[AnyEvent]) -> bool:
         """Whether a line is such an event; a file that was read to its end is not read again."""
-        if isinstance(self.lines, _Lines) and self.lines.calls is not None:
+        if isinstance(self.lines, _RereadableLines) and self.lines.calls is not None:
             return event in self.lines.calls
         return any(isinstance(line.event, event) for line in self.lines)
 
 
-class _Lines:
+class _RereadableLines:
     """The lines of a trace, read anew each time they are gone through."""
 
     def __init__(self, path: str | Path) -> None:
@@ -98,7 +100,7 @@ def trace_file(path: str | Path) -> TraceFile:
         UnusableInput: The file is not a trace; for a line, as soon as the line is asked for.
     """
     with open_trace(path) as trace:
-        lines = _Lines(path) if Path(path).is_file() else tuple(trace.lines)
+        lines = _RereadableLines(path) if Path(path).is_file() else tuple(trace.lines)
         return TraceFile(str(path), trace.header, lines)
 
 
@@ -123,13 +125,15 @@ def parse_trace(text: str, path: str) -> Trace:
     Raises:
         UnusableInput: The text is not a trace, or something in it is not allowed.
     """
-    numbered = [(at, line) for at, line in enumerate(text.split("\n"), 1) if line.strip()]
+    numbered = [
+        (line_number, line) for line_number, line in enumerate(text.split("\n"), 1) if line.strip()
+    ]
     if not numbered:
-        raise empty(path)
+        raise empty_file_error(path)
     (number, first), *rest = numbered
     header = _parse_header(first, path, number)
-    known = KnownLines(path, ClusterNames.of(header.cluster))
-    return Trace(header, tuple(known.parsed(line, at) for at, line in rest))
+    parser = CachingLineParser(path, ClusterNames.of(header.cluster))
+    return Trace(header, tuple(parser.parsed(line, line_number) for line_number, line in rest))
 
 
 def dump_trace(trace: Trace) -> str:
@@ -151,8 +155,8 @@ def _dump_line(line: TraceLine) -> bytes:
     return msgspec.json.encode(fields)
 
 
-_HEADER: Final = "a header line that describes the initial state of the cluster"
-_WRITE_A_HEADER: Final = (
+_HEADER_EXPECTED: Final = "a header line that describes the initial state of the cluster"
+_HEADER_ADVICE: Final = (
     'begin the file with a line such as {"format": "clusckpt-trace/1", "cluster": {"format": '
     '"clusckpt-cluster/1", "nodes": ["N1", "N2"], "groups": [{"name": "G", "owner": "N1"}], '
     '"resources": [{"name": "SQL", "group": "G", "registry_checkpoints": [{"key": '
@@ -168,12 +172,12 @@ def _parse_header(text: str, path: str, number: int) -> Header:
     except UnusableInput as unusable:
         if TRACE_FORMAT in text:
             raise
-        came = f"{unusable.came} instead of a trace header"
-        raise UnusableInput(path, number, came, _HEADER, _WRITE_A_HEADER) from unusable
+        problem = f"{unusable.came} instead of a trace header"
+        raise UnusableInput(path, number, problem, _HEADER_EXPECTED, _HEADER_ADVICE) from unusable
     if "format" not in content:
         what = "an event" if "call" in content else 'an object without the field "format"'
-        came = f"{what} instead of a trace header"
-        raise source.refusal((), Fault(came, _HEADER, _WRITE_A_HEADER))
+        problem = f"{what} instead of a trace header"
+        raise source.refusal((), Fault(problem, _HEADER_EXPECTED, _HEADER_ADVICE))
     check_format(content, TRACE_FORMAT, source)
     return header_of(content, source)
 
@@ -185,6 +189,6 @@ def header_of(content: object, source: FileLine) -> Header:
         UnusableInput: The object is no header, or its names do not fit together.
     """
     header = header_without_hives(converted(content, Header, source))
-    if found := next(header_faults(header), None):
-        raise source.refusal(*found)
+    if located := next(header_faults(header), None):
+        raise source.refusal(*located)
     return header

@@ -10,7 +10,7 @@ from typing import Final, get_args
 
 import msgspec
 
-from clusckpt.files.call_aliases import event_of_cmdlet, written_instead
+from clusckpt.files.call_aliases import event_of_cmdlet, suggest_events
 from clusckpt.files.conversion import DESCRIPTION, converted
 from clusckpt.files.hive_prefixes import (
     event_without_hive,
@@ -65,13 +65,13 @@ def line_of(fields: dict[str, object], path: str, number: int, names: ClusterNam
         UnusableInput: The object is not an event of this cluster.
     """
     source = FileLine(path, number)
-    returned = _returned(fields.pop("returned", None), source)
+    returned = _parse_status(fields.pop("returned", None), source)
     seen = fields.pop("observed", None)
     when = {name: fields.pop(name) for name in ("at", "clock") if name in fields}
     moment = converted(when, Moment, source) if when else NO_MOMENT
-    event = event_of(fields, _called(fields, source), source, names)
+    event = event_of(fields, _event_type(fields, source), source, names)
     names.learn(event)
-    observed = _observed(seen, source, names)
+    observed = _parse_observation(seen, source, names)
     return TraceLine(number, event, returned, observed, moment.at, moment.clock)
 
 
@@ -84,8 +84,8 @@ def event_of(
         UnusableInput: The object is no such event, or not one of this cluster.
     """
     event = event_without_hive(converted(fields, kind, source))
-    if found := next(chain(event_faults(event, names), length_faults(event)), None):
-        raise source.refusal(*found)
+    if located := next(chain(event_faults(event, names), length_faults(event)), None):
+        raise source.refusal(*located)
     return event
 
 
@@ -114,7 +114,7 @@ def status_number(returned: int | str) -> int:
     return Status.UNSPECIFIED_FAILURE.value if number == MOST_STATUS else number
 
 
-def _called(fields: dict[str, object], source: FileLine) -> type[AnyEvent]:
+def _event_type(fields: dict[str, object], source: FileLine) -> type[AnyEvent]:
     call = fields.get("call")
     allowed = f"one of {', '.join(CALLS)}"
     if "call" not in fields:
@@ -123,19 +123,19 @@ def _called(fields: dict[str, object], source: FileLine) -> type[AnyEvent]:
         return CALLS[call]
     advice = DESCRIPTION
     if isinstance(call, str):
-        if meant := event_of_cmdlet(call):
+        if aliased := event_of_cmdlet(call):
             # The structure is told apart by this field.
-            fields["call"] = meant.__name__
-            return meant
-        if instead := written_instead(call):
+            fields["call"] = aliased.__name__
+            return aliased
+        if instead := suggest_events(call):
             fault = Fault(f"unsupported call {shown(call)}", "one event per line", instead)
             raise source.refusal(("call",), fault)
         advice = did_you_mean(call, CALLS, DESCRIPTION)
-    came = f"unknown call {shown(call)}" if isinstance(call, str) else invalid(call)
-    raise source.refusal(("call",), Fault(came, allowed, advice))
+    problem = f"unknown call {shown(call)}" if isinstance(call, str) else invalid(call)
+    raise source.refusal(("call",), Fault(problem, allowed, advice))
 
 
-def _returned(returned: object, source: FileLine) -> int | str | None:
+def _parse_status(returned: object, source: FileLine) -> int | str | None:
     if returned is None:
         return None
     if isinstance(returned, str) and returned in Status.__members__:
@@ -149,24 +149,26 @@ def _returned(returned: object, source: FileLine) -> int | str | None:
     raise source.refusal(("returned",), Fault(invalid(returned), allowed, advice))
 
 
-def _observed(observed: object, source: FileLine, names: ClusterNames) -> Observation | None:
+def _parse_observation(
+    observed: object, source: FileLine, names: ClusterNames
+) -> Observation | None:
     if observed is None:
         return None
     inside = FileLine(source.path, source.line, ("observed",))
     observation = observation_without_hives(converted(observed, Observation, inside))
-    if found := next(observation_faults(observation, names), None):
-        raise inside.refusal(*found)
+    if located := next(observation_faults(observation, names), None):
+        raise inside.refusal(*located)
     return observation
 
 
-MOST_KNOWN: Final = 4096
+MAX_CACHED_LINES: Final = 4096
 """So many lines are known; then all are forgotten."""
 
-LONGEST_KNOWN: Final = 4096
+MAX_CACHED_LENGTH: Final = 4096
 """A line of more characters is read again each time."""
 
 
-class KnownLines:
+class CachingLineParser:
     """Reads the lines of one trace; one that differs from others in values is checked once."""
 
     def __init__(self, path: str, names: ClusterNames) -> None:
@@ -191,13 +193,13 @@ class KnownLines:
         known = self._known.get(text)
         if known is not None:
             return repeated_line(*known, number)
-        line = read_quickly(text, number, self._allowed) or self._checked(text, number)
+        line = parse_line_fast(text, number, self._allowed) or self._checked(text, number)
         # A line is known from the second time on: most come once only, and would fill the memory.
         if hash(text) not in self._met:
             self._met.add(hash(text))
-        elif len(text) <= LONGEST_KNOWN:
+        elif len(text) <= MAX_CACHED_LENGTH:
             self._known[text] = line, numbered_line(line)
-        if len(self._met) > MOST_KNOWN:
+        if len(self._met) > MAX_CACHED_LINES:
             self._met.clear()
             self._known.clear()
         return line
@@ -205,43 +207,43 @@ class KnownLines:
     def _checked(self, text: str, number: int) -> TraceLine:
         line = parse_line(text, self._path, number, self._names)
         self.calls.add(type(line.event))
-        if len(self._allowed) >= MOST_KNOWN:
+        if len(self._allowed) >= MAX_CACHED_LINES:
             self._allowed.clear()
-        if len(text) <= LONGEST_KNOWN:
+        if len(text) <= MAX_CACHED_LENGTH:
             self._allowed.add(numbered_line(line).key)
         return line
 
 
-_decoded = msgspec.json.Decoder().decode
-_encoded = msgspec.json.Encoder().encode
+_decode = msgspec.json.Decoder().decode
+_encode = msgspec.json.Encoder().encode
 
-NOT_A_LINE: Final = (AttributeError, KeyError, RecursionError, TypeError, ValueError)
+_MALFORMED_LINE_ERRORS: Final = (AttributeError, KeyError, RecursionError, TypeError, ValueError)
 """What may come of text that is JSON and no line."""
 
 
-def read_quickly(text: str, number: int, allowed: Container[bytes]) -> TraceLine | None:
+def parse_line_fast(text: str, number: int, allowed: Container[bytes]) -> TraceLine | None:
     """A line that differs from an allowed one in values alone; None for any other.
 
     The decoder takes the last of two fields with one name. Written again, such a line has fewer
     quotes, unless others come of escapes.
 
     >>> allowed = {numbered_line(TraceLine(2, CALLS["NodeCrash"]("N1"))).key}
-    >>> read_quickly('{"call": "NodeCrash", "node": "N1"}', 3, allowed).event
+    >>> parse_line_fast('{"call": "NodeCrash", "node": "N1"}', 3, allowed).event
     NodeCrash(node='N1')
-    >>> read_quickly('{"call": "NodeCrash", "node": "N2", "node": "N1"}', 3, allowed) is None
+    >>> parse_line_fast('{"call": "NodeCrash", "node": "N2", "node": "N1"}', 3, allowed) is None
     True
     """
     try:
-        fields = _decoded(text)
-        if _encoded(fields).count(b'"') != text.count('"') or "\\u0022" in text:
+        fields = _decode(text)
+        if _encode(fields).count(b'"') != text.count('"') or "\\u0022" in text:
             return None
         returned, seen = fields.pop("returned", None), fields.pop("observed", None)
         moment = NO_MOMENT
         if "at" in fields or "clock" in fields:
             when = {name: fields.pop(name) for name in ("at", "clock") if name in fields}
             moment = msgspec.convert(when, Moment)
-        if fields["call"] not in CALLS and (meant := event_of_cmdlet(fields["call"])):
-            fields["call"] = meant.__name__
+        if fields["call"] not in CALLS and (aliased := event_of_cmdlet(fields["call"])):
+            fields["call"] = aliased.__name__
         event = msgspec.convert(fields, CALLS[fields["call"]])
         observed = None if seen is None else msgspec.convert(seen, Observation)
         line = TraceLine(number, event, returned, observed, moment.at, moment.clock)
@@ -250,5 +252,5 @@ def read_quickly(text: str, number: int, allowed: Container[bytes]) -> TraceLine
         observed = observed and observation_without_hives(observed)
         line = msgspec.structs.replace(line, event=event_without_hive(event), observed=observed)
         return line if numbered_line(line).key in allowed else None
-    except (msgspec.MsgspecError, *NOT_A_LINE):
+    except (msgspec.MsgspecError, *_MALFORMED_LINE_ERRORS):
         return None

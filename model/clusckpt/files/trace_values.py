@@ -50,10 +50,10 @@ def numbered_line(line: TraceLine) -> NumberedLine:
         return written if content is None else numbers.setdefault(content, len(numbers))
 
     blank = with_contents(line, number)
-    key = _encoded((blank.event, blank.returned, blank.observed))
-    found = NumberedLine(blank, tuple(numbers), key)
-    _latest[0] = line, found
-    return found
+    key = _encode((blank.event, blank.returned, blank.observed))
+    result = NumberedLine(blank, tuple(numbers), key)
+    _latest[0] = line, result
+    return result
 
 
 @lru_cache(maxsize=16)  # what is seen has mostly just been written
@@ -64,14 +64,14 @@ def _content(written: WrittenValue) -> Content | None:
 
 def repeated_line(line: TraceLine, numbered: NumberedLine, number: int) -> TraceLine:
     """A line that comes again under another number; it is not numbered anew."""
-    again = structs.replace(line, number=number)
-    _latest[0] = again, numbered
-    return again
+    copy = structs.replace(line, number=number)
+    _latest[0] = copy, numbered
+    return copy
 
 
-_encoded = msgspec.msgpack.Encoder().encode
-_nothing = TraceLine(0, NodeCrash(""))
-_latest: Final = [(_nothing, NumberedLine(_nothing, (), b""))]
+_encode = msgspec.msgpack.Encoder().encode
+_placeholder = TraceLine(0, NodeCrash(""))
+_latest: Final = [(_placeholder, NumberedLine(_placeholder, (), b""))]
 """The line that was asked for last: who reads it and who judges it ask one after the other."""
 
 
@@ -83,20 +83,22 @@ def as_written(content: Content) -> RawValue:
 
 def with_contents(line: TraceLine, change: Callable[[WrittenValue], WrittenValue]) -> TraceLine:
     """A line with every value changed that it writes, or that was seen after it."""
-    event, seen = line.event, line.observed
+    event, observed = line.event, line.observed
     if isinstance(event, RegSetValueEx):
         event = structs.replace(event, value=change(event.value))
-    if seen is not None and seen.registry:
-        seen = structs.replace(seen, registry=_seen(seen.registry, change))
-    if seen is not None and seen.stored:
-        seen = structs.replace(seen, stored=_seen(seen.stored, change))
-    return TraceLine(line.number, event, line.returned, seen)
+    if observed is not None and observed.registry:
+        observed = structs.replace(observed, registry=_map_values(observed.registry, change))
+    if observed is not None and observed.stored:
+        observed = structs.replace(observed, stored=_map_values(observed.stored, change))
+    return TraceLine(line.number, event, line.returned, observed)
 
 
-def _seen(held: dict[str, Any], change: Callable[[WrittenValue], WrittenValue]) -> dict[str, Any]:
+def _map_values(
+    values: dict[str, Any], change: Callable[[WrittenValue], WrittenValue]
+) -> dict[str, Any]:
     """Trees, keys or values by their names, with every value changed that is there."""
-    found = held.copy()
-    for name, one in held.items():
-        if one is not None:
-            found[name] = _seen(one, change) if isinstance(one, dict) else change(one)
-    return found
+    result = values.copy()
+    for name, item in values.items():
+        if item is not None:
+            result[name] = _map_values(item, change) if isinstance(item, dict) else change(item)
+    return result

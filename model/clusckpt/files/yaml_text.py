@@ -12,14 +12,14 @@ import yaml
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import cut, quoted
 from clusckpt.files.syntax import (
-    LONGEST_NUMBER,
+    MAX_NUMBER_LENGTH,
     Scalar,
     Step,
     assemble,
     checked_number,
     checked_text,
-    refused_number,
-    too_deep,
+    depth_error,
+    number_error,
 )
 
 VALUE_LIMIT = 1_000_000
@@ -57,19 +57,19 @@ def yaml_steps(text: str, path: str) -> Iterator[Step]:
         for number, event in enumerate(yaml.parse(text, Loader=_LOADER)):
             line = 1 if event.start_mark is None else event.start_mark.line + 1
             documents += isinstance(event, yaml.DocumentStartEvent)
-            _refuse_extras(event, documents, path, line)
+            _reject_unsupported(event, documents, path, line)
             if number > VALUE_LIMIT:
-                raise _too_many(path, line)
-            yield from _step(event, path, line)
+                raise _size_error(path, line)
+            yield from _tokens_of(event, path, line)
     except yaml.YAMLError as error:
-        raise _not_yaml(error, text, path) from error
+        raise _syntax_error(error, text, path) from error
 
 
-def _step(event: yaml.Event, path: str, line: int) -> Iterator[Step]:
+def _tokens_of(event: yaml.Event, path: str, line: int) -> Iterator[Step]:
     if isinstance(event, yaml.ScalarEvent):
         marks = event.start_mark, event.end_mark
-        place = (0 if mark is None else mark.index for mark in marks)
-        yield Step("scalar", line, _scalar(event, path, line), *place)
+        span = (0 if mark is None else mark.index for mark in marks)
+        yield Step("scalar", line, _scalar(event, path, line), *span)
     elif isinstance(event, yaml.MappingStartEvent):
         yield Step("mapping", line)
     elif isinstance(event, yaml.SequenceStartEvent):
@@ -78,28 +78,28 @@ def _step(event: yaml.Event, path: str, line: int) -> Iterator[Step]:
         yield Step("end", line)
 
 
-def _refuse_extras(event: yaml.Event, documents: int, path: str, line: int) -> None:
-    came = None
+def _reject_unsupported(event: yaml.Event, documents: int, path: str, line: int) -> None:
+    problem = None
     anchor: str | None = getattr(event, "anchor", None)
     tag: str | None = getattr(event, "tag", None)
     if isinstance(event, yaml.AliasEvent):
-        came = f"YAML alias *{cut(anchor or '')}"
+        problem = f"YAML alias *{cut(anchor or '')}"
     elif anchor is not None:
-        came = f"YAML anchor &{cut(anchor)}"
+        problem = f"YAML anchor &{cut(anchor)}"
     elif tag is not None:
-        came = f"YAML tag {quoted(tag)}"
+        problem = f"YAML tag {quoted(tag)}"
     elif documents > 1:
-        came = "a second YAML document"
-    if came is not None:
-        raise _refused(came, path, line)
+        problem = "a second YAML document"
+    if problem is not None:
+        raise _unsupported_error(problem, path, line)
 
 
 def _scalar(event: yaml.ScalarEvent, path: str, line: int) -> Scalar:
     written = event.value
     tag = _tag(written) if event.implicit[0] else "str"
     if tag == "merge":
-        came = "YAML merge key <<"
-        raise _refused(came, path, line)
+        problem = "YAML merge key <<"
+        raise _unsupported_error(problem, path, line)
     if tag == "null":
         return None
     if tag == "bool":
@@ -121,25 +121,25 @@ def _number(tag: str, written: str, path: str, line: int) -> int | float:
     node = yaml.ScalarNode(tag, written)
     construct = {"int": _CONSTRUCTOR.construct_yaml_int, "float": _CONSTRUCTOR.construct_yaml_float}
     try:
-        number = construct[tag](node) if len(written) <= LONGEST_NUMBER else None
+        number = construct[tag](node) if len(written) <= MAX_NUMBER_LENGTH else None
     except ValueError:  # PyYAML takes "0x_" for a number
         number = None
     if number is None:
-        raise refused_number(written, path, line)
+        raise number_error(written, path, line)
     return checked_number(number, written, path, line)
 
 
-def _refused(came: str, path: str, line: int) -> UnusableInput:
+def _unsupported_error(problem: str, path: str, line: int) -> UnusableInput:
     return UnusableInput(
         path,
         line,
-        came,
+        problem,
         "a single YAML document without anchors, aliases, tags or merge keys",
         "repeat the value in full; quote text that starts with &, * or !",
     )
 
 
-def _too_many(path: str, line: int) -> UnusableInput:
+def _size_error(path: str, line: int) -> UnusableInput:
     return UnusableInput(
         path,
         line,
@@ -155,14 +155,14 @@ def _indented_with_tab(text: str, index: int) -> int | None:
     return index + 1 if index < len(lines) and _TAB.match(lines[index]) else None
 
 
-def _not_yaml(error: yaml.YAMLError, text: str, path: str) -> UnusableInput:
+def _syntax_error(error: yaml.YAMLError, text: str, path: str) -> UnusableInput:
     mark = getattr(error, "problem_mark", None)
     reason = getattr(error, "problem", None) or getattr(error, "reason", None) or "unknown reason"
     if "nesting depth" in reason:  # newer releases of PyYAML count as well
-        return too_deep(path, 1 if mark is None else mark.line + 1)
+        return depth_error(path, 1 if mark is None else mark.line + 1)
     if mark is not None and (line := _indented_with_tab(text, mark.line)):
-        came = "invalid JSON or YAML (tab in the indentation)"
-        return UnusableInput(path, line, came, "indentation with spaces", _SPACES)
+        problem = "invalid JSON or YAML (tab in the indentation)"
+        return UnusableInput(path, line, problem, "indentation with spaces", _SPACES)
     return UnusableInput(
         path,
         None if mark is None else mark.line + 1,
