@@ -4,12 +4,14 @@ What a line says does not depend on its number; and once it is allowed, it stays
 names that lines may use only become more. Nor does it matter which text or number a value holds.
 """
 
-from collections.abc import Container
+from collections.abc import Callable, Container
+from functools import lru_cache
 from itertools import chain
-from typing import Final, get_args
+from typing import Any, Final, get_args
 
 import msgspec
 
+from clusckpt.core.registry import content_fits_everywhere, value_of
 from clusckpt.files.call_aliases import event_of_cmdlet, suggest_events
 from clusckpt.files.conversion import DESCRIPTION, converted
 from clusckpt.files.hive_prefixes import (
@@ -25,9 +27,8 @@ from clusckpt.files.trace_checks import (
     length_faults,
     observation_faults,
 )
-from clusckpt.files.trace_values import NumberedLine, numbered_line, repeated_line
 from clusckpt_spec.api.status import Status
-from clusckpt_spec.formats.events import AnyEvent
+from clusckpt_spec.formats.events import AnyEvent, RegSetValueEx
 from clusckpt_spec.formats.trace import (
     LEAST_STATUS,
     MOST_STATUS,
@@ -35,6 +36,7 @@ from clusckpt_spec.formats.trace import (
     Observation,
     TraceLine,
 )
+from clusckpt_spec.formats.values import WrittenValue
 
 CALLS: dict[str, type[AnyEvent]] = {event.__name__: event for event in get_args(AnyEvent)}
 """The events by the word that stands in `call`."""
@@ -179,7 +181,7 @@ class CachingLineParser:
             names: The names of the cluster in the header; those that lines create are added.
         """
         self._path, self._names = path, names
-        self._known: dict[str, tuple[TraceLine, NumberedLine]] = {}
+        self._known: dict[str, TraceLine] = {}
         self._allowed: set[bytes] = set()
         self._met: set[int] = set()
         self.calls: set[type[AnyEvent]] = set()
@@ -192,13 +194,13 @@ class CachingLineParser:
         """
         known = self._known.get(text)
         if known is not None:
-            return repeated_line(*known, number)
+            return msgspec.structs.replace(known, number=number)
         line = parse_line_fast(text, number, self._allowed) or self._checked(text, number)
         # A line is known from the second time on: most come once only, and would fill the memory.
         if hash(text) not in self._met:
             self._met.add(hash(text))
         elif len(text) <= MAX_CACHED_LENGTH:
-            self._known[text] = line, numbered_line(line)
+            self._known[text] = line
         if len(self._met) > MAX_CACHED_LINES:
             self._met.clear()
             self._known.clear()
@@ -210,7 +212,7 @@ class CachingLineParser:
         if len(self._allowed) >= MAX_CACHED_LINES:
             self._allowed.clear()
         if len(text) <= MAX_CACHED_LENGTH:
-            self._allowed.add(numbered_line(line).key)
+            self._allowed.add(line_key(line))
         return line
 
 
@@ -227,7 +229,7 @@ def parse_line_fast(text: str, number: int, allowed: Container[bytes]) -> TraceL
     The decoder takes the last of two fields with one name. Written again, such a line has fewer
     quotes, unless others come of escapes.
 
-    >>> allowed = {numbered_line(TraceLine(2, CALLS["NodeCrash"]("N1"))).key}
+    >>> allowed = {line_key(TraceLine(2, CALLS["NodeCrash"]("N1")))}
     >>> parse_line_fast('{"call": "NodeCrash", "node": "N1"}', 3, allowed).event
     NodeCrash(node='N1')
     >>> parse_line_fast('{"call": "NodeCrash", "node": "N2", "node": "N1"}', 3, allowed) is None
@@ -247,10 +249,64 @@ def parse_line_fast(text: str, number: int, allowed: Container[bytes]) -> TraceL
         event = msgspec.convert(fields, CALLS[fields["call"]])
         observed = None if seen is None else msgspec.convert(seen, Observation)
         line = TraceLine(number, event, returned, observed, moment.at, moment.clock)
-        if numbered_line(line).key in allowed:
+        if line_key(line) in allowed:
             return line
         observed = observed and observation_without_hives(observed)
         line = msgspec.structs.replace(line, event=event_without_hive(event), observed=observed)
-        return line if numbered_line(line).key in allowed else None
+        return line if line_key(line) in allowed else None
     except (msgspec.MsgspecError, *_MALFORMED_LINE_ERRORS):
         return None
+
+
+_Content = tuple[int, bytes]
+"""The type number and the bytes of a registry value."""
+
+_encode_key = msgspec.msgpack.Encoder().encode
+
+
+def line_key(line: TraceLine) -> bytes:
+    """Return a key that is equal for lines that differ only in line number, time and value data.
+
+    Whether a line is valid does not depend on these, so each distinct value is replaced by a
+    number. A value that only some registries can hold is kept.
+
+    Raises:
+        ValueError: A value does not fit its type.
+
+    >>> first, second = (TraceLine(2, RegSetValueEx("N1", "A", "Port", data)) for data in "xy")
+    >>> line_key(first) == line_key(second)
+    True
+    """
+    numbers: dict[_Content, int] = {}
+
+    def number(written: WrittenValue) -> WrittenValue:
+        content = _content(written)
+        return written if content is None else numbers.setdefault(content, len(numbers))
+
+    event, observed = line.event, line.observed
+    if isinstance(event, RegSetValueEx):
+        event = msgspec.structs.replace(event, value=number(event.value))
+    if observed is not None and observed.registry:
+        observed = msgspec.structs.replace(
+            observed, registry=_map_values(observed.registry, number)
+        )
+    if observed is not None and observed.stored:
+        observed = msgspec.structs.replace(observed, stored=_map_values(observed.stored, number))
+    return _encode_key((event, line.returned, observed))
+
+
+@lru_cache(maxsize=16)  # An observed value has usually just been written.
+def _content(written: WrittenValue) -> _Content | None:
+    value = value_of("", written)
+    return (value.type, value.content) if content_fits_everywhere(value) else None
+
+
+def _map_values(
+    nested: dict[str, Any], change: Callable[[WrittenValue], WrittenValue]
+) -> dict[str, Any]:
+    """Return a copy of nested trees, keys or values with `change` applied to each value."""
+    result = nested.copy()
+    for name, item in nested.items():
+        if item is not None:
+            result[name] = _map_values(item, change) if isinstance(item, dict) else change(item)
+    return result
