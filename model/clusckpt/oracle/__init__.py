@@ -1,7 +1,15 @@
-"""The oracle: follows a trace with every state that remains possible.
+"""The oracle: decides whether the checkpoint rules allow a trace.
 
-Start by reading `replay`, which follows one reading; `judge` follows several at once. `library` has
-the functions that `clusckpt` offers to programs, which check what they are given.
+The oracle tracks every model state that is consistent with the lines so far. A line that leaves no
+state is a violation. `replay` checks a trace under one reading, and `judge` under several.
+
+Start with the module `replay`, which defines the follower (the object that consumes a trace line by
+line), and `line`, which applies one line to a list of states. `factored` is the faster
+implementation that the commands use. `observation` compares states with what was observed, `blame`
+chooses the rule to report, and `minimization` shrinks a violating trace.
+
+Other packages use the names in `__all__`, which do not validate their arguments. `api` has the
+validating wrappers that `clusckpt` exports.
 
 >>> from clusckpt.core.rules import WINDOWS_OBSERVED_RULES
 >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
@@ -52,7 +60,7 @@ __all__ = [
 ]
 
 with_silences = with_open_choices
-"""Its name in the first release."""
+"""Alias of `with_open_choices`, kept for compatibility with the first release."""
 
 Silence = OpenChoice
-"""Its name in the first release."""
+"""Alias of `OpenChoice`, kept for compatibility with the first release."""

@@ -1,7 +1,8 @@
-"""A tree is wrong after a restore, and nobody saw the copy: was it the capture, or the restore?
+"""Decide whether to blame the capture or the restore for a wrong registry tree.
 
-Only the stored copy can tell, so both rules are named. The capture comes first where the restore
-has evidently worked: every value arrived with its type, and the node did not have them before.
+Only the stored copy distinguishes the two, so both rules are reported if it was not observed. The
+capture is reported first if the restore evidently worked: every value arrived with the right type,
+and the node did not have those values before.
 """
 
 from collections.abc import Iterable
@@ -21,7 +22,7 @@ _CAPTURES: Final = (RuleID.CAPTURE_ONLINE, RuleID.KB_SAVE_AT_OFFLINE, RuleID.KB_
 
 @dataclass(frozen=True, slots=True)
 class OtherRule:
-    """A rule that may be the broken one instead, and the observation that would tell."""
+    """A second rule that could be the violated one, and the observation that would decide."""
 
     rule: RuleID
     decisive: str
@@ -33,13 +34,13 @@ class OtherRule:
 def capture_or_restore(
     before: Iterable[Candidate], after: Candidate, mismatch: Mismatch, seen: Observation
 ) -> tuple[RuleID, OtherRule | None]:
-    """The rule to blame for a key that is not as a restore should have left it, and the other one.
+    """Return the rule to blame for a key that is wrong after a restore, and any alternative.
 
     Args:
         before: the states that were possible before the line.
-        after: the state that comes closest after it.
-        mismatch: the key, in the registry of a node.
-        seen: all that the line shows.
+        after: the state after the line that best matches the observation.
+        mismatch: the mismatching key in a node's registry.
+        seen: the line's whole observation.
     """
     _, node, key = mismatch.place
     path, values = canonical(parse_path(key)), seen.registry[node][key]
@@ -56,7 +57,7 @@ def capture_or_restore(
     if not unseen:
         return RuleID.RESTORE_BEFORE_ONLINE, None
     copy, _, last = max(unseen)
-    # A save at offline only makes up for a capture; an add takes a copy of its own.
+    # A save at offline only completes a missed capture, but an add makes its own copy.
     capture = last if last is RuleID.KB_CAPTURE_AT_ADD else RuleID.CAPTURE_ONLINE
 
     def held(candidate: Candidate) -> RegistryKey | None:
@@ -72,7 +73,7 @@ def capture_or_restore(
 
 
 def _has_the_same_types(key: RegistryKey | None, seen: ObservedKey) -> bool:
-    """Whether a key differs from what was seen in nothing but the contents of values."""
+    """Return whether a key differs from the observation only in the data of its values."""
     if key is None or seen is None:
         return False
     types = {name: value.type for name, value in key.values.items()}

@@ -1,7 +1,8 @@
-"""What `clusckpt` offers to programs: they are told what is wrong with what they hand over.
+"""The model and oracle functions that `clusckpt` exports, with argument validation.
 
-A file is checked when it is read. What a program has made is checked here, in the same words, and
-goes on to the function of the same name, which checks nothing: inside the project that is called.
+Files are validated when they are read. These wrappers apply the same checks, with the same
+messages, to objects that a caller built, and then call the unchecked function of the same name.
+Code inside the project calls the unchecked functions directly.
 """
 
 from collections.abc import Iterable, Iterator
@@ -31,24 +32,24 @@ from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 
 
 class UnusableArgument(UnusableInput, KeyError, ValueError):
-    """An argument that cannot be used; who catches what the first release raised catches this."""
+    """An invalid argument. It is also a KeyError and a ValueError, as in the first release."""
 
 
 def step(
     state: ClusterState, event: AnyEvent, rules: Rulebook = MSCS_PAGE_RULES
 ) -> frozenset[Outcome]:
-    r"""Every outcome that the rules allow; the empty set if the event cannot happen here.
+    r"""Return every outcome that the rules allow, or the empty set if the event is impossible.
 
     Args:
         state: the cluster before the event.
-        event: what is called or happens. Its node must exist; a call on a resource or a group that
-            there is not answers so.
-        rules: the rulebook, which carries the reading.
+        event: the call or cluster event. Its node must exist. A call on an unknown resource or
+            group returns an error status.
+        rules: the rulebook of a reading.
 
     Raises:
-        TooManyOrders: if more ends of an online are possible than are followed.
-        UnknownControlCode: if a control code has nothing to do with checkpoints.
-        UnusableInput: if an argument is something else, or no trace could have the event.
+        TooManyOrders: if bringing a resource online has too many possible outcomes.
+        UnknownControlCode: if a control code is unrelated to checkpoints.
+        UnusableInput: if an argument has the wrong type, or the event is not valid in a trace.
 
     >>> from clusckpt.examples import two_nodes
     >>> from clusckpt_spec.formats.events import NodeCrash, OnlineClusterResource
@@ -71,15 +72,16 @@ def step(
 
 
 def initial_state(header: Header) -> ClusterState:
-    """The cluster of a header: every node up, every resource offline, copies as at the add.
+    """Return the state that a trace starts in: every node up and every resource offline.
 
-    A checkpoint whose root the owner does not have has no copy yet.
+    Stored copies are as they would be right after adding the checkpoints. A checkpoint whose root
+    does not exist on the owner has no copy yet.
 
     Args:
-        header: what a trace begins with.
+        header: the header of a trace.
 
     Raises:
-        UnusableInput: if it is something else, or no trace could begin with it.
+        UnusableInput: if it is not a valid header.
 
     >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
     >>> from clusckpt_spec.formats.trace import TRACE_FORMAT
@@ -98,17 +100,17 @@ def replay(
     rules: Rulebook,
     extent: SearchMode = SearchMode.EVERY,
 ) -> Report:
-    """Follow a trace to its end, to its first violation, or until it cannot be followed.
+    """Check a trace until its end, its first violation, or a limit that leaves it undecided.
 
     Args:
         header: the cluster at the start.
-        lines: the events with what was returned and observed; read one at a time.
-        rules: the rulebook of the reading to judge by.
-        extent: how many of the possible states are followed; if few are, only a trace that
-            conforms is judged.
+        lines: the events with their statuses and observations, read one at a time.
+        rules: the rulebook of the reading to apply.
+        extent: whether to track all possible states or only likely ones. With likely states
+            only, the verdict is either conforms or undecided.
 
     Raises:
-        UnusableInput: if an argument is something else, or no trace could have a line.
+        UnusableInput: if an argument has the wrong type, or a line is not valid in a trace.
     """
     with _as_released():
         header = checked_header("replay", header)
@@ -119,10 +121,10 @@ def replay(
 
 
 def rulebook(reading: Reading) -> Rulebook:
-    """The rulebook of a reading.
+    """Return the rulebook of a reading.
 
     Raises:
-        UnusableInput: if it is something else, such as the name of a reading.
+        UnusableInput: if the argument is not a `Reading`, for example if it is a name.
 
     >>> from clusckpt_spec.readings import KB174070, MSCS_PAGE
     >>> rulebook(MSCS_PAGE).saves_at_offline, rulebook(KB174070).saves_at_offline
@@ -134,7 +136,7 @@ def rulebook(reading: Reading) -> Rulebook:
 
 
 def named_reading(place: str, given: str | Reading) -> Reading:
-    """Return a reading, given it or the name of a shipped one.
+    """Return a reading, given either the reading itself or the name of a built-in one.
 
     Raises:
         UnusableInput: for anything else.
@@ -145,14 +147,14 @@ def named_reading(place: str, given: str | Reading) -> Reading:
 
 
 def checked_header(place: str, header: object) -> Header:
-    """The header, its keys below the hive, if a trace can begin with it.
+    """Validate a header and return it with its key paths relative to the hive.
 
     Args:
-        place: what was called, for the message.
-        header: what came.
+        place: the name of the calling function, for the error message.
+        header: the argument to validate.
 
     Raises:
-        UnusableInput: if it is something else, or its names do not fit together.
+        UnusableInput: if it is not a `Header`, or its names are inconsistent.
     """
     _needs(place, header, Header, "a Header", _HEADER)
     source = FileLine(place)
@@ -160,10 +162,10 @@ def checked_header(place: str, header: object) -> Header:
 
 
 def needs_list(place: str, given: object, allowed: str, advice: str) -> None:
-    """Hold that something can be gone through, and is no text.
+    """Check that an argument is an iterable other than a string.
 
     Raises:
-        UnusableInput: if it cannot.
+        UnusableInput: if it is not.
     """
     if isinstance(given, str) or not isinstance(given, Iterable):
         raise UnusableInput(place, None, invalid(given), allowed, advice)
@@ -177,7 +179,7 @@ _LINES: Final = 'use load_trace("trace.jsonl").lines or [TraceLine(2, event), ..
 
 
 class _EveryName(KnownNames):
-    """A call on a resource or a group that there is not is answered, so any can be named."""
+    """Accepts every name, because a call on an unknown resource or group returns an error."""
 
     def __contains__(self, _: str) -> bool:
         return True
@@ -223,13 +225,14 @@ def _needs_reading(place: str, given: object) -> None:
 
 
 def _reading_meant(given: object) -> str:
-    """How a program writes the reading that was probably meant."""
+    """Return the Python expression for the reading that the caller probably meant."""
     name = given.name if isinstance(given, Reading) else str(given)
     return f'reading("{closest(name, READINGS) or WINDOWS_OBSERVED.name}")'
 
 
 @contextmanager
 def _as_released() -> Iterator[None]:
+    """Convert `UnusableInput` to the exception type that callers of the first release catch."""
     try:
         yield
     except UnusableInput as refused:

@@ -1,8 +1,8 @@
-"""A mismatch between an observation and a candidate, and which rule is to blame for it.
+"""Choose the rule to report when an observation does not match a candidate state.
 
-What was observed shows that a copy or a tree is wrong; the oracle names the rule that put it
-there last. Some rules never do: they say how another one does it. And where a system does not show
-its stored copies, a wrong copy is only seen once it has been restored.
+The oracle normally blames the rule that last wrote the mismatching stored copy or tree. Some rules
+are never blamed, because they only refine another rule. If a system does not expose its stored
+copies, a wrong copy becomes visible only after a restore, so the restore is blamed.
 """
 
 from collections.abc import Iterable, Mapping
@@ -24,11 +24,11 @@ from clusckpt_spec.register import RuleID
 
 @dataclass(frozen=True, slots=True)
 class Mismatch:
-    """A part of an observation that a candidate does not have.
+    """One difference between an observation and a candidate state.
 
-    `what` names the part, `got` is what was seen, `allowed` what the candidate has there. `rule`
-    is the rule that is broken, where that does not depend on how the part came about, and `place`
-    where the part stands in an observation.
+    `what` describes the part of the state, `got` is the observed value, and `allowed` is the
+    candidate's value. `place` is the path to the part within the observation. `rule` is set if the
+    violated rule does not depend on how the part got its value.
     """
 
     part: Part
@@ -42,7 +42,7 @@ class Mismatch:
 
 
 NO_COPY: Final = "no copy"
-"""How an observation without a stored copy is told."""
+"""The text that describes a missing stored copy."""
 
 _ONLINE = state_label(ResourceState.ONLINE)
 
@@ -74,14 +74,14 @@ _UNTOUCHED: dict[Part, RuleID] = {
     Part.LOG: RuleID.RESTORE_BEFORE_ONLINE,
     Part.BACKUP: RuleID.IN_BACKUP,
 }
-"""The rule that a part breaks when it changed although no rule had ever touched it."""
+"""The rule to blame for a part that changed although no rule had ever written it."""
 
 _COPY_UNTOUCHED_BY: dict[type, RuleID] = {
     events.RecreateCheckpoints: RuleID.KB_CAPTURE_AT_ADD,
     events.OnlineClusterResource: RuleID.RESTORE_BEFORE_ONLINE,
     events.MoveClusterGroup: RuleID.RESTORE_BEFORE_ONLINE,
 }
-"""The same of a stored copy, where the event says more: which rule leaves the copy alone."""
+"""By event type, the more specific rule that requires a stored copy to stay unchanged."""
 
 
 _ASKED_FOR: dict[type, RuleID] = {
@@ -91,23 +91,23 @@ _ASKED_FOR: dict[type, RuleID] = {
     events.MoveClusterGroup: RuleID.MOVE_GROUP,
     events.ClusterResourceControl: RuleID.NOT_PASSED_TO_DLL,
 }
-"""The rule about the states that a request leads to; a control code leads to none."""
+"""The rule for the resource states after each request. A control code changes no state."""
 
 
 def rule_of_impossible(event: events.Event) -> RuleID:
-    """The rule that an event breaks which cannot happen where it is said to have happened."""
+    """Return the rule to blame for an event that cannot happen in any possible state."""
     return _IMPOSSIBLE.get(type(event), RuleID.ONLINE_STATES)
 
 
 def rule_of_mismatch(
     provenance: Provenance, mismatch: Mismatch, event: events.Event | None = None
 ) -> RuleID:
-    """The rule that determined last what was seen otherwise.
+    """Return the rule that last determined the mismatching part, unless the mismatch names one.
 
-    A tree that was restored over a change made while the resource was offline breaks the rule
-    about offline changes, which is the more telling one. Some mismatches name their rule. After a
-    request, given as `event`, a resource that is not online where it should be breaks the rule of
-    the request; one that is online too soon has not waited for its restores.
+    If a tree was restored over a change made while the resource was offline, the more specific rule
+    about offline changes is blamed. After a request, given as `event`, a resource that should be
+    online and is not violates the rule of the request. A resource that is online too early has not
+    waited for its restores.
     """
     if mismatch.rule is not None:
         return mismatch.rule
@@ -130,7 +130,7 @@ def rule_of_mismatch(
 
 
 def was_looked_at(seen: Observation | None, mismatch: Mismatch) -> bool:
-    """Whether an observation has the place of a mismatch, too."""
+    """Return whether an observation includes the part that a mismatch is about."""
     if seen is None or not mismatch.place:
         return False
     part, *names = mismatch.place
@@ -149,19 +149,19 @@ COMES_ONLINE = (
     | events.NodeCrash
     | events.NodeJoin
 )
-"""After these something may have come online."""
+"""The events after which a resource may have come online."""
 
 
 def rule_of_unasked(
     state: ClusterState, mismatch: Mismatch, event: events.Event, of_event: RuleID
 ) -> RuleID:
-    """The rule by which an event should have left alone what it changed.
+    """Return the rule to blame when an event changed something that it should not have.
 
     Args:
-        state: the cluster as it should be after the event.
-        mismatch: what was seen; right before the event it was as it should be.
-        event: what was called or happened.
-        of_event: the rule that says what the event answers.
+        state: the expected state after the event.
+        mismatch: the changed part, which was still correct right before the event.
+        event: the call or cluster event.
+        event_rule: the rule that determines the event's status.
     """
     if isinstance(event, events.DeleteClusterResource):
         return RuleID.DELETED_WITH_RESOURCE
@@ -173,7 +173,7 @@ def rule_of_unasked(
         event, events.RegistryWrite | events.CaptureDelayPasses
     ):
         return _rule_of_capture(state, mismatch, event)
-    # Only a restore changes a node on which nobody writes.
+    # Only a restore can change a node that the event did not write to.
     restores = _is_write_elsewhere(event, mismatch.subject) or isinstance(event, COMES_ONLINE)
     if mismatch.part in (Part.REGISTRY, Part.CONTAINER) and restores:
         return RuleID.RESTORE_BEFORE_ONLINE
@@ -185,7 +185,11 @@ def _is_write_elsewhere(event: events.Event, node: Folded) -> bool:
 
 
 def _rule_of_capture(state: ClusterState, mismatch: Mismatch, event: events.Event) -> RuleID:
-    """The rule that keeps a copy as it is: its resource is not online there, or another one is."""
+    """Return the rule to blame for a stored copy that changed after a write or a delay.
+
+    It depends on whether the copy's resource is online on the node that was written to, and on
+    whether another online resource has the same checkpoint.
+    """
     resource = state.resources.get(mismatch.subject)
     if resource is None or not isinstance(mismatch.where, CheckpointName):
         return RuleID.CAPTURE_ONLINE
@@ -201,7 +205,7 @@ def _rule_of_capture(state: ClusterState, mismatch: Mismatch, event: events.Even
 
 
 def _rule_of_copy(event: events.Event | None, where: Where) -> RuleID | None:
-    """The rule by which an event leaves a stored copy as it is, if it has one of its own."""
+    """Return the event's own rule for leaving a stored copy unchanged, if it has one."""
     if isinstance(event, events.RegDeleteTree) and isinstance(where, CheckpointName):
         is_gone = f"{where.folded}\\".startswith(f"{fold(event.key)}\\")
         return RuleID.ROOT_DELETED if is_gone else None
@@ -209,7 +213,7 @@ def _rule_of_copy(event: events.Event | None, where: Where) -> RuleID | None:
 
 
 def concerns(changed: Where, seen: Where) -> bool:
-    """Whether a change at one place can show at another."""
+    """Return whether a change at one location can be visible at another."""
     if changed is None or seen is None:
         return True
     if isinstance(changed, tuple) and isinstance(seen, tuple):
@@ -240,10 +244,10 @@ _WITHOUT_COPIES: Final[Mapping[RuleID, RuleID]] = MappingProxyType(
 
 
 def blamed_instead(observes: Iterable[Observable]) -> Mapping[RuleID, RuleID]:
-    """Each of these rules with the one that the oracle names.
+    """Map each rule whose violation can be reported as another rule to that other rule.
 
     Args:
-        observes: what the system under test shows.
+        observes: the kinds of data that the system under test exposes.
 
     >>> blamed_instead(["registry"])[RuleID.CAPTURE_ONLINE].value
     'CKPT-RESTORE-BEFORE-ONLINE'
@@ -254,7 +258,7 @@ def blamed_instead(observes: Iterable[Observable]) -> Mapping[RuleID, RuleID]:
 
 
 def may_be_blamed(rules: frozenset[RuleID], observes: Iterable[Observable]) -> frozenset[RuleID]:
-    """The rules that the oracle may name when one of these is broken.
+    """Return the rules that the oracle may report when one of `rules` is violated.
 
     >>> ", ".join(sorted(may_be_blamed(frozenset({RuleID.ROOT_DELETED}), ["stored"])))
     'CKPT-CAPTURE-ONLINE, CKPT-ROOT-DELETED'

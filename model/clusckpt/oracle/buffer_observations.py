@@ -1,8 +1,8 @@
-"""What a list code left in its buffer, held against what a candidate admits.
+"""Compare the output buffer of a list control code with what a candidate state allows.
 
-The bytes of a list are compared by what they hold: its strings in any order, unless the reading
-asks for that of the adds (A15), in one of the forms that A16 and A18 leave. What a call that does
-not succeed leaves in the buffer is not published, and not judged.
+The buffer is compared by the strings that it contains, in one of the encodings that A16 and A18
+allow. Their order matters only if the reading requires the order of the adds (A15). The contents of
+the buffer after a failed call are undocumented and are not checked.
 """
 
 from collections.abc import Iterable, Iterator
@@ -20,7 +20,7 @@ from clusckpt_spec.register import RuleID
 def buffer_mismatches(
     candidate: Candidate, line: TraceLine, seen: Observation
 ) -> Iterator[Mismatch]:
-    """Everything in the output buffer and in lpcbBytesReturned that a candidate does not admit."""
+    """Yield the mismatches in the output buffer and in lpcbBytesReturned."""
     event, outcome = line.event, candidate.outcome
     if not isinstance(event, ClusterResourceControl) or outcome is None:
         return
@@ -51,7 +51,7 @@ def _size(
 def _form(
     event: ClusterResourceControl, data: bytes, listing: Listing, rule: RuleID
 ) -> Iterator[Mismatch]:
-    """What is wrong with the bytes: their form, the strings that they hold, or the order."""
+    """Yield a mismatch if the encoding, the strings or their order is wrong."""
     fault = listing.fault(data)
     if fault is not None:
         what = f"output buffer for {event.resource}"

@@ -1,4 +1,8 @@
-"""Candidates: the states that remain possible, each with the rules that put its parts there."""
+"""Candidates: possible model states, each with a record of the rules that produced it.
+
+An internal step is one that the Cluster service takes on its own, such as a capture or a restore.
+Traces need not record these, so `closure` adds every state that they can reach.
+"""
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
@@ -17,22 +21,22 @@ from clusckpt_spec.formats.events import AnyEvent, InternalEvent
 from clusckpt_spec.register import RuleID
 
 LARGEST_SET = 4096
-"""More candidates than this are not followed; the verdict is then undecided."""
+"""The most candidates that the oracle tracks. With more, the verdict is undecided."""
 
 
 class TooManyCandidates(Exception):
-    """More states remain possible than the oracle follows."""
+    """The number of possible states exceeds the oracle's limit."""
 
 
 @dataclass(frozen=True, slots=True)
 class Provenance:
-    """Which rules determined each part of a state last (the last two), and in which order."""
+    """The last two rules that changed each part of a state, with logical timestamps."""
 
     latest: "HashTrieMap[tuple[Part, Folded, Where], tuple[tuple[int, RuleID], ...]]"
     clock: int = 0
 
     def after(self, changes: Iterable[Change]) -> "Provenance":
-        """The provenance after further changes."""
+        """Return the provenance with further changes recorded."""
         latest, clock = self.latest, self.clock
         for change in changes:
             clock += 1
@@ -42,7 +46,7 @@ class Provenance:
         return Provenance(latest, clock)
 
     def rules(self, part: Part, subject: Folded) -> Iterator[tuple[int, Where, RuleID]]:
-        """Every rule that determined something of an object: when, where, and which."""
+        """Yield the time, location and rule of each recorded change to one part of a subject."""
         for (kind, name, where), entries in self.latest.items():
             if kind is part and name == subject:
                 for moment, rule in entries:
@@ -54,10 +58,11 @@ NO_PROVENANCE = Provenance(HashTrieMap())
 
 @dataclass(frozen=True, slots=True)
 class Candidate:
-    """A state that remains possible; `outcome` is the last event's, if the state is its result.
+    """A state that is consistent with the trace so far.
 
-    `logged` is what the cluster service may have written to the event log since the last line,
-    if somebody looked at the log. `began` is when that line ended, by the clock of the provenance.
+    `outcome` is the outcome of the last event, if the state resulted from one. `logged` holds the
+    event log entries that the Cluster service may have written since the previous line; it matters
+    only if the log was observed. `began` is the provenance clock at the end of the previous line.
     """
 
     state: ClusterState
@@ -67,12 +72,12 @@ class Candidate:
     began: int = 0
 
     def touches(self, part: Part, subject: Folded) -> bool:
-        """Whether the line, with what it set going, determined anything of a part."""
+        """Return whether the current line, or an internal step during it, changed a part."""
         return any(moment > self.began for moment, _, _ in self.provenance.rules(part, subject))
 
 
 def outcomes(candidates: Iterable[Candidate], event: AnyEvent, rules: Rulebook) -> list[Candidate]:
-    """Every outcome of an event in every candidate."""
+    """Return a candidate for every outcome of an event in every given candidate."""
     return [
         Candidate(
             outcome.state,
@@ -94,17 +99,17 @@ def closed(
     online: frozenset[Folded] = frozenset(),
     most: int | None = None,
 ) -> list[Candidate]:
-    """The candidates with every state that the cluster service may reach from them by itself.
+    """Return the candidates and every state that internal steps can reach from them.
 
     Args:
-        candidates: the states that are possible.
-        rules: the rulebook of the reading to judge by.
-        with_log: whether states are told apart by what was logged, because somebody looked.
-        online: resources that were seen online; states in which they are not may be left out.
-        most: how many may be followed, if fewer than `LARGEST_SET`.
+        candidates: the possible states.
+        rules: the rulebook of the reading to apply.
+        with_log: whether to distinguish states by their event log entries.
+        online: resources observed online. States in which they are not online may be omitted.
+        limit: a limit on the number of states, if lower than `LARGEST_SET`.
 
     Raises:
-        TooManyCandidates: if there are more.
+        TooManyCandidates: if the limit is exceeded.
     """
     most = LARGEST_SET if most is None else min(most, LARGEST_SET)
     known: dict[object, Candidate] = {}
@@ -126,11 +131,11 @@ def closed(
 def _further(
     candidate: Candidate, rules: Rulebook, online: frozenset[Folded]
 ) -> Iterator[Candidate]:
-    """The candidate after each step that the cluster service may take by itself."""
+    """Yield the candidates that one internal step can reach."""
     events = ample_steps(candidate.state, rules, online)
     found = [one for event in events for one in unasked(candidate, event, rules)]
     if online and any(_has_failed(candidate.state, one.state) for one in found):
-        # Once something fails, the order makes a difference.
+        # Once a resource fails, the order of the steps matters.
         events = ample_steps(candidate.state, rules, frozenset())
         found = [one for event in events for one in unasked(candidate, event, rules)]
     yield from found
@@ -145,13 +150,13 @@ def _has_failed(before: ClusterState, after: ClusterState) -> bool:
 
 
 def identity(candidate: Candidate, *, with_log: bool = False) -> object:
-    """What tells a candidate from others: not the way to it, and its log only if that was seen."""
+    """Return the key for deduplicating candidates. It ignores provenance and an unread log."""
     listing = candidate.outcome.listing if candidate.outcome else None
     return candidate.state, listing, candidate.logged if with_log else None
 
 
 def unasked(candidate: Candidate, event: InternalEvent, rules: Rulebook) -> Iterator[Candidate]:
-    """The candidate after a step that the cluster service takes by itself."""
+    """Yield a candidate for each outcome of an internal step."""
     for outcome in sorted_outcomes(candidate.state, event, rules):
         provenance = candidate.provenance.after(outcome.changes)
         logged = candidate.logged | outcome.logged
@@ -159,9 +164,9 @@ def unasked(candidate: Candidate, event: InternalEvent, rules: Rulebook) -> Iter
 
 
 def sorted_outcomes(state: ClusterState, event: AnyEvent, rules: Rulebook) -> list[Outcome]:
-    """The outcomes of a step, in an order that is the same in every run.
+    """Return the outcomes of a step in a deterministic order.
 
-    The order decides which of several ways to the same state a report tells.
+    The order decides which of several paths to the same state appears in a report.
     """
     found = step(state, event, rules)
     return sorted(found, key=_told) if len(found) > 1 else list(found)

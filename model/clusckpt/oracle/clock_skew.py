@@ -1,11 +1,11 @@
-"""Clock skew: lines of several clocks whose order is not known, followed in every possible one.
+"""Check trace lines whose order is unknown because of clock skew.
 
-Logs of several nodes are merged by clocks that disagree. Lines of one clock are in order; of two
-lines of different clocks the order is known only if they are further apart than the clocks may
-disagree. A line without a moment stands where it stands.
+Logs of several nodes are merged by clocks that disagree. Lines from one clock are in order. The
+order of two lines from different clocks is known only if they are further apart than the skew. A
+line without a timestamp keeps its position in the file.
 
-Whichever lines of a window are done, in whatever order, what matters is the states that remain:
-so the sets of lines that may be done are followed, not the orders.
+A window is a run of lines whose order is not fully known. Only the resulting states matter, so the
+search enumerates the subsets of a window's lines that may have happened, not their permutations.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -17,16 +17,16 @@ from clusckpt.oracle.state_set import States
 from clusckpt_spec.formats.trace import TraceLine
 
 LONGEST_WINDOW: Final = 12
-"""So many lines in no known order are followed in every order; of more it is undecided."""
+"""The most lines in one window. With more, the verdict is undecided."""
 
 Window = tuple[TraceLine, ...]
 
 
 def skew_windows(lines: Iterable[TraceLine], skew: float | None) -> Iterator[Window]:
-    """The lines in groups: the order of lines of different groups is known.
+    """Split lines into windows, so that the order between windows is known.
 
     Args:
-        lines: in the order of the file.
+        lines: the lines, in file order.
         skew: how far two clocks may disagree, in seconds; None if the file is in order.
 
     >>> from clusckpt_spec.formats.events import NodeCrash
@@ -49,7 +49,7 @@ def skew_windows(lines: Iterable[TraceLine], skew: float | None) -> Iterator[Win
 
 
 def precedes(one: TraceLine, other: TraceLine, skew: float | None) -> bool:
-    """Whether a line is known to come before another one."""
+    """Return whether a line is known to come before another."""
     told = one.at is not None and other.at is not None and one.clock is not None
     if skew is None or not told or other.clock is None or one.clock == other.clock:
         return one.number < other.number
@@ -57,7 +57,7 @@ def precedes(one: TraceLine, other: TraceLine, skew: float | None) -> bool:
 
 
 def may_come_next(window: Window, done: frozenset[int], skew: float | None) -> Iterator[int]:
-    """The places of the lines of a window that no line that is still to come has to precede."""
+    """Yield the index of each remaining line that no other remaining line must precede."""
     waiting = [at for at in range(len(window)) if at not in done]
     for at in waiting:
         if not any(precedes(window[other], window[at], skew) for other in waiting if other != at):
@@ -65,7 +65,7 @@ def may_come_next(window: Window, done: frozenset[int], skew: float | None) -> I
 
 
 def in_some_order(window: Window, skew: float | None) -> Sequence[TraceLine]:
-    """The lines in one order that is possible: that of the file, as far as it is."""
+    """Return the lines in one possible order, as close to file order as the timestamps allow."""
     done: frozenset[int] = frozenset()
     found: list[TraceLine] = []
     while len(found) < len(window):
@@ -78,12 +78,12 @@ def in_some_order(window: Window, skew: float | None) -> Sequence[TraceLine]:
 
 
 def in_every_order(states: States, window: Window, skew: float | None) -> States | None:
-    """The states after all lines of a window, in any order that fits; None if none does.
+    """Return the states after a window's lines in every order that matches, or None if none does.
 
     Raises:
-        TooManyCandidates: if more states remain possible than are followed.
-        TooManyOrders: if more ends of an online are possible than are followed.
-        Unlikely: if no order fits, but some were tried on a sample of the states only.
+        TooManyCandidates: if the number of possible states exceeds the limit.
+        TooManyOrders: if bringing a resource online has too many possible outcomes.
+        Unlikely: if no order matches, but some were tried on only a sample of the states.
     """
     layer = {frozenset[int](): states}
     doubt = None

@@ -1,8 +1,8 @@
-"""Evidence: which choice of an ambiguity an observed trace supports.
+"""Find which choices of an ambiguity an observed trace supports.
 
-A trace speaks about an ambiguity if, with all other choices of a reading kept, some of its choices
-explain every line and others do not. What a shipped reading explains with such a choice, among its
-own others, does not speak against that choice.
+A trace is evidence about an ambiguity if, with a reading's other choices fixed, some of the
+ambiguity's choices explain every line and others do not. A choice is not refuted if any built-in
+reading that makes it explains the trace.
 """
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -20,7 +20,7 @@ from clusckpt_spec.readings.record import Answer, noted
 
 @dataclass(frozen=True, slots=True)
 class Evidence:
-    """What a trace says about one ambiguity: the choices that explain it, and those that do not."""
+    """The choices of one ambiguity that explain a trace, and those that do not."""
 
     ambiguity: AmbiguityID
     supported: frozenset[str]
@@ -30,11 +30,11 @@ class Evidence:
 def consistent_readings(
     trace: Trace, readings: Sequence[Reading] = tuple(READINGS.values())
 ) -> tuple[Reading, ...]:
-    """The readings under which every line of a trace is explained.
+    """Return the readings that explain every line of a trace.
 
     Args:
         trace: the whole trace.
-        readings: those to try, by default all that ship.
+        readings: the readings to try; by default, all built-in ones.
 
     >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
     >>> from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
@@ -47,11 +47,11 @@ def consistent_readings(
 
 
 def evidence(trace: Trace, reading: Reading) -> Iterator[Evidence]:
-    """What a trace says about each ambiguity, next to a reading that explains it.
+    """Yield the evidence about each ambiguity, relative to a reading that explains the trace.
 
     Args:
-        trace: the whole trace; nothing is said if the reading does not explain it.
-        reading: the reading of which one choice at a time is changed.
+        trace: the whole trace. Nothing is yielded if the reading does not explain it.
+        reading: the reading to vary, one choice at a time.
 
     >>> from clusckpt_spec.api.status import Status
     >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
@@ -85,20 +85,20 @@ def evidence(trace: Trace, reading: Reading) -> Iterator[Evidence]:
 def asking(
     function: Callable[[Rulebook], Answer], reading: Reading
 ) -> tuple[Answer, Sequence[AmbiguityID]]:
-    """What a function answers by the rules of a reading, and the ambiguities that came up.
+    """Call a function with a reading's rulebook; return the result and the ambiguities consulted.
 
     >>> from clusckpt_spec.readings import MSCS_PAGE
     >>> answer, asked = asking(lambda rules: rules.restores_at_move, MSCS_PAGE)
     >>> answer, AmbiguityID.A30 in asked, AmbiguityID.A43 in asked
     (False, True, False)
     """
-    # The rulebook that is cached has asked already.
+    # Bypass the cache: a cached rulebook has already looked up its choices.
     answer, choices = noted(lambda one: function(rulebook.__wrapped__(one)), reading)
     return answer, tuple(choices)
 
 
 def with_choice(reading: Reading, ambiguity: AmbiguityID, choice: str) -> Reading:
-    """The reading with one choice made otherwise.
+    """Return a copy of a reading with a different choice for one ambiguity.
 
     >>> from clusckpt_spec.readings import MSCS_PAGE
     >>> with_choice(MSCS_PAGE, AmbiguityID.A43, "since-2008").name
@@ -109,7 +109,7 @@ def with_choice(reading: Reading, ambiguity: AmbiguityID, choice: str) -> Readin
 
 
 def explains(reading: Reading, trace: Trace) -> bool:
-    """Whether every line of a trace is explained under a reading.
+    """Return whether a reading explains every line of a trace.
 
     >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
     >>> from clusckpt_spec.formats.trace import TRACE_FORMAT, Header

@@ -1,4 +1,4 @@
-"""A judgement: what a trace comes to under several readings, in one pass over its lines."""
+"""Check a trace under several readings in one pass, and combine their verdicts."""
 
 from collections.abc import Container, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
@@ -13,13 +13,14 @@ from clusckpt_spec.formats.trace import Header, Trace, TraceLine
 from clusckpt_spec.readings import KB174070, MS_CMRP, MSCS_PAGE, WINDOWS_OBSERVED, Reading
 
 WINDOWS_READINGS: Final = (MSCS_PAGE, KB174070, MS_CMRP, WINDOWS_OBSERVED)
-"""The readings about Windows; a trace of a Windows cluster should follow one of them."""
+"""The readings that describe Windows. A trace of a Windows cluster should satisfy one of them."""
 
 
 def for_products(reading: Reading) -> Reading:
-    """The reading as products are judged by it, under the same name.
+    """Return the variant of a reading that applies to third-party products, with the same name.
 
-    No document forbids to follow a key that is made anew, although Windows does not (A45).
+    Windows stops capturing a root that was deleted and recreated (A45), but no document forbids a
+    product from continuing.
 
     >>> for_products(WINDOWS_OBSERVED)[AmbiguityID.A45], for_products(MSCS_PAGE) is MSCS_PAGE
     ('either', True)
@@ -30,30 +31,31 @@ def for_products(reading: Reading) -> Reading:
 
 
 PRODUCT_READINGS: Final = (MSCS_PAGE, KB174070, WINDOWS_OBSERVED)
-"""One of them has to explain the whole run of a product; [MS-CMRP] alone lets data be lost."""
+"""One of these must explain a product's whole run. [MS-CMRP] is omitted: it allows data loss."""
 
 
 class JudgementKind(StrEnum):
-    """What a trace comes to under the readings that were chosen to decide."""
+    """The combined verdict of the deciding readings."""
 
     CONFORMS = "conforms"
-    """Every one of them explains it."""
+    """Every deciding reading explains the trace."""
     ALLOWED_ONLY_UNDER = "allowed only under readings"
-    """Some of them explain it; the others do not, or could not be followed."""
+    """Some deciding readings explain the trace. The others reject it or are undecided."""
     VIOLATES = "violates"
-    """None of them explains it."""
+    """No deciding reading explains the trace."""
     UNSPECIFIED = "unspecified"
-    """None of them explains it, and one would, had it made a single choice otherwise."""
+    """No deciding reading explains the trace, but one would with a single different choice."""
     UNDECIDED = "undecided"
-    """None of them is known to explain it, and for some it could not be decided."""
+    """No deciding reading is known to explain the trace, and at least one is undecided."""
 
 
 @dataclass(frozen=True, slots=True, init=False)
 class Judgement:
-    """The reports on one trace by reading; `deciding` are the readings that make the verdict.
+    """The reports on one trace, by reading name, and their combined verdict.
 
-    `open_choices` are the choices with which one of those would explain it, if none does;
-    `all_tried` says whether every such choice was tried.
+    `deciding` names the readings that determine the verdict. If none of them explains the trace,
+    `open_choices` lists the single choices with which one would, and `all_tried` is whether every
+    such choice was tried.
     """
 
     reports: Mapping[str, Report]
@@ -78,19 +80,19 @@ class Judgement:
 
     @property
     def consistent(self) -> tuple[str, ...]:
-        """The readings that explain every line."""
+        """The names of the readings that explain every line."""
         reports = self.reports.items()
         return tuple(name for name, one in reports if one.kind is VerdictKind.CONFORMS)
 
     @property
     def undecided(self) -> tuple[str, ...]:
-        """The readings under which it could not be decided."""
+        """The names of the readings whose verdict is undecided."""
         reports = self.reports.items()
         return tuple(name for name, one in reports if one.kind is VerdictKind.UNDECIDED)
 
     @property
     def kind(self) -> JudgementKind:
-        """The verdict."""
+        """The combined verdict."""
         kinds = {self.reports[name].kind for name in self.deciding}
         if kinds == {VerdictKind.CONFORMS}:
             return JudgementKind.CONFORMS
@@ -102,17 +104,17 @@ class Judgement:
 
     @property
     def deciding_report(self) -> Report:
-        """The deciding report that says most: the one that explains the most lines."""
+        """The deciding report that explains the most lines; undecided reports take precedence."""
         reports = [self.reports[name] for name in self.deciding]
         undecided = [one for one in reports if one.kind is VerdictKind.UNDECIDED]
         return max(undecided or reports, key=lambda one: one.explained)
 
-    # The names of the first release.
+    # Aliases kept for compatibility with the first release.
     telling = deciding_report
 
     @property
     def silences(self) -> tuple[OpenChoice, ...]:
-        """The open choices."""
+        """Alias of `open_choices`."""
         return self.open_choices
 
 
@@ -124,14 +126,14 @@ def judge(
     *,
     goes_on: bool = True,
 ) -> Judgement:
-    """Follow a trace under several readings at once.
+    """Check a trace under several readings at once.
 
     Args:
         header: the cluster at the start.
-        lines: the events with what was returned and observed; each is read once.
-        readings: those to judge by.
-        deciding: those of them that make the verdict.
-        goes_on: whether a trace is followed on after its first violation.
+        lines: the events with their statuses and observations; each is read once.
+        readings: the readings to check the trace under.
+        deciding: the readings that determine the combined verdict.
+        goes_on: whether to continue after the first violation.
     """
     reports = reports_on(header, lines, map(rulebook, readings), goes_on=goes_on)
     return Judgement(reports, tuple(one.name for one in deciding if one.name in reports))
@@ -145,14 +147,14 @@ def with_open_choices(
     settled: Container[str] = (),
     minimized: Trace | None = None,
 ) -> Judgement:
-    """The judgement, unspecified if the trace violates and a single other choice explains it.
+    """Downgrade a violation to unspecified if a single different choice explains the trace.
 
     Args:
-        judgement: of the trace.
+        judgement: the result of `judge` for the trace.
         header: the cluster at the start.
-        lines: the trace once more.
-        readings: the deciding ones; the choices are tried next to that which explains most first.
-        settled: ambiguities that are not open, because somebody has seen what is so.
+        lines: the same lines again.
+        readings: the deciding readings. The one that explains the most lines is varied first.
+        settled: ambiguities not to vary, because the actual behaviour has been observed.
         minimized: a short trace with the same violation, on which each choice is tried first.
     """
     if judgement.kind is not JudgementKind.VIOLATES:

@@ -1,7 +1,7 @@
-"""One line of a trace: the states that remain possible after it, or what it violates.
+"""Apply one trace line to an explicit list of candidate states.
 
-After a violation no state explains the trace any more. The states that come closest are changed
-where they differ from what was seen, and from there on the rules are asked again.
+After a violation, no state explains the trace. To continue, the nearest states are repaired: they
+are changed to agree with the observation, and later lines are checked from there.
 """
 
 from collections.abc import Callable, Iterable
@@ -35,7 +35,7 @@ from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Observation, ObservedKey, ObservedTree, TraceLine
 
 MOST_REPAIRED: Final = 8
-"""So many of the nearest states are repaired and followed on."""
+"""The most states that are repaired and kept after a violation."""
 
 _ARRIVED = {
     events.BringOnline: ResourceState.ONLINE_PENDING,
@@ -43,11 +43,11 @@ _ARRIVED = {
     events.DllOffline: ResourceState.OFFLINE,
     events.DllTerminate: ResourceState.OFFLINE,
 }
-"""Where a step of the cluster service leads that cannot happen, and did."""
+"""The resource state to assume after a step that the model considers impossible."""
 
 
 def repaired(candidates: Iterable[Candidate], seen: Observation | None) -> list[Candidate]:
-    """The candidates as they would be if everything that was seen were so, none twice."""
+    """Return the candidates changed to agree with an observation, without duplicates."""
     found: dict[ClusterState, Candidate] = {}
     for candidate in candidates:
         state = candidate.state if seen is None else adopted(candidate.state, seen)
@@ -58,7 +58,7 @@ def repaired(candidates: Iterable[Candidate], seen: Observation | None) -> list[
 
 
 def happened(candidates: Iterable[Candidate], event: AnyEvent) -> list[Candidate]:
-    """The candidates after an event that cannot happen in any of them, and did."""
+    """Return the candidates as if an event that is impossible in all of them had happened."""
     reached = _ARRIVED.get(type(event))
     name = getattr(event, "resource", None)
     if reached is None or name is None:
@@ -69,7 +69,7 @@ def happened(candidates: Iterable[Candidate], event: AnyEvent) -> list[Candidate
 
 
 def adopted(state: ClusterState, seen: Observation) -> ClusterState:
-    """The state with everything that was seen put into it; lists, logs and files are left out."""
+    """Return a state changed to agree with an observation, except for its lists, logs and files."""
     for group, node in seen.owners.items():
         entry = replace(state.groups[fold(group)], owner=fold(node))
         state = replace(state, groups=state.groups.insert(fold(group), entry))
@@ -138,7 +138,7 @@ def _with_copy(
 
 
 def _in_state(state: ClusterState, name: str, reached: ResourceState) -> ClusterState:
-    """The resource in the state in which it was seen, with nothing left to restore if online."""
+    """Put a resource in a given state. If that is online, no restore remains pending."""
     resource = state.resources.get(fold(name))
     if resource is None or resource.state is reached:
         return state
@@ -155,19 +155,21 @@ def followed(
     mode: SearchMode = SearchMode.EVERY,
     earlier: Observation | None = None,
 ) -> tuple[list[Candidate], Violation | None]:
-    """The candidates after a line; if there are none, the violation, and candidates to go on.
+    """Return the candidates after a line, and the violation if no candidate matches it.
+
+    After a violation, the returned candidates are the nearest ones, repaired.
 
     Args:
         candidates: the states that are possible before the line.
-        line: the event, with what it returned and what was observed right after it.
-        rules: the rulebook of the reading to judge by.
-        mode: how many of the possible states are followed.
-        earlier: what was observed right before the line, to tell what the event itself changed.
+        line: the event, with its status and the observation made right after it.
+        rules: the rulebook of the reading to apply.
+        mode: whether to track all possible states or only likely ones.
+        earlier: the observation right before the line, which shows what the event changed.
 
     Raises:
-        Unlikely: if only a few are followed, and none of them fits.
-        TooManyCandidates: if more states remain possible than are followed.
-        TooManyOrders: if more ends of an online are possible than are followed.
+        Unlikely: if only likely states are tracked and none of them matches.
+        TooManyCandidates: if the number of possible states exceeds the limit.
+        TooManyOrders: if bringing a resource online has too many possible outcomes.
     """
     looked = line.observed is not None and line.observed.logged is not None
     begun = [replace(one, logged=frozenset(), began=one.provenance.clock) for one in candidates]
@@ -192,13 +194,13 @@ def followed(
 
 
 def has_failed(line: TraceLine) -> bool:
-    """Whether a call came back with a failure, so that nothing should have changed."""
+    """Return whether a line's call returned an error, so that nothing should have changed."""
     succeeded = (Status.ERROR_SUCCESS, Status.ERROR_IO_PENDING)
     return line.returned is not None and status_number(line.returned) not in succeeded
 
 
 def returns(candidate: Candidate, line: TraceLine) -> bool:
-    """Whether the last event returned in a candidate what the line says, if it says anything."""
+    """Return whether a candidate's last outcome has the line's status, if the line has one."""
     if line.returned is None or candidate.outcome is None:
         return True
     return candidate.outcome.status.satisfied_by(status_number(line.returned))

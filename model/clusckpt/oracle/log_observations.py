@@ -1,7 +1,7 @@
-"""The event log as it was seen: restores and saves that failed.
+"""Compare observed event log entries for failed restores and captures with a candidate state.
 
-A log that is read may be filtered, so an event that is missing from it says nothing. One that is
-there must have been possible: a restore that succeeded logs no failure.
+An observed log may be filtered, so a missing entry proves nothing. An entry that is present must
+have been possible: a successful restore logs no failure.
 """
 
 from collections.abc import Iterator
@@ -18,11 +18,11 @@ RULES_OF_EVENTS = {
     1080: RuleID.ROOT_DELETED,
     1121: RuleID.CRYPTO_CONTAINERS,
 }
-"""The rule that an event is about; one with another number is not about checkpoints."""
+"""The rule for each Windows event ID. Other event IDs are unrelated to checkpoints."""
 
 
 def log_mismatches(candidate: Candidate, seen: Observation) -> Iterator[Mismatch]:
-    """Every logged event that nothing in a candidate can have caused since the last line."""
+    """Yield a mismatch for each entry that a candidate cannot have logged since the last line."""
     for event in seen.logged or ():
         if not any(_fits(event, entry) for entry in candidate.logged):
             subject = fold(event.resource or "")

@@ -1,4 +1,4 @@
-"""Observations: what a trace says was seen, held against a candidate."""
+"""Compare the observation of a trace line with a candidate state, and list the mismatches."""
 
 from collections.abc import Callable, Iterable, Iterator
 from fnmatch import fnmatchcase
@@ -40,7 +40,7 @@ from clusckpt_spec.readings import Reading
 def backup_mismatches(
     state: ClusterState, seen: Observation, reading: Reading
 ) -> Iterator[Mismatch]:
-    """Every backup whose files are not those that a candidate has at its path."""
+    """Yield a mismatch for each backup whose observed files differ from those in a state."""
     for path, files in seen.backup_files.items():
         backup = state.backups.get(fold(path))
         allowed = manifest(backup, reading) if backup is not None else frozenset()
@@ -59,16 +59,16 @@ def backup_mismatches(
 
 
 _ANY: Final = "\0"
-"""Stands for any name, in a pattern; no file is called so."""
+"""Matches any name in a file pattern. No file name can contain this character."""
 
 
 def _without_id(backup: Backup) -> frozenset[str]:
-    """The resources whose folder may have any name: it is their GUID, and nobody has told it."""
+    """Return the resources whose GUID is unknown. Their backup folders may have any name."""
     return frozenset(one.name for one in backup.resources.values() if not one.id)
 
 
 def _as_published(pattern: str, unnamed: frozenset[str]) -> str:
-    """The pattern of a file; of that of a checkpoint only the extension is published."""
+    """Relax a file pattern: for a checkpoint's file, only the extension is documented."""
     folder, separator, file = pattern.rpartition("\\")
     if not folder:
         return pattern
@@ -76,8 +76,8 @@ def _as_published(pattern: str, unnamed: frozenset[str]) -> str:
 
 
 def _same(files: Iterable[str], allowed: Iterable[str]) -> bool:
-    """Whether the files can be matched with the patterns, one to one, without regard to case."""
-    # A folder of any name comes last, so that it leaves to others the files that only they fit.
+    """Return whether the files match the patterns one to one, ignoring case."""
+    # Try wildcard folders last, so that they do not take a file that an exact pattern needs.
     left = sorted((fold(pattern) for pattern in allowed), key=lambda one: (one[:1] == _ANY, one))
     for file in files:
         fitting = next((one for one in left if _fits(fold(file), one)), None)
@@ -88,7 +88,7 @@ def _same(files: Iterable[str], allowed: Iterable[str]) -> bool:
 
 
 def _fits(file: str, pattern: str) -> bool:
-    """Whether a name fits a pattern, in which only `?` stands for something else than itself."""
+    """Return whether a file name matches a pattern. Only `?` and `_WILDCARD` are special."""
     return fnmatchcase(file, pattern.replace("[", "[[]").replace("*", "[*]").replace(_ANY, "*"))
 
 
@@ -97,7 +97,7 @@ def _named(files: Iterable[str]) -> str:
 
 
 def group_mismatches(state: ClusterState, seen: Observation) -> Iterator[Mismatch]:
-    """Every group that was seen in another state than a candidate has it in."""
+    """Yield a mismatch for each group whose observed state differs from that in a state."""
     for name, label in seen.groups.items():
         group = fold(name)
         actual = group_label(group_state(state, group))
@@ -109,15 +109,15 @@ def group_mismatches(state: ClusterState, seen: Observation) -> Iterator[Mismatc
 
 
 class Sight:
-    """What a line shows, held against candidates; a tree that many of them share is read once."""
+    """Compares one line's observation with many candidates, and each shared tree only once."""
 
     def __init__(self, line: TraceLine, reading: Reading) -> None:
-        """Hold the observation of a line against candidates after it."""
+        """Prepare to compare a line's observation with the candidates after that line."""
         self._line, self._reading = line, reading
         self._read: dict[tuple[int, str, str], tuple[Copy, list[Mismatch]]] = {}
 
     def mismatches(self, candidate: Candidate) -> Iterator[Mismatch]:
-        """Everything in the observation that is not so in a candidate."""
+        """Yield every difference between the observation and a candidate."""
         seen = self._line.observed
         if seen is None:
             return
@@ -141,7 +141,7 @@ class Sight:
     def _once(
         self, tree: Copy, owner: str, root: str, compare: Callable[[], Iterable[Mismatch]]
     ) -> list[Mismatch]:
-        """The mismatches of a tree, which is kept, so that no other one gets its identity."""
+        """Return a tree's mismatches. The cache keeps the tree alive so its id stays unique."""
         at = (id(tree), owner, root)
         if at not in self._read:
             self._read[at] = tree, list(compare())
@@ -149,7 +149,7 @@ class Sight:
 
 
 def mismatches(candidate: Candidate, line: TraceLine, reading: Reading) -> Iterator[Mismatch]:
-    """Everything in the observation of a line that is not so in a candidate."""
+    """Yield every difference between a line's observation and a candidate."""
     return Sight(line, reading).mismatches(candidate)
 
 
@@ -222,9 +222,10 @@ def _unlike_copy(
 
 
 def copy_of(state: ClusterState, resource: Folded, given: str) -> Copy | None:
-    """The copy of the registry checkpoint of that name, however the reading compares names.
+    """Return the stored copy of a registry checkpoint, looking up its name without regard to case.
 
-    Where names that differ in case are two checkpoints, it is that of the first name.
+    If the reading treats names that differ in case as separate checkpoints, return the copy of the
+    name that sorts first.
     """
     found = [
         name
@@ -252,7 +253,7 @@ def _lists(candidate: Candidate, line: TraceLine, seen: Observation) -> Iterator
 
 
 def _listed(candidate: Candidate, line: TraceLine, resource: Folded) -> tuple[str, ...]:
-    """What GET answered for this very line, or the registry roots in the list."""
+    """Return the result of this line's GET control code, or else the resource's registry roots."""
     event, outcome = line.event, candidate.outcome
     asked = isinstance(event, ClusterResourceControl) and fold(event.resource) == resource
     if asked and outcome is not None and outcome.listing is not None:
@@ -271,7 +272,7 @@ def _tree_mismatch(
 
 
 def _beside_each_other(seen: ObservedKey, there: RegistryKey | None) -> tuple[str, str]:
-    """What was seen of a key and what it has instead; what is alike is not told."""
+    """Describe the observed and the expected contents of a key, omitting what they share."""
     other = unlike(there, seen)
     return described_seen(other), described_key(there, other)
 

@@ -8,11 +8,11 @@ from clusckpt.files.messages import shortened
 from clusckpt_spec.formats.trace import Observation, TraceLine
 
 MOST_TOLD: Final = 40
-"""No more things of one line are told."""
+"""The most facts that are described for one line."""
 
 
 def observed(line: TraceLine) -> tuple[str, ...]:
-    """Everything that was seen after the event of a line.
+    """Return one line of text for each fact that was observed after a line's event.
 
     >>> from clusckpt_spec.formats.events import NodeCrash
     >>> observed(TraceLine(2, NodeCrash("N1"), observed=Observation({"SQL": "Failed"})))

@@ -1,8 +1,8 @@
-"""Partial-order reduction: steps of the cluster service of which the order makes no difference.
+"""Partial-order reduction: skip orderings of internal steps that cannot affect the result.
 
-A resource that was seen online, and that is still on its way there, has to finish. While it does,
-it neither changes what others can do nor the reverse, if nothing of what it restores is theirs as
-well. So its steps can be taken before all others, instead of in every order among them.
+A resource that was observed online but is still pending in a candidate must finish coming online.
+If no other resource has a checkpoint on anything that it restores, its steps are independent of all
+other steps. They can then be taken first, instead of in every possible interleaving.
 """
 
 from collections.abc import Iterable, Iterator
@@ -20,7 +20,7 @@ ONLINE = state_label(ResourceState.ONLINE)
 
 
 def seen_online(line: TraceLine) -> frozenset[Folded]:
-    """The resources that were seen online after a line."""
+    """Return the resources that were observed online after a line."""
     states = {} if line.observed is None else line.observed.states
     return frozenset(fold(name) for name, label in states.items() if label == ONLINE)
 
@@ -28,12 +28,12 @@ def seen_online(line: TraceLine) -> frozenset[Folded]:
 def ample_steps(
     state: ClusterState, rules: Rulebook, online: frozenset[Folded]
 ) -> list[InternalEvent]:
-    """What the cluster service may do next, without what can as well be done later.
+    """Return an ample set: the enabled internal steps, without those that can be postponed.
 
     Args:
         state: the cluster.
-        rules: the rulebook of the reading to judge by.
-        online: the resources that were seen online; states in which they are not may be left out.
+        rules: the rulebook of the reading to apply.
+        online: the resources observed online. States in which they are not online may be omitted.
     """
     every = list(internal_events(state, rules))
     for name in _finishing(state, online):
@@ -44,7 +44,7 @@ def ample_steps(
 
 
 def _finishing(state: ClusterState, online: frozenset[Folded]) -> Iterator[Folded]:
-    """The resources that have to come online before all seen ones are, and that nobody disturbs."""
+    """Yield the resources that must come online and can do so independently of the others."""
     for name in sorted(_pending(state, online)):
         waits_for = (state.resources.get(one) for one in state.resources[name].dependencies)
         ready = all(one is not None and one.state is ResourceState.ONLINE for one in waits_for)
@@ -53,7 +53,7 @@ def _finishing(state: ClusterState, online: frozenset[Folded]) -> Iterator[Folde
 
 
 def _pending(state: ClusterState, names: Iterable[Folded]) -> set[Folded]:
-    """Those that are still coming online, with what they wait for that is still coming online."""
+    """Return the named resources that are pending, and transitively their pending dependencies."""
     found: set[Folded] = set()
     waiting = list(names)
     while waiting:
@@ -70,7 +70,7 @@ def _is_of(event: InternalEvent, resource: Resource) -> bool:
 
 
 def _is_shared(state: ClusterState, name: Folded) -> bool:
-    """Whether another resource has a checkpoint on something that this one restores."""
+    """Return whether another resource has a checkpoint on anything that this resource restores."""
     own = state.resources[name].checkpoints.values()
     others = (
         entry

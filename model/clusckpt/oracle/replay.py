@@ -1,7 +1,8 @@
-"""Replay: a trace is followed with the set of states that remain possible.
+"""Followers: check a trace line by line while tracking the set of possible states.
 
-The cluster service may take steps that a log does not show (restore a checkpoint, finish an
-online, fail a group over), so before and after every event all of them are considered.
+The Cluster service takes internal steps that a trace need not record, such as restoring a
+checkpoint, completing an online or failing over a group. A follower considers all of them before
+and after every event.
 """
 
 from abc import ABC, abstractmethod
@@ -31,24 +32,24 @@ from clusckpt.oracle.verdict import Assumption, Report, VerdictKind, Violation
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 
 MOST_NAMED: Final = 6
-"""So many resources are named whose states would decide; more are counted."""
+"""The most resources that the advice for an undecided trace names. The rest are counted."""
 
 MOST_VIOLATIONS: Final = 100
-"""After so many violations a trace is not followed any further."""
+"""A follower stops after this many violations."""
 
 
 _T = TypeVar("_T")
 
 
 class BaseFollower(ABC, Generic[States]):
-    """A trace followed line by line under one reading, with the states that remain possible.
+    """Checks a trace line by line under one reading, with any representation of the state set.
 
-    With `goes_on`, what breaks a rule is taken as it is, and the next lines are judged from there;
-    without, the first violation ends it.
+    By default, the first violation ends the check. With `goes_on`, the follower accepts the
+    violating line as a fact and checks the later lines from there.
     """
 
     def __init__(self, header: Header, rules: Rulebook, states: States, *, goes_on: bool) -> None:
-        """Begin with the cluster of the header."""
+        """Start with the cluster of the header."""
         self._header, self._rules, self._states = header, rules, states
         self._most = MOST_VIOLATIONS if goes_on else 1
         self._explained = 0
@@ -59,30 +60,30 @@ class BaseFollower(ABC, Generic[States]):
 
     @property
     def has_ended(self) -> bool:
-        """Whether further lines make no difference: enough rules are broken, or undecided."""
+        """Whether the report is final: it is undecided or has reached the violation limit."""
         return bool(self._decisive) or len(self._violations) >= self._most
 
     @property
     def has_violations(self) -> bool:
-        """Whether a rule is broken so far."""
+        """Whether any line so far violates a rule."""
         return bool(self._violations)
 
     @property
     def breadth(self) -> int:
-        """How many states are followed."""
+        """The size of the state set, as a measure of the work that one more line takes."""
         return self._states.breadth
 
     def objection(self, line: TraceLine) -> Violation | None:
-        """What a line would violate if it came next; it is not followed.
+        """Return the violation that a line would cause if it came next, without consuming it.
 
         Raises:
-            TooManyCandidates: if more states remain possible than are followed.
-            TooManyOrders: if more ends of an online are possible than are followed.
+            TooManyCandidates: if the number of possible states exceeds the limit.
+            TooManyOrders: if bringing a resource online has too many possible outcomes.
         """
         return self._attempt(lambda states: states.after(line, self._looked_at), [line])[1]
 
     def follow(self, line: TraceLine) -> None:
-        """Follow one more line, unless the report is fixed already."""
+        """Check one more line, unless the report is final."""
         if self.has_ended:
             return
         try:
@@ -108,7 +109,7 @@ class BaseFollower(ABC, Generic[States]):
         return found, violation
 
     def follow_all(self, lines: Iterable[TraceLine]) -> Report:
-        """Follow a trace until its report is final, and return the report."""
+        """Check a trace until its report is final, and return the report."""
         for window in skew_windows(lines, self._header.skew):
             self.follow_window(window)
             if self.has_ended:
@@ -116,7 +117,7 @@ class BaseFollower(ABC, Generic[States]):
         return self.report()
 
     def follow_window(self, window: Window) -> None:
-        """Follow some more lines whose order is not known, in every order that is possible."""
+        """Check a window of lines whose order is unknown, in every possible order."""
         if self.has_ended:
             return
         if len(window) > LONGEST_WINDOW:
@@ -143,10 +144,10 @@ class BaseFollower(ABC, Generic[States]):
 
     @abstractmethod
     def _would_decide(self, reason: Exception, line: TraceLine) -> str:
-        """Say what would decide a trace that cannot be followed beyond a line."""
+        """Return advice on how to get a verdict for a trace that is undecided at a line."""
 
     def report(self) -> Report:
-        """The verdict on the lines so far."""
+        """Return the verdict on the lines so far."""
         kind = VerdictKind.UNDECIDED if self._decisive else VerdictKind.CONFORMS
         return Report(
             self._rules.reading.name,
@@ -169,7 +170,7 @@ class Follower(BaseFollower[ExplicitStates]):
         goes_on: bool = False,
         mode: SearchMode = SearchMode.EVERY,
     ) -> None:
-        """Begin with the cluster of the header."""
+        """Start with the cluster of the header."""
         states = ExplicitStates([Candidate(initial_state(header), NO_PROVENANCE)], rules, mode)
         super().__init__(header, rules, states, goes_on=goes_on)
 
@@ -179,7 +180,7 @@ class Follower(BaseFollower[ExplicitStates]):
         return self._states.candidates
 
     def _would_decide(self, reason: Exception, line: TraceLine) -> str:
-        """What would decide whether a trace conforms that cannot be followed beyond a line."""
+        """Return advice on how to get a verdict for a trace that is undecided at a line."""
         if isinstance(reason, Unlikely):
             return f"no likely run matches line {line.number}; a verdict needs an exhaustive search"
         seen = line.observed or Observation()
@@ -193,15 +194,15 @@ class Follower(BaseFollower[ExplicitStates]):
 
 
 LOST: Final = (TooManyCandidates, TooManyOrders, Unlikely)
-"""Why a trace is followed no further, and it is undecided whether it conforms."""
+"""The exceptions that stop a follower and leave the verdict undecided."""
 
 
 def too_many(line: TraceLine, unseen: Sequence[str] = ()) -> str:
-    """That more states remain possible than are followed, and what would decide.
+    """Return the message for exceeding the state limit, with advice on how to get a verdict.
 
     Args:
-        line: the first line that was not followed.
-        unseen: the resources whose states, had they been seen after it, would have been enough.
+        line: the first line that could not be checked.
+        unseen: the resources whose states it would be enough to observe after that line.
 
     >>> from clusckpt_spec.formats.events import NodeCrash
     >>> too_many(TraceLine(7, NodeCrash("N1")), ["A", "B"]).partition("; ")[2]
@@ -216,7 +217,7 @@ def too_many(line: TraceLine, unseen: Sequence[str] = ()) -> str:
 
 
 def too_long(window: Window) -> str:
-    """What would decide where too many lines are in no known order."""
+    """Return the message for too many lines of unknown order, with advice."""
     return (
         f"the order of {len(window)} lines starting at line {window[0].number} is unknown "
         f"(the limit is {LONGEST_WINDOW}); to get a verdict, synchronize the clocks and reduce "

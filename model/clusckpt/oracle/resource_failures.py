@@ -1,7 +1,8 @@
-"""A resource that did not come online, as people tell it: by its state, and not by what failed.
+"""Insert the failure events that are implied by resources observed in the Failed state.
 
-Any program may fail for reasons of its own, and no checkpoint rule says otherwise. In the model
-that is an event, `FailClusterResource`; who writes down what happened has only seen `Failed`.
+A resource can fail for reasons of its own without violating any checkpoint rule. The model
+represents that as the event `FailClusterResource`, but a person who records a trace sees only the
+state `Failed`.
 """
 
 from collections.abc import Iterable, Iterator
@@ -21,17 +22,17 @@ _FAILED = state_label(ResourceState.FAILED)
 
 @dataclass(frozen=True, slots=True)
 class WithOwnFailures:
-    """The lines of a trace, in which what was seen to have failed has failed by an event.
+    """Trace lines with a `FailClusterResource` event inserted for each observed failure.
 
-    They can be gone through again if `lines` can. `failures` has the resources that have failed in
-    the lines gone through, each with the line after which that was first seen.
+    It can be iterated repeatedly if `lines` can. `failures` maps each failed resource in the lines
+    read so far to the number of the line at which its failure was first observed.
     """
 
     lines: Iterable[TraceLine]
     failures: dict[str, int] = field(default_factory=dict)
 
     def __iter__(self) -> Iterator[TraceLine]:
-        """Each line; one after which a resource had failed is followed by its failure."""
+        """Yield each line, followed by the failure events that its observation implies."""
         for line in self.lines:
             failed = _seen_failed(line)
             if not failed:
@@ -46,9 +47,9 @@ class WithOwnFailures:
 
 
 def _seen_failed(line: TraceLine) -> list[str]:
-    """The resources that were seen failed after something that brings resources online.
+    """Return the resources observed as failed after an event that brings resources online.
 
-    A call that answers that everything is done contradicts that.
+    A call that returned ERROR_SUCCESS claims to have completed, so it implies no failure.
     """
     if line.observed is None or not isinstance(line.event, COMES_ONLINE):
         return []

@@ -1,8 +1,9 @@
-"""What a trace puts to the test: the rules that would be blamed, had it come out otherwise.
+"""Find the rules that a trace tests: those that would be blamed if its results were different.
 
-`rules_tested` counts every rule that may be blamed, also for what no rule had touched.
-`grounds` is stricter, because people rely on it: a rule counts only where it decided what was
-returned or seen, and what the cluster service wrote and nobody read is named.
+`rules_tested` counts every rule that could be blamed, even for a part of the state that no rule has
+changed. `verdict_basis` is stricter, because users rely on it: a rule counts only if it determined
+a status or an observation. It also lists the trees that the Cluster service changed and that the
+trace never read.
 """
 
 from collections.abc import Iterable, Iterator
@@ -29,7 +30,7 @@ from clusckpt_spec.register import RuleID
 
 
 def rules_tested(trace: Trace, rules: Rulebook) -> frozenset[RuleID]:
-    """The rules that determined what a trace returned and observed, up to its first violation."""
+    """Return the rules that a trace tests, up to and including its first violation."""
     follower = FactoredFollower(trace.header, rules)
     tested: set[RuleID] = set()
     for line in trace.lines:
@@ -42,17 +43,17 @@ def rules_tested(trace: Trace, rules: Rulebook) -> frozenset[RuleID]:
 
 
 def rules_of_line(follower: FactoredFollower, line: TraceLine) -> Iterator[RuleID]:
-    """Yield the rules at stake in the line that a follower has just accepted."""
+    """Yield the rules tested by the line that a follower has just accepted."""
     for candidates, part in follower.witnesses(line):
         yield from at_stake(candidates, part)
 
 
 def at_stake(candidates: Iterable[Candidate], line: TraceLine) -> Iterator[RuleID]:
-    """The rules that would be blamed, had a line come out otherwise than in some candidates.
+    """Yield the rules that would be blamed if a line's results differed from some candidates.
 
     Args:
         candidates: the states that remain possible after the line.
-        line: what was returned and observed.
+        line: the line, with its status and observation.
     """
     written = isinstance(line.event, RegistryWrite)
     places = [] if line.observed is None else list(observed_places(line.observed))
@@ -61,12 +62,12 @@ def at_stake(candidates: Iterable[Candidate], line: TraceLine) -> Iterator[RuleI
             yield candidate.outcome.rule
         for place in places:
             yield rule_of_mismatch(candidate.provenance, place)
-            if place.part in (Part.STATE, Part.COPY):  # of others the event says nothing
+            if place.part in (Part.STATE, Part.COPY):  # the event affects no other blame
                 yield rule_of_mismatch(candidate.provenance, place, line.event)
 
 
 def observed_places(seen: Observation) -> Iterator[Mismatch]:
-    """Every part that was looked at, as if it had come out otherwise."""
+    """Yield a hypothetical mismatch for every part of the state that was observed."""
     whole: list[tuple[Part, Iterable[str]]] = [
         (Part.STATE, seen.states),
         (Part.OWNER, seen.owners),
@@ -97,15 +98,15 @@ def _other(part: Part, subject: str, where: Where = None, rule: RuleID | None = 
 
 
 MOST_STATES: Final = 1_000
-"""So many states are gone through for the grounds of a verdict: they must not cost more than it."""
+"""The most states examined for a verdict's basis, which must not cost more than the verdict."""
 
 MOST_LINES: Final = 200
-"""And so many lines, once a rule was seen to hold: until then it may have tested nothing."""
+"""The most lines examined once a tested rule is found. Until then, the line count is unlimited."""
 
 
 @dataclass(frozen=True, slots=True)
 class Unread:
-    """A tree that the cluster service changed on a node, and that nobody read after that."""
+    """A tree that the Cluster service changed on a node and that the trace did not read later."""
 
     line: int
     root: str
@@ -114,10 +115,10 @@ class Unread:
 
 @dataclass(frozen=True, slots=True)
 class Grounds:
-    """What the verdict on a trace that conforms rests on.
+    """What a conforming trace actually tested.
 
-    `rules` decided something that was returned or seen, and it was as they say. `lines` is how
-    many lines this is about: the first ones of a long trace, of which it is not the whole.
+    `rules` are the rules that determined a status or an observation. `lines` is the number of lines
+    examined. `is_whole` is false if those are only the first lines of a long trace.
     """
 
     rules: tuple[RuleID, ...]
@@ -127,16 +128,16 @@ class Grounds:
 
     @property
     def tested_nothing(self) -> bool:
-        """Whether no rule decided anything that was returned or seen, to the last line."""
+        """Whether no rule determined any status or observation in the whole trace."""
         return self.is_whole and not self.rules
 
 
 def grounds(header: Header, lines: Iterable[TraceLine], rules: Rulebook) -> Grounds | None:
-    """What a trace shows that conforms, as far as it can be told at little cost.
+    """Return what a conforming trace tested, within a cost limit, or None if it does not conform.
 
     Args:
         header: the cluster at the start.
-        lines: the events with what was returned and observed.
+        lines: the events with their statuses and observations.
         rules: the rulebook of a reading that explains them.
     """
     found = _grounds(FactoredFollower(header, rules), lines, header.skew)
@@ -146,7 +147,7 @@ def grounds(header: Header, lines: Iterable[TraceLine], rules: Rulebook) -> Grou
 
 
 def _with_the_rest(found: Grounds, lines: Iterable[TraceLine]) -> Grounds:
-    """The first lines have tested nothing; nor has the whole, if no other says what came out."""
+    """Extend a basis without rules to the whole trace if no later line records a result."""
     number = found.lines
     for line in islice(lines, number, None):
         if has_service_status(line) or (line.observed and any(observed_places(line.observed))):
@@ -156,7 +157,7 @@ def _with_the_rest(found: Grounds, lines: Iterable[TraceLine]) -> Grounds:
 
 
 def has_service_status(line: TraceLine) -> bool:
-    """Whether a line says what the cluster service answered; Windows answers the other calls."""
+    """Return whether a line has a status from the Cluster service, not from other Windows APIs."""
     of_windows = isinstance(line.event, RegistryWrite | Hindrance | CryptGenKey)
     return line.returned is not None and not of_windows
 
@@ -164,13 +165,13 @@ def has_service_status(line: TraceLine) -> bool:
 def _grounds(
     follower: FactoredFollower, lines: Iterable[TraceLine], skew: float | None
 ) -> Grounds | None:
-    """Collect the grounds from the first lines; None if the follower does not accept them."""
+    """Collect the basis from the first lines, or return None if the follower rejects them."""
     states = number = 0
     decided: set[RuleID] = set()
     unread: dict[tuple[Folded, FoldedPath], Unread] = {}
     for window in skew_windows(lines, skew):
         if states > MOST_STATES or (decided and number >= MOST_LINES):
-            # What was not looked at so far may be looked at later.
+            # Report no unread trees: a later line may still read them.
             return Grounds(tuple(sorted(decided)), (), number, is_whole=False)
         before = [
             None if isinstance(line.event, RegistryWrite) else follower.sample(line)
@@ -192,7 +193,7 @@ def _grounds(
 
 
 def _decided(candidate: Candidate, line: TraceLine) -> Iterator[RuleID]:
-    """The rules that decided what a line returned, and what was seen after it."""
+    """Yield the rules that determined a line's status and observation."""
     if has_service_status(line) and candidate.outcome is not None:
         yield candidate.outcome.rule
     for place in () if line.observed is None else observed_places(line.observed):
@@ -201,7 +202,7 @@ def _decided(candidate: Candidate, line: TraceLine) -> Iterator[RuleID]:
 
 
 def _is_decided(candidate: Candidate, place: Mismatch) -> bool:
-    """Whether a rule put there what is there; in a registry it may be as somebody wrote it."""
+    """Return whether a rule produced an observed value, as opposed to an application's write."""
     if place.part not in {Part.STATE, Part.OWNER, Part.REGISTRY, Part.CONTAINER}:
         return True
     changes = candidate.provenance.rules(place.part, place.subject)
@@ -211,7 +212,7 @@ def _is_decided(candidate: Candidate, place: Mismatch) -> bool:
     if latest is None:
         return False
     if place.part is Part.STATE:
-        # That a resource fails for a reason of its own follows from no rule.
+        # No rule determines that a resource fails for a reason of its own.
         resource = candidate.state.resources.get(place.subject)
         has_failed = resource is not None and resource.state is ResourceState.FAILED
         return not has_failed or latest[1] is RuleID.RESTORE_BEFORE_ONLINE
@@ -221,7 +222,7 @@ def _is_decided(candidate: Candidate, place: Mismatch) -> bool:
 def _rewritten(
     before: ClusterState, after: ClusterState, line: int
 ) -> Iterator[tuple[tuple[Folded, FoldedPath], Unread]]:
-    """The trees under checkpoints that are no longer as they were on the node that has them."""
+    """Yield the checkpointed trees that differ between two states on their resource's owner."""
     for name, resource in after.resources.items():
         node = after.owner_of(name)
         then, now = before.nodes[node].registry, after.nodes[node].registry

@@ -1,8 +1,8 @@
-"""The search mode: every state that remains possible is followed, or a few likely ones.
+"""Search modes: track every possible state, or only a few likely ones.
 
-What the cluster service does by itself in several resources multiplies. To show that a trace
-conforms, one run that explains it is enough; only to show that it does not, or what is allowed
-instead, every state has to be known.
+The internal steps of several resources multiply the number of states. One matching run is enough to
+show that a trace conforms. All states are needed only to show a violation, or to list what the
+rules allow instead.
 """
 
 from collections.abc import Iterable, Iterator
@@ -18,23 +18,23 @@ from clusckpt.oracle.candidates import Candidate, closed, identity, unasked
 from clusckpt_spec.formats.events import FailoverClusterGroup, InternalEvent
 
 MOST_LIKELY: Final = 8
-"""So many likely states are followed."""
+"""The most states that are tracked in `SearchMode.LIKELY`."""
 
 MOST_PASSED: Final = 1_000
-"""So many states are passed on the ways to where the cluster service rests."""
+"""The most states visited in the search for quiescent states."""
 
 
 class SearchMode(Enum):
-    """How many of the states that remain possible are followed."""
+    """How many of the possible states the oracle tracks."""
 
     EVERY = auto()
-    """Every one: what fits none of them breaks a rule."""
+    """All states. A line that matches none of them is a violation."""
     LIKELY = auto()
-    """A few: a trace that fits one of them to its end conforms, and nothing is known of others."""
+    """A few states. A trace that matches one to the end conforms; any other is undecided."""
 
 
 class Unlikely(Exception):
-    """No likely state fits a line; nothing is known of the others."""
+    """No tracked state matches a line, but a state that was not tracked might."""
 
 
 def reached(
@@ -45,17 +45,17 @@ def reached(
     with_log: bool = False,
     online: frozenset[Folded] = frozenset(),
 ) -> list[Candidate]:
-    """The candidates with states that the cluster service may reach from them by itself.
+    """Return the candidates and the states that internal steps can reach from them.
 
     Args:
-        candidates: the states that are possible.
-        rules: the rulebook of the reading to judge by.
-        mode: whether every such state is wanted, or where the service comes to rest.
-        with_log: whether states are told apart by what was logged.
-        online: resources that were seen online; states in which they are not may be left out.
+        candidates: the possible states.
+        rules: the rulebook of the reading to apply.
+        mode: whether to add every reachable state, or only a few quiescent ones.
+        with_log: whether to distinguish states by their event log entries.
+        online: resources observed online. States in which they are not online may be omitted.
 
     Raises:
-        TooManyCandidates: if every state is wanted, and there are more than are followed.
+        TooManyCandidates: if every state is requested and the limit is exceeded.
     """
     if mode is not SearchMode.LIKELY:
         return closed(candidates, rules, with_log=with_log, online=online)
@@ -72,7 +72,7 @@ def reached(
 def _at_rest(
     candidate: Candidate, rules: Rulebook, passed: set[ClusterState]
 ) -> Iterator[Candidate]:
-    """Where the service has nothing left to do, on ways that do not meet those that were passed."""
+    """Yield reachable states in which no internal step is enabled, avoiding visited states."""
     waiting = [candidate]
     while waiting and len(passed) < MOST_PASSED:
         one = waiting.pop()
@@ -87,7 +87,7 @@ def _at_rest(
 
 
 def _ways(state: ClusterState, rules: Rulebook) -> Iterator[InternalEvent]:
-    """The first step that the service may take; if a group fails over, to each of the nodes."""
+    """Yield the first enabled internal step; for a failover, one step for each target node."""
     possible = internal_events(state, rules)
     first = next(possible, None)
     if first is None:

@@ -1,4 +1,4 @@
-"""What a follower needs from a set of possible states, and the explicit implementation."""
+"""The interface of a follower's set of possible states, and its explicit implementation."""
 
 from dataclasses import dataclass, replace
 from typing import Protocol, Self, TypeVar

@@ -1,7 +1,7 @@
-"""Underspecified: what no shipped reading allows, and the documents do not rule out.
+"""Detect traces that every built-in reading rejects but that the documents do not rule out.
 
-Every reading makes one choice wherever the documents differ or are silent. If a trace is explained
-once a single choice is made otherwise, then it breaks no document: it is unspecified.
+A reading makes one choice wherever the documents disagree or are silent. If changing a single
+choice explains a trace, the trace contradicts no document, and its verdict is `unspecified`.
 """
 
 from collections.abc import Container, Iterable, Iterator, Sequence
@@ -27,13 +27,13 @@ def reports_on(
     *,
     goes_on: bool = False,
 ) -> dict[str, Report]:
-    """The report under each reading, by its name; each line is read once and not kept.
+    """Return the report under each reading, by name. Each line is read once and not kept.
 
     Args:
         header: the cluster at the start.
-        lines: the events with what was returned and observed; read no further than needed.
-        rulebooks: those of the readings to judge by.
-        goes_on: whether a trace is followed on after its first violation.
+        lines: the events with their statuses and observations, read only as far as needed.
+        rulebooks: the rulebooks of the readings to check the trace under.
+        goes_on: whether to continue after the first violation.
     """
     followers = {
         rules.reading.name: FactoredFollower(header, rules, goes_on=goes_on) for rules in rulebooks
@@ -52,7 +52,7 @@ def reports_on(
 
 
 MOST_LINES: Final = 2_000
-"""So many lines are followed in all; each choice takes those up to where it breaks a rule."""
+"""The budget, in lines, for all trials. A trial uses the lines up to its first violation."""
 
 
 LINES_PER_ROOT: Final = 4
@@ -74,7 +74,7 @@ def width(header: Header, lines: Iterable[TraceLine] = ()) -> int:
 
 @dataclass(frozen=True, slots=True)
 class OpenChoice:
-    """A choice that the documents leave open, with which a reading explains a trace."""
+    """A choice that the documents leave open and that makes a reading explain a trace."""
 
     reading: str
     ambiguity: AmbiguityID
@@ -83,7 +83,7 @@ class OpenChoice:
 
 @dataclass(frozen=True, slots=True)
 class OpenChoices:
-    """The choices that were found; whether every choice was tried, or the trace is too long."""
+    """The open choices that were found. `is_complete` is false if a limit cut the search short."""
 
     found: tuple[OpenChoice, ...] = ()
     is_complete: bool = True
@@ -96,13 +96,13 @@ def open_choices(
     settled: Container[str] = (),
     minimized: Trace | None = None,
 ) -> OpenChoices:
-    """The single choices that would explain a trace, next to the first reading that has any.
+    """Return the single choices that explain a trace, for the first reading that has any.
 
     Args:
         header: the cluster at the start.
         lines: the trace, which none of the readings explains.
-        readings: those of which one choice at a time is changed, the likeliest first.
-        settled: ambiguities of which no other choice is tried.
+        readings: the readings to vary, one choice at a time, the most likely first.
+        settled: ambiguities not to vary.
         minimized: a short trace with the same violation, on which each choice is tried first.
     """
     trace = Trace(header, tuple(islice(lines, MOST_LINES)))
@@ -146,7 +146,7 @@ def _trial(trace: Trace, reading: Reading) -> Report:
 
 
 def next_to(reading: Reading, header: Header, trace: Sequence[TraceLine]) -> Iterator[OpenChoice]:
-    """Every other choice that can make a difference, those that were asked for last first."""
+    """Yield each other choice that could change the verdict, most recently consulted first."""
     _, asked = asking(lambda rules: reports_on(header, trace, [rules]), reading)
     for ambiguity in reversed(asked):
         for choice in AMBIGUITIES[ambiguity].choices:

@@ -1,12 +1,12 @@
-"""Events that a log lacks: what may, or must, have happened for its lines to be true.
+"""Infer the events that an incomplete log omits.
 
-A log that lacks kinds of events is not contradicted by what those would explain. Where a line fits
-no state, the events of these kinds that would make it fit are tried, before it and after it.
+A trace's header can declare that some kinds of events are missing. If a line then matches no state,
+the oracle tries inserting events of those kinds before and after the line.
 
-A restore fails because something holds the tree or the container (events 1024 and 1121), while a
-resource comes online. While it is online, a checkpoint is captured because its tree has changed,
-and that fails because its root is gone (event 1080 as in KB897666). What is so already in a state
-needs no cause.
+Event log entries imply causes too. A failed restore (events 1024 and 1121) implies that a resource
+was coming online while its tree or key container was blocked. A capture implies that the tree of an
+online resource changed, and a failed capture (event 1080, as in KB897666) that its root was
+deleted. No event is inferred for a condition that already holds in a state.
 """
 
 from collections.abc import Callable, Iterator, Sequence
@@ -30,18 +30,18 @@ from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Missing, Observation, ObservedKey, TraceLine
 
 CAPTURED: Final = 0
-"""Stands for the number of an event where a capture logged no failure."""
+"""A placeholder event ID for a capture that logged no failure."""
 
 Told = tuple[int, Folded, Checkpoint]
-"""The number of an entry of the event log, and the resource and checkpoint that it is about."""
+"""An event log ID, with the resource and the checkpoint that the entry is about."""
 
 
 def hindrances(state: ClusterState, line: TraceLine) -> Iterator[AnyEvent]:
-    """What somebody did to the keys and containers that could not be restored.
+    """Yield the events that would block the keys and containers whose restore failed.
 
     Args:
-        state: the cluster before it.
-        line: what happened, with the entries of the event log.
+        state: the state before those events.
+        line: the line, with its event log entries.
     """
     for number, resource, entry in _told(state, line):
         node = state.nodes[_node(state, line, resource)]
@@ -52,9 +52,9 @@ def hindrances(state: ClusterState, line: TraceLine) -> Iterator[AnyEvent]:
 
 
 def ways_online(state: ClusterState, line: TraceLine) -> Iterator[AnyEvent]:
-    """The requests by which each resource that was restored or saved was brought online.
+    """Yield the requests that bring online each resource that a line shows restoring or capturing.
 
-    One that moves to another node comes online there by itself, if it is online.
+    An online resource that moves to another node needs none: it comes online there automatically.
     """
     for number, resource, _ in _told(state, line):
         there = state.resources[resource]
@@ -68,7 +68,7 @@ def ways_online(state: ClusterState, line: TraceLine) -> Iterator[AnyEvent]:
 
 
 def changes(state: ClusterState, line: TraceLine) -> Iterator[AnyEvent]:
-    """The writes that were captured, of a value that nobody knows, and the deletions of roots."""
+    """Yield a write of an unknown value for each capture, and a deletion for each failed one."""
     for number, resource, entry in _told(state, line):
         node = state.nodes[_node(state, line, resource)]
         there = entry.root and find(node.registry, entry.root) is not None
@@ -80,7 +80,7 @@ def changes(state: ClusterState, line: TraceLine) -> Iterator[AnyEvent]:
 
 
 def _told(state: ClusterState, line: TraceLine) -> Iterator[Told]:
-    """What a line tells of checkpoints: by entries of the event log, or as a capture."""
+    """Yield the checkpoints that a line mentions in event log entries or as a capture."""
     logged = () if line.observed is None else line.observed.logged or ()
     told = [(entry.id, entry.resource, entry.about) for entry in logged]
     if isinstance(line.event, events.CaptureCheckpoint) and not told:
@@ -95,7 +95,7 @@ def _told(state: ClusterState, line: TraceLine) -> Iterator[Told]:
 
 
 def _node(state: ClusterState, line: TraceLine, resource: Folded) -> Folded:
-    """The node on which a resource was seen, or that owns it."""
+    """Return the observed owner of a resource, or else its owner in the state."""
     seen = {} if line.observed is None else line.observed.owners
     owners = {fold(group): fold(node) for group, node in seen.items()}
     return owners.get(state.resources[resource].group, state.owner_of(resource))
@@ -106,21 +106,21 @@ _TO_STATE: dict[str, Callable[[str], AnyEvent]] = {
     "Offline": events.OfflineClusterResource,
     "Failed": events.FailClusterResource,
 }
-"""The request that leads to a state, by its label."""
+"""The request that leads to each resource state, by the state's label."""
 
 
 _MOST_TRIED = 3
-"""So many of the nearest states are asked what may have happened."""
+"""The most states from which missing events are inferred."""
 
 
 def bridged(
     states: States, line: TraceLine, kinds: Sequence[Missing]
 ) -> tuple[States, Assumption] | None:
-    """The first assumption under which a line fits that does not fit as it is; None if none does.
+    """Return the first assumption that makes a rejected line match, with its states, or None.
 
     Args:
-        states: those that are possible before the line.
-        line: the line.
+        states: the possible states before the line.
+        line: the line that matches none of them.
         kinds: the kinds of events that the log lacks.
     """
     blind = replace(line, observed=None)
@@ -135,7 +135,7 @@ def bridged(
 
 
 def _under(assumed: Assumption, before: States, after: States, line: TraceLine) -> States | None:
-    """The candidates after a line under an assumption; None if the line does not fit then."""
+    """Return the states after a line under an assumption, or None if it still does not match."""
     steps = [TraceLine(line.number, event) for event in assumed.events]
     if assumed.before:
         steps.append(line)
@@ -152,11 +152,11 @@ def _under(assumed: Assumption, before: States, after: States, line: TraceLine) 
 def assumptions(
     after: Sequence[Candidate], line: TraceLine, kinds: Sequence[Missing]
 ) -> Iterator[Assumption]:
-    """What may have happened unlogged, the likeliest first.
+    """Yield sequences of unlogged events that could explain a line, the most likely first.
 
     Args:
-        after: the candidates after the line that come closest to what was seen.
-        line: the line that fits none of them.
+        after: the candidates after the line that are nearest to the observation.
+        line: the line that matches none of them.
         kinds: the kinds of events that the log lacks.
     """
     for candidate in after:
@@ -172,7 +172,7 @@ def assumptions(
 
 
 def _unlogged(state: ClusterState, line: TraceLine, kinds: Sequence[Missing]) -> Iterator[AnyEvent]:
-    """Every event of these kinds that would make a state what was seen, in order."""
+    """Yield, in order, the events of these kinds that would make a state match a line."""
     seen = line.observed or Observation()
     if "hindrances" in kinds:
         yield from hindrances(state, line)
@@ -210,7 +210,7 @@ def _writes(state: ClusterState, seen: Observation) -> Iterator[AnyEvent]:
 def _to_key(
     node: str, text: str, key: ObservedKey, there: RegistryKey | None
 ) -> Iterator[AnyEvent]:
-    """The writes that make a key what was seen of it."""
+    """Yield the writes that make a key match its observation."""
     if key is None:
         yield events.RegDeleteTree(node, text)
         return
@@ -226,7 +226,7 @@ def _to_key(
 
 
 def _on(node: str, event: AnyEvent) -> AnyEvent:
-    """A write, made on another node."""
+    """Return a registry write redirected to another node; any other event is unchanged."""
     match event:
         case events.RegSetValueEx():
             return events.RegSetValueEx(node, event.key, event.name, event.value)

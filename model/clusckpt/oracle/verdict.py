@@ -1,4 +1,4 @@
-"""Verdicts on a trace, and what is told of a line that no state explains."""
+"""Verdicts, reports and violations, and the functions that describe a rejected line."""
 
 import re
 from collections.abc import Iterable
@@ -26,22 +26,23 @@ from clusckpt_spec.register import RuleID
 
 
 class VerdictKind(StrEnum):
-    """What the oracle says of a trace under one reading."""
+    """The verdict on a trace under one reading."""
 
     CONFORMS = "conforms"
     """Some run of the model explains every line."""
     VIOLATES = "violates"
-    """No run of the model explains the line; a rule is broken there."""
+    """Some line is explained by no run of the model, so it violates a rule."""
     UNDECIDED = "undecided"
-    """Too many states remained possible to follow them all."""
+    """There were too many possible states to track."""
 
 
 @dataclass(frozen=True, slots=True)
 class Violation:
-    """Where a trace leaves what the rules allow.
+    """A trace line that the rules do not allow.
 
-    `got` is what the trace says, `allowed` everything the model would have accepted instead, and
-    `rule` the rule that says so; `or_else` is another one, if what was seen cannot tell them apart.
+    `got` is what the trace recorded, `allowed` lists what the model would have accepted, and `rule`
+    is the violated rule. `or_else` is a second rule, if the observations cannot distinguish the
+    two.
     """
 
     line: int
@@ -54,7 +55,7 @@ class Violation:
 
 @dataclass(frozen=True, slots=True)
 class Assumption:
-    """Events that are assumed to have happened unlogged, right before or after a line."""
+    """Unlogged events that are assumed to have happened right before or after a line."""
 
     line: int
     events: tuple[AnyEvent, ...]
@@ -63,12 +64,12 @@ class Assumption:
 
 @dataclass(frozen=True, slots=True)
 class Report:
-    """The verdict on one trace under one reading.
+    """The result of checking one trace under one reading.
 
-    `explained` counts the lines that were explained before the first violation or the end, and
-    `violations` are in the order of the trace: after each, what was seen is taken as it is, and
-    the trace is followed on. `decisive` says, when it is undecided, which further observation
-    would decide. `assumed` are the events that the trace lacks and that explain it.
+    `explained` counts the lines accepted before the first violation or the end. `violations` are in
+    trace order; after each, the oracle accepts the observation as a fact and continues. For an
+    undecided verdict, `decisive` describes the further observation that would decide it. `assumed`
+    lists the unlogged events that were needed to explain the trace.
     """
 
     reading: str
@@ -85,11 +86,11 @@ class Report:
 
 
 MOST_ALLOWED = 8
-"""More values than this are not listed; under delayed captures many remain possible."""
+"""The most allowed values that a violation lists. Delayed captures can allow many."""
 
 
 def status_name(number: int) -> str:
-    """The name of a status with its number, or the bare number if it has no name here.
+    """Return a status as its name and number, or only the number if the name is unknown.
 
     >>> status_name(183), status_name(31)
     ('ERROR_ALREADY_EXISTS (183)', '31')
@@ -99,14 +100,14 @@ def status_name(number: int) -> str:
 
 
 def impossible(line: TraceLine) -> Violation:
-    """An event that cannot happen in any state that remains possible."""
+    """Return the violation for an event that cannot happen in any possible state."""
     rule = rule_of_impossible(line.event)
     name = type(line.event).__name__
     return Violation(line.number, name, f"{name} happened", ("it cannot happen here",), rule)
 
 
 def wrong_status(every: list[Candidate], line: TraceLine) -> Violation:
-    """A call that returned what it returns in none of the outcomes."""
+    """Return the violation for a call whose status differs from that of every outcome."""
     allowed = {one.outcome.status for one in every if one.outcome is not None}
     rule = min(one.outcome.rule for one in every if one.outcome is not None)
     got = status_name(status_number(line.returned if line.returned is not None else 0))
@@ -127,10 +128,11 @@ def wrong_observation(
     line: TraceLine,
     earlier: Observation | None = None,
 ) -> Violation:
-    """Blame the candidate that comes closest, and list what every candidate would have had.
+    """Return the violation for an observation that matches no candidate.
 
-    A candidate in the observed states comes closer than one with the observed contents. `earlier`
-    is what was observed before the line, and `before` what was possible then.
+    The nearest candidate determines the rule to blame, and the allowed values come from all that
+    are as near in resource states and owners. Matching those counts for more than matching
+    contents. `before` and `earlier` are the candidates and the observation before the line.
     """
 
     def rank(at: int) -> tuple[object, ...]:
@@ -164,7 +166,7 @@ def wrong_observation(
 
 
 def _cause(found: list[Mismatch], line: TraceLine) -> Mismatch:
-    """Which of several mismatches to tell: a move saves first, and restores what was saved."""
+    """Choose the mismatch to report. A move captures before it restores, so its copy is first."""
     if isinstance(line.event, MoveClusterGroup) and found[0].part is Part.REGISTRY:
         return next((one for one in found if one.part is Part.COPY), found[0])
     return found[0]
@@ -173,7 +175,7 @@ def _cause(found: list[Mismatch], line: TraceLine) -> Mismatch:
 def _blamed(
     candidate: Candidate, mismatch: Mismatch, line: TraceLine, earlier: Observation | None
 ) -> RuleID:
-    """The rule that is broken: of the event, if it changed what it should have left alone."""
+    """Return the violated rule: the event's own, if it changed something that it should not."""
     of_event = None if candidate.outcome is None else candidate.outcome.rule
     touched = candidate.touches(mismatch.part, mismatch.subject)
     if of_event and not mismatch.rule and not touched and was_looked_at(earlier, mismatch):
@@ -184,29 +186,29 @@ def _blamed(
 
 
 def _is_of_the_added(mismatch: Mismatch, line: TraceLine) -> bool:
-    """Whether it is in the copy of the root that a control code names, and not in another one."""
+    """Return whether a mismatch is in the stored copy of the root that a control code names."""
     root = getattr(line.event, "input", None)
     return mismatch.part is Part.COPY and (root is None or fold(root) == fold(mismatch.place[-1]))
 
 
 _ADDS_A_VIEW: Final = (RuleID.ADD_REGISTRY_32BIT, RuleID.ADD_REGISTRY_64BIT)
-"""Where these capture a wrong tree, it is that of another view."""
+"""If one of these adds captures a wrong tree, it has read the wrong registry view."""
 
 
 def nearest(possible: list[Candidate], wrong: list[list[Mismatch]]) -> list[Candidate]:
-    """The candidates that come closest to what was observed, the same in every run."""
+    """Return the candidates that are nearest to the observation, in a deterministic order."""
     least = min(map(distance, wrong))
     near = [(_place(found[0]), at) for at, found in enumerate(wrong) if distance(found) == least]
     return [possible[at] for _, at in sorted(near)]
 
 
 def _place(mismatch: Mismatch) -> tuple[int, str, str]:
-    """Which of several mismatches to tell, whatever order the candidates come in."""
+    """Return a sort key that makes the reported mismatch independent of the candidates' order."""
     return list(Part).index(mismatch.part), mismatch.what, mismatch.allowed
 
 
 def _by_number(text: str) -> list[tuple[int, str]]:
-    """A key that sorts numbers in a text by what they are worth, however many digits they have.
+    """Return a sort key that orders the numbers in a text by value, however long they are.
 
     >>> sorted(["v = 10", "v = 'a'", "v = 9"], key=_by_number)
     ['v = 9', 'v = 10', "v = 'a'"]
@@ -220,30 +222,30 @@ def _by_number(text: str) -> list[tuple[int, str]]:
 
 
 def distance(wrong: list[Mismatch]) -> tuple[int, int]:
-    """How far a candidate is from what was observed: by states and owners, then by all."""
+    """Count a candidate's mismatches: first those in resource states and owners, then all."""
     return sum(one.part in (Part.STATE, Part.OWNER) for one in wrong), len(wrong)
 
 
 class RuleBroken(AssertionError):
-    """No reading allows what a system did; `rule` is the rule that it broke."""
+    """No reading allows what the system under test did. `rule` is the violated rule."""
 
     def __init__(self, broken: RuleID, text: str) -> None:
-        """Carry the rule."""
+        """Store the violated rule and the message."""
         super().__init__(text)
         self.rule = broken
 
 
 @dataclass(frozen=True, slots=True)
 class Slice:
-    """A slice, whose last line breaks a rule.
+    """A minimized trace whose last line violates a rule.
 
     Args:
-        trace: the slice, its lines counted on from 2.
-        lines: the number that each of its lines has in the whole trace.
-        violation: what its last line breaks.
-        trials: how many replays it took.
-        is_shortest: whether nothing of it can be spared; not if as much was tried as may be.
-        related: for a wide trace, every line about the roots that the violation involves.
+        trace: the minimized trace, with its lines renumbered from 2.
+        lines: the number of each of those lines in the original trace.
+        violation: the violation at the last line.
+        trials: the number of replays that minimization used.
+        is_shortest: whether nothing more can be removed; false if the budget ran out.
+        related: for a trace with many roots, every line about those that the violation involves.
     """
 
     trace: Trace

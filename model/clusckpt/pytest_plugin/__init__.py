@@ -1,7 +1,7 @@
-"""The pytest plugin: a small cluster to begin with, and an oracle that follows a test.
+"""The pytest plugin: fixtures for a small test cluster and for an oracle that checks a test.
 
-It is there as soon as clusckpt is installed. A test asks for `checkpoint_oracle`, begins with
-`checkpoint_cluster`, and tells the oracle what its system did:
+Installing clusckpt registers the plugin. A test starts `checkpoint_oracle` with
+`checkpoint_cluster`, and then records what its system did:
 
     from clusckpt.pytest_plugin import CheckpointOracle, SmallCluster
 
@@ -11,10 +11,10 @@ It is there as soon as clusckpt is installed. A test asks for `checkpoint_oracle
         status = system.online("SQL")
         checkpoint_oracle.saw("OnlineClusterResource", resource="SQL", returned=status)
 
-`oracle` has the oracle, `clusters` the cluster. What they need is loaded when a test asks for it.
+The fixtures' classes are in the modules `oracle` and `clusters`, which are imported on first use.
 
-Every run of pytest in the environment loads this module, whatever its version and its tests. So it
-keeps to names that pytest has always had; newer ones stand in annotations only.
+Every pytest run in the environment imports this module, whatever the pytest version. It therefore
+uses only long-standing pytest names at run time; newer names appear only in annotations.
 """
 
 from __future__ import annotations
@@ -43,14 +43,14 @@ _MARKER = (
     "containers=...): override fields of the checkpoint_cluster fixture for this test"
 )
 _ORACLES: Final[WeakKeyDictionary[pytest.Item, CheckpointOracle]] = WeakKeyDictionary()
-"""The oracle of each test that has asked for one."""
+"""The oracle of each test that uses the `checkpoint_oracle` fixture."""
 
 
 def __getattr__(name: str) -> object:
-    """Import a class when it is first asked for; `dir` leaves them out, for pytest gets all of it.
+    """Import a public class on first use. `dir` omits them, or pytest would import them all.
 
     Raises:
-        AttributeError: if it is none of `__all__`.
+        AttributeError: if the name is not in `__all__`.
     """
     if name not in __all__:
         message = f"module {__name__!r} has no attribute {name!r}"
@@ -60,7 +60,7 @@ def __getattr__(name: str) -> object:
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    """The readings to judge by can be chosen."""
+    """Add the command-line and ini options that select the readings."""
     text = (
         "reading (interpretation of the rules) that checkpoint_oracle uses; if repeated, a test "
         f"fails only when every reading rejects its trace (default: {DEFAULT_READING})"
@@ -71,10 +71,10 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Refuse a reading that there is not, before any test runs.
+    """Register the marker, and reject an unknown reading before any test runs.
 
     Raises:
-        pytest.UsageError: if a reading of that name does not ship.
+        pytest.UsageError: if no built-in reading has a selected name.
     """
     config.addinivalue_line("markers", _MARKER)
     if _names(config):
@@ -104,7 +104,7 @@ def checkpoint_oracle(request: pytest.FixtureRequest) -> CheckpointOracle:
 
 @pytest.hookimpl(trylast=True)
 def pytest_runtest_call(item: pytest.Item) -> None:
-    """Check the verdict after a test that has passed: it may have caught what the oracle raised."""
+    """Check the verdict again after a test passes, in case it caught the oracle's exception."""
     if item in _ORACLES:
         _ORACLES[item].check()
         _ORACLES[item].warn()
@@ -112,13 +112,13 @@ def pytest_runtest_call(item: pytest.Item) -> None:
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> None:
-    """Keep what became of the trace with the report of the test, which is about to be made."""
+    """Attach the oracle's verdicts to a test before pytest creates its report."""
     if call.when == "call" and item in _ORACLES:
         _note(item, _ORACLES[item])
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
-    """Say how many traces were followed, and which rules they exercised."""
+    """Print how many traces were checked and which rules they exercised."""
     from clusckpt.pytest_plugin.summary import told
 
     calls = [
@@ -148,10 +148,10 @@ def _names(config: pytest.Config) -> Sequence[str]:
 
 
 def _readings(config: pytest.Config) -> list[Reading]:
-    """The readings that were chosen.
+    """Return the selected readings, or the default one.
 
     Raises:
-        pytest.UsageError: if a reading of that name does not ship.
+        pytest.UsageError: if no built-in reading has a selected name.
     """
     from clusckpt_spec.readings import READINGS
 

@@ -1,4 +1,4 @@
-"""The words in which a test tells one thing that happened, as the fields of a line of a trace."""
+"""Convert the arguments of `CheckpointOracle.saw` to the fields of a trace line."""
 
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Final, cast
@@ -11,7 +11,7 @@ from clusckpt_spec.formats.events import AnyEvent, Event
 from clusckpt_spec.formats.trace import Moment, Observation
 
 OBSERVED: Final = Observation.__struct_fields__
-"""The words that tell what was observed; no call has a field of these names."""
+"""The keyword arguments that belong to the observation. No event has a field with these names."""
 
 Fields = dict[str, object]
 
@@ -19,16 +19,16 @@ Fields = dict[str, object]
 def fields_told(
     call: AnyEvent | str, observed: Observation | None, told: Fields, source: FileLine
 ) -> Fields:
-    """The fields of the line: those of the call, and `observed`.
+    """Return the fields of a trace line: those of the call, and `observed`.
 
     Args:
         call: an event, or its name.
-        observed: what was seen after it.
-        told: fields of the call and parts of an observation, by their names.
-        source: where it was told, for messages.
+        observed: the observation made after it.
+        keywords: fields of the call and of the observation, by name.
+        source: the location to use in error messages.
 
     Raises:
-        UnusableInput: if a word is unknown, or something is told twice.
+        UnusableInput: if a field is unknown or is given twice.
 
     >>> fields_told("NodeCrash", None, {"node": "N1", "owners": {"G": "N2"}}, FileLine("a"))
     {'call': 'NodeCrash', 'node': 'N1', 'observed': {'owners': {'G': 'N2'}}}

@@ -1,4 +1,4 @@
-"""Small clusters that tests begin with."""
+"""`SmallCluster`, the value of the `checkpoint_cluster` fixture."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, fields, replace
@@ -21,7 +21,7 @@ from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
 from clusckpt_spec.formats.values import WrittenTree
 
 GROUP = "G"
-"""The group of every resource for which none is named."""
+"""The group of every resource that `groups` does not mention."""
 
 PLACE = "checkpoint_cluster"
 
@@ -33,23 +33,23 @@ EXAMPLES = {
     "registry": r'{"N1": {"Software\\Acme": {"Port": 1}}}',
     "containers": r'{"N1": {"1\\\\Box": "new"}}',
 }
-"""How each field of a cluster is written."""
+"""An example value for each field, for error messages."""
 
 
 @dataclass(frozen=True, slots=True)
 class SmallCluster:
-    r"""A cluster to begin with; called with some of its fields, it gives one that differs in them.
+    r"""The initial cluster of a test. Call it with keyword arguments to get a modified copy.
 
-    Every resource is offline, and its group is on the first node unless `owners` says otherwise.
+    Every resource is offline. Each group is on the first node, unless `owners` specifies another.
 
     Args:
-        nodes: their names.
-        resources: by name, the roots of their registry checkpoints, under HKEY_LOCAL_MACHINE.
+        nodes: the node names.
+        resources: each resource's registry checkpoint roots, relative to HKEY_LOCAL_MACHINE.
         groups: the group of a resource, if it is not `G`.
-        owners: the node of a group, if it is not the first one.
-        registry: by node, keys with their values; None: the first node has every root, each with
-            the value `Port` = 1.
-        containers: by node, key containers with what their keys are noted as.
+        owners: the owner of a group, if it is not the first node.
+        registry: each node's keys and values. By default, the first node has every root, each
+            with the value `Port` = 1.
+        containers: each node's key containers, each with a label that represents its keys.
 
     >>> cluster = SmallCluster()
     >>> cluster.nodes, cluster.header.registry
@@ -68,10 +68,10 @@ class SmallCluster:
     containers: Mapping[str, dict[str, str]] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
-        """Refuse a field of another kind, such as a text where a list is wanted.
+        """Validate the type of each field.
 
         Raises:
-            UnusableInput: if there is one.
+            UnusableInput: if a field has the wrong type, such as a string instead of a list.
         """
         for name, kind in _kinds().items():
             source = FileLine(PLACE, None, (name,))
@@ -82,7 +82,7 @@ class SmallCluster:
                 raise UnusableInput(PLACE, None, refused.came, refused.allowed, advice) from None
 
     def __call__(self, **changes: Any) -> "SmallCluster":  # noqa: ANN401 - as `replace` takes them
-        """A cluster that differs in these fields.
+        """Return a copy with some fields replaced.
 
         Raises:
             UnusableInput: if there is no field of that name.
@@ -97,10 +97,10 @@ class SmallCluster:
 
     @property
     def header(self) -> Header:
-        """The header of a trace that begins with this cluster.
+        """The header of a trace that starts with this cluster.
 
         Raises:
-            UnusableInput: if its names do not fit together.
+            UnusableInput: if the cluster's names are inconsistent.
         """
         registry = self._every_root() if self.registry is None else dict(self.registry)
         cluster = Cluster(CLUSTER_FORMAT, tuple(self.nodes), self._groups(), self._resources())
@@ -125,7 +125,7 @@ class SmallCluster:
 
 @cache
 def _kinds() -> dict[str, Any]:
-    """What each field of a cluster takes."""
+    """Return the type of each field of `SmallCluster`."""
     return get_type_hints(SmallCluster, include_extras=True)
 
 

@@ -1,4 +1,4 @@
-"""The oracle that a test tells what its system does; as soon as a rule is broken, it says so."""
+"""`CheckpointOracle`, the value of the `checkpoint_oracle` fixture."""
 
 import warnings
 from collections.abc import Iterator, Sequence
@@ -24,7 +24,7 @@ from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID, rule
 
 Verdict = tuple[JudgementKind, tuple[RuleID, ...]]
-"""What became of a trace, and the rules that it exercised."""
+"""The verdict on one trace, and the rules that the trace exercised."""
 
 _PLACE = "checkpoint_oracle"
 _NOTHING_TESTED = (
@@ -34,14 +34,14 @@ _NOTHING_TESTED = (
 
 
 class UndecidedWarning(UserWarning):
-    """A test has decided nothing: too many states remain possible, or no result was told."""
+    """A test got no verdict: it recorded no result, or too many states were possible."""
 
 
 class CheckpointOracle:
-    r"""Follows what a test tells, with every state that remains possible.
+    r"""Records the events of a test and raises `RuleBroken` as soon as they violate a rule.
 
     Args:
-        readings: those to judge by; a rule is broken if none of them explains what was told.
+        readings: the readings to apply. A trace is a violation only if all of them reject it.
 
     >>> from clusckpt_spec.readings import MSCS_PAGE
     >>> oracle = CheckpointOracle([MSCS_PAGE])
@@ -57,7 +57,7 @@ class CheckpointOracle:
     """
 
     def __init__(self, readings: Sequence[Reading]) -> None:
-        """Take the readings; there is no cluster before `begin`."""
+        """Set the readings. Call `begin` before recording any event."""
         needs_list(_PLACE, readings or None, "a list of readings", "use [WINDOWS_OBSERVED]")
         self._rulebooks = [rulebook(one) for one in readings]
         self._followers: dict[str, FactoredFollower] = {}
@@ -70,11 +70,11 @@ class CheckpointOracle:
         self._tested: set[RuleID] = set()
 
     def begin(self, cluster: SmallCluster | Header) -> None:
-        """Begin a trace: every node is up, every resource offline. The trace before has ended.
+        """End any previous trace and start a new one, with all nodes up and all resources offline.
 
         Raises:
-            RuleBroken: if a rule was broken in the trace before.
-            UnusableInput: if the names of the cluster do not fit together.
+            RuleBroken: if the previous trace violates a rule.
+            UnusableInput: if the cluster's names are inconsistent.
         """
         __tracebackhide__ = True
         self.check()
@@ -96,18 +96,18 @@ class CheckpointOracle:
         observed: Observation | None = None,
         **told: object,
     ) -> None:
-        """Tell one thing that happened, what it returned, and what was observed after it.
+        """Record and check one event, with its status and the observation made after it.
 
         Args:
-            call: an event, or its name with its fields among the words that follow.
-            returned: the status, by number or name; None if it was not seen.
-            observed: what was seen after it.
-            told: the same in loose words: fields of the call, and parts of an observation
+            call: an event, or its name, with its fields given as keyword arguments.
+            returned: the status, by number or name; None if it is unknown.
+            observed: the observation made after the event.
+            keywords: fields of the call, and fields of the observation
                 (`states`, `owners`, `registry`, `stored`, `checkpoints`, ...) as in a trace file.
 
         Raises:
-            RuleBroken: if no reading explains it.
-            UnusableInput: if it is no line of a trace of this cluster.
+            RuleBroken: if no reading explains the trace.
+            UnusableInput: if the arguments are not a valid trace line for this cluster.
         """
         __tracebackhide__ = True
         names = self._ready()
@@ -126,10 +126,10 @@ class CheckpointOracle:
         self.check()
 
     def check(self) -> None:
-        """Hold that what was told so far keeps the rules.
+        """Assert that the events recorded so far violate no rule.
 
         Raises:
-            RuleBroken: if no reading explains it.
+            RuleBroken: if no reading explains the trace.
         """
         __tracebackhide__ = True
         report = self.judgement.deciding_report if self.is_broken else None
@@ -139,13 +139,13 @@ class CheckpointOracle:
 
     @contextmanager
     def breaks(self, broken: str) -> Iterator[None]:
-        """Hold that a rule is broken inside a block: for tests of a system that is known bad.
+        """Assert that the block violates a given rule. Use it to test a system with a known bug.
 
         Args:
-            broken: the ID of the rule; of either, where what was told cannot tell two apart.
+            broken: the rule's ID. If the trace cannot distinguish two rules, either is accepted.
 
         Raises:
-            AssertionError: if none is broken, or another one.
+            AssertionError: if no rule is violated, or a different one is.
             UnknownRule: if no rule has that ID.
         """
         expected = rule(str(broken)).id
@@ -164,19 +164,19 @@ class CheckpointOracle:
 
     @property
     def judgement(self) -> Judgement:
-        """The verdict on what was told so far, with a report for each reading."""
+        """The verdict on the events recorded so far, with a report for each reading."""
         reports = {name: follower.report() for name, follower in self._followers.items()}
         return Judgement(reports, tuple(reports))
 
     @property
     def is_broken(self) -> bool:
-        """Whether no reading explains what was told."""
+        """Whether every reading rejects the events recorded so far."""
         return bool(self._lines) and all(
             follower.has_violations for follower in self._followers.values()
         )
 
     def warn(self) -> None:
-        """Warn if what was told cannot be judged, or tests nothing, with what would decide."""
+        """Issue an `UndecidedWarning`, with advice, if the trace is undecided or tests nothing."""
         message = ""
         if self._lines and self.judgement.kind is JudgementKind.UNDECIDED:
             message = f"undecided: {self.judgement.deciding_report.decisive}"
@@ -187,24 +187,24 @@ class CheckpointOracle:
 
     @property
     def trace(self) -> Trace | None:
-        """What was told, as a trace; None before `begin`."""
+        """The recorded trace, or None before `begin`."""
         return None if self._header is None else Trace(self._header, tuple(self._lines))
 
     @property
     def consistent_readings(self) -> tuple[str, ...]:
-        """The names of the readings, of all that ship, that explain what was told."""
+        """The names of all built-in readings that explain the recorded trace."""
         trace = self.trace
         return () if trace is None else tuple(one.name for one in consistent_readings(trace))
 
     def verdicts(self) -> list[Verdict]:
-        """What became of each trace, and the rules that determined it, the first reading says."""
+        """Return each trace's verdict, and the rules that it exercised under the first reading."""
         if self.trace is None:
             return []
         tested = tuple(sorted(self._tested))
         return [*self._earlier, (self.judgement.kind, tested)]
 
     def text(self) -> str:
-        """What was told, as the text of a trace file."""
+        """Return the recorded trace in the trace file format."""
         return "" if self.trace is None else dump_trace(self.trace)
 
     def _ready(self) -> ClusterNames:

@@ -1,15 +1,15 @@
-"""What a run of pytest has shown: kept in the reports of its tests, told at its end."""
+"""The plugin's terminal summary, built from verdicts stored as user properties of test reports."""
 
 from collections import Counter
 from collections.abc import Iterable
 from typing import Final
 
 KEY: Final = "clusckpt"
-"""The name of the property of a test that says what became of its trace."""
+"""The name of the user property that holds the verdict on a test's trace."""
 
 
 def written(verdict: str, rules: Iterable[str]) -> tuple[str, str]:
-    """The property of a test: its verdict, then the rules that it exercised.
+    """Return the user property for one trace: its verdict and the rules that it exercised.
 
     >>> written("conforms", ["CKPT-CAPTURE-ONLINE"])
     ('clusckpt', 'conforms: CKPT-CAPTURE-ONLINE')
@@ -18,10 +18,10 @@ def written(verdict: str, rules: Iterable[str]) -> tuple[str, str]:
 
 
 def told(properties: Iterable[tuple[str, object]]) -> list[str]:
-    """The lines of the summary; none if no test followed a trace.
+    """Return the lines of the summary, or none if no test recorded a trace.
 
     Args:
-        properties: the properties of every test.
+        properties: the user properties of all tests.
 
     >>> for line in told([written("conforms", ["CKPT-B", "CKPT-A"]), written("violates", [])]):
     ...     print(line)

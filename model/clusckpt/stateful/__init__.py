@@ -1,4 +1,8 @@
-"""Hypothesis stateful testing. See docs/how-to/test-with-hypothesis.md."""
+"""Test an implementation of checkpointing with a Hypothesis state machine.
+
+Start with `CheckpointMachine` in `machine`. `strategies` has generators for use in other tests. The
+names in `__all__` are public; docs/how-to/test-with-hypothesis.md shows how to use them.
+"""
 
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.stateful.machine import CheckpointMachine

@@ -198,7 +198,7 @@ _Stage = tuple[FactoredStates, Checks, ClusterState | None]
 
 
 class _Step:
-    """One line: internal steps, the event, internal steps again, and the observation."""
+    """Applies one line: internal steps, the event, internal steps again, and the observation."""
 
     def __init__(self, states: FactoredStates, line: TraceLine, route: Route) -> None:
         self._line, self._route = line, route

@@ -1,6 +1,8 @@
-"""Slices: the shortest part of a trace that explains a violation, told and written as a vector.
+"""Trace minimization: reduce a violating trace to a slice, the lines that reproduce the violation.
 
-Start by reading `slice`; `trials` says what counts as the same violation.
+Start with `minimize`. `trials` defines what counts as the same violation, `dependencies` finds the
+lines that can affect it, and `shrinking` has the generic delta debugging, which the conformance kit
+also uses.
 """
 
 from clusckpt.oracle.minimization.minimize import NotViolated, sliced

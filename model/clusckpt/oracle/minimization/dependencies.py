@@ -1,4 +1,8 @@
-"""The part of a trace that is connected with its last line; nothing else can bear on that line."""
+"""Dependency analysis: find the parts of a trace that can affect its last line.
+
+Resources, groups, keys and key containers are the vertices (entities) of a graph. An edge joins two
+entities if one can affect the other. Whatever is not connected to the last line can be removed.
+"""
 
 from collections.abc import Collection, Iterable, Iterator, Sequence
 from typing import Any
@@ -24,7 +28,7 @@ from clusckpt_spec.formats.events import AnyEvent, ClusterResourceControl
 from clusckpt_spec.formats.trace import Header, TraceLine
 
 Place = tuple[str, Any]
-"""A resource, group, key or container: the word, then its name as it is compared."""
+"""A resource, group, key or container, as its kind and its normalized name."""
 
 _SUBJECTS = {
     "states": "resource",
@@ -37,7 +41,7 @@ _VIEWS: tuple[View, ...] = ("native", "32", "64")
 
 
 def key_places(text: str, view: View, platform: Platform) -> Iterator[Place]:
-    r"""The place of a key; none if no path can name it.
+    r"""Yield the entity for a key, or nothing if its path is invalid.
 
     >>> list(key_places("Software\\Acme", "32", "x64"))
     [('key', ('SOFTWARE', 'WOW6432NODE', 'ACME'))]
@@ -49,7 +53,7 @@ def key_places(text: str, view: View, platform: Platform) -> Iterator[Place]:
 
 
 def places_of(event: AnyEvent, platform: Platform) -> frozenset[Place]:
-    """What an event speaks of; nothing, if it concerns the whole cluster or a whole node."""
+    """Return the entities that an event names; none if it concerns a whole node or the cluster."""
     found: set[Place] = set()
     for word in ("resource", "group"):
         name = getattr(event, word, None)
@@ -67,18 +71,18 @@ def places_of(event: AnyEvent, platform: Platform) -> frozenset[Place]:
 
 
 def _places_of_input(event: ClusterResourceControl, platform: Platform) -> Iterator[Place]:
-    """What the input buffer may name: a key in any view, or a container."""
+    """Yield the entities that a control code's input may name: a container, or a key per view."""
     text = event.input
     if event.input_bytes is not None:
         text = read_string(bytes.fromhex(event.input_bytes)).text
     if text:
         yield "container", container_id(text)
         for view in _VIEWS:
-            yield from key_places(text.strip("\\"), view, platform)  # as A7 and A8 may read it
+            yield from key_places(text.strip("\\"), view, platform)  # as A7 and A8 allow
 
 
 def place_seen(part: Part, platform: Platform) -> frozenset[Place]:
-    """What a part of an observation is about; nothing, if it is about its event."""
+    """Return the entities that one result is about; none if it is about the event itself."""
     field, *names = part
     if field in _SUBJECTS:
         return frozenset({(_SUBJECTS[field], fold(names[0]))})
@@ -90,11 +94,11 @@ def place_seen(part: Part, platform: Platform) -> frozenset[Place]:
 
 
 def ties(cluster: Cluster, together: Iterable[frozenset[Place]]) -> Iterator[tuple[Place, Place]]:
-    """The places of which one may bear on the other; one that is alone is tied to itself.
+    """Yield the pairs of entities that can affect each other. An isolated entity gets a loop.
 
     Args:
-        cluster: its resources are tied to their groups, dependencies, roots and containers.
-        together: places that events name together. Keys are tied to those above them.
+        cluster: each resource is joined to its group, dependencies, roots and containers.
+        together: sets of entities that one event names. Keys are also joined to their ancestors.
     """
     found = [tie for one in cluster.resources for tie in _of_resource(one, cluster.platform)]
     for places in together:
@@ -114,7 +118,7 @@ def _of_resource(resource: Resource, platform: Platform) -> Iterator[tuple[Place
 
 
 def _nested(keys: Iterable[FoldedPath]) -> Iterator[tuple[Place, Place]]:
-    """Each key with the nearest one above it."""
+    """Yield an edge from each key's nearest ancestor among the keys to that key."""
     above: list[FoldedPath] = []
     for key in sorted(keys):
         while above and not lies_under(above[-1], key):
@@ -128,17 +132,17 @@ Cut = tuple[Header, Lines]
 
 
 def connected(header: Header, lines: Lines, violating: TraceLine) -> Iterator[Cut]:
-    """Parts of a trace that may hold whatever bears on its last line, the smallest first.
+    """Yield subtraces that may contain everything that affects the last line, smallest first.
 
-    The first one has only the resources whose roots or containers the last line speaks of, and what
-    depends on them. The second one has the events that are connected with the last line by
-    resources, groups, dependencies, keys and containers. The third one has also the events after
-    which something connected was seen, with what they are connected with.
+    The first has only the resources whose roots or containers the last line mentions, and their
+    dependents. The second has the events connected to the last line through resources, groups,
+    dependencies, keys and containers. The third adds the events after which a connected entity was
+    observed, and everything connected to those events.
 
     Args:
         header: the cluster at the start.
         lines: the trace.
-        violating: the last line with no more than what contradicts the rules.
+        violating: the last line, reduced to the results that violate the rules.
     """
     platform = header.cluster.platform
     if any(part[0] == "backup_files" for part in parts(violating)):
@@ -161,7 +165,7 @@ def _seen(line: TraceLine, cluster: Cluster) -> frozenset[Place]:
 
 
 def _closest(tied: Sequence[tuple[Place, Place]], told: frozenset[Place]) -> frozenset[Place]:
-    """Keys and containers with the resources that cover them, their dependents, and the groups."""
+    """Return the targets, the resources that checkpoint them, their dependents and groups."""
     things = [tie for tie in tied if all(word in ("key", "container") for word, _ in tie)]
     covered = _reached(connected_sets(things), told)
     near = {own for own, thing in tied if own[0] == "resource" and thing in covered}
@@ -177,7 +181,7 @@ def _reached(sets: Iterable[set[Place]], places: frozenset[Place]) -> frozenset[
 
 
 def _cut(header: Header, lines: Lines, near: frozenset[Place]) -> Cut:
-    """The trace without whatever speaks of other places only."""
+    """Return the trace without the events and results that concern only irrelevant entities."""
     cluster = header.cluster
     kept = [
         only(line, [part for part in parts(line) if _is_near(part, line, cluster, near)])
@@ -188,7 +192,7 @@ def _cut(header: Header, lines: Lines, near: frozenset[Place]) -> Cut:
 
 
 def _concerns(places: frozenset[Place], near: frozenset[Place]) -> bool:
-    """Whether to keep an event. One about a single checkpoint goes with that checkpoint's key."""
+    """Return whether to keep an event. For an event about one checkpoint, its key decides."""
     data = {place for place in places if place[0] in {"key", "container"}}
     return not places or not near.isdisjoint(data or places)
 
@@ -202,7 +206,7 @@ def _is_near(part: Part, line: TraceLine, cluster: Cluster, near: Collection[Pla
 
 
 def _smaller(header: Header, near: frozenset[Place]) -> Header:
-    """The header with the resources, groups, keys and containers that are near."""
+    """Return the header with only the relevant resources, groups, keys and containers."""
     cluster = header.cluster
     keys = [name for word, name in near if word == "key"]
     shelves = _Shelves(keys)
@@ -231,7 +235,7 @@ def _smaller(header: Header, near: frozenset[Place]) -> Header:
 def _bare(
     resource: Resource, cluster: Cluster, near: frozenset[Place], shelves: "_Shelves"
 ) -> Resource:
-    """A resource with the roots, containers and dependencies that are near."""
+    """Return a resource with only its relevant roots, containers and dependencies."""
     roots = resource.registry_checkpoints
     return msgspec.structs.replace(
         resource,
@@ -246,7 +250,7 @@ def _bare(
 
 
 class _Shelves:
-    """Keys by their first name, so that the ones that overlap another are found at once."""
+    """Keys indexed by their first path component, for fast overlap tests."""
 
     def __init__(self, keys: Iterable[FoldedPath]) -> None:
         self._keys: dict[Folded, list[FoldedPath]] = {}
@@ -254,7 +258,7 @@ class _Shelves:
             self._keys.setdefault(key[0], []).append(key)
 
     def meets(self, text: str, cluster: Cluster, view: View = "native") -> bool:
-        """Whether a key of the header lies above one of these, or below."""
+        """Return whether a key of the header overlaps any indexed key."""
         return any(
             lies_under(one, key) or lies_under(key, one)
             for _, key in key_places(text, view, cluster.platform)

@@ -1,15 +1,17 @@
-"""The slice of a trace: as little of it as still contradicts the rules for the same reason.
+"""Minimize a trace to a slice that violates the same rule for the same reason.
 
-What is left out falls in two kinds. What was seen can always be left out: if the rest contradicts
-the rules, so does the whole. An event cannot: without the write that explains a value, that value
-contradicts. So first as little as possible of what was seen is kept, next to every event, and then
-an event is left out only if everything that is kept of what was seen is still needed as before.
-In a long trace nobody could follow what might have happened unseen; there the statuses, states and
-owners that were seen go together with their events.
+Results (statuses and observations) and events are removed differently. Removing a result is always
+sound: if the rest violates the rules, so does the whole trace. Removing an event is not: without
+the write that explains a value, that value becomes a new violation. So the minimizer first removes
+as many results as it can while keeping every event. It then removes an event only if every
+remaining result is still needed in the same way as before.
 
-Most lines of a long trace are about other things, or the same happens again later. So of events
-that differ in nothing but a value only the last ones are kept at first, and of these what is
-connected with the violating part of the last line.
+In a long trace, removing all lifecycle results (statuses, resource states and owners) would leave
+too many possible states to track. Those results are removed together with their events.
+
+Most lines of a long trace are unrelated to the violation or are repeated later. A coarse first pass
+therefore keeps only the last of the events that differ only in a value, and of those only the ones
+connected to the violating part of the last line.
 """
 
 from collections import defaultdict, deque
@@ -51,7 +53,7 @@ from clusckpt_spec.formats.events import AnyEvent, RegSetValueEx
 from clusckpt_spec.formats.trace import Header, Trace, TraceLine
 
 SHORT: Final = 50
-"""Of so few lines none is left out before every single one is tried."""
+"""Up to this length, the coarse pass keeps repeated events, so that each line gets a trial."""
 
 NARROW: Final = 4
 """With more checkpoints than this, the unrelated ones are dropped first."""
@@ -60,20 +62,20 @@ SET_UP: Final = 1_000
 """Checkpoints that a trace adds are counted in this many of its first lines."""
 
 MORE: Final = 8
-"""Of equal events the last one is kept at first, and so many times as many if that is too few."""
+"""At first one occurrence of each event is kept. If that fails, the number grows by this factor."""
 
 
 RECENT: Final = MORE * MORE
-"""The whole trace is held in memory only if so many of each event are needed."""
+"""The whole trace is loaded into memory only if this many occurrences of each event are needed."""
 
 
 def rough_cuts(header: Header, trace: Iterable[TraceLine], violation: Violation) -> Iterator[Cut]:
-    """Parts of a trace that may break the same rule, the shortest first.
+    """Yield subtraces that may violate the same rule, shortest first.
 
     Args:
         header: the cluster at the start.
-        trace: its lines, which may be gone through twice.
-        violation: the first one of the trace.
+        trace: the lines, which must be iterable twice.
+        violation: the first violation of the trace.
     """
     lines = latest(_up_to(trace, violation.line), RECENT)
     told, most = violating_part(lines[-1], violation), 1
@@ -92,7 +94,7 @@ def rough_cuts(header: Header, trace: Iterable[TraceLine], violation: Violation)
 
 
 def _of_one_value(lines: Lines, violating: TraceLine) -> Iterator[Lines]:
-    """If one value contradicts the rules: the lines with its last write, and with all of them."""
+    """If a single value is wrong, drop writes to other values: keep its last writes, then all."""
     match list(parts(violating)):
         case [("registry", _, _, name) | ("stored", _, _, _, name) as part]:
             *earlier, last = lines
@@ -110,7 +112,7 @@ def _of_one_value(lines: Lines, violating: TraceLine) -> Iterator[Lines]:
 
 
 def latest(lines: Iterable[TraceLine], most: int) -> Lines:
-    """The lines without events that happen so many times later on, with whatever value.
+    """Keep the last `count` occurrences of each event, ignoring the values that are written.
 
     >>> from clusckpt_spec.formats.events import NodeCrash, RegSetValueEx
     >>> events = [RegSetValueEx("N1", "S", "v", at) for at in (1, 2)]
@@ -129,7 +131,7 @@ def latest(lines: Iterable[TraceLine], most: int) -> Lines:
 
 
 def violating_part(line: TraceLine, violation: Violation) -> TraceLine:
-    """The line with that part only of what came out which the violation speaks of.
+    """Return a line with only the result that a violation is about.
 
     >>> from clusckpt_spec.formats.events import NodeCrash
     >>> from clusckpt_spec.formats.trace import Observation
@@ -141,14 +143,14 @@ def violating_part(line: TraceLine, violation: Violation) -> TraceLine:
     """
     if violation.got.startswith("returned "):
         return only(line, [RETURNED])
-    # Only a part whose names all appear in the message can be the one; a line may have thousands.
+    # Only a part whose names all appear in the message can match; a line may have thousands.
     named = (part for part in parts(line) if all(name in violation.got for name in part[1:3]))
     alone = (only(line, [part]) for part in named if part != RETURNED)
     return next((one for one in alone if observed(one) == (violation.got,)), line)
 
 
 def without_contents(line: TraceLine) -> TraceLine:
-    """The line with how things went, and without what was stored anywhere."""
+    """Return a line with only its lifecycle results: status, states and owners."""
     return only(line, [part for part in parts(line) if is_lifecycle(part)])
 
 
@@ -157,7 +159,7 @@ FIRST_LINE = 2
 
 
 class NotViolated(ValueError):
-    """The trace does not break the rule at the line that a slice was asked for."""
+    """The violation to minimize is not the first violation of the trace."""
 
 
 def sliced(
@@ -169,15 +171,15 @@ def sliced(
     most_work: int = MOST_WORK,
     progress: Progress | None = None,
 ) -> Slice:
-    """The shortest slice of a trace whose last line breaks the same rule in the same way.
+    """Return a minimal slice of a trace whose last line has the same violation.
 
     Args:
         header: the cluster at the start.
         lines: the trace; nothing after the violation is read.
         rules: the rulebook of the reading that finds the violation.
         violation: the first violation of the trace under that reading.
-        most_work: how much is tried before the best slice so far is taken.
-        progress: told of every trial.
+        most_work: the work budget. When it runs out, the best slice so far is returned.
+        progress: called for every trial.
 
     Raises:
         NotViolated: if this is not the first violation of the trace under this reading.
@@ -206,7 +208,7 @@ def sliced(
 def _related(
     header: Header, trace: Iterable[TraceLine], rules: Rulebook, wanted: Violation
 ) -> Trace | None:
-    """Drop the unrelated roots of a wide trace. It makes all trials cheap, so it has no budget."""
+    """Drop the unrelated roots of a wide trace. This makes trials cheap, so it is not budgeted."""
     if width(header, islice(_up_to(trace, wanted.line), SET_UP)) <= NARROW:
         return None
     lines = tuple(_up_to(trace, wanted.line))
@@ -217,10 +219,10 @@ def _related(
 
 
 def _cut_roughly(trials: Trials, header: Header, trace: Iterable[TraceLine]) -> Cut:
-    """The first rough cut that breaks the same rule, or else the trace up to its violation."""
+    """Return the first coarse subtrace with the same violation, or else the trace up to it."""
     trials.last_work = trials.wanted.line
     with suppress(Spent):
-        for cut, _ in groupby(rough_cuts(header, trace, trials.wanted)):  # equal ones once
+        for cut, _ in groupby(rough_cuts(header, trace, trials.wanted)):  # skip repeats
             if trials.violates_the_same(*cut):
                 return cut
     return header, tuple(_up_to(trace, trials.wanted.line))
@@ -236,7 +238,7 @@ def _up_to(lines: Iterable[TraceLine], number: int) -> Iterator[TraceLine]:
 
 
 class _Slicer:
-    """The slice so far; every change to it leaves a slice."""
+    """Holds the best slice so far. Every update preserves the violation."""
 
     def __init__(self, trials: Trials, header: Header, lines: Lines) -> None:
         self._trials = trials
@@ -246,7 +248,7 @@ class _Slicer:
         self.header, self.lines = header, lines
 
     def has_finished(self) -> bool:
-        """Make the slice shorter until nothing can be spared; whether it came to that."""
+        """Shrink the slice to a fixed point. Return False if the budget ran out first."""
         try:
             before: tuple[Header, Lines] | None = None
             while before != (self.header, self.lines):
@@ -266,7 +268,7 @@ class _Slicer:
         return True
 
     def narrow(self) -> None:
-        """Keep as little as possible of the contents that were seen in the last line."""
+        """Remove as much as possible of the contents observed in the last line."""
         *earlier, last = self.lines
         follower = FactoredFollower(self.header, self._trials.rules)
         for line in earlier:
@@ -300,7 +302,7 @@ class _Slicer:
                 return
 
     def _look_at_less(self, which: Callable[[int, Part], bool]) -> None:
-        """Keep every event, and as little as possible of what was seen of this kind."""
+        """Remove as many of the selected results as possible, and keep every event."""
         lines = self.lines
         every = tuple(
             (at, part) for at, line in enumerate(lines) for part in parts(line) if which(at, part)
@@ -320,7 +322,7 @@ class _Slicer:
         )
 
     def _let_less_happen(self, may_go: Callable[[Sequence[Part]], bool]) -> None:
-        """Leave out events after which things of this kind were seen, with what was seen."""
+        """Remove as many lines as possible among those whose results satisfy a predicate."""
         earlier = self.lines[:-1]
         spare = tuple(line for line in earlier if may_go(tuple(parts(line))))
         numbers = {line.number for line in spare}
@@ -334,7 +336,7 @@ class _Slicer:
         minimal(spare, still)
 
     def _is_unseen(self, lines: Lines) -> bool:
-        """Whether all that was seen after the other events is not needed next to those events."""
+        """Return whether the violation survives if the dropped lines lose only their results."""
         left = {line.number for line in lines}
         gone = [at for at, line in enumerate(self.lines) if line.number not in left]
         seen = {(at, part) for at in gone for part in parts(self.lines[at])}
@@ -343,14 +345,14 @@ class _Slicer:
         found = self._trials.outcome(self.header, without(self.lines, seen))
         return found.violation == self._trials.wanted or found.kind is VerdictKind.UNDECIDED
 
-    def _kept(self, is_slice: bool, lines: Lines) -> bool:  # noqa: FBT001 - what was found
-        """Take the lines if they are a slice; so the best one is there whenever trials end."""
+    def _kept(self, is_slice: bool, lines: Lines) -> bool:  # noqa: FBT001 - a test result
+        """Keep the lines if they are a slice, so that it is available when the budget runs out."""
         if is_slice:
             self.lines = lines
         return is_slice
 
     def _start_simpler(self) -> None:
-        """Leave out what the cluster has at the start and nothing needs."""
+        """Remove the parts of the initial cluster that the violation does not need."""
         while (
             found := next(filter(self._fits, simpler(self.header, self.lines)), None)
         ) is not None:
@@ -360,7 +362,7 @@ class _Slicer:
         return self._is_slice(header, self.lines)
 
     def _is_slice(self, header: Header, lines: Lines) -> bool:
-        """Whether the same violation comes out, and everything that is seen is needed as before."""
+        """Return whether the violation is the same and each result is needed just as before."""
         if not self._trials.violates_the_same(header, lines):
             return False
         found = self._trials.without_each(header, lines, with_lifecycle=self._with_lifecycle)
@@ -368,7 +370,7 @@ class _Slicer:
 
 
 def simpler(header: Header, lines: Lines) -> Iterable[Header]:
-    """Headers that lack something: a resource, root, group, node, key or the like."""
+    """Yield headers that each lack one element, such as a resource, root, group, node or key."""
     start = ResetParams(header.cluster, header.registry, header.containers)
     for one in simpler_starts(start, [line.event for line in lines]):
         yield msgspec.structs.replace(

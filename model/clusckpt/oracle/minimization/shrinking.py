@@ -1,6 +1,6 @@
-"""Shrinking: as few of several things as still do what is looked for, and simpler starts.
+"""Generic shrinking: delta debugging of a sequence, and simplification of an initial cluster.
 
-Nothing goes that a call names, or that something else needs.
+A node, group or resource is never removed if an event names it or the rest of the cluster needs it.
 """
 
 from collections.abc import Callable, Iterator, Sequence
@@ -16,11 +16,11 @@ T = TypeVar("T")
 
 
 def minimal(items: Sequence[T], still: Callable[[tuple[T, ...]], bool]) -> tuple[T, ...]:
-    """The items without whatever can be spared, in their order; no single one can be spared.
+    """Return a subsequence that satisfies a predicate and from which no one item can be removed.
 
     Args:
-        items: what does what is looked for.
-        still: whether fewer of them still do it.
+        items: a sequence that satisfies the predicate.
+        predicate: tests a subsequence.
 
     >>> minimal(range(1000), lambda fewer: 7 in fewer and 900 in fewer)
     (7, 900)
@@ -51,16 +51,16 @@ def _without_chunks(
 
 
 def simpler_starts(start: ResetParams, events: Sequence[AnyEvent]) -> Iterator[ResetParams]:
-    """Every start that lacks one resource, root, group, node, key or the like.
+    """Yield initial configurations that each lack one element, such as a resource, root or key.
 
     Args:
         start: the cluster, with the registry and the containers of its nodes.
-        events: what happens from there on.
+        events: the events that will run on it.
 
     >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT
     >>> from clusckpt_spec.formats.events import NodeCrash
     >>> start = ResetParams(Cluster(CLUSTER_FORMAT, ("N1", "N2", "N3"), (), ()))
-    >>> [one.cluster.nodes for one in simpler_starts(start, [NodeCrash("N3")])]
+    >>> [simpler.cluster.nodes for simpler in simpler_starts(start, [NodeCrash("N3")])]
     [('N1', 'N3')]
     """
     for node in start.registry:
@@ -78,13 +78,13 @@ def simpler_starts(start: ResetParams, events: Sequence[AnyEvent]) -> Iterator[R
 
 
 def _named(events: Sequence[AnyEvent]) -> frozenset[str]:
-    """Every node, group and resource that a call names."""
+    """Return every node, group and resource that an event names."""
     fields = ("node", "group", "resource", "host_node")
     return frozenset(str(getattr(event, field, "")) for event in events for field in fields)
 
 
 def _smaller(cluster: Cluster, named: frozenset[str]) -> Iterator[Cluster]:
-    """The cluster without a resource, a root, a group or a node that nothing else needs."""
+    """Yield the cluster without one resource, root, group or node that nothing else needs."""
     for at, resource in enumerate(cluster.resources):
         if resource.name not in named | _needed(cluster):
             others = (*cluster.resources[:at], *cluster.resources[at + 1 :])
@@ -105,7 +105,7 @@ def _smaller(cluster: Cluster, named: frozenset[str]) -> Iterator[Cluster]:
 
 
 def _plainer(resource: Resource) -> Iterator[Resource]:
-    """The resource with a root less, free of its dependencies, or free to go to any node."""
+    """Yield the resource with one root fewer, without dependencies, or allowed on every node."""
     roots = resource.registry_checkpoints
     for place in range(len(roots)):
         fewer = (*roots[:place], *roots[place + 1 :])
@@ -117,10 +117,10 @@ def _plainer(resource: Resource) -> Iterator[Resource]:
 
 
 def _needed(cluster: Cluster) -> frozenset[str]:
-    """The resources that others depend on."""
+    """Return the resources that other resources depend on."""
     return frozenset(one for each in cluster.resources for one in each.dependencies)
 
 
 def _hosts(cluster: Cluster) -> frozenset[str]:
-    """The nodes that resources are bound to."""
+    """Return the nodes that resources list as possible owners."""
     return frozenset(node for each in cluster.resources for node in each.possible_owners or ())

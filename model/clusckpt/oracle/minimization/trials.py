@@ -1,4 +1,8 @@
-"""Trials: parts of a trace replayed, to see whether the same violation comes out of them."""
+"""Trials: replay a reduced trace, within a budget, to see whether it has the same violation.
+
+The module also splits a line's results (its status and observation) into parts that can be removed
+one at a time.
+"""
 
 from collections.abc import Callable, Collection, Iterator
 from dataclasses import dataclass
@@ -21,7 +25,7 @@ from clusckpt_spec.formats.events import RegistryWrite
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 
 Part = tuple[str, ...]
-"""Where a thing stands: the field, then the names below it; `RETURNED` is the status."""
+"""The path to one result of a line: the observation's field, then the keys within that field."""
 
 RETURNED: Final[Part] = ("returned",)
 
@@ -35,18 +39,18 @@ _LEVELS: Final = {
     "containers": 2,
     "stored": 4,
 }
-"""How many names lead to one thing; each value of a key is one."""
+"""The number of keys that lead to one result in each field. Each registry value is one result."""
 
 _LIFECYCLE: Final = frozenset({"returned", "states", "owners", "groups"})
 
 
 def is_lifecycle(part: Part) -> bool:
-    """Whether it says how things went (statuses, states, owners), and not what was stored."""
+    """Return whether a result is a status, a state or an owner, as opposed to stored data."""
     return part[0] in _LIFECYCLE
 
 
 def parts(line: TraceLine) -> Iterator[Part]:
-    """Everything that a line says of what came out.
+    """Yield the path of every result that a line records.
 
     >>> from clusckpt_spec.formats.events import NodeCrash
     >>> seen = Observation({"A": "Failed"}, registry={"N2": {"Software": {"v": 1}}})
@@ -60,7 +64,7 @@ def parts(line: TraceLine) -> Iterator[Part]:
 
 
 def only(line: TraceLine, kept: Collection[Part]) -> TraceLine:
-    """The line with these of its parts and no others.
+    """Return a line with only the given results.
 
     >>> from clusckpt_spec.formats.events import NodeCrash
     >>> seen = Observation({"A": "Failed", "B": "Online"}, {"G": "N1"})
@@ -97,19 +101,19 @@ def _put(seen: dict[str, Any], part: Part, held: Any) -> None:  # noqa: ANN401 -
 
 
 MOST_WORK: Final = 200_000
-"""So much is tried before the best slice so far is taken: lines, times the states followed."""
+"""The default budget for all trials, in lines multiplied by tracked states."""
 
 LEAST_WORK: Final = 100
-"""So much every trial may take; beyond that, twice what the last success took."""
+"""Each trial may use this much work, plus twice the work of the last successful trial."""
 
 
 Lines = tuple[TraceLine, ...]
 Progress = Callable[[int, int], None]
-"""Told how many trials there were, and how many lines are left."""
+"""A callback that receives the number of trials so far and the number of lines in this trial."""
 
 
 class Spent(Exception):
-    """As much was tried as may be."""
+    """The work budget for minimization has run out."""
 
 
 Gist = tuple[VerdictKind, tuple[int, str] | None]
@@ -117,25 +121,25 @@ Gist = tuple[VerdictKind, tuple[int, str] | None]
 
 @dataclass(frozen=True, slots=True)
 class Outcome:
-    """What comes of a replay: the verdict, and the first violation if there is one."""
+    """The verdict of one trial, and its first violation if there is one."""
 
     kind: VerdictKind
     violation: Violation | None = None
 
     @property
     def gist(self) -> Gist:
-        """The verdict with the line that contradicts the rules and what it says.
+        """The verdict, with the number of the violating line and the result that it recorded.
 
-        What the rules allow instead is left out: it may become less with every event that goes.
+        The allowed results are omitted, because removing an event can reduce them.
         """
         found = self.violation
         return self.kind, None if found is None else (found.line, found.got)
 
 
 class Trials:
-    """Replays under one rulebook, counted, and held against the violation that is looked for.
+    """Runs and counts trials under one rulebook, and compares them with the target violation.
 
-    `last_work` is what the last success took.
+    `last_work` is the work that the last successful trial used.
     """
 
     def __init__(
@@ -145,7 +149,7 @@ class Trials:
         most_work: int = MOST_WORK,
         progress: Progress | None = None,
     ) -> None:
-        """Take the rulebook, the violation, and how much may be tried."""
+        """Set the rulebook, the violation to reproduce and the work budget."""
         self.rules, self.wanted = rules, wanted
         self.count = 0
         self._left = most_work
@@ -154,10 +158,10 @@ class Trials:
         self._known: dict[bytes, tuple[Outcome, int]] = {}
 
     def violates_the_same(self, header: Header, lines: Lines) -> bool:
-        """Whether the first violation of a trace is the one that is looked for, word for word.
+        """Return whether the first violation of a trace is exactly the target violation.
 
         Raises:
-            Spent: if no more may be tried.
+            Spent: if the budget has run out.
         """
         if not is_usable(header, lines):
             return False
@@ -168,16 +172,16 @@ class Trials:
         return is_same
 
     def outcome(self, header: Header, lines: Lines) -> Outcome:
-        """What comes of a replay; undecided, if it takes much more than the last success.
+        """Run a trial. It is undecided if it needs much more work than the last successful one.
 
         Raises:
-            Spent: if no more may be tried.
+            Spent: if the budget has run out.
         """
         self.count += 1
         if self._progress is not None:
             self._progress(self.count, len(lines))
-        # Each round of shortening asks much of what the one before it asked. It counts as work all
-        # the same, so that no slice depends on what is remembered.
+        # Each round repeats many trials of the previous one. A cached trial is still charged to
+        # the budget, so that the slice does not depend on the cache.
         key = sha256(repr((header, lines)).encode()).digest()
         work, left = LEAST_WORK + 2 * self.last_work, self._left
         outcome, used = self._known.get(key, (None, 0))
@@ -208,17 +212,17 @@ class Trials:
     def without_each(
         self, header: Header, lines: Lines, *, with_lifecycle: bool = True
     ) -> list[Gist]:
-        """What comes of a trace without any one of the things that were seen.
+        """Run one trial for each result, with that result removed, and return their summaries.
 
-        One that is alone is not left out: nothing that is seen contradicts no rule.
+        If the trace has only one result, no trial is run: a trace without results violates no rule.
 
         Args:
             header: the cluster at the start.
             lines: the trace.
-            with_lifecycle: whether statuses, states and owners before the last line are meant too.
+            with_lifecycle: whether to also remove statuses, states and owners before the last line.
 
         Raises:
-            Spent: if no more may be tried.
+            Spent: if the budget has run out.
         """
         last = len(lines) - 1
         every = [
@@ -232,7 +236,7 @@ class Trials:
 
 
 def is_usable(header: Header, lines: Lines) -> bool:
-    """Whether a trace is one that can be read: every name that it uses is known."""
+    """Return whether a trace passes input validation: every name that it uses is defined."""
     if next(header_faults(header), None) is not None:
         return False
     names = ClusterNames.of(header.cluster)
@@ -246,7 +250,7 @@ def is_usable(header: Header, lines: Lines) -> bool:
 
 
 def without(lines: Lines, left_out: Collection[tuple[int, Part]]) -> Lines:
-    """The lines without these parts, each with the place of its line."""
+    """Return the lines without some results, each given as a line index and a path."""
     touched = {at for at, _ in left_out}
     return tuple(
         only(line, [part for part in parts(line) if (at, part) not in left_out])
