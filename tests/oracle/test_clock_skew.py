@@ -4,7 +4,7 @@ import pytest
 
 from clusckpt.core.rules import MSCS_PAGE_RULES
 from clusckpt.oracle import Report, VerdictKind, clock_skew, replay
-from clusckpt.oracle.clock_skew import in_every_order
+from clusckpt.oracle.clock_skew import apply_in_every_order
 from clusckpt.oracle.replay import Follower
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
@@ -91,7 +91,7 @@ def test_too_many_orders_are_undecided(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_too_many_states_between_orders_are_undecided(monkeypatch: pytest.MonkeyPatch) -> None:
     """Where the orders leave more states than are followed it is open, and nothing is raised."""
-    monkeypatch.setitem(in_every_order.__globals__, "LARGEST_SET", 0)
+    monkeypatch.setitem(apply_in_every_order.__globals__, "LARGEST_SET", 0)
     report = _replayed(2.0, (MOVE, 10.0, "N2"), (WRITE, 11.0, "N1"))
 
     assert report.kind is VerdictKind.UNDECIDED

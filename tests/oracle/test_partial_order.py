@@ -12,7 +12,7 @@ from clusckpt.core.names import fold
 from clusckpt.core.rules import MSCS_PAGE_RULES, rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.oracle import Report, VerdictKind, replay
-from clusckpt.oracle.candidates import NO_PROVENANCE, Candidate, closed, identity, outcomes
+from clusckpt.oracle.candidates import NO_PROVENANCE, Candidate, candidate_key, closed, outcomes
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
@@ -125,7 +125,7 @@ def test_no_state_that_fits_is_lost(
         found = outcomes(found[-1:], event, rules) or found
 
     def fitting(every: list[Candidate]) -> set[object]:
-        return {identity(one) for one in every if _are_online(one.state, online)}
+        return {candidate_key(one) for one in every if _are_online(one.state, online)}
 
     assert fitting(closed(found, rules, online=online)) == fitting(closed(found, rules))
 

@@ -4,9 +4,9 @@ import pytest
 
 from clusckpt.core.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
 from clusckpt.oracle import JudgementKind, VerdictKind, candidates, judge, replay
-from clusckpt.oracle.candidates import identity
+from clusckpt.oracle.candidates import candidate_key
 from clusckpt.oracle.replay import Follower
-from clusckpt.oracle.search_mode import MOST_LIKELY, SearchMode
+from clusckpt.oracle.search_mode import MAX_LIKELY_STATES, SearchMode
 from clusckpt.testkit.predictions.bundled import bundled_names, bundled_trace
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
@@ -89,7 +89,7 @@ def test_likely_states_are_possible() -> None:
             few.follow(line)
             if few.has_ended:
                 break
-            possible = set(map(identity, every.candidates))
+            possible = set(map(candidate_key, every.candidates))
 
-            assert set(map(identity, few.candidates)) <= possible, (name, line.number)
-            assert len(few.candidates) <= MOST_LIKELY
+            assert set(map(candidate_key, few.candidates)) <= possible, (name, line.number)
+            assert len(few.candidates) <= MAX_LIKELY_STATES

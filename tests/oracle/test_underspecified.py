@@ -70,7 +70,10 @@ def test_a_choice_that_was_not_asked_for_is_not_tried() -> None:
 
 
 def _asked(trace: Trace) -> set[AmbiguityID]:
-    return {one.ambiguity for one in underspecified.next_to(MSCS_PAGE, trace.header, trace.lines)}
+    return {
+        one.ambiguity
+        for one in underspecified.alternative_choices(MSCS_PAGE, trace.header, trace.lines)
+    }
 
 
 def test_what_is_read_last_is_not_explained_by_what_was_not_read(

@@ -9,7 +9,7 @@ import pytest
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.oracle import JudgementKind
-from clusckpt.pytest_plugin.arguments import OBSERVED
+from clusckpt.pytest_plugin.arguments import OBSERVATION_FIELDS
 from clusckpt.pytest_plugin.clusters import EXAMPLES, SmallCluster
 from clusckpt.pytest_plugin.oracle import CheckpointOracle, RuleBroken
 from clusckpt_spec.formats.events import AnyEvent, NodeCrash, OnlineClusterResource, RegSetValueEx
@@ -198,7 +198,7 @@ def test_words_of_calls_and_observations_differ() -> None:
     """No field of a call has the name of a part of an observation, so `saw` can tell them apart."""
     fields = {field for kind in get_args(AnyEvent) for field in kind.__struct_fields__}
 
-    assert fields & {*OBSERVED, "observed", "call", "returned"} == set()
+    assert fields & {*OBSERVATION_FIELDS, "observed", "call", "returned"} == set()
     assert {"resource", "node"} <= fields
 
 

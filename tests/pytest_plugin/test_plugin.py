@@ -12,7 +12,7 @@ from clusckpt import pytest_plugin
 
 # The runs below are in this process, and forget what they were the first to import.
 from clusckpt.pytest_plugin.oracle import CheckpointOracle
-from clusckpt.pytest_plugin.summary import told
+from clusckpt.pytest_plugin.summary import summary_lines
 from clusckpt_spec.readings import MSCS_PAGE, READINGS
 
 pytest_plugins = ["pytester"]
@@ -238,5 +238,5 @@ def test_the_summary_adds_up() -> None:
     properties: list[tuple[str, object]] = [("clusckpt", "conforms: "), ("owner", "clusckpt")]
 
     assert oracle.verdicts() == []
-    assert told(properties) == ["1 trace checked: 1 conforms", "0 rules exercised"]
-    assert told([]) == []
+    assert summary_lines(properties) == ["1 trace checked: 1 conforms", "0 rules exercised"]
+    assert summary_lines([]) == []

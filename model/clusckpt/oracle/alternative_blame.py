@@ -17,7 +17,7 @@ from clusckpt.oracle.candidates import Candidate
 from clusckpt_spec.formats.trace import Observation, ObservedKey
 from clusckpt_spec.register import RuleID
 
-_CAPTURES: Final = (RuleID.CAPTURE_ONLINE, RuleID.KB_SAVE_AT_OFFLINE, RuleID.KB_CAPTURE_AT_ADD)
+_CAPTURE_RULES: Final = (RuleID.CAPTURE_ONLINE, RuleID.KB_SAVE_AT_OFFLINE, RuleID.KB_CAPTURE_AT_ADD)
 
 
 @dataclass(frozen=True, slots=True)
@@ -52,7 +52,7 @@ def capture_or_restore(
         if entry.root and lies_under(entry.folded_root, fold_path(path))
         if (name, fold(entry.given)) not in shown
         for moment, where, rule in after.provenance.rules(Part.COPY, name)
-        if where == checkpoint and rule in _CAPTURES
+        if where == checkpoint and rule in _CAPTURE_RULES
     ]
     if not unseen:
         return RuleID.RESTORE_BEFORE_ONLINE, None
@@ -60,19 +60,19 @@ def capture_or_restore(
     # A save at offline only completes a missed capture, but an add makes its own copy.
     capture = last if last is RuleID.KB_CAPTURE_AT_ADD else RuleID.CAPTURE_ONLINE
 
-    def held(candidate: Candidate) -> RegistryKey | None:
+    def key_in(candidate: Candidate) -> RegistryKey | None:
         return find(candidate.state.nodes[fold(node)].registry, path)
 
     if (
         after.touches(Part.REGISTRY, fold(node))
-        and _has_the_same_types(held(after), values)
-        and not any(observed_matches(held(one), values) for one in before)
+        and _has_same_value_types(key_in(after), values)
+        and not any(observed_matches(key_in(candidate), values) for candidate in before)
     ):
         return capture, OtherRule(RuleID.RESTORE_BEFORE_ONLINE, copy)
     return RuleID.RESTORE_BEFORE_ONLINE, OtherRule(capture, copy)
 
 
-def _has_the_same_types(key: RegistryKey | None, seen: ObservedKey) -> bool:
+def _has_same_value_types(key: RegistryKey | None, seen: ObservedKey) -> bool:
     """Return whether a key differs from the observation only in the data of its values."""
     if key is None or seen is None:
         return False

@@ -59,14 +59,14 @@ def step(
     Traceback (most recent call last):
     clusckpt.oracle.api.UnusableArgument: step: got unknown node "N3" at node; allowed: ...
     """
-    with _as_released():
-        _needs(
+    with _as_unusable_argument():
+        _require_type(
             "step", state, ClusterState, "a ClusterState", "create one with initial_state(header)"
         )
-        _needs_event("step", event)
-        _needs_rules("step", rules)
+        _require_event("step", event)
+        _require_rulebook("step", rules)
         source = FileLine("step")
-        names = _names(sorted(node.name for node in state.nodes.values()))
+        names = _cluster_names(sorted(node.name for node in state.nodes.values()))
         event = event_of(plain(event, source), type(event), source, names)
     return unchecked_step(state, event, rules)
 
@@ -90,7 +90,7 @@ def initial_state(header: Header) -> ClusterState:
     >>> state.nodes["N1"].up, state.resources["SQL"].state.name
     (True, 'OFFLINE')
     """
-    with _as_released():
+    with _as_unusable_argument():
         return unchecked_state(checked_header("initial_state", header))
 
 
@@ -112,12 +112,14 @@ def replay(
     Raises:
         UnusableInput: if an argument has the wrong type, or a line is not valid in a trace.
     """
-    with _as_released():
+    with _as_unusable_argument():
         header = checked_header("replay", header)
-        _needs_rules("replay", rules)
-        needs_list("replay", lines, "a list of TraceLine", _LINES)
-        names = _names(header.cluster.nodes)
-        return unchecked_replay(header, (_line(one, names) for one in lines), rules, extent)
+        _require_rulebook("replay", rules)
+        needs_list("replay", lines, "a list of TraceLine", _LINES_ADVICE)
+        names = _cluster_names(header.cluster.nodes)
+        return unchecked_replay(
+            header, (_checked_line(line, names) for line in lines), rules, extent
+        )
 
 
 def rulebook(reading: Reading) -> Rulebook:
@@ -130,8 +132,8 @@ def rulebook(reading: Reading) -> Rulebook:
     >>> rulebook(MSCS_PAGE).saves_at_offline, rulebook(KB174070).saves_at_offline
     (False, True)
     """
-    with _as_released():
-        _needs_reading("rulebook", reading)
+    with _as_unusable_argument():
+        _require_reading("rulebook", reading)
     return unchecked_rulebook(reading)
 
 
@@ -141,9 +143,9 @@ def named_reading(place: str, given: str | Reading) -> Reading:
     Raises:
         UnusableInput: for anything else.
     """
-    found = READINGS.get(given, given) if isinstance(given, str) else given
-    _needs_reading(place, found)
-    return cast("Reading", found)
+    reading = READINGS.get(given, given) if isinstance(given, str) else given
+    _require_reading(place, reading)
+    return cast("Reading", reading)
 
 
 def checked_header(place: str, header: object) -> Header:
@@ -156,7 +158,7 @@ def checked_header(place: str, header: object) -> Header:
     Raises:
         UnusableInput: if it is not a `Header`, or its names are inconsistent.
     """
-    _needs(place, header, Header, "a Header", _HEADER)
+    _require_type(place, header, Header, "a Header", _HEADER_ADVICE)
     source = FileLine(place)
     return header_of(plain(header, source), source)
 
@@ -171,69 +173,69 @@ def needs_list(place: str, given: object, allowed: str, advice: str) -> None:
         raise UnusableInput(place, None, invalid(given), allowed, advice)
 
 
-_HEADER: Final = (
+_HEADER_ADVICE: Final = (
     'use load_trace("trace.jsonl").header, checkpoint_cluster.header, or '
     'Header("clusckpt-trace/1", load_cluster("cluster.yaml"))'
 )
-_LINES: Final = 'use load_trace("trace.jsonl").lines or [TraceLine(2, event), ...]'
+_LINES_ADVICE: Final = 'use load_trace("trace.jsonl").lines or [TraceLine(2, event), ...]'
 
 
-class _EveryName(KnownNames):
+class _AnyName(KnownNames):
     """Accepts every name, because a call on an unknown resource or group returns an error."""
 
     def __contains__(self, _: str) -> bool:
         return True
 
 
-def _names(nodes: Iterable[str]) -> ClusterNames:
-    return ClusterNames(
-        KnownNames("node", nodes), _EveryName("group", ()), _EveryName("resource", ())
-    )
+def _cluster_names(nodes: Iterable[str]) -> ClusterNames:
+    return ClusterNames(KnownNames("node", nodes), _AnyName("group", ()), _AnyName("resource", ()))
 
 
-def _line(line: TraceLine, names: ClusterNames) -> TraceLine:
-    _needs("replay", line, TraceLine, "a TraceLine", _LINES)
-    _needs_event("replay", line.event)
+def _checked_line(line: TraceLine, names: ClusterNames) -> TraceLine:
+    _require_type("replay", line, TraceLine, "a TraceLine", _LINES_ADVICE)
+    _require_event("replay", line.event)
     given = cast("dict[str, Any]", plain(line, FileLine("replay", line.number)))
     fields, number = given.pop("event"), given.pop("number")
-    beside = {name: value for name, value in given.items() if value is not None}
-    return line_of(fields | beside, "replay", number, names)
+    results = {name: value for name, value in given.items() if value is not None}
+    return line_of(fields | results, "replay", number, names)
 
 
-def _needs(place: str, given: object, kind: type, allowed: str, advice: str) -> None:
+def _require_type(place: str, given: object, kind: type, allowed: str, advice: str) -> None:
     if not isinstance(given, kind):
         raise UnusableInput(place, None, invalid(given), allowed, advice)
 
 
-def _needs_event(place: str, event: object) -> None:
+def _require_event(place: str, event: object) -> None:
     if type(event) not in CALLS.values():
         advice = 'use a class from clusckpt_spec.formats.events, such as NodeCrash("N1")'
         raise UnusableInput(place, None, invalid(event), "an event", advice)
 
 
-def _needs_rules(place: str, rules: object) -> None:
+def _require_rulebook(place: str, rules: object) -> None:
     if not isinstance(rules, Rulebook):
         allowed = "a rulebook, such as WINDOWS_OBSERVED_RULES"
-        advice = f"use rulebook({_reading_meant(rules)})"
+        advice = f"use rulebook({_suggested_reading(rules)})"
         raise UnusableInput(place, None, invalid(rules), allowed, advice)
 
 
-def _needs_reading(place: str, given: object) -> None:
+def _require_reading(place: str, given: object) -> None:
     if not isinstance(given, Reading):
         allowed = "a reading, such as clusckpt_spec.readings.WINDOWS_OBSERVED"
-        raise UnusableInput(place, None, invalid(given), allowed, f"use {_reading_meant(given)}")
+        raise UnusableInput(
+            place, None, invalid(given), allowed, f"use {_suggested_reading(given)}"
+        )
 
 
-def _reading_meant(given: object) -> str:
+def _suggested_reading(given: object) -> str:
     """Return the Python expression for the reading that the caller probably meant."""
     name = given.name if isinstance(given, Reading) else str(given)
     return f'reading("{closest(name, READINGS) or WINDOWS_OBSERVED.name}")'
 
 
 @contextmanager
-def _as_released() -> Iterator[None]:
+def _as_unusable_argument() -> Iterator[None]:
     """Convert `UnusableInput` to the exception type that callers of the first release catch."""
     try:
         yield
-    except UnusableInput as refused:
-        raise UnusableArgument(*refused.args) from None
+    except UnusableInput as error:
+        raise UnusableArgument(*error.args) from None

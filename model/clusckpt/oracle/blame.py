@@ -46,7 +46,7 @@ NO_COPY: Final = "no copy"
 
 _ONLINE = state_label(ResourceState.ONLINE)
 
-_IMPOSSIBLE: dict[type[events.Event], RuleID] = {
+_IMPOSSIBLE_EVENT_RULES: dict[type[events.Event], RuleID] = {
     events.DllOnline: RuleID.RESTORE_BEFORE_ONLINE,
     events.DllOffline: RuleID.OFFLINE_STATES,
     events.DllTerminate: RuleID.OFFLINE_STATES,
@@ -64,7 +64,7 @@ _IMPOSSIBLE: dict[type[events.Event], RuleID] = {
     events.NodeJoin: RuleID.FAILOVER,
 }
 
-_UNTOUCHED: dict[Part, RuleID] = {
+_UNTOUCHED_PART_RULES: dict[Part, RuleID] = {
     Part.STATE: RuleID.ONLINE_STATES,
     Part.OWNER: RuleID.MOVE_GROUP,
     Part.REGISTRY: RuleID.RESTORE_BEFORE_ONLINE,
@@ -76,7 +76,7 @@ _UNTOUCHED: dict[Part, RuleID] = {
 }
 """The rule to blame for a part that changed although no rule had ever written it."""
 
-_COPY_UNTOUCHED_BY: dict[type, RuleID] = {
+_UNCHANGED_COPY_RULES: dict[type, RuleID] = {
     events.RecreateCheckpoints: RuleID.KB_CAPTURE_AT_ADD,
     events.OnlineClusterResource: RuleID.RESTORE_BEFORE_ONLINE,
     events.MoveClusterGroup: RuleID.RESTORE_BEFORE_ONLINE,
@@ -84,7 +84,7 @@ _COPY_UNTOUCHED_BY: dict[type, RuleID] = {
 """By event type, the more specific rule that requires a stored copy to stay unchanged."""
 
 
-_ASKED_FOR: dict[type, RuleID] = {
+_REQUEST_RULES: dict[type, RuleID] = {
     events.OnlineClusterResource: RuleID.ONLINE_STATES,
     events.OfflineClusterResource: RuleID.OFFLINE_STATES,
     events.DeleteClusterResource: RuleID.DELETE_STATES,
@@ -94,9 +94,9 @@ _ASKED_FOR: dict[type, RuleID] = {
 """The rule for the resource states after each request. A control code changes no state."""
 
 
-def rule_of_impossible(event: events.Event) -> RuleID:
+def rule_of_impossible_event(event: events.Event) -> RuleID:
     """Return the rule to blame for an event that cannot happen in any possible state."""
-    return _IMPOSSIBLE.get(type(event), RuleID.ONLINE_STATES)
+    return _IMPOSSIBLE_EVENT_RULES.get(type(event), RuleID.ONLINE_STATES)
 
 
 def rule_of_mismatch(
@@ -111,9 +111,9 @@ def rule_of_mismatch(
     """
     if mismatch.rule is not None:
         return mismatch.rule
-    asked_for = _ASKED_FOR.get(type(event))
-    if mismatch.part is Part.STATE and mismatch.got != _ONLINE and asked_for is not None:
-        return asked_for
+    request_rule = _REQUEST_RULES.get(type(event))
+    if mismatch.part is Part.STATE and mismatch.got != _ONLINE and request_rule is not None:
+        return request_rule
     relevant = sorted(
         (moment, rule)
         for moment, where, rule in provenance.rules(mismatch.part, mismatch.subject)
@@ -121,7 +121,7 @@ def rule_of_mismatch(
     )
     if not relevant:
         of_event = _rule_of_copy(event, mismatch.where) if mismatch.part is Part.COPY else None
-        return of_event or _UNTOUCHED[mismatch.part]
+        return of_event or _UNTOUCHED_PART_RULES[mismatch.part]
     rules = [rule for _, rule in relevant]
     restored_over = rules[-1] is RuleID.RESTORE_BEFORE_ONLINE
     if restored_over and RuleID.OFFLINE_OVERWRITTEN in rules[-2:]:
@@ -129,20 +129,20 @@ def rule_of_mismatch(
     return rules[-1]
 
 
-def was_looked_at(seen: Observation | None, mismatch: Mismatch) -> bool:
+def was_observed(seen: Observation | None, mismatch: Mismatch) -> bool:
     """Return whether an observation includes the part that a mismatch is about."""
     if seen is None or not mismatch.place:
         return False
     part, *names = mismatch.place
-    there = getattr(seen, part)
+    entry = getattr(seen, part)
     for name in names:
-        if not isinstance(there, dict) or name not in there:
+        if not isinstance(entry, dict) or name not in entry:
             return False
-        there = there[name]
+        entry = entry[name]
     return True
 
 
-COMES_ONLINE = (
+ONLINE_TRIGGERS = (
     events.OnlineClusterResource
     | events.MoveClusterGroup
     | events.FailClusterResource
@@ -152,8 +152,8 @@ COMES_ONLINE = (
 """The events after which a resource may have come online."""
 
 
-def rule_of_unasked(
-    state: ClusterState, mismatch: Mismatch, event: events.Event, of_event: RuleID
+def rule_of_side_effect(
+    state: ClusterState, mismatch: Mismatch, event: events.Event, event_rule: RuleID
 ) -> RuleID:
     """Return the rule to blame when an event changed something that it should not have.
 
@@ -166,21 +166,23 @@ def rule_of_unasked(
     if isinstance(event, events.DeleteClusterResource):
         return RuleID.DELETED_WITH_RESOURCE
     if mismatch.part is Part.STATE:
-        return _ASKED_FOR.get(type(event), of_event)
-    if mismatch.part is Part.COPY and (told := _rule_of_copy(event, mismatch.where)):
-        return told
+        return _REQUEST_RULES.get(type(event), event_rule)
+    if mismatch.part is Part.COPY and (copy_rule := _rule_of_copy(event, mismatch.where)):
+        return copy_rule
     if mismatch.part is Part.COPY and isinstance(
         event, events.RegistryWrite | events.CaptureDelayPasses
     ):
         return _rule_of_capture(state, mismatch, event)
     # Only a restore can change a node that the event did not write to.
-    restores = _is_write_elsewhere(event, mismatch.subject) or isinstance(event, COMES_ONLINE)
+    restores = _is_write_on_other_node(event, mismatch.subject) or isinstance(
+        event, ONLINE_TRIGGERS
+    )
     if mismatch.part in (Part.REGISTRY, Part.CONTAINER) and restores:
         return RuleID.RESTORE_BEFORE_ONLINE
-    return of_event
+    return event_rule
 
 
-def _is_write_elsewhere(event: events.Event, node: Folded) -> bool:
+def _is_write_on_other_node(event: events.Event, node: Folded) -> bool:
     return isinstance(event, events.RegistryWrite) and fold(event.node) != node
 
 
@@ -194,7 +196,7 @@ def _rule_of_capture(state: ClusterState, mismatch: Mismatch, event: events.Even
     if resource is None or not isinstance(mismatch.where, CheckpointName):
         return RuleID.CAPTURE_ONLINE
     owner = state.owner_of(mismatch.subject)
-    if resource.state is ResourceState.ONLINE and not _is_write_elsewhere(event, owner):
+    if resource.state is ResourceState.ONLINE and not _is_write_on_other_node(event, owner):
         return RuleID.CAPTURE_ONLINE
     shared = any(
         mismatch.where in other.checkpoints and other.state is ResourceState.ONLINE
@@ -209,7 +211,7 @@ def _rule_of_copy(event: events.Event | None, where: Where) -> RuleID | None:
     if isinstance(event, events.RegDeleteTree) and isinstance(where, CheckpointName):
         is_gone = f"{where.folded}\\".startswith(f"{fold(event.key)}\\")
         return RuleID.ROOT_DELETED if is_gone else None
-    return _COPY_UNTOUCHED_BY.get(type(event))
+    return _UNCHANGED_COPY_RULES.get(type(event))
 
 
 def concerns(changed: Where, seen: Where) -> bool:
@@ -221,7 +223,7 @@ def concerns(changed: Where, seen: Where) -> bool:
     return changed == seen
 
 
-_ALWAYS: Final[Mapping[RuleID, RuleID]] = MappingProxyType(
+_SUBSTITUTES: Final[Mapping[RuleID, RuleID]] = MappingProxyType(
     {
         RuleID.INSTANCES: RuleID.OFFLINE_OVERWRITTEN,
         RuleID.KB_RESTORE_AT_ONLINE: RuleID.RESTORE_BEFORE_ONLINE,
@@ -231,9 +233,9 @@ _ALWAYS: Final[Mapping[RuleID, RuleID]] = MappingProxyType(
         RuleID.ROOT_DELETED: RuleID.CAPTURE_ONLINE,
     }
 )
-_WITHOUT_COPIES: Final[Mapping[RuleID, RuleID]] = MappingProxyType(
+_SUBSTITUTES_WITHOUT_COPIES: Final[Mapping[RuleID, RuleID]] = MappingProxyType(
     {
-        **_ALWAYS,
+        **_SUBSTITUTES,
         RuleID.CAPTURE_ONLINE: RuleID.RESTORE_BEFORE_ONLINE,
         RuleID.KB_CAPTURE_ONLINE: RuleID.RESTORE_BEFORE_ONLINE,
         RuleID.KB_CAPTURE_AT_ADD: RuleID.RESTORE_BEFORE_ONLINE,
@@ -254,7 +256,7 @@ def blamed_instead(observes: Iterable[Observable]) -> Mapping[RuleID, RuleID]:
     >>> RuleID.CAPTURE_ONLINE in blamed_instead(["registry", "stored"])
     False
     """
-    return _ALWAYS if "stored" in observes else _WITHOUT_COPIES
+    return _SUBSTITUTES if "stored" in observes else _SUBSTITUTES_WITHOUT_COPIES
 
 
 def may_be_blamed(rules: frozenset[RuleID], observes: Iterable[Observable]) -> frozenset[RuleID]:

@@ -28,18 +28,18 @@ def buffer_mismatches(
     if listing is None:
         return
     if seen.bytes_returned is not None:
-        yield from _size(event, seen.bytes_returned, listing.sizes, outcome.rule)
+        yield from _size_mismatches(event, seen.bytes_returned, listing.sizes, outcome.rule)
     if seen.output is not None:
         data = bytes.fromhex(seen.output)
         if listing.is_written:
-            yield from _form(event, data, listing, outcome.rule)
+            yield from _content_mismatches(event, data, listing, outcome.rule)
             if seen.bytes_returned is not None:
-                yield from _size(event, seen.bytes_returned, {len(data)}, outcome.rule)
+                yield from _size_mismatches(event, seen.bytes_returned, {len(data)}, outcome.rule)
         elif event.output_null:
-            yield from _nothing(event, data, outcome.rule)
+            yield from _null_buffer_mismatches(event, data, outcome.rule)
 
 
-def _size(
+def _size_mismatches(
     event: ClusterResourceControl, got: int, allowed: Iterable[int], rule: RuleID
 ) -> Iterator[Mismatch]:
     if got not in allowed:
@@ -48,7 +48,7 @@ def _size(
         yield _mismatch(event, what, str(got), sizes, rule)
 
 
-def _form(
+def _content_mismatches(
     event: ClusterResourceControl, data: bytes, listing: Listing, rule: RuleID
 ) -> Iterator[Mismatch]:
     """Yield a mismatch if the encoding, the strings or their order is wrong."""
@@ -66,10 +66,12 @@ def _form(
         yield _mismatch(event, what, ", ".join(strings), ", ".join(listing.strings), rule)
     else:
         what = f"checkpoints of {event.resource}"
-        yield _mismatch(event, what, _names(strings), _names(listing.strings), None)
+        yield _mismatch(event, what, _format_names(strings), _format_names(listing.strings), None)
 
 
-def _nothing(event: ClusterResourceControl, data: bytes, rule: RuleID) -> Iterator[Mismatch]:
+def _null_buffer_mismatches(
+    event: ClusterResourceControl, data: bytes, rule: RuleID
+) -> Iterator[Mismatch]:
     if data:
         what = f"output buffer for {event.resource}"
         yield _mismatch(event, what, f"{len(data)} bytes", "none: lpOutBuffer is NULL", rule)
@@ -81,5 +83,5 @@ def _mismatch(
     return Mismatch(Part.LIST, fold(event.resource), None, what, got, allowed, rule=rule)
 
 
-def _names(names: Iterable[str]) -> str:
+def _format_names(names: Iterable[str]) -> str:
     return ", ".join(sorted(names)) or "none"

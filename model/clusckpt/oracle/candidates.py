@@ -106,42 +106,50 @@ def closed(
         rules: the rulebook of the reading to apply.
         with_log: whether to distinguish states by their event log entries.
         online: resources observed online. States in which they are not online may be omitted.
-        limit: a limit on the number of states, if lower than `LARGEST_SET`.
+        most: a limit on the number of states, if lower than `LARGEST_SET`.
 
     Raises:
         TooManyCandidates: if the limit is exceeded.
     """
-    most = LARGEST_SET if most is None else min(most, LARGEST_SET)
+    limit = LARGEST_SET if most is None else min(most, LARGEST_SET)
     known: dict[object, Candidate] = {}
-    waiting = list(candidates)
-    if len(waiting) == 1 and next(internal_events(waiting[0].state, rules), None) is None:
-        return waiting
-    while waiting:
-        candidate = waiting.pop()
-        key = identity(candidate, with_log=with_log)
+    stack = list(candidates)
+    if len(stack) == 1 and next(internal_events(stack[0].state, rules), None) is None:
+        return stack
+    while stack:
+        candidate = stack.pop()
+        key = candidate_key(candidate, with_log=with_log)
         if key in known:
             continue
         known[key] = candidate
-        if len(known) > most:
+        if len(known) > limit:
             raise TooManyCandidates
-        waiting += _further(candidate, rules, online)
+        stack += _successors(candidate, rules, online)
     return list(known.values())
 
 
-def _further(
+def _successors(
     candidate: Candidate, rules: Rulebook, online: frozenset[Folded]
 ) -> Iterator[Candidate]:
     """Yield the candidates that one internal step can reach."""
     events = ample_steps(candidate.state, rules, online)
-    found = [one for event in events for one in unasked(candidate, event, rules)]
-    if online and any(_has_failed(candidate.state, one.state) for one in found):
+    successors = [
+        successor for event in events for successor in apply_internal_event(candidate, event, rules)
+    ]
+    if online and any(
+        _has_new_failure(candidate.state, successor.state) for successor in successors
+    ):
         # Once a resource fails, the order of the steps matters.
         events = ample_steps(candidate.state, rules, frozenset())
-        found = [one for event in events for one in unasked(candidate, event, rules)]
-    yield from found
+        successors = [
+            successor
+            for event in events
+            for successor in apply_internal_event(candidate, event, rules)
+        ]
+    yield from successors
 
 
-def _has_failed(before: ClusterState, after: ClusterState) -> bool:
+def _has_new_failure(before: ClusterState, after: ClusterState) -> bool:
     failed = ResourceState.FAILED
     return any(
         resource.state is failed and before.resources[name].state is not failed
@@ -149,13 +157,15 @@ def _has_failed(before: ClusterState, after: ClusterState) -> bool:
     )
 
 
-def identity(candidate: Candidate, *, with_log: bool = False) -> object:
+def candidate_key(candidate: Candidate, *, with_log: bool = False) -> object:
     """Return the key for deduplicating candidates. It ignores provenance and an unread log."""
     listing = candidate.outcome.listing if candidate.outcome else None
     return candidate.state, listing, candidate.logged if with_log else None
 
 
-def unasked(candidate: Candidate, event: InternalEvent, rules: Rulebook) -> Iterator[Candidate]:
+def apply_internal_event(
+    candidate: Candidate, event: InternalEvent, rules: Rulebook
+) -> Iterator[Candidate]:
     """Yield a candidate for each outcome of an internal step."""
     for outcome in sorted_outcomes(candidate.state, event, rules):
         provenance = candidate.provenance.after(outcome.changes)
@@ -168,13 +178,16 @@ def sorted_outcomes(state: ClusterState, event: AnyEvent, rules: Rulebook) -> li
 
     The order decides which of several paths to the same state appears in a report.
     """
-    found = step(state, event, rules)
-    return sorted(found, key=_told) if len(found) > 1 else list(found)
+    results = step(state, event, rules)
+    return sorted(results, key=_outcome_sort_key) if len(results) > 1 else list(results)
 
 
-def _told(outcome: Outcome) -> tuple[int, str, str]:
+def _outcome_sort_key(outcome: Outcome) -> tuple[int, str, str]:
     moves = [
-        (move.action, [one for one in move.arguments if not isinstance(one, RegistryKey)])
+        (
+            move.action,
+            [argument for argument in move.arguments if not isinstance(argument, RegistryKey)],
+        )
         for move in outcome.moves
     ]
     return outcome.status.value, repr(moves), repr(outcome.changes)

@@ -12,7 +12,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
 from clusckpt.oracle.candidates import LARGEST_SET, TooManyCandidates
-from clusckpt.oracle.search_mode import Unlikely
+from clusckpt.oracle.search_mode import NoLikelyState
 from clusckpt.oracle.state_set import States
 from clusckpt_spec.formats.trace import TraceLine
 
@@ -48,59 +48,61 @@ def skew_windows(lines: Iterable[TraceLine], skew: float | None) -> Iterator[Win
         yield tuple(window)
 
 
-def precedes(one: TraceLine, other: TraceLine, skew: float | None) -> bool:
+def precedes(line: TraceLine, other: TraceLine, skew: float | None) -> bool:
     """Return whether a line is known to come before another."""
-    told = one.at is not None and other.at is not None and one.clock is not None
-    if skew is None or not told or other.clock is None or one.clock == other.clock:
-        return one.number < other.number
-    return one.at is not None and other.at is not None and one.at + skew < other.at
+    has_times = line.at is not None and other.at is not None and line.clock is not None
+    if skew is None or not has_times or other.clock is None or line.clock == other.clock:
+        return line.number < other.number
+    return line.at is not None and other.at is not None and line.at + skew < other.at
 
 
-def may_come_next(window: Window, done: frozenset[int], skew: float | None) -> Iterator[int]:
+def next_indexes(window: Window, done: frozenset[int], skew: float | None) -> Iterator[int]:
     """Yield the index of each remaining line that no other remaining line must precede."""
-    waiting = [at for at in range(len(window)) if at not in done]
-    for at in waiting:
-        if not any(precedes(window[other], window[at], skew) for other in waiting if other != at):
-            yield at
+    waiting = [index for index in range(len(window)) if index not in done]
+    for index in waiting:
+        if not any(
+            precedes(window[other], window[index], skew) for other in waiting if other != index
+        ):
+            yield index
 
 
-def in_some_order(window: Window, skew: float | None) -> Sequence[TraceLine]:
+def possible_order(window: Window, skew: float | None) -> Sequence[TraceLine]:
     """Return the lines in one possible order, as close to file order as the timestamps allow."""
     done: frozenset[int] = frozenset()
-    found: list[TraceLine] = []
-    while len(found) < len(window):
-        at = next(may_come_next(window, done, skew), None)
-        if at is None:
+    ordered: list[TraceLine] = []
+    while len(ordered) < len(window):
+        index = next(next_indexes(window, done, skew), None)
+        if index is None:
             return window
-        found.append(window[at])
-        done |= {at}
-    return found
+        ordered.append(window[index])
+        done |= {index}
+    return ordered
 
 
-def in_every_order(states: States, window: Window, skew: float | None) -> States | None:
+def apply_in_every_order(states: States, window: Window, skew: float | None) -> States | None:
     """Return the states after a window's lines in every order that matches, or None if none does.
 
     Raises:
         TooManyCandidates: if the number of possible states exceeds the limit.
         TooManyOrders: if bringing a resource online has too many possible outcomes.
-        Unlikely: if no order matches, but some were tried on only a sample of the states.
+        NoLikelyState: if no order matches, but some were tried on only a sample of the states.
     """
     layer = {frozenset[int](): states}
-    doubt = None
+    inconclusive = None
     for _ in window:
         earlier, layer = layer, {}
         for done, before in earlier.items():
-            for at in may_come_next(window, done, skew):
+            for index in next_indexes(window, done, skew):
                 try:
-                    after, violation = before.after(window[at])
-                except Unlikely as reason:
-                    doubt = reason
+                    after, violation = before.after(window[index])
+                except NoLikelyState as reason:
+                    inconclusive = reason
                     continue
                 if violation is None:
-                    known = layer.get(done | {at})
-                    layer[done | {at}] = after if known is None else known.union(after)
-        if sum(found.breadth for found in layer.values()) > LARGEST_SET:
+                    known = layer.get(done | {index})
+                    layer[done | {index}] = after if known is None else known.union(after)
+        if sum(reached.breadth for reached in layer.values()) > LARGEST_SET:
             raise TooManyCandidates
-    if doubt is not None and not layer:
-        raise doubt
+    if inconclusive is not None and not layer:
+        raise inconclusive
     return layer.get(frozenset(range(len(window))))

@@ -64,14 +64,14 @@ def evidence(trace: Trace, reading: Reading) -> Iterator[Evidence]:
     >>> str(found.ambiguity), sorted(found.refuted)
     ('A43', ['since-2008'])
     """
-    is_explained, asked = asking(lambda rules: _conforms(trace, rules), reading)
+    is_explained, asked = record_ambiguities(lambda rules: _conforms(trace, rules), reading)
     if not is_explained:
         return
     explaining = [reading, *consistent_readings(trace)]
     for ambiguity, record in AMBIGUITIES.items():
         if ambiguity not in asked:
             continue
-        kept = {one[ambiguity] for one in explaining}
+        kept = {candidate[ambiguity] for candidate in explaining}
         verdicts = {
             choice.name: choice.name in kept
             or explains(with_choice(reading, ambiguity, choice.name), trace)
@@ -82,18 +82,18 @@ def evidence(trace: Trace, reading: Reading) -> Iterator[Evidence]:
             yield Evidence(ambiguity, frozenset(verdicts) - refuted, refuted)
 
 
-def asking(
+def record_ambiguities(
     function: Callable[[Rulebook], Answer], reading: Reading
 ) -> tuple[Answer, Sequence[AmbiguityID]]:
     """Call a function with a reading's rulebook; return the result and the ambiguities consulted.
 
     >>> from clusckpt_spec.readings import MSCS_PAGE
-    >>> answer, asked = asking(lambda rules: rules.restores_at_move, MSCS_PAGE)
+    >>> answer, asked = record_ambiguities(lambda rules: rules.restores_at_move, MSCS_PAGE)
     >>> answer, AmbiguityID.A30 in asked, AmbiguityID.A43 in asked
     (False, True, False)
     """
     # Bypass the cache: a cached rulebook has already looked up its choices.
-    answer, choices = noted(lambda one: function(rulebook.__wrapped__(one)), reading)
+    answer, choices = noted(lambda recording: function(rulebook.__wrapped__(recording)), reading)
     return answer, tuple(choices)
 
 

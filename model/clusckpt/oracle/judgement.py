@@ -6,7 +6,7 @@ from enum import StrEnum
 from typing import Final
 
 from clusckpt.core.rules import rulebook
-from clusckpt.oracle.underspecified import MOST_LINES, OpenChoice, open_choices, reports_on
+from clusckpt.oracle.underspecified import MOST_LINES, OpenChoice, open_choices, reports_by_reading
 from clusckpt.oracle.verdict import Report, VerdictKind
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.trace import Header, Trace, TraceLine
@@ -82,13 +82,13 @@ class Judgement:
     def consistent(self) -> tuple[str, ...]:
         """The names of the readings that explain every line."""
         reports = self.reports.items()
-        return tuple(name for name, one in reports if one.kind is VerdictKind.CONFORMS)
+        return tuple(name for name, report in reports if report.kind is VerdictKind.CONFORMS)
 
     @property
     def undecided(self) -> tuple[str, ...]:
         """The names of the readings whose verdict is undecided."""
         reports = self.reports.items()
-        return tuple(name for name, one in reports if one.kind is VerdictKind.UNDECIDED)
+        return tuple(name for name, report in reports if report.kind is VerdictKind.UNDECIDED)
 
     @property
     def kind(self) -> JudgementKind:
@@ -106,8 +106,8 @@ class Judgement:
     def deciding_report(self) -> Report:
         """The deciding report that explains the most lines; undecided reports take precedence."""
         reports = [self.reports[name] for name in self.deciding]
-        undecided = [one for one in reports if one.kind is VerdictKind.UNDECIDED]
-        return max(undecided or reports, key=lambda one: one.explained)
+        undecided = [report for report in reports if report.kind is VerdictKind.UNDECIDED]
+        return max(undecided or reports, key=lambda report: report.explained)
 
     # Aliases kept for compatibility with the first release.
     telling = deciding_report
@@ -135,8 +135,10 @@ def judge(
         deciding: the readings that determine the combined verdict.
         goes_on: whether to continue after the first violation.
     """
-    reports = reports_on(header, lines, map(rulebook, readings), goes_on=goes_on)
-    return Judgement(reports, tuple(one.name for one in deciding if one.name in reports))
+    reports = reports_by_reading(header, lines, map(rulebook, readings), goes_on=goes_on)
+    return Judgement(
+        reports, tuple(reading.name for reading in deciding if reading.name in reports)
+    )
 
 
 def with_open_choices(
@@ -162,6 +164,6 @@ def with_open_choices(
     explained = {name: report.explained for name, report in judgement.reports.items()}
     if max(explained.get(reading.name, 0) for reading in readings) >= MOST_LINES:
         return replace(judgement, all_tried=False)
-    likeliest = sorted(readings, key=lambda one: -explained.get(one.name, 0))
-    found = open_choices(header, lines, likeliest, settled, minimized)
-    return replace(judgement, open_choices=found.found, all_tried=found.is_complete)
+    likeliest = sorted(readings, key=lambda reading: -explained.get(reading.name, 0))
+    search = open_choices(header, lines, likeliest, settled, minimized)
+    return replace(judgement, open_choices=search.found, all_tried=search.is_complete)

@@ -24,20 +24,26 @@ from clusckpt.core.state import CheckpointKind, CheckpointName, ClusterState, Co
 from clusckpt.core.steps.elementary import rested
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle.candidates import Candidate, outcomes
-from clusckpt.oracle.observation import Sight
-from clusckpt.oracle.partial_order import seen_online
-from clusckpt.oracle.search_mode import SearchMode, Unlikely, reached
-from clusckpt.oracle.verdict import Violation, impossible, nearest, wrong_observation, wrong_status
+from clusckpt.oracle.observation import ObservationComparer
+from clusckpt.oracle.partial_order import observed_online
+from clusckpt.oracle.search_mode import NoLikelyState, SearchMode, reachable_candidates
+from clusckpt.oracle.verdict import (
+    Violation,
+    impossible_event,
+    nearest_candidates,
+    wrong_observation,
+    wrong_status,
+)
 from clusckpt_spec.api.states import ResourceState, state_from_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Observation, ObservedKey, ObservedTree, TraceLine
 
-MOST_REPAIRED: Final = 8
+MAX_REPAIRED: Final = 8
 """The most states that are repaired and kept after a violation."""
 
-_ARRIVED = {
+_FORCED_STATES = {
     events.BringOnline: ResourceState.ONLINE_PENDING,
     events.DllOnline: ResourceState.ONLINE,
     events.DllOffline: ResourceState.OFFLINE,
@@ -46,47 +52,48 @@ _ARRIVED = {
 """The resource state to assume after a step that the model considers impossible."""
 
 
-def repaired(candidates: Iterable[Candidate], seen: Observation | None) -> list[Candidate]:
+def repair_candidates(candidates: Iterable[Candidate], seen: Observation | None) -> list[Candidate]:
     """Return the candidates changed to agree with an observation, without duplicates."""
-    found: dict[ClusterState, Candidate] = {}
+    by_state: dict[ClusterState, Candidate] = {}
     for candidate in candidates:
-        state = candidate.state if seen is None else adopted(candidate.state, seen)
-        found.setdefault(state, replace(candidate, state=state, logged=frozenset()))
-        if len(found) == MOST_REPAIRED:
+        state = candidate.state if seen is None else adopt_observation(candidate.state, seen)
+        by_state.setdefault(state, replace(candidate, state=state, logged=frozenset()))
+        if len(by_state) == MAX_REPAIRED:
             break
-    return list(found.values())
+    return list(by_state.values())
 
 
-def happened(candidates: Iterable[Candidate], event: AnyEvent) -> list[Candidate]:
+def force_event(candidates: Iterable[Candidate], event: AnyEvent) -> list[Candidate]:
     """Return the candidates as if an event that is impossible in all of them had happened."""
-    reached = _ARRIVED.get(type(event))
+    target = _FORCED_STATES.get(type(event))
     name = getattr(event, "resource", None)
-    if reached is None or name is None:
+    if target is None or name is None:
         return list(candidates)
     return [
-        replace(one, state=_in_state(one.state, name, reached), outcome=None) for one in candidates
+        replace(candidate, state=_with_resource_state(candidate.state, name, target), outcome=None)
+        for candidate in candidates
     ]
 
 
-def adopted(state: ClusterState, seen: Observation) -> ClusterState:
+def adopt_observation(state: ClusterState, seen: Observation) -> ClusterState:
     """Return a state changed to agree with an observation, except for its lists, logs and files."""
     for group, node in seen.owners.items():
         entry = replace(state.groups[fold(group)], owner=fold(node))
         state = replace(state, groups=state.groups.insert(fold(group), entry))
     for name, tree in seen.registry.items():
         registry = state.nodes[fold(name)].registry
-        state = state.with_registry(fold(name), _with_tree(registry, tree, _canonical))
+        state = state.with_registry(fold(name), _with_tree(registry, tree, _canonical_path))
     for name, containers in seen.containers.items():
         state = _with_containers(state, name, containers)
     for resource, roots in seen.stored.items():
         for given, written in roots.items():
             state = _with_copy(state, resource, given, written)
     for resource, label in seen.states.items():
-        state = _in_state(state, resource, state_from_label(label))
+        state = _with_resource_state(state, resource, state_from_label(label))
     return state
 
 
-def _canonical(text: str) -> tuple[str, ...]:
+def _canonical_path(text: str) -> tuple[str, ...]:
     return canonical(parse_path(text))
 
 
@@ -115,35 +122,35 @@ def _with_containers(state: ClusterState, name: str, seen: dict[str, str | None]
     node = state.nodes[fold(name)]
     containers = node.containers
     for text, keys in seen.items():
-        which = container_id(text)
+        container = container_id(text)
         if keys is None:
-            containers = containers.discard(which)
+            containers = containers.discard(container)
         else:
-            known = containers.get(which, Container(keys))
-            containers = containers.insert(which, replace(known, keys=keys))
+            known = containers.get(container, Container(keys))
+            containers = containers.insert(container, replace(known, keys=keys))
     return state.with_node(fold(name), replace(node, containers=containers))
 
 
 def _with_copy(
     state: ClusterState, resource: str, given: str, seen: ObservedTree | None
 ) -> ClusterState:
-    at = (fold(resource), CheckpointName(CheckpointKind.REGISTRY, fold(given)))
+    copy_key = (fold(resource), CheckpointName(CheckpointKind.REGISTRY, fold(given)))
     if seen is None:
-        return replace(state, copies=state.copies.discard(at))
-    above = len(parse_path(given))
-    copy = state.copies.get(at)
+        return replace(state, copies=state.copies.discard(copy_key))
+    root_depth = len(parse_path(given))
+    copy = state.copies.get(copy_key)
     tree = copy if isinstance(copy, RegistryKey) else EMPTY_KEY
-    tree = _with_tree(tree, seen, lambda text: tuple(parse_path(text)[above:]))
-    return replace(state, copies=state.copies.insert(at, tree))
+    tree = _with_tree(tree, seen, lambda text: tuple(parse_path(text)[root_depth:]))
+    return replace(state, copies=state.copies.insert(copy_key, tree))
 
 
-def _in_state(state: ClusterState, name: str, reached: ResourceState) -> ClusterState:
+def _with_resource_state(state: ClusterState, name: str, target: ResourceState) -> ClusterState:
     """Put a resource in a given state. If that is online, no restore remains pending."""
     resource = state.resources.get(fold(name))
-    if resource is None or resource.state is reached:
+    if resource is None or resource.state is target:
         return state
-    changed = rested(resource, reached)
-    if reached is ResourceState.ONLINE:
+    changed = rested(resource, target)
+    if target is ResourceState.ONLINE:
         changed = replace(changed, restored=frozenset(resource.checkpoints))
     return state.with_resource(fold(name), changed)
 
@@ -167,33 +174,46 @@ def followed(
         earlier: the observation right before the line, which shows what the event changed.
 
     Raises:
-        Unlikely: if only likely states are tracked and none of them matches.
+        NoLikelyState: if only likely states are tracked and none of them matches.
         TooManyCandidates: if the number of possible states exceeds the limit.
         TooManyOrders: if bringing a resource online has too many possible outcomes.
     """
-    looked = line.observed is not None and line.observed.logged is not None
-    begun = [replace(one, logged=frozenset(), began=one.provenance.clock) for one in candidates]
-    before = reached(begun, rules, mode, with_log=looked)
-    every = outcomes(before, line.event, rules)
-    returned = [one for one in every if returns(one, line)]
-    possible = reached(returned, rules, mode, with_log=looked, online=seen_online(line))
-    sight = Sight(line, rules.reading)
-    wrong = [list(sight.mismatches(one)) for one in possible]
-    fitting = [one for one, found in zip(possible, wrong, strict=True) if not found]
-    if fitting:
-        return fitting, None
+    log_observed = line.observed is not None and line.observed.logged is not None
+    begun = [
+        replace(candidate, logged=frozenset(), began=candidate.provenance.clock)
+        for candidate in candidates
+    ]
+    before = reachable_candidates(begun, rules, mode, with_log=log_observed)
+    results = outcomes(before, line.event, rules)
+    returned = [candidate for candidate in results if returns(candidate, line)]
+    possible = reachable_candidates(
+        returned, rules, mode, with_log=log_observed, online=observed_online(line)
+    )
+    comparer = ObservationComparer(line, rules.reading)
+    mismatches_by_candidate = [list(comparer.mismatches(candidate)) for candidate in possible]
+    matching = [
+        candidate
+        for candidate, differences in zip(possible, mismatches_by_candidate, strict=True)
+        if not differences
+    ]
+    if matching:
+        return matching, None
     if mode is SearchMode.LIKELY:
-        raise Unlikely
-    if not every:
-        return repaired(happened(before, line.event), line.observed), impossible(line)
+        raise NoLikelyState
+    if not results:
+        return repair_candidates(force_event(before, line.event), line.observed), impossible_event(
+            line
+        )
     if not returned:
-        near = before if has_failed(line) else every
-        return repaired(near, line.observed), wrong_status(every, line)
-    near = nearest(possible, wrong)
-    return repaired(near, line.observed), wrong_observation(before, possible, wrong, line, earlier)
+        near = before if call_failed(line) else results
+        return repair_candidates(near, line.observed), wrong_status(results, line)
+    near = nearest_candidates(possible, mismatches_by_candidate)
+    return repair_candidates(near, line.observed), wrong_observation(
+        before, possible, mismatches_by_candidate, line, earlier
+    )
 
 
-def has_failed(line: TraceLine) -> bool:
+def call_failed(line: TraceLine) -> bool:
     """Return whether a line's call returned an error, so that nothing should have changed."""
     succeeded = (Status.ERROR_SUCCESS, Status.ERROR_IO_PENDING)
     return line.returned is not None and status_number(line.returned) not in succeeded

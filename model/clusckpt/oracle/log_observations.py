@@ -13,7 +13,7 @@ from clusckpt.oracle.candidates import Candidate
 from clusckpt_spec.formats.trace import LoggedEvent, Observation
 from clusckpt_spec.register import RuleID
 
-RULES_OF_EVENTS = {
+RULES_BY_EVENT_ID = {
     1024: RuleID.RESTORE_BEFORE_ONLINE,
     1080: RuleID.ROOT_DELETED,
     1121: RuleID.CRYPTO_CONTAINERS,
@@ -24,17 +24,17 @@ RULES_OF_EVENTS = {
 def log_mismatches(candidate: Candidate, seen: Observation) -> Iterator[Mismatch]:
     """Yield a mismatch for each entry that a candidate cannot have logged since the last line."""
     for event in seen.logged or ():
-        if not any(_fits(event, entry) for entry in candidate.logged):
+        if not any(_matches(event, entry) for entry in candidate.logged):
             subject = fold(event.resource or "")
-            allowed = ", ".join(sorted(map(_described, candidate.logged))) or "nothing"
-            rule = RULES_OF_EVENTS.get(event.id)
+            allowed = ", ".join(sorted(map(_describe_entry, candidate.logged))) or "nothing"
+            rule = RULES_BY_EVENT_ID.get(event.id)
             got = f"event {event.id}"
             yield Mismatch(
                 Part.LOG, subject, None, "event log", got, f"{allowed} logged", rule=rule
             )
 
 
-def _fits(event: LoggedEvent, entry: LogEntry) -> bool:
+def _matches(event: LoggedEvent, entry: LogEntry) -> bool:
     if event.id != entry.id:
         return False
     if event.resource is not None and fold(event.resource) != entry.resource:
@@ -42,5 +42,5 @@ def _fits(event: LoggedEvent, entry: LogEntry) -> bool:
     return event.about is None or fold(event.about) == fold(entry.about)
 
 
-def _described(entry: LogEntry) -> str:
+def _describe_entry(entry: LogEntry) -> str:
     return f"event {entry.id} about {entry.about}"

@@ -44,56 +44,64 @@ def backup_mismatches(
     for path, files in seen.backup_files.items():
         backup = state.backups.get(fold(path))
         allowed = manifest(backup, reading) if backup is not None else frozenset()
-        unnamed = _without_id(backup) if backup is not None else frozenset()
-        if not _same(files, [_as_published(one, unnamed) for one in allowed]):
+        unnamed = _resources_without_id(backup) if backup is not None else frozenset()
+        if not _files_match(files, [_documented_pattern(pattern, unnamed) for pattern in allowed]):
             what = f"files of the backup at {path}"
             yield Mismatch(
                 Part.BACKUP,
                 fold(path),
                 None,
                 what,
-                _named(files),
-                _named(allowed),
+                _format_names(files),
+                _format_names(allowed),
                 ("backup_files", path),
             )
 
 
-_ANY: Final = "\0"
+_WILDCARD: Final = "\0"
 """Matches any name in a file pattern. No file name can contain this character."""
 
 
-def _without_id(backup: Backup) -> frozenset[str]:
+def _resources_without_id(backup: Backup) -> frozenset[str]:
     """Return the resources whose GUID is unknown. Their backup folders may have any name."""
-    return frozenset(one.name for one in backup.resources.values() if not one.id)
+    return frozenset(resource.name for resource in backup.resources.values() if not resource.id)
 
 
-def _as_published(pattern: str, unnamed: frozenset[str]) -> str:
+def _documented_pattern(pattern: str, unnamed: frozenset[str]) -> str:
     """Relax a file pattern: for a checkpoint's file, only the extension is documented."""
     folder, separator, file = pattern.rpartition("\\")
     if not folder:
         return pattern
-    return f"{_ANY if folder in unnamed else folder}{separator}{_ANY}.{file.rpartition('.')[2]}"
+    extension = file.rpartition(".")[2]
+    return f"{_WILDCARD if folder in unnamed else folder}{separator}{_WILDCARD}.{extension}"
 
 
-def _same(files: Iterable[str], allowed: Iterable[str]) -> bool:
+def _files_match(files: Iterable[str], allowed: Iterable[str]) -> bool:
     """Return whether the files match the patterns one to one, ignoring case."""
-    # Try wildcard folders last, so that they do not take a file that an exact pattern needs.
-    left = sorted((fold(pattern) for pattern in allowed), key=lambda one: (one[:1] == _ANY, one))
+    # Try wildcard folders last, or they could take a file that an exact pattern needs.
+    unmatched = sorted(
+        (fold(pattern) for pattern in allowed),
+        key=lambda pattern: (pattern[:1] == _WILDCARD, pattern),
+    )
     for file in files:
-        fitting = next((one for one in left if _fits(fold(file), one)), None)
-        if fitting is None:
+        match = next(
+            (pattern for pattern in unmatched if _matches_pattern(fold(file), pattern)), None
+        )
+        if match is None:
             return False
-        left.remove(fitting)
-    return not left
+        unmatched.remove(match)
+    return not unmatched
 
 
-def _fits(file: str, pattern: str) -> bool:
+def _matches_pattern(file: str, pattern: str) -> bool:
     """Return whether a file name matches a pattern. Only `?` and `_WILDCARD` are special."""
-    return fnmatchcase(file, pattern.replace("[", "[[]").replace("*", "[*]").replace(_ANY, "*"))
+    return fnmatchcase(
+        file, pattern.replace("[", "[[]").replace("*", "[*]").replace(_WILDCARD, "*")
+    )
 
 
-def _named(files: Iterable[str]) -> str:
-    return ", ".join(sorted(files)) or "none"
+def _format_names(names: Iterable[str]) -> str:
+    return ", ".join(sorted(names)) or "none"
 
 
 def group_mismatches(state: ClusterState, seen: Observation) -> Iterator[Mismatch]:
@@ -108,52 +116,56 @@ def group_mismatches(state: ClusterState, seen: Observation) -> Iterator[Mismatc
             )
 
 
-class Sight:
+class ObservationComparer:
     """Compares one line's observation with many candidates, and each shared tree only once."""
 
     def __init__(self, line: TraceLine, reading: Reading) -> None:
         """Prepare to compare a line's observation with the candidates after that line."""
         self._line, self._reading = line, reading
-        self._read: dict[tuple[int, str, str], tuple[Copy, list[Mismatch]]] = {}
+        self._cache: dict[tuple[int, str, str], tuple[Copy, list[Mismatch]]] = {}
 
     def mismatches(self, candidate: Candidate) -> Iterator[Mismatch]:
         """Yield every difference between the observation and a candidate."""
         seen = self._line.observed
         if seen is None:
             return
-        yield from _states(candidate.state, seen)
-        yield from _owners(candidate.state, seen)
+        yield from _state_mismatches(candidate.state, seen)
+        yield from _owner_mismatches(candidate.state, seen)
         for node, tree in seen.registry.items():
             registry = candidate.state.nodes[fold(node)].registry
-            yield from self._once(registry, node, "", partial(_unlike_keys, registry, node, tree))
+            yield from self._cached(
+                registry, node, "", partial(_registry_mismatches, registry, node, tree)
+            )
         yield from container_mismatches(candidate.state, seen)
         for resource, roots in seen.stored.items():
             for root, written in roots.items():
                 copy = copy_of(candidate.state, fold(resource), root)
-                told = partial(_unlike_copy, copy, resource, root, written)
-                yield from told() if copy is None else self._once(copy, resource, root, told)
-        yield from _lists(candidate, self._line, seen)
+                compare = partial(_copy_mismatches, copy, resource, root, written)
+                yield from (
+                    compare() if copy is None else self._cached(copy, resource, root, compare)
+                )
+        yield from _list_mismatches(candidate, self._line, seen)
         yield from buffer_mismatches(candidate, self._line, seen)
         yield from group_mismatches(candidate.state, seen)
         yield from log_mismatches(candidate, seen)
         yield from backup_mismatches(candidate.state, seen, self._reading)
 
-    def _once(
+    def _cached(
         self, tree: Copy, owner: str, root: str, compare: Callable[[], Iterable[Mismatch]]
     ) -> list[Mismatch]:
         """Return a tree's mismatches. The cache keeps the tree alive so its id stays unique."""
-        at = (id(tree), owner, root)
-        if at not in self._read:
-            self._read[at] = tree, list(compare())
-        return self._read[at][1]
+        key = (id(tree), owner, root)
+        if key not in self._cache:
+            self._cache[key] = tree, list(compare())
+        return self._cache[key][1]
 
 
 def mismatches(candidate: Candidate, line: TraceLine, reading: Reading) -> Iterator[Mismatch]:
     """Yield every difference between a line's observation and a candidate."""
-    return Sight(line, reading).mismatches(candidate)
+    return ObservationComparer(line, reading).mismatches(candidate)
 
 
-def _states(state: ClusterState, seen: Observation) -> Iterator[Mismatch]:
+def _state_mismatches(state: ClusterState, seen: Observation) -> Iterator[Mismatch]:
     for name, label in seen.states.items():
         resource = state.resources.get(fold(name))
         actual = "no such resource" if resource is None else state_label(resource.state)
@@ -163,7 +175,7 @@ def _states(state: ClusterState, seen: Observation) -> Iterator[Mismatch]:
             )
 
 
-def _owners(state: ClusterState, seen: Observation) -> Iterator[Mismatch]:
+def _owner_mismatches(state: ClusterState, seen: Observation) -> Iterator[Mismatch]:
     for group, node in seen.owners.items():
         owner = state.groups[fold(group)].owner
         if owner != fold(node):
@@ -173,12 +185,14 @@ def _owners(state: ClusterState, seen: Observation) -> Iterator[Mismatch]:
             )
 
 
-def _unlike_keys(registry: RegistryKey, node: str, seen: ObservedTree) -> Iterator[Mismatch]:
+def _registry_mismatches(
+    registry: RegistryKey, node: str, seen: ObservedTree
+) -> Iterator[Mismatch]:
     for text, key in seen.items():
         path = canonical(parse_path(text))
-        there = find(registry, path)
-        if not observed_matches(there, key):
-            yield _tree_mismatch(Part.REGISTRY, node, fold_path(path), text, key, there)
+        expected = find(registry, path)
+        if not observed_matches(expected, key):
+            yield _tree_mismatch(Part.REGISTRY, node, fold_path(path), text, key, expected)
 
 
 def container_mismatches(state: ClusterState, seen: Observation) -> Iterator[Mismatch]:
@@ -186,8 +200,8 @@ def container_mismatches(state: ClusterState, seen: Observation) -> Iterator[Mis
     for node, containers in seen.containers.items():
         for text, keys in containers.items():
             name = container_id(text)
-            there = state.nodes[fold(node)].containers.get(name)
-            actual = None if there is None else there.keys
+            container = state.nodes[fold(node)].containers.get(name)
+            actual = None if container is None else container.keys
             if actual != keys:
                 what = f"container {text} on {node}"
                 yield Mismatch(
@@ -195,30 +209,28 @@ def container_mismatches(state: ClusterState, seen: Observation) -> Iterator[Mis
                     fold(node),
                     name,
                     what,
-                    _keys(keys),
-                    _keys(actual),
+                    _describe_container(keys),
+                    _describe_container(actual),
                     ("containers", node, text),
                 )
 
 
-def _unlike_copy(
+def _copy_mismatches(
     copy: Copy | None, resource: str, root: str, seen: ObservedTree | None
 ) -> Iterator[Mismatch]:
     name = CheckpointName(CheckpointKind.REGISTRY, fold(root))
     what = f"stored copy of {root} of {resource}"
-    unlike_copy = partial(
-        Mismatch, Part.COPY, fold(resource), name, place=("stored", resource, root)
-    )
+    mismatch = partial(Mismatch, Part.COPY, fold(resource), name, place=("stored", resource, root))
     if seen is None or not isinstance(copy, RegistryKey):
         if (seen is None) != (copy is None):
             got, actual = (NO_COPY, "a copy") if seen is None else ("a copy", NO_COPY)
-            yield unlike_copy(what, got, actual)
+            yield mismatch(what, got, actual)
         return
-    above = len(parse_path(root))
+    root_depth = len(parse_path(root))
     for text, key in seen.items():
-        there = find(copy, parse_path(text)[above:])
-        if not observed_matches(there, key):
-            yield unlike_copy(f"{what}, key {text}", *_beside_each_other(key, there))
+        expected = find(copy, parse_path(text)[root_depth:])
+        if not observed_matches(expected, key):
+            yield mismatch(f"{what}, key {text}", *_describe_difference(key, expected))
 
 
 def copy_of(state: ClusterState, resource: Folded, given: str) -> Copy | None:
@@ -227,59 +239,57 @@ def copy_of(state: ClusterState, resource: Folded, given: str) -> Copy | None:
     If the reading treats names that differ in case as separate checkpoints, return the copy of the
     name that sorts first.
     """
-    found = [
+    names = [
         name
         for owner, name in state.copies
         if owner == resource
         if name.kind is CheckpointKind.REGISTRY and fold(name.folded) == fold(given)
     ]
-    return state.copies[resource, min(found)] if found else None
+    return state.copies[resource, min(names)] if names else None
 
 
-def _lists(candidate: Candidate, line: TraceLine, seen: Observation) -> Iterator[Mismatch]:
+def _list_mismatches(
+    candidate: Candidate, line: TraceLine, seen: Observation
+) -> Iterator[Mismatch]:
     for resource, listed in seen.checkpoints.items():
-        there = _listed(candidate, line, fold(resource))
-        if sorted(there) != sorted(listed):
+        expected = _expected_list(candidate, line, fold(resource))
+        if sorted(expected) != sorted(listed):
             what = f"checkpoints of {resource}"
             yield Mismatch(
                 Part.LIST,
                 fold(resource),
                 None,
                 what,
-                _names(listed),
-                _names(there),
+                _format_names(listed),
+                _format_names(expected),
                 ("checkpoints", resource),
             )
 
 
-def _listed(candidate: Candidate, line: TraceLine, resource: Folded) -> tuple[str, ...]:
+def _expected_list(candidate: Candidate, line: TraceLine, resource: Folded) -> tuple[str, ...]:
     """Return the result of this line's GET control code, or else the resource's registry roots."""
     event, outcome = line.event, candidate.outcome
-    asked = isinstance(event, ClusterResourceControl) and fold(event.resource) == resource
-    if asked and outcome is not None and outcome.listing is not None:
+    is_queried = isinstance(event, ClusterResourceControl) and fold(event.resource) == resource
+    if is_queried and outcome is not None and outcome.listing is not None:
         return outcome.listing.strings
     entry = candidate.state.resources.get(resource)
     checkpoints = () if entry is None else entry.checkpoints.values()
-    return tuple(one.given for one in checkpoints if one.root)
+    return tuple(checkpoint.given for checkpoint in checkpoints if checkpoint.root)
 
 
 def _tree_mismatch(
-    part: Part, node: str, where: Where, text: str, key: ObservedKey, there: RegistryKey | None
+    part: Part, node: str, where: Where, text: str, key: ObservedKey, expected: RegistryKey | None
 ) -> Mismatch:
     what = f"{text} on {node}"
-    got, allowed = _beside_each_other(key, there)
+    got, allowed = _describe_difference(key, expected)
     return Mismatch(part, fold(node), where, what, got, allowed, ("registry", node, text))
 
 
-def _beside_each_other(seen: ObservedKey, there: RegistryKey | None) -> tuple[str, str]:
+def _describe_difference(seen: ObservedKey, expected: RegistryKey | None) -> tuple[str, str]:
     """Describe the observed and the expected contents of a key, omitting what they share."""
-    other = unlike(there, seen)
-    return described_seen(other), described_key(there, other)
+    difference = unlike(expected, seen)
+    return described_seen(difference), described_key(expected, difference)
 
 
-def _keys(keys: str | None) -> str:
+def _describe_container(keys: str | None) -> str:
     return "no such container" if keys is None else repr(keys)
-
-
-def _names(names: tuple[str, ...]) -> str:
-    return ", ".join(sorted(names)) or "none"

@@ -7,7 +7,7 @@ from clusckpt.core.registry import described_seen
 from clusckpt.files.messages import shortened
 from clusckpt_spec.formats.trace import Observation, TraceLine
 
-MOST_TOLD: Final = 40
+MAX_FACTS: Final = 40
 """The most facts that are described for one line."""
 
 
@@ -20,20 +20,24 @@ def observed(line: TraceLine) -> tuple[str, ...]:
     """
     if line.observed is None:
         return ()
-    seen = [*_states(line.observed), *_contents(line.observed), *_rest(line.observed)]
-    told, more = tuple(map(shortened, seen[:MOST_TOLD])), len(seen) - MOST_TOLD
-    return (*told, f"and {more} more") if more > 0 else told
+    facts = [
+        *_state_facts(line.observed),
+        *_content_facts(line.observed),
+        *_other_facts(line.observed),
+    ]
+    shown, more = tuple(map(shortened, facts[:MAX_FACTS])), len(facts) - MAX_FACTS
+    return (*shown, f"and {more} more") if more > 0 else shown
 
 
-def _states(seen: Observation) -> Iterator[str]:
+def _state_facts(seen: Observation) -> Iterator[str]:
     yield from (f"state of {name}: {state}" for name, state in seen.states.items())
     yield from (f"state of group {name}: {state}" for name, state in seen.groups.items())
     yield from (f"owner of {group}: {node}" for group, node in seen.owners.items())
 
 
-def _contents(seen: Observation) -> Iterator[str]:
+def _content_facts(seen: Observation) -> Iterator[str]:
     for node, tree in seen.registry.items():
-        yield from (f"{key} on {node}: {described_seen(held)}" for key, held in tree.items())
+        yield from (f"{key} on {node}: {described_seen(values)}" for key, values in tree.items())
     for node, containers in seen.containers.items():
         for name, keys in containers.items():
             yield f"container {name} on {node}: {keys or 'no such container'}"
@@ -42,11 +46,11 @@ def _contents(seen: Observation) -> Iterator[str]:
             what = f"stored copy of {root} of {resource}"
             if not copy:
                 yield f"{what}: {'no copy' if copy is None else 'a copy'}"
-            for key, held in (copy or {}).items():
-                yield f"{what}, key {key}: {described_seen(held)}"
+            for key, values in (copy or {}).items():
+                yield f"{what}, key {key}: {described_seen(values)}"
 
 
-def _rest(seen: Observation) -> Iterator[str]:
+def _other_facts(seen: Observation) -> Iterator[str]:
     for resource, names in seen.checkpoints.items():
         yield f"checkpoints of {resource}: {', '.join(names) or 'none'}"
     if seen.output is not None:
@@ -54,7 +58,7 @@ def _rest(seen: Observation) -> Iterator[str]:
     if seen.bytes_returned is not None:
         yield f"lpcbBytesReturned: {seen.bytes_returned}"
     for event in seen.logged or ():
-        about = " ".join(one for one in (event.resource, event.about) if one)
+        about = " ".join(name for name in (event.resource, event.about) if name)
         yield f"event log: {event.id} {about}".rstrip()
     if seen.logged == ():
         yield "event log: no related entries"

@@ -19,7 +19,7 @@ from clusckpt_spec.formats.trace import TraceLine
 ONLINE = state_label(ResourceState.ONLINE)
 
 
-def seen_online(line: TraceLine) -> frozenset[Folded]:
+def observed_online(line: TraceLine) -> frozenset[Folded]:
     """Return the resources that were observed online after a line."""
     states = {} if line.observed is None else line.observed.states
     return frozenset(fold(name) for name, label in states.items() if label == ONLINE)
@@ -35,41 +35,44 @@ def ample_steps(
         rules: the rulebook of the reading to apply.
         online: the resources observed online. States in which they are not online may be omitted.
     """
-    every = list(internal_events(state, rules))
-    for name in _finishing(state, online):
-        own = [event for event in every if _is_of(event, state.resources[name])]
+    enabled = list(internal_events(state, rules))
+    for name in _independent_pending(state, online):
+        own = [event for event in enabled if _belongs_to(event, state.resources[name])]
         if own:
             return own
-    return every
+    return enabled
 
 
-def _finishing(state: ClusterState, online: frozenset[Folded]) -> Iterator[Folded]:
+def _independent_pending(state: ClusterState, online: frozenset[Folded]) -> Iterator[Folded]:
     """Yield the resources that must come online and can do so independently of the others."""
-    for name in sorted(_pending(state, online)):
-        waits_for = (state.resources.get(one) for one in state.resources[name].dependencies)
-        ready = all(one is not None and one.state is ResourceState.ONLINE for one in waits_for)
-        if ready and not _is_shared(state, name):
+    for name in sorted(_pending_with_dependencies(state, online)):
+        providers = (state.resources.get(other) for other in state.resources[name].dependencies)
+        ready = all(
+            provider is not None and provider.state is ResourceState.ONLINE
+            for provider in providers
+        )
+        if ready and not _shares_data(state, name):
             yield name
 
 
-def _pending(state: ClusterState, names: Iterable[Folded]) -> set[Folded]:
+def _pending_with_dependencies(state: ClusterState, names: Iterable[Folded]) -> set[Folded]:
     """Return the named resources that are pending, and transitively their pending dependencies."""
-    found: set[Folded] = set()
-    waiting = list(names)
-    while waiting:
-        name = waiting.pop()
+    pending: set[Folded] = set()
+    stack = list(names)
+    while stack:
+        name = stack.pop()
         resource = state.resources.get(name)
-        if resource and resource.state is ResourceState.ONLINE_PENDING and name not in found:
-            found.add(name)
-            waiting += resource.dependencies
-    return found
+        if resource and resource.state is ResourceState.ONLINE_PENDING and name not in pending:
+            pending.add(name)
+            stack += resource.dependencies
+    return pending
 
 
-def _is_of(event: InternalEvent, resource: Resource) -> bool:
+def _belongs_to(event: InternalEvent, resource: Resource) -> bool:
     return getattr(event, "resource", None) == resource.name
 
 
-def _is_shared(state: ClusterState, name: Folded) -> bool:
+def _shares_data(state: ClusterState, name: Folded) -> bool:
     """Return whether another resource has a checkpoint on anything that this resource restores."""
     own = state.resources[name].checkpoints.values()
     others = (
@@ -78,10 +81,12 @@ def _is_shared(state: ClusterState, name: Folded) -> bool:
         if other != name
         for entry in resource.checkpoints.values()
     )
-    return any(_meet(one, other) for other in others for one in own)
+    return any(_checkpoints_overlap(checkpoint, other) for other in others for checkpoint in own)
 
 
-def _meet(one: Checkpoint, other: Checkpoint) -> bool:
-    if one.root and other.root:
-        return overlap(one.folded_root, other.folded_root)
-    return one.name.kind is other.name.kind and container_id(one.given) == container_id(other.given)
+def _checkpoints_overlap(checkpoint: Checkpoint, other: Checkpoint) -> bool:
+    if checkpoint.root and other.root:
+        return overlap(checkpoint.folded_root, other.folded_root)
+    return checkpoint.name.kind is other.name.kind and container_id(
+        checkpoint.given
+    ) == container_id(other.given)

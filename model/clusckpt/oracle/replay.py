@@ -20,18 +20,18 @@ from clusckpt.oracle.candidates import LARGEST_SET, NO_PROVENANCE, Candidate, To
 from clusckpt.oracle.clock_skew import (
     LONGEST_WINDOW,
     Window,
-    in_every_order,
-    in_some_order,
+    apply_in_every_order,
+    possible_order,
     skew_windows,
 )
 from clusckpt.oracle.partial_order import ONLINE
-from clusckpt.oracle.search_mode import SearchMode, Unlikely
+from clusckpt.oracle.search_mode import NoLikelyState, SearchMode
 from clusckpt.oracle.state_set import ExplicitStates, States
-from clusckpt.oracle.unlogged_events import bridged
+from clusckpt.oracle.unlogged_events import assume_missing_events
 from clusckpt.oracle.verdict import Assumption, Report, VerdictKind, Violation
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 
-MOST_NAMED: Final = 6
+MAX_NAMED_RESOURCES: Final = 6
 """The most resources that the advice for an undecided trace names. The rest are counted."""
 
 MOST_VIOLATIONS: Final = 100
@@ -51,17 +51,17 @@ class BaseFollower(ABC, Generic[States]):
     def __init__(self, header: Header, rules: Rulebook, states: States, *, goes_on: bool) -> None:
         """Start with the cluster of the header."""
         self._header, self._rules, self._states = header, rules, states
-        self._most = MOST_VIOLATIONS if goes_on else 1
+        self._max_violations = MOST_VIOLATIONS if goes_on else 1
         self._explained = 0
         self._violations: list[Violation] = []
         self._assumed: list[Assumption] = []
         self._decisive = ""
-        self._looked_at: Observation | None = None
+        self._last_observation: Observation | None = None
 
     @property
     def has_ended(self) -> bool:
         """Whether the report is final: it is undecided or has reached the violation limit."""
-        return bool(self._decisive) or len(self._violations) >= self._most
+        return bool(self._decisive) or len(self._violations) >= self._max_violations
 
     @property
     def has_violations(self) -> bool:
@@ -73,40 +73,40 @@ class BaseFollower(ABC, Generic[States]):
         """The size of the state set, as a measure of the work that one more line takes."""
         return self._states.breadth
 
-    def objection(self, line: TraceLine) -> Violation | None:
+    def violation_if_next(self, line: TraceLine) -> Violation | None:
         """Return the violation that a line would cause if it came next, without consuming it.
 
         Raises:
             TooManyCandidates: if the number of possible states exceeds the limit.
             TooManyOrders: if bringing a resource online has too many possible outcomes.
         """
-        return self._attempt(lambda states: states.after(line, self._looked_at), [line])[1]
+        return self._attempt(lambda states: states.after(line, self._last_observation), [line])[1]
 
     def follow(self, line: TraceLine) -> None:
         """Check one more line, unless the report is final."""
         if self.has_ended:
             return
         try:
-            found, violation = self._attempt(partial(self._after, line), [line])
+            states, violation = self._attempt(partial(self._after, line), [line])
         except LOST as reason:
             self._decisive = self._would_decide(reason, line)
             return
-        self._states, self._looked_at = found, line.observed
+        self._states, self._last_observation = states, line.observed
         if violation is not None:
             self._violations.append(violation)
         self._explained += not self._violations
 
     def _after(self, line: TraceLine, states: States) -> tuple[States, Violation | None]:
         """Apply a line. In an incomplete log, try the events that may be missing."""
-        found, violation = states.after(line, self._looked_at)
+        after, violation = states.after(line, self._last_observation)
         if (
             violation
             and self._header.missing
-            and (bridge := bridged(states, line, self._header.missing))
+            and (bridge := assume_missing_events(states, line, self._header.missing))
         ):
             self._assumed.append(bridge[1])
             return bridge[0], None
-        return found, violation
+        return after, violation
 
     def follow_all(self, lines: Iterable[TraceLine]) -> Report:
         """Check a trace until its report is final, and return the report."""
@@ -121,21 +121,23 @@ class BaseFollower(ABC, Generic[States]):
         if self.has_ended:
             return
         if len(window) > LONGEST_WINDOW:
-            self._decisive = too_long(window)
+            self._decisive = window_too_long_message(window)
             return
         skew = self._header.skew
-        found = None
+        after = None
         if len(window) > 1:
             try:
-                found = self._attempt(lambda states: in_every_order(states, window, skew), window)
+                after = self._attempt(
+                    lambda states: apply_in_every_order(states, window, skew), window
+                )
             except LOST as reason:
                 self._decisive = self._would_decide(reason, window[-1])
                 return
-        if found is not None:
-            self._states = found
+        if after is not None:
+            self._states = after
             self._explained += 0 if self._violations else len(window)
             return
-        for line in in_some_order(window, skew):
+        for line in possible_order(window, skew):
             self.follow(line)
 
     def _attempt(self, operation: Callable[[States], _T], _lines: Sequence[TraceLine], /) -> _T:
@@ -181,23 +183,27 @@ class Follower(BaseFollower[ExplicitStates]):
 
     def _would_decide(self, reason: Exception, line: TraceLine) -> str:
         """Return advice on how to get a verdict for a trace that is undecided at a line."""
-        if isinstance(reason, Unlikely):
+        if isinstance(reason, NoLikelyState):
             return f"no likely run matches line {line.number}; a verdict needs an exhaustive search"
         seen = line.observed or Observation()
-        unseen = [one.name for one in self._header.cluster.resources if one.name not in seen.states]
+        unseen = [
+            resource.name
+            for resource in self._header.cluster.resources
+            if resource.name not in seen.states
+        ]
         states = {**dict.fromkeys(unseen, ONLINE), **seen.states}
         try:
-            self.objection(replace(line, observed=replace(seen, states=states)))
+            self.violation_if_next(replace(line, observed=replace(seen, states=states)))
         except LOST:
-            return too_many(line)
-        return too_many(line, unseen)
+            return too_many_states_message(line)
+        return too_many_states_message(line, unseen)
 
 
-LOST: Final = (TooManyCandidates, TooManyOrders, Unlikely)
+LOST: Final = (TooManyCandidates, TooManyOrders, NoLikelyState)
 """The exceptions that stop a follower and leave the verdict undecided."""
 
 
-def too_many(line: TraceLine, unseen: Sequence[str] = ()) -> str:
+def too_many_states_message(line: TraceLine, unseen: Sequence[str] = ()) -> str:
     """Return the message for exceeding the state limit, with advice on how to get a verdict.
 
     Args:
@@ -205,18 +211,22 @@ def too_many(line: TraceLine, unseen: Sequence[str] = ()) -> str:
         unseen: the resources whose states it would be enough to observe after that line.
 
     >>> from clusckpt_spec.formats.events import NodeCrash
-    >>> too_many(TraceLine(7, NodeCrash("N1")), ["A", "B"]).partition("; ")[2]
+    >>> too_many_states_message(TraceLine(7, NodeCrash("N1")), ["A", "B"]).partition("; ")[2]
     'to get a verdict, record the states of A, B at that line'
     """
-    told = f"more than {LARGEST_SET} states remain possible at line {line.number}"
+    problem = f"more than {LARGEST_SET} states remain possible at line {line.number}"
     if not unseen:
-        return f"{told}; to get a verdict, trace fewer resources or observe them more often"
-    more = f" and {len(unseen) - MOST_NAMED} more" if len(unseen) > MOST_NAMED else ""
-    names = ", ".join(unseen[:MOST_NAMED])
-    return f"{told}; to get a verdict, record the states of {names}{more} at that line"
+        return f"{problem}; to get a verdict, trace fewer resources or observe them more often"
+    more = (
+        f" and {len(unseen) - MAX_NAMED_RESOURCES} more"
+        if len(unseen) > MAX_NAMED_RESOURCES
+        else ""
+    )
+    names = ", ".join(unseen[:MAX_NAMED_RESOURCES])
+    return f"{problem}; to get a verdict, record the states of {names}{more} at that line"
 
 
-def too_long(window: Window) -> str:
+def window_too_long_message(window: Window) -> str:
     """Return the message for too many lines of unknown order, with advice."""
     return (
         f"the order of {len(window)} lines starting at line {window[0].number} is unknown "

@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 import msgspec
 
 from clusckpt.files.trace_line import status_number
-from clusckpt.oracle.blame import COMES_ONLINE
+from clusckpt.oracle.blame import ONLINE_TRIGGERS
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import FailClusterResource
@@ -34,7 +34,7 @@ class WithOwnFailures:
     def __iter__(self) -> Iterator[TraceLine]:
         """Yield each line, followed by the failure events that its observation implies."""
         for line in self.lines:
-            failed = _seen_failed(line)
+            failed = _observed_failures(line)
             if not failed:
                 yield line
                 continue
@@ -42,16 +42,16 @@ class WithOwnFailures:
                 self.failures.setdefault(name, line.number)
             yield msgspec.structs.replace(line, observed=None)
             *others, last = failed
-            yield from (_failure(line, name) for name in others)
-            yield msgspec.structs.replace(_failure(line, last), observed=line.observed)
+            yield from (_failure_line(line, name) for name in others)
+            yield msgspec.structs.replace(_failure_line(line, last), observed=line.observed)
 
 
-def _seen_failed(line: TraceLine) -> list[str]:
+def _observed_failures(line: TraceLine) -> list[str]:
     """Return the resources observed as failed after an event that brings resources online.
 
     A call that returned ERROR_SUCCESS claims to have completed, so it implies no failure.
     """
-    if line.observed is None or not isinstance(line.event, COMES_ONLINE):
+    if line.observed is None or not isinstance(line.event, ONLINE_TRIGGERS):
         return []
     if isinstance(line.event, FailClusterResource):
         return []
@@ -60,5 +60,5 @@ def _seen_failed(line: TraceLine) -> list[str]:
     return [name for name, state in line.observed.states.items() if state == _FAILED]
 
 
-def _failure(line: TraceLine, resource: str) -> TraceLine:
+def _failure_line(line: TraceLine, resource: str) -> TraceLine:
     return TraceLine(line.number, FailClusterResource(resource), at=line.at, clock=line.clock)

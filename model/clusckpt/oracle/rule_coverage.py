@@ -22,7 +22,7 @@ from clusckpt.oracle.candidates import Candidate
 from clusckpt.oracle.clock_skew import skew_windows
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.factored.cell import key_path
-from clusckpt.oracle.log_observations import RULES_OF_EVENTS
+from clusckpt.oracle.log_observations import RULES_BY_EVENT_ID
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.events import CryptGenKey, Hindrance, RegistryWrite
 from clusckpt_spec.formats.trace import Header, Observation, Trace, TraceLine
@@ -45,20 +45,20 @@ def rules_tested(trace: Trace, rules: Rulebook) -> frozenset[RuleID]:
 def rules_of_line(follower: FactoredFollower, line: TraceLine) -> Iterator[RuleID]:
     """Yield the rules tested by the line that a follower has just accepted."""
     for candidates, part in follower.witnesses(line):
-        yield from at_stake(candidates, part)
+        yield from blamable_rules(candidates, part)
 
 
-def at_stake(candidates: Iterable[Candidate], line: TraceLine) -> Iterator[RuleID]:
+def blamable_rules(candidates: Iterable[Candidate], line: TraceLine) -> Iterator[RuleID]:
     """Yield the rules that would be blamed if a line's results differed from some candidates.
 
     Args:
         candidates: the states that remain possible after the line.
         line: the line, with its status and observation.
     """
-    written = isinstance(line.event, RegistryWrite)
+    is_write = isinstance(line.event, RegistryWrite)
     places = [] if line.observed is None else list(observed_places(line.observed))
     for candidate in candidates:
-        if line.returned is not None and candidate.outcome is not None and not written:
+        if line.returned is not None and candidate.outcome is not None and not is_write:
             yield candidate.outcome.rule
         for place in places:
             yield rule_of_mismatch(candidate.provenance, place)
@@ -75,25 +75,31 @@ def observed_places(seen: Observation) -> Iterator[Mismatch]:
         (Part.BACKUP, seen.backup_files),
     ]
     for part, subjects in whole:
-        yield from (_other(part, subject) for subject in subjects)
-    yield from _contents(seen)
+        yield from (_hypothetical_mismatch(part, subject) for subject in subjects)
+    yield from _observed_contents(seen)
     for event in seen.logged or ():
-        yield _other(Part.LOG, event.resource or "", rule=RULES_OF_EVENTS.get(event.id))
+        yield _hypothetical_mismatch(
+            Part.LOG, event.resource or "", rule=RULES_BY_EVENT_ID.get(event.id)
+        )
 
 
-def _contents(seen: Observation) -> Iterator[Mismatch]:
+def _observed_contents(seen: Observation) -> Iterator[Mismatch]:
     for node, tree in seen.registry.items():
         for key in tree:
-            yield _other(Part.REGISTRY, node, fold_path(canonical(parse_path(key))))
+            yield _hypothetical_mismatch(Part.REGISTRY, node, fold_path(canonical(parse_path(key))))
     for node, containers in seen.containers.items():
         for container in containers:
-            yield _other(Part.CONTAINER, node, container_id(container))
+            yield _hypothetical_mismatch(Part.CONTAINER, node, container_id(container))
     for resource, roots in seen.stored.items():
         for root in roots:
-            yield _other(Part.COPY, resource, CheckpointName(CheckpointKind.REGISTRY, fold(root)))
+            yield _hypothetical_mismatch(
+                Part.COPY, resource, CheckpointName(CheckpointKind.REGISTRY, fold(root))
+            )
 
 
-def _other(part: Part, subject: str, where: Where = None, rule: RuleID | None = None) -> Mismatch:
+def _hypothetical_mismatch(
+    part: Part, subject: str, where: Where = None, rule: RuleID | None = None
+) -> Mismatch:
     return Mismatch(part, fold(subject), where, "", "", "", rule=rule)
 
 
@@ -105,7 +111,7 @@ MOST_LINES: Final = 200
 
 
 @dataclass(frozen=True, slots=True)
-class Unread:
+class UnreadTree:
     """A tree that the Cluster service changed on a node and that the trace did not read later."""
 
     line: int
@@ -122,7 +128,7 @@ class Grounds:
     """
 
     rules: tuple[RuleID, ...]
-    unread: tuple[Unread, ...]
+    unread: tuple[UnreadTree, ...]
     lines: int
     is_whole: bool = True
 
@@ -140,35 +146,35 @@ def grounds(header: Header, lines: Iterable[TraceLine], rules: Rulebook) -> Grou
         lines: the events with their statuses and observations.
         rules: the rulebook of a reading that explains them.
     """
-    found = _grounds(FactoredFollower(header, rules), lines, header.skew)
-    if found is None or found.rules or found.is_whole:
-        return found
-    return _with_the_rest(found, lines)
+    basis = _collect_basis(FactoredFollower(header, rules), lines, header.skew)
+    if basis is None or basis.rules or basis.is_whole:
+        return basis
+    return _extend_empty_basis(basis, lines)
 
 
-def _with_the_rest(found: Grounds, lines: Iterable[TraceLine]) -> Grounds:
+def _extend_empty_basis(basis: Grounds, lines: Iterable[TraceLine]) -> Grounds:
     """Extend a basis without rules to the whole trace if no later line records a result."""
-    number = found.lines
+    number = basis.lines
     for line in islice(lines, number, None):
         if has_service_status(line) or (line.observed and any(observed_places(line.observed))):
-            return found
+            return basis
         number += 1
     return Grounds((), (), number)
 
 
 def has_service_status(line: TraceLine) -> bool:
     """Return whether a line has a status from the Cluster service, not from other Windows APIs."""
-    of_windows = isinstance(line.event, RegistryWrite | Hindrance | CryptGenKey)
-    return line.returned is not None and not of_windows
+    is_windows_call = isinstance(line.event, RegistryWrite | Hindrance | CryptGenKey)
+    return line.returned is not None and not is_windows_call
 
 
-def _grounds(
+def _collect_basis(
     follower: FactoredFollower, lines: Iterable[TraceLine], skew: float | None
 ) -> Grounds | None:
     """Collect the basis from the first lines, or return None if the follower rejects them."""
     states = number = 0
     decided: set[RuleID] = set()
-    unread: dict[tuple[Folded, FoldedPath], Unread] = {}
+    unread: dict[tuple[Folded, FoldedPath], UnreadTree] = {}
     for window in skew_windows(lines, skew):
         if states > MOST_STATES or (decided and number >= MOST_LINES):
             # Report no unread trees: a later line may still read them.
@@ -184,30 +190,31 @@ def _grounds(
         number += len(window)
         for line, state in zip(window, before, strict=True):
             if state is not None:
-                unread |= _rewritten(state, follower.sample(line), line.number)
+                unread |= _changed_trees(state, follower.sample(line), line.number)
             if line.observed is not None:
                 unread = _still_unread(unread, line.observed)
             for candidates, part in follower.witnesses(line):
-                decided.update(_decided(candidates[-1], part))
+                decided.update(_determining_rules(candidates[-1], part))
     return Grounds(tuple(sorted(decided)), tuple(unread.values()), number)
 
 
-def _decided(candidate: Candidate, line: TraceLine) -> Iterator[RuleID]:
+def _determining_rules(candidate: Candidate, line: TraceLine) -> Iterator[RuleID]:
     """Yield the rules that determined a line's status and observation."""
     if has_service_status(line) and candidate.outcome is not None:
         yield candidate.outcome.rule
     for place in () if line.observed is None else observed_places(line.observed):
-        if _is_decided(candidate, place):
+        if _is_determined_by_rule(candidate, place):
             yield rule_of_mismatch(candidate.provenance, place, line.event)
 
 
-def _is_decided(candidate: Candidate, place: Mismatch) -> bool:
+def _is_determined_by_rule(candidate: Candidate, place: Mismatch) -> bool:
     """Return whether a rule produced an observed value, as opposed to an application's write."""
     if place.part not in {Part.STATE, Part.OWNER, Part.REGISTRY, Part.CONTAINER}:
         return True
     changes = candidate.provenance.rules(place.part, place.subject)
     latest = max(
-        ((at, rule) for at, where, rule in changes if concerns(where, place.where)), default=None
+        ((moment, rule) for moment, where, rule in changes if concerns(where, place.where)),
+        default=None,
     )
     if latest is None:
         return False
@@ -219,9 +226,9 @@ def _is_decided(candidate: Candidate, place: Mismatch) -> bool:
     return place.part is Part.OWNER or latest[1] is RuleID.RESTORE_BEFORE_ONLINE
 
 
-def _rewritten(
+def _changed_trees(
     before: ClusterState, after: ClusterState, line: int
-) -> Iterator[tuple[tuple[Folded, FoldedPath], Unread]]:
+) -> Iterator[tuple[tuple[Folded, FoldedPath], UnreadTree]]:
     """Yield the checkpointed trees that differ between two states on their resource's owner."""
     for name, resource in after.resources.items():
         node = after.owner_of(name)
@@ -229,13 +236,13 @@ def _rewritten(
         for checkpoint in resource.checkpoints.values() if then is not now else ():
             root = checkpoint.root
             if root and find(then, root) != find(now, root):
-                told = Unread(line, checkpoint.given, after.nodes[node].name)
-                yield (node, checkpoint.folded_root), told
+                tree = UnreadTree(line, checkpoint.given, after.nodes[node].name)
+                yield (node, checkpoint.folded_root), tree
 
 
 def _still_unread(
-    unread: dict[tuple[Folded, FoldedPath], Unread], seen: Observation
-) -> dict[tuple[Folded, FoldedPath], Unread]:
+    unread: dict[tuple[Folded, FoldedPath], UnreadTree], seen: Observation
+) -> dict[tuple[Folded, FoldedPath], UnreadTree]:
     """Drop the trees that overlap an observed key."""
     read = {(fold(node), key_path(key)) for node, tree in seen.registry.items() for key in tree}
     above = {(node, path[:length]) for node, path in read for length in range(len(path) + 1)}

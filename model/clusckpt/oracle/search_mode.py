@@ -14,13 +14,13 @@ from clusckpt.core.names import Folded
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import internal_events
-from clusckpt.oracle.candidates import Candidate, closed, identity, unasked
+from clusckpt.oracle.candidates import Candidate, apply_internal_event, candidate_key, closed
 from clusckpt_spec.formats.events import FailoverClusterGroup, InternalEvent
 
-MOST_LIKELY: Final = 8
+MAX_LIKELY_STATES: Final = 8
 """The most states that are tracked in `SearchMode.LIKELY`."""
 
-MOST_PASSED: Final = 1_000
+MAX_VISITED_STATES: Final = 1_000
 """The most states visited in the search for quiescent states."""
 
 
@@ -33,11 +33,11 @@ class SearchMode(Enum):
     """A few states. A trace that matches one to the end conforms; any other is undecided."""
 
 
-class Unlikely(Exception):
+class NoLikelyState(Exception):
     """No tracked state matches a line, but a state that was not tracked might."""
 
 
-def reached(
+def reachable_candidates(
     candidates: Iterable[Candidate],
     rules: Rulebook,
     mode: SearchMode,
@@ -60,33 +60,33 @@ def reached(
     if mode is not SearchMode.LIKELY:
         return closed(candidates, rules, with_log=with_log, online=online)
     known: dict[object, Candidate] = {}
-    passed: set[ClusterState] = set()
+    visited: set[ClusterState] = set()
     for candidate in candidates:
-        for one in (candidate, *_at_rest(candidate, rules, passed)):
-            known.setdefault(identity(one, with_log=with_log), one)
-        if len(known) >= MOST_LIKELY:
+        for reached in (candidate, *_quiescent_candidates(candidate, rules, visited)):
+            known.setdefault(candidate_key(reached, with_log=with_log), reached)
+        if len(known) >= MAX_LIKELY_STATES:
             break
-    return list(islice(known.values(), MOST_LIKELY))
+    return list(islice(known.values(), MAX_LIKELY_STATES))
 
 
-def _at_rest(
-    candidate: Candidate, rules: Rulebook, passed: set[ClusterState]
+def _quiescent_candidates(
+    candidate: Candidate, rules: Rulebook, visited: set[ClusterState]
 ) -> Iterator[Candidate]:
     """Yield reachable states in which no internal step is enabled, avoiding visited states."""
-    waiting = [candidate]
-    while waiting and len(passed) < MOST_PASSED:
-        one = waiting.pop()
-        if one.state in passed:
+    stack = [candidate]
+    while stack and len(visited) < MAX_VISITED_STATES:
+        current = stack.pop()
+        if current.state in visited:
             continue
-        passed.add(one.state)
-        ways = list(_ways(one.state, rules))
-        if not ways:
-            yield one
-        for event in ways:
-            waiting += unasked(one, event, rules)
+        visited.add(current.state)
+        next_events = list(_representative_events(current.state, rules))
+        if not next_events:
+            yield current
+        for event in next_events:
+            stack += apply_internal_event(current, event, rules)
 
 
-def _ways(state: ClusterState, rules: Rulebook) -> Iterator[InternalEvent]:
+def _representative_events(state: ClusterState, rules: Rulebook) -> Iterator[InternalEvent]:
     """Yield the first enabled internal step; for a failover, one step for each target node."""
     possible = internal_events(state, rules)
     first = next(possible, None)
@@ -94,6 +94,6 @@ def _ways(state: ClusterState, rules: Rulebook) -> Iterator[InternalEvent]:
         return
     yield first
     if isinstance(first, FailoverClusterGroup):
-        for one in possible:
-            if isinstance(one, FailoverClusterGroup) and one.group == first.group:
-                yield one
+        for event in possible:
+            if isinstance(event, FailoverClusterGroup) and event.group == first.group:
+                yield event

@@ -50,8 +50,8 @@ class ExplicitStates:
         self, line: TraceLine, earlier: Observation | None = None
     ) -> tuple[Self, Violation | None]:
         """Return the states after a line; if there are none, the nearest ones and the violation."""
-        found, violation = followed(self.candidates, line, self.rules, self.mode, earlier)
-        return replace(self, candidates=found), violation
+        candidates, violation = followed(self.candidates, line, self.rules, self.mode, earlier)
+        return replace(self, candidates=candidates), violation
 
     def union(self, other: Self) -> Self:
         """Return the states that are in either set."""

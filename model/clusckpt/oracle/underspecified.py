@@ -11,7 +11,7 @@ from typing import Final
 
 from clusckpt.core.rules import Rulebook, rulebook
 from clusckpt.oracle.clock_skew import skew_windows
-from clusckpt.oracle.evidence import asking, with_choice
+from clusckpt.oracle.evidence import record_ambiguities, with_choice
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.verdict import Report, VerdictKind
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
@@ -20,7 +20,7 @@ from clusckpt_spec.formats.trace import Header, Trace, TraceLine
 from clusckpt_spec.readings import Reading
 
 
-def reports_on(
+def reports_by_reading(
     header: Header,
     lines: Iterable[TraceLine],
     rulebooks: Iterable[Rulebook],
@@ -48,7 +48,7 @@ def reports_on(
                 all_ended &= follower.has_ended
             if all_ended:
                 break
-    return {name: one.report() for name, one in followers.items()}
+    return {name: follower.report() for name, follower in followers.items()}
 
 
 MOST_LINES: Final = 2_000
@@ -108,8 +108,8 @@ def open_choices(
     trace = Trace(header, tuple(islice(lines, MOST_LINES)))
     short, work, is_complete = minimized or trace, 0, True
     for reading in readings:
-        found: list[OpenChoice] = []
-        for open_choice in next_to(reading, short.header, short.lines):
+        choices: list[OpenChoice] = []
+        for open_choice in alternative_choices(reading, short.header, short.lines):
             if open_choice.ambiguity in settled:
                 continue
             other = with_choice(reading, open_choice.ambiguity, open_choice.choice)
@@ -121,11 +121,11 @@ def open_choices(
                     break
             else:
                 if len(trace.lines) < MOST_LINES:
-                    found.append(open_choice)
+                    choices.append(open_choice)
             if work >= MOST_LINES:
-                return OpenChoices(tuple(found), is_complete=False)
-        if found:
-            return OpenChoices(tuple(found))
+                return OpenChoices(tuple(choices), is_complete=False)
+        if choices:
+            return OpenChoices(tuple(choices))
     return OpenChoices(is_complete=is_complete)
 
 
@@ -145,9 +145,11 @@ def _trial(trace: Trace, reading: Reading) -> Report:
     return follower.report()
 
 
-def next_to(reading: Reading, header: Header, trace: Sequence[TraceLine]) -> Iterator[OpenChoice]:
+def alternative_choices(
+    reading: Reading, header: Header, trace: Sequence[TraceLine]
+) -> Iterator[OpenChoice]:
     """Yield each other choice that could change the verdict, most recently consulted first."""
-    _, asked = asking(lambda rules: reports_on(header, trace, [rules]), reading)
+    _, asked = record_ambiguities(lambda rules: reports_by_reading(header, trace, [rules]), reading)
     for ambiguity in reversed(asked):
         for choice in AMBIGUITIES[ambiguity].choices:
             if choice.name != reading[ambiguity]:

@@ -32,60 +32,60 @@ from clusckpt_spec.formats.trace import Missing, Observation, ObservedKey, Trace
 CAPTURED: Final = 0
 """A placeholder event ID for a capture that logged no failure."""
 
-Told = tuple[int, Folded, Checkpoint]
+CheckpointReport = tuple[int, Folded, Checkpoint]
 """An event log ID, with the resource and the checkpoint that the entry is about."""
 
 
-def hindrances(state: ClusterState, line: TraceLine) -> Iterator[AnyEvent]:
+def blocking_events(state: ClusterState, line: TraceLine) -> Iterator[AnyEvent]:
     """Yield the events that would block the keys and containers whose restore failed.
 
     Args:
         state: the state before those events.
         line: the line, with its event log entries.
     """
-    for number, resource, entry in _told(state, line):
-        node = state.nodes[_node(state, line, resource)]
+    for number, resource, entry in _checkpoint_reports(state, line):
+        node = state.nodes[_observed_owner(state, line, resource)]
         if number == REGISTRY_RESTORE_FAILED and not blocked_keys(node, entry.folded_root):
             yield events.RegOpenKeyEx(node.name, entry.given, entry.view)
         if number == CRYPTO_RESTORE_FAILED and container_id(entry.given) not in node.locked:
             yield events.CryptSetProvParam(node.name, entry.given, writable=False)
 
 
-def ways_online(state: ClusterState, line: TraceLine) -> Iterator[AnyEvent]:
+def online_requests(state: ClusterState, line: TraceLine) -> Iterator[AnyEvent]:
     """Yield the requests that bring online each resource that a line shows restoring or capturing.
 
     An online resource that moves to another node needs none: it comes online there automatically.
     """
-    for number, resource, _ in _told(state, line):
-        there = state.resources[resource]
+    for number, resource, _ in _checkpoint_reports(state, line):
+        current = state.resources[resource]
         restored = number in (REGISTRY_RESTORE_FAILED, CRYPTO_RESTORE_FAILED)
-        stays = _node(state, line, resource) == state.owner_of(resource)
-        if there.state is ResourceState.ONLINE and restored and stays:
-            yield events.OfflineClusterResource(there.name)
-            yield events.OnlineClusterResource(there.name)
-        if there.state in (ResourceState.OFFLINE, ResourceState.FAILED):
-            yield events.OnlineClusterResource(there.name)
+        stays = _observed_owner(state, line, resource) == state.owner_of(resource)
+        if current.state is ResourceState.ONLINE and restored and stays:
+            yield events.OfflineClusterResource(current.name)
+            yield events.OnlineClusterResource(current.name)
+        if current.state in (ResourceState.OFFLINE, ResourceState.FAILED):
+            yield events.OnlineClusterResource(current.name)
 
 
-def changes(state: ClusterState, line: TraceLine) -> Iterator[AnyEvent]:
+def implied_writes(state: ClusterState, line: TraceLine) -> Iterator[AnyEvent]:
     """Yield a write of an unknown value for each capture, and a deletion for each failed one."""
-    for number, resource, entry in _told(state, line):
-        node = state.nodes[_node(state, line, resource)]
-        there = entry.root and find(node.registry, entry.root) is not None
-        if number == SAVE_FAILED and there:
+    for number, resource, entry in _checkpoint_reports(state, line):
+        node = state.nodes[_observed_owner(state, line, resource)]
+        root_exists = entry.root and find(node.registry, entry.root) is not None
+        if number == SAVE_FAILED and root_exists:
             yield events.RegDeleteTree(node.name, entry.given, entry.view)
         if number == CAPTURED and entry.root:
             value = f"changed before line {line.number}"
             yield events.RegSetValueEx(node.name, entry.given, "unknown", value, entry.view)
 
 
-def _told(state: ClusterState, line: TraceLine) -> Iterator[Told]:
+def _checkpoint_reports(state: ClusterState, line: TraceLine) -> Iterator[CheckpointReport]:
     """Yield the checkpoints that a line mentions in event log entries or as a capture."""
     logged = () if line.observed is None else line.observed.logged or ()
-    told = [(entry.id, entry.resource, entry.about) for entry in logged]
-    if isinstance(line.event, events.CaptureCheckpoint) and not told:
-        told.append((CAPTURED, line.event.resource, line.event.checkpoint))
-    for number, name, about in told:
+    reports = [(entry.id, entry.resource, entry.about) for entry in logged]
+    if isinstance(line.event, events.CaptureCheckpoint) and not reports:
+        reports.append((CAPTURED, line.event.resource, line.event.checkpoint))
+    for number, name, about in reports:
         resource = state.resources.get(fold(name or ""))
         if resource is None or about is None:
             continue
@@ -94,14 +94,14 @@ def _told(state: ClusterState, line: TraceLine) -> Iterator[Told]:
                 yield number, fold(resource.name), entry
 
 
-def _node(state: ClusterState, line: TraceLine, resource: Folded) -> Folded:
+def _observed_owner(state: ClusterState, line: TraceLine, resource: Folded) -> Folded:
     """Return the observed owner of a resource, or else its owner in the state."""
     seen = {} if line.observed is None else line.observed.owners
     owners = {fold(group): fold(node) for group, node in seen.items()}
     return owners.get(state.resources[resource].group, state.owner_of(resource))
 
 
-_TO_STATE: dict[str, Callable[[str], AnyEvent]] = {
+_REQUEST_BY_STATE: dict[str, Callable[[str], AnyEvent]] = {
     "Online": events.OnlineClusterResource,
     "Offline": events.OfflineClusterResource,
     "Failed": events.FailClusterResource,
@@ -109,11 +109,11 @@ _TO_STATE: dict[str, Callable[[str], AnyEvent]] = {
 """The request that leads to each resource state, by the state's label."""
 
 
-_MOST_TRIED = 3
+_MAX_SAMPLES = 3
 """The most states from which missing events are inferred."""
 
 
-def bridged(
+def assume_missing_events(
     states: States, line: TraceLine, kinds: Sequence[Missing]
 ) -> tuple[States, Assumption] | None:
     """Return the first assumption that makes a rejected line match, with its states, or None.
@@ -123,30 +123,32 @@ def bridged(
         line: the line that matches none of them.
         kinds: the kinds of events that the log lacks.
     """
-    blind = replace(line, observed=None)
-    after, violation = states.after(blind)
-    for assumed in assumptions(after.samples(line)[:_MOST_TRIED], line, kinds):
+    unobserved = replace(line, observed=None)
+    after, violation = states.after(unobserved)
+    for assumed in assumptions(after.samples(line)[:_MAX_SAMPLES], line, kinds):
         if violation is not None and not assumed.before:
             continue
-        found = _under(assumed, states, after, line)
-        if found is not None:
-            return found, assumed
+        result = _apply_assumption(assumed, states, after, line)
+        if result is not None:
+            return result, assumed
     return None
 
 
-def _under(assumed: Assumption, before: States, after: States, line: TraceLine) -> States | None:
+def _apply_assumption(
+    assumed: Assumption, before: States, after: States, line: TraceLine
+) -> States | None:
     """Return the states after a line under an assumption, or None if it still does not match."""
     steps = [TraceLine(line.number, event) for event in assumed.events]
     if assumed.before:
         steps.append(line)
     else:
         steps[-1] = replace(steps[-1], observed=line.observed)
-    found = before if assumed.before else after
+    states = before if assumed.before else after
     for step in steps:
-        found, violation = found.after(step)
+        states, violation = states.after(step)
         if violation is not None:
             return None
-    return found
+    return states
 
 
 def assumptions(
@@ -160,72 +162,78 @@ def assumptions(
         kinds: the kinds of events that the log lacks.
     """
     for candidate in after:
-        every = tuple(dict.fromkeys(_unlogged(candidate.state, line, kinds)))
-        if not every:
+        inferred = tuple(dict.fromkeys(_inferred_events(candidate.state, line, kinds)))
+        if not inferred:
             continue
-        yield Assumption(line.number, every, before=False)
-        yield Assumption(line.number, every, before=True)
+        yield Assumption(line.number, inferred, before=False)
+        yield Assumption(line.number, inferred, before=True)
         for node in sorted(entry.name for entry in candidate.state.nodes.values()):
-            elsewhere = tuple(_on(node, event) for event in every)
-            if elsewhere != every:
+            elsewhere = tuple(_on_node(node, event) for event in inferred)
+            if elsewhere != inferred:
                 yield Assumption(line.number, elsewhere, before=True)
 
 
-def _unlogged(state: ClusterState, line: TraceLine, kinds: Sequence[Missing]) -> Iterator[AnyEvent]:
+def _inferred_events(
+    state: ClusterState, line: TraceLine, kinds: Sequence[Missing]
+) -> Iterator[AnyEvent]:
     """Yield, in order, the events of these kinds that would make a state match a line."""
     seen = line.observed or Observation()
     if "hindrances" in kinds:
-        yield from hindrances(state, line)
+        yield from blocking_events(state, line)
     if "ownership" in kinds:
-        yield from _ownership(state, seen)
+        yield from _ownership_events(state, seen)
     if "lifecycle" in kinds:
-        yield from _lifecycle(state, seen)
-        yield from ways_online(state, line)
+        yield from _lifecycle_events(state, seen)
+        yield from online_requests(state, line)
     if "registry" in kinds:
-        yield from _writes(state, seen)
-        yield from changes(state, line)
+        yield from _registry_events(state, seen)
+        yield from implied_writes(state, line)
 
 
-def _ownership(state: ClusterState, seen: Observation) -> Iterator[AnyEvent]:
+def _ownership_events(state: ClusterState, seen: Observation) -> Iterator[AnyEvent]:
     for group, node in seen.owners.items():
         if state.groups[fold(group)].owner != fold(node):
             yield events.MoveClusterGroup(group, node)
 
 
-def _lifecycle(state: ClusterState, seen: Observation) -> Iterator[AnyEvent]:
+def _lifecycle_events(state: ClusterState, seen: Observation) -> Iterator[AnyEvent]:
     for name, label in seen.states.items():
         resource = state.resources.get(fold(name))
-        if resource is not None and state_label(resource.state) != label and label in _TO_STATE:
-            yield _TO_STATE[label](name)
+        if (
+            resource is not None
+            and state_label(resource.state) != label
+            and label in _REQUEST_BY_STATE
+        ):
+            yield _REQUEST_BY_STATE[label](name)
 
 
-def _writes(state: ClusterState, seen: Observation) -> Iterator[AnyEvent]:
+def _registry_events(state: ClusterState, seen: Observation) -> Iterator[AnyEvent]:
     for node, tree in seen.registry.items():
         for text, key in tree.items():
-            there = find(state.nodes[fold(node)].registry, canonical(parse_path(text)))
-            if not observed_matches(there, key):
-                yield from _to_key(node, text, key, there)
+            current = find(state.nodes[fold(node)].registry, canonical(parse_path(text)))
+            if not observed_matches(current, key):
+                yield from _writes_to_match(node, text, key, current)
 
 
-def _to_key(
-    node: str, text: str, key: ObservedKey, there: RegistryKey | None
+def _writes_to_match(
+    node: str, text: str, key: ObservedKey, current: RegistryKey | None
 ) -> Iterator[AnyEvent]:
     """Yield the writes that make a key match its observation."""
     if key is None:
         yield events.RegDeleteTree(node, text)
         return
-    if there is None:
+    if current is None:
         yield events.RegCreateKeyEx(node, text)
     for name, written in key.items():
-        if observed_matches(there, {name: written}):
+        if observed_matches(current, {name: written}):
             continue
         if written is not None:
             yield events.RegSetValueEx(node, text, name, written)
-        elif there is not None:
+        elif current is not None:
             yield events.RegDeleteValue(node, text, name)
 
 
-def _on(node: str, event: AnyEvent) -> AnyEvent:
+def _on_node(node: str, event: AnyEvent) -> AnyEvent:
     """Return a registry write redirected to another node; any other event is unchanged."""
     match event:
         case events.RegSetValueEx():

@@ -13,10 +13,10 @@ from clusckpt.oracle.alternative_blame import OtherRule, capture_or_restore
 from clusckpt.oracle.blame import (
     NO_COPY,
     Mismatch,
-    rule_of_impossible,
+    rule_of_impossible_event,
     rule_of_mismatch,
-    rule_of_unasked,
-    was_looked_at,
+    rule_of_side_effect,
+    was_observed,
 )
 from clusckpt.oracle.candidates import Candidate
 from clusckpt_spec.api.status import Status
@@ -85,7 +85,7 @@ class Report:
         return self.violations[0] if self.violations else None
 
 
-MOST_ALLOWED = 8
+MAX_ALLOWED_VALUES = 8
 """The most allowed values that a violation lists. Delayed captures can allow many."""
 
 
@@ -99,17 +99,19 @@ def status_name(number: int) -> str:
     return f"{known[number]} ({number})" if number in known else str(number)
 
 
-def impossible(line: TraceLine) -> Violation:
+def impossible_event(line: TraceLine) -> Violation:
     """Return the violation for an event that cannot happen in any possible state."""
-    rule = rule_of_impossible(line.event)
+    rule = rule_of_impossible_event(line.event)
     name = type(line.event).__name__
     return Violation(line.number, name, f"{name} happened", ("it cannot happen here",), rule)
 
 
-def wrong_status(every: list[Candidate], line: TraceLine) -> Violation:
+def wrong_status(candidates: list[Candidate], line: TraceLine) -> Violation:
     """Return the violation for a call whose status differs from that of every outcome."""
-    allowed = {one.outcome.status for one in every if one.outcome is not None}
-    rule = min(one.outcome.rule for one in every if one.outcome is not None)
+    allowed = {
+        candidate.outcome.status for candidate in candidates if candidate.outcome is not None
+    }
+    rule = min(candidate.outcome.rule for candidate in candidates if candidate.outcome is not None)
     got = status_name(status_number(line.returned if line.returned is not None else 0))
     names = tuple(sorted(f"returned {_status_text(status)}" for status in allowed))
     return Violation(line.number, type(line.event).__name__, f"returned {got}", names, rule)
@@ -124,7 +126,7 @@ def _status_text(status: Status) -> str:
 def wrong_observation(
     before: Iterable[Candidate],
     possible: list[Candidate],
-    wrong: list[list[Mismatch]],
+    mismatches: list[list[Mismatch]],
     line: TraceLine,
     earlier: Observation | None = None,
 ) -> Violation:
@@ -135,26 +137,31 @@ def wrong_observation(
     contents. `before` and `earlier` are the candidates and the observation before the line.
     """
 
-    def rank(at: int) -> tuple[object, ...]:
-        first = wrong[at][0]
+    def rank(index: int) -> tuple[object, ...]:
+        first = mismatches[index][0]
         # If a registry changed, a run in which the restore happened is the better match.
-        is_untouched = first.part is Part.REGISTRY and not possible[at].touches(
+        is_untouched = first.part is Part.REGISTRY and not possible[index].touches(
             first.part, first.subject
         )
-        return distance(wrong[at]), is_untouched, _place(first)
+        return distance(mismatches[index]), is_untouched, _mismatch_sort_key(first)
 
-    at = min(range(len(possible)), key=rank)
-    mismatch = _cause(wrong[at], line)
-    closest = distance(wrong[at])[0]
-    near = [found for found in wrong if distance(found)[0] == closest]
-    allowed = {one.allowed for found in near for one in found if one.what == mismatch.what}
-    values = sorted(allowed, key=_by_number)
-    shown = [f"{mismatch.what}: {text}" for text in values[:MOST_ALLOWED]]
-    if len(values) > MOST_ALLOWED:
-        shown.append(f"{mismatch.what}: {len(values) - MOST_ALLOWED} more possible values")
-    rule, or_else = _blamed(possible[at], mismatch, line, earlier), None
+    index = min(range(len(possible)), key=rank)
+    mismatch = _primary_mismatch(mismatches[index], line)
+    closest = distance(mismatches[index])[0]
+    near = [differences for differences in mismatches if distance(differences)[0] == closest]
+    allowed = {
+        other.allowed
+        for differences in near
+        for other in differences
+        if other.what == mismatch.what
+    }
+    values = sorted(allowed, key=_natural_sort_key)
+    shown = [f"{mismatch.what}: {text}" for text in values[:MAX_ALLOWED_VALUES]]
+    if len(values) > MAX_ALLOWED_VALUES:
+        shown.append(f"{mismatch.what}: {len(values) - MAX_ALLOWED_VALUES} more possible values")
+    rule, or_else = _blamed_rule(possible[index], mismatch, line, earlier), None
     if rule is RuleID.RESTORE_BEFORE_ONLINE and mismatch.part is Part.REGISTRY and line.observed:
-        rule, or_else = capture_or_restore(before, possible[at], mismatch, line.observed)
+        rule, or_else = capture_or_restore(before, possible[index], mismatch, line.observed)
     return Violation(
         line=line.number,
         event=type(line.event).__name__,
@@ -165,65 +172,79 @@ def wrong_observation(
     )
 
 
-def _cause(found: list[Mismatch], line: TraceLine) -> Mismatch:
+def _primary_mismatch(mismatches: list[Mismatch], line: TraceLine) -> Mismatch:
     """Choose the mismatch to report. A move captures before it restores, so its copy is first."""
-    if isinstance(line.event, MoveClusterGroup) and found[0].part is Part.REGISTRY:
-        return next((one for one in found if one.part is Part.COPY), found[0])
-    return found[0]
+    if isinstance(line.event, MoveClusterGroup) and mismatches[0].part is Part.REGISTRY:
+        return next(
+            (mismatch for mismatch in mismatches if mismatch.part is Part.COPY), mismatches[0]
+        )
+    return mismatches[0]
 
 
-def _blamed(
+def _blamed_rule(
     candidate: Candidate, mismatch: Mismatch, line: TraceLine, earlier: Observation | None
 ) -> RuleID:
     """Return the violated rule: the event's own, if it changed something that it should not."""
-    of_event = None if candidate.outcome is None else candidate.outcome.rule
+    event_rule = None if candidate.outcome is None else candidate.outcome.rule
     touched = candidate.touches(mismatch.part, mismatch.subject)
-    if of_event and not mismatch.rule and not touched and was_looked_at(earlier, mismatch):
-        return rule_of_unasked(candidate.state, mismatch, line.event, of_event)
-    if of_event in _ADDS_A_VIEW and _is_of_the_added(mismatch, line) and mismatch.got != NO_COPY:
-        return of_event
+    if event_rule and not mismatch.rule and not touched and was_observed(earlier, mismatch):
+        return rule_of_side_effect(candidate.state, mismatch, line.event, event_rule)
+    if (
+        event_rule in _VIEW_SPECIFIC_ADDS
+        and _is_in_added_copy(mismatch, line)
+        and mismatch.got != NO_COPY
+    ):
+        return event_rule
     return rule_of_mismatch(candidate.provenance, mismatch, line.event)
 
 
-def _is_of_the_added(mismatch: Mismatch, line: TraceLine) -> bool:
+def _is_in_added_copy(mismatch: Mismatch, line: TraceLine) -> bool:
     """Return whether a mismatch is in the stored copy of the root that a control code names."""
     root = getattr(line.event, "input", None)
     return mismatch.part is Part.COPY and (root is None or fold(root) == fold(mismatch.place[-1]))
 
 
-_ADDS_A_VIEW: Final = (RuleID.ADD_REGISTRY_32BIT, RuleID.ADD_REGISTRY_64BIT)
+_VIEW_SPECIFIC_ADDS: Final = (RuleID.ADD_REGISTRY_32BIT, RuleID.ADD_REGISTRY_64BIT)
 """If one of these adds captures a wrong tree, it has read the wrong registry view."""
 
 
-def nearest(possible: list[Candidate], wrong: list[list[Mismatch]]) -> list[Candidate]:
+def nearest_candidates(
+    possible: list[Candidate], mismatches: list[list[Mismatch]]
+) -> list[Candidate]:
     """Return the candidates that are nearest to the observation, in a deterministic order."""
-    least = min(map(distance, wrong))
-    near = [(_place(found[0]), at) for at, found in enumerate(wrong) if distance(found) == least]
-    return [possible[at] for _, at in sorted(near)]
+    least = min(map(distance, mismatches))
+    near = [
+        (_mismatch_sort_key(differences[0]), index)
+        for index, differences in enumerate(mismatches)
+        if distance(differences) == least
+    ]
+    return [possible[index] for _, index in sorted(near)]
 
 
-def _place(mismatch: Mismatch) -> tuple[int, str, str]:
+def _mismatch_sort_key(mismatch: Mismatch) -> tuple[int, str, str]:
     """Return a sort key that makes the reported mismatch independent of the candidates' order."""
     return list(Part).index(mismatch.part), mismatch.what, mismatch.allowed
 
 
-def _by_number(text: str) -> list[tuple[int, str]]:
+def _natural_sort_key(text: str) -> list[tuple[int, str]]:
     """Return a sort key that orders the numbers in a text by value, however long they are.
 
-    >>> sorted(["v = 10", "v = 'a'", "v = 9"], key=_by_number)
+    >>> sorted(["v = 10", "v = 'a'", "v = 9"], key=_natural_sort_key)
     ['v = 9', 'v = 10', "v = 'a'"]
     """
     parts = re.split("([0-9]+)", text)
     numbers = parts[1::2]
-    worth = [number.lstrip("0") for number in numbers]
+    stripped = [number.lstrip("0") for number in numbers]
     keys = [(0, part) for part in parts]
-    keys[1::2] = [(len(number), number) for number in worth]
+    keys[1::2] = [(len(number), number) for number in stripped]
     return keys
 
 
-def distance(wrong: list[Mismatch]) -> tuple[int, int]:
+def distance(mismatches: list[Mismatch]) -> tuple[int, int]:
     """Count a candidate's mismatches: first those in resource states and owners, then all."""
-    return sum(one.part in (Part.STATE, Part.OWNER) for one in wrong), len(wrong)
+    return sum(mismatch.part in (Part.STATE, Part.OWNER) for mismatch in mismatches), len(
+        mismatches
+    )
 
 
 class RuleBroken(AssertionError):

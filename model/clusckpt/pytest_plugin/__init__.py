@@ -55,8 +55,8 @@ def __getattr__(name: str) -> object:
     if name not in __all__:
         message = f"module {__name__!r} has no attribute {name!r}"
         raise AttributeError(message)
-    home = "clusters" if name == "SmallCluster" else "oracle"
-    return getattr(import_module(f"{__name__}.{home}"), name)
+    module = "clusters" if name == "SmallCluster" else "oracle"
+    return getattr(import_module(f"{__name__}.{module}"), name)
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
@@ -77,8 +77,8 @@ def pytest_configure(config: pytest.Config) -> None:
         pytest.UsageError: if no built-in reading has a selected name.
     """
     config.addinivalue_line("markers", _MARKER)
-    if _names(config):
-        _readings(config)
+    if _selected_names(config):
+        _selected_readings(config)
 
 
 @pytest.fixture
@@ -97,7 +97,7 @@ def checkpoint_oracle(request: pytest.FixtureRequest) -> CheckpointOracle:
     """A test oracle. Call begin(cluster), then saw(...) per event; a violation fails the test."""
     from clusckpt.pytest_plugin.oracle import CheckpointOracle
 
-    oracle = CheckpointOracle(_readings(request.config))
+    oracle = CheckpointOracle(_selected_readings(request.config))
     _ORACLES[request.node] = oracle
     return oracle
 
@@ -114,12 +114,12 @@ def pytest_runtest_call(item: pytest.Item) -> None:
 def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) -> None:
     """Attach the oracle's verdicts to a test before pytest creates its report."""
     if call.when == "call" and item in _ORACLES:
-        _note(item, _ORACLES[item])
+        _record_verdicts(item, _ORACLES[item])
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
     """Print how many traces were checked and which rules they exercised."""
-    from clusckpt.pytest_plugin.summary import told
+    from clusckpt.pytest_plugin.summary import summary_lines
 
     calls = [
         report
@@ -127,27 +127,29 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
         for report in reports
         if getattr(report, "when", None) == "call"
     ]
-    lines = told(one for report in calls for one in report.user_properties)
+    lines = summary_lines(entry for report in calls for entry in report.user_properties)
     if lines:
         terminalreporter.section("clusckpt")
     for line in lines:
         terminalreporter.write_line(line)
 
 
-def _note(item: pytest.Item, oracle: CheckpointOracle) -> None:
-    from clusckpt.pytest_plugin.summary import written
+def _record_verdicts(item: pytest.Item, oracle: CheckpointOracle) -> None:
+    from clusckpt.pytest_plugin.summary import verdict_property
 
-    item.user_properties += [written(kind.value, rules) for kind, rules in oracle.verdicts()]
+    item.user_properties += [
+        verdict_property(kind.value, rules) for kind, rules in oracle.verdicts()
+    ]
     if oracle.is_broken:
         item.add_report_section("call", "trace for clusckpt check", oracle.text())
 
 
-def _names(config: pytest.Config) -> Sequence[str]:
+def _selected_names(config: pytest.Config) -> Sequence[str]:
     chosen: list[str] = config.getoption(_OPTION) or config.getini(_INI)
     return chosen
 
 
-def _readings(config: pytest.Config) -> list[Reading]:
+def _selected_readings(config: pytest.Config) -> list[Reading]:
     """Return the selected readings, or the default one.
 
     Raises:
@@ -155,7 +157,7 @@ def _readings(config: pytest.Config) -> list[Reading]:
     """
     from clusckpt_spec.readings import READINGS
 
-    names = _names(config) or [DEFAULT_READING]
+    names = _selected_names(config) or [DEFAULT_READING]
     for name in names:
         if name not in READINGS:
             message = f"{_OPTION}: unknown reading {name!r}; expected one of {', '.join(READINGS)}"

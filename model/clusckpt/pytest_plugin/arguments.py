@@ -10,14 +10,14 @@ from clusckpt.files.trace_line import CALLS
 from clusckpt_spec.formats.events import AnyEvent, Event
 from clusckpt_spec.formats.trace import Moment, Observation
 
-OBSERVED: Final = Observation.__struct_fields__
+OBSERVATION_FIELDS: Final = Observation.__struct_fields__
 """The keyword arguments that belong to the observation. No event has a field with these names."""
 
 Fields = dict[str, object]
 
 
-def fields_told(
-    call: AnyEvent | str, observed: Observation | None, told: Fields, source: FileLine
+def line_fields(
+    call: AnyEvent | str, observed: Observation | None, keywords: Fields, source: FileLine
 ) -> Fields:
     """Return the fields of a trace line: those of the call, and `observed`.
 
@@ -30,19 +30,21 @@ def fields_told(
     Raises:
         UnusableInput: if a field is unknown or is given twice.
 
-    >>> fields_told("NodeCrash", None, {"node": "N1", "owners": {"G": "N2"}}, FileLine("a"))
+    >>> line_fields("NodeCrash", None, {"node": "N1", "owners": {"G": "N2"}}, FileLine("a"))
     {'call': 'NodeCrash', 'node': 'N1', 'observed': {'owners': {'G': 'N2'}}}
     """
-    event = _event(call, source)
+    event = _event_fields(call, source)
     if kind := CALLS.get(str(event.get("call"))):
-        _refuse_unknown(told, [*kind.__struct_fields__, "returned", "observed", *OBSERVED], source)
-    loose = _plain(told, source)
-    parts = {name: loose.pop(name) for name in OBSERVED if name in loose}
-    seen = _joined({} if observed is None else _plain(observed, source), parts, source)
-    return _joined(event, loose, source) | ({"observed": seen} if seen else {})
+        _reject_unknown_fields(
+            keywords, [*kind.__struct_fields__, "returned", "observed", *OBSERVATION_FIELDS], source
+        )
+    call_fields = _plain(keywords, source)
+    parts = {name: call_fields.pop(name) for name in OBSERVATION_FIELDS if name in call_fields}
+    seen = _merge_fields({} if observed is None else _plain(observed, source), parts, source)
+    return _merge_fields(event, call_fields, source) | ({"observed": seen} if seen else {})
 
 
-def _event(call: object, source: FileLine) -> Fields:
+def _event_fields(call: object, source: FileLine) -> Fields:
     if isinstance(call, str):
         return {"call": call}
     if isinstance(call, Event | Mapping):
@@ -55,16 +57,16 @@ def _plain(given: object, source: FileLine) -> Fields:
     return cast("Fields", plain(given, source))
 
 
-def _refuse_unknown(told: Iterable[str], known: Sequence[str], source: FileLine) -> None:
-    for word in told:
-        if word not in known and word not in Moment.__struct_fields__:
-            advice = did_you_mean(word, known, "remove it")
-            fault = Fault(f"unknown field {quoted(word)}", f"the fields {listed(known)}", advice)
+def _reject_unknown_fields(names: Iterable[str], known: Sequence[str], source: FileLine) -> None:
+    for name in names:
+        if name not in known and name not in Moment.__struct_fields__:
+            advice = did_you_mean(name, known, "remove it")
+            fault = Fault(f"unknown field {quoted(name)}", f"the fields {listed(known)}", advice)
             raise source.refusal((), fault)
 
 
-def _joined(told: Fields, more: Fields, source: FileLine) -> Fields:
-    for name in told.keys() & more.keys():
+def _merge_fields(fields: Fields, more: Fields, source: FileLine) -> Fields:
+    for name in fields.keys() & more.keys():
         fault = Fault(f"duplicate field {quoted(name)}", "each field once", "remove one of them")
         raise source.refusal((), fault)
-    return told | more
+    return fields | more

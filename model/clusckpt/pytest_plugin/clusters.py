@@ -20,10 +20,10 @@ from clusckpt_spec.formats.cluster import (
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
 from clusckpt_spec.formats.values import WrittenTree
 
-GROUP = "G"
+DEFAULT_GROUP = "G"
 """The group of every resource that `groups` does not mention."""
 
-PLACE = "checkpoint_cluster"
+FIXTURE_NAME = "checkpoint_cluster"
 
 EXAMPLES = {
     "nodes": '["N1", "N2"]',
@@ -73,13 +73,13 @@ class SmallCluster:
         Raises:
             UnusableInput: if a field has the wrong type, such as a string instead of a list.
         """
-        for name, kind in _kinds().items():
-            source = FileLine(PLACE, None, (name,))
+        for name, kind in _field_types().items():
+            source = FileLine(FIXTURE_NAME, None, (name,))
             try:
                 converted(plain(getattr(self, name), source), kind, source)
-            except UnusableInput as refused:
+            except UnusableInput as error:
                 advice = f"for example, use {name}={EXAMPLES[name]}"
-                raise UnusableInput(PLACE, None, refused.came, refused.allowed, advice) from None
+                raise UnusableInput(FIXTURE_NAME, None, error.came, error.allowed, advice) from None
 
     def __call__(self, **changes: Any) -> "SmallCluster":  # noqa: ANN401 - as `replace` takes them
         """Return a copy with some fields replaced.
@@ -87,12 +87,12 @@ class SmallCluster:
         Raises:
             UnusableInput: if there is no field of that name.
         """
-        known = [one.name for one in fields(self)]
+        known = [definition.name for definition in fields(self)]
         for name in changes:
             if name not in known:
                 came, allowed = f"unknown field {quoted(name)}", ", ".join(known)
                 advice = did_you_mean(name, known, "remove it")
-                raise UnusableInput(PLACE, None, came, allowed, advice)
+                raise UnusableInput(FIXTURE_NAME, None, came, allowed, advice)
         return replace(self, **changes)
 
     @property
@@ -102,29 +102,36 @@ class SmallCluster:
         Raises:
             UnusableInput: if the cluster's names are inconsistent.
         """
-        registry = self._every_root() if self.registry is None else dict(self.registry)
+        registry = self._default_registry() if self.registry is None else dict(self.registry)
         cluster = Cluster(CLUSTER_FORMAT, tuple(self.nodes), self._groups(), self._resources())
         header = Header(TRACE_FORMAT, cluster, registry=registry, containers=dict(self.containers))
-        return checked_header(PLACE, header)
+        return checked_header(FIXTURE_NAME, header)
 
     def _groups(self) -> tuple[Group, ...]:
-        named = {**{name: self.groups.get(name, GROUP) for name in self.resources}, **self.groups}
+        named = {
+            **{name: self.groups.get(name, DEFAULT_GROUP) for name in self.resources},
+            **self.groups,
+        }
         groups = dict.fromkeys([*named.values(), *self.owners])
-        return tuple(Group(one, owner=self.owners.get(one, _first(self.nodes))) for one in groups)
+        return tuple(
+            Group(group, owner=self.owners.get(group, _first(self.nodes))) for group in groups
+        )
 
     def _resources(self) -> tuple[Resource, ...]:
         return tuple(
-            Resource(name, self.groups.get(name, GROUP), registry_checkpoints=_roots(roots))
+            Resource(name, self.groups.get(name, DEFAULT_GROUP), registry_checkpoints=_roots(roots))
             for name, roots in self.resources.items()
         )
 
-    def _every_root(self) -> dict[str, WrittenTree]:
-        tree: WrittenTree = {root: {"Port": 1} for each in self.resources.values() for root in each}
+    def _default_registry(self) -> dict[str, WrittenTree]:
+        tree: WrittenTree = {
+            root: {"Port": 1} for roots in self.resources.values() for root in roots
+        }
         return {self.nodes[0]: tree} if self.nodes and tree else {}
 
 
 @cache
-def _kinds() -> dict[str, Any]:
+def _field_types() -> dict[str, Any]:
     """Return the type of each field of `SmallCluster`."""
     return get_type_hints(SmallCluster, include_extras=True)
 

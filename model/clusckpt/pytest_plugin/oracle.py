@@ -16,7 +16,7 @@ from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.rule_coverage import rules_of_line
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pages.counterexample import story
-from clusckpt.pytest_plugin.arguments import fields_told
+from clusckpt.pytest_plugin.arguments import line_fields
 from clusckpt.pytest_plugin.clusters import SmallCluster
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Header, Observation, Trace, TraceLine
@@ -26,7 +26,7 @@ from clusckpt_spec.register import RuleID, rule
 Verdict = tuple[JudgementKind, tuple[RuleID, ...]]
 """The verdict on one trace, and the rules that the trace exercised."""
 
-_PLACE = "checkpoint_oracle"
+_FIXTURE_NAME = "checkpoint_oracle"
 _NOTHING_TESTED = (
     "nothing was tested because no result was recorded; pass saw() a return value "
     "(returned=...) or an observation (states=..., registry=...)"
@@ -58,8 +58,8 @@ class CheckpointOracle:
 
     def __init__(self, readings: Sequence[Reading]) -> None:
         """Set the readings. Call `begin` before recording any event."""
-        needs_list(_PLACE, readings or None, "a list of readings", "use [WINDOWS_OBSERVED]")
-        self._rulebooks = [rulebook(one) for one in readings]
+        needs_list(_FIXTURE_NAME, readings or None, "a list of readings", "use [WINDOWS_OBSERVED]")
+        self._rulebooks = [rulebook(reading) for reading in readings]
         self._followers: dict[str, FactoredFollower] = {}
         self._header: Header | None = None
         self._names: ClusterNames | None = None
@@ -80,7 +80,9 @@ class CheckpointOracle:
         self.check()
         self._earlier = self.verdicts()
         header = (
-            cluster.header if isinstance(cluster, SmallCluster) else checked_header(_PLACE, cluster)
+            cluster.header
+            if isinstance(cluster, SmallCluster)
+            else checked_header(_FIXTURE_NAME, cluster)
         )
         self._header, self._names, self._lines = header, ClusterNames.of(header.cluster), []
         self._expected, self._tested = None, set()
@@ -94,7 +96,7 @@ class CheckpointOracle:
         *,
         returned: int | str | None = None,
         observed: Observation | None = None,
-        **told: object,
+        **keywords: object,
     ) -> None:
         """Record and check one event, with its status and the observation made after it.
 
@@ -110,10 +112,10 @@ class CheckpointOracle:
             UnusableInput: if the arguments are not a valid trace line for this cluster.
         """
         __tracebackhide__ = True
-        names = self._ready()
+        names = self._require_begun()
         number = len(self._lines) + 2
-        fields = fields_told(call, observed, told, FileLine(_PLACE, number))
-        line = line_of(fields | {"returned": returned}, _PLACE, number, names)
+        fields = line_fields(call, observed, keywords, FileLine(_FIXTURE_NAME, number))
+        line = line_of(fields | {"returned": returned}, _FIXTURE_NAME, number, names)
         self._lines.append(line)
         self._has_results |= line.returned is not None or line.observed is not None
         for follower in self._followers.values():
@@ -183,7 +185,7 @@ class CheckpointOracle:
         elif not self._has_results:
             message = _NOTHING_TESTED
         if message:
-            warnings.warn(f"{_PLACE}: {message}", UndecidedWarning, stacklevel=2)
+            warnings.warn(f"{_FIXTURE_NAME}: {message}", UndecidedWarning, stacklevel=2)
 
     @property
     def trace(self) -> Trace | None:
@@ -194,7 +196,9 @@ class CheckpointOracle:
     def consistent_readings(self) -> tuple[str, ...]:
         """The names of all built-in readings that explain the recorded trace."""
         trace = self.trace
-        return () if trace is None else tuple(one.name for one in consistent_readings(trace))
+        return (
+            () if trace is None else tuple(reading.name for reading in consistent_readings(trace))
+        )
 
     def verdicts(self) -> list[Verdict]:
         """Return each trace's verdict, and the rules that it exercised under the first reading."""
@@ -207,10 +211,12 @@ class CheckpointOracle:
         """Return the recorded trace in the trace file format."""
         return "" if self.trace is None else dump_trace(self.trace)
 
-    def _ready(self) -> ClusterNames:
+    def _require_begun(self) -> ClusterNames:
         if self._names is None:
             came, allowed = "a call to saw() before begin()", "begin(cluster) first, then saw(...)"
-            raise UnusableInput(_PLACE, None, came, allowed, "call begin(checkpoint_cluster)")
+            raise UnusableInput(
+                _FIXTURE_NAME, None, came, allowed, "call begin(checkpoint_cluster)"
+            )
         return self._names
 
     def _message(self, report: Report) -> str:

@@ -4,36 +4,39 @@ from collections import Counter
 from collections.abc import Iterable
 from typing import Final
 
-KEY: Final = "clusckpt"
+PROPERTY_NAME: Final = "clusckpt"
 """The name of the user property that holds the verdict on a test's trace."""
 
 
-def written(verdict: str, rules: Iterable[str]) -> tuple[str, str]:
+def verdict_property(verdict: str, rules: Iterable[str]) -> tuple[str, str]:
     """Return the user property for one trace: its verdict and the rules that it exercised.
 
-    >>> written("conforms", ["CKPT-CAPTURE-ONLINE"])
+    >>> verdict_property("conforms", ["CKPT-CAPTURE-ONLINE"])
     ('clusckpt', 'conforms: CKPT-CAPTURE-ONLINE')
     """
-    return KEY, f"{verdict}: {', '.join(rules)}"
+    return PROPERTY_NAME, f"{verdict}: {', '.join(rules)}"
 
 
-def told(properties: Iterable[tuple[str, object]]) -> list[str]:
+def summary_lines(properties: Iterable[tuple[str, object]]) -> list[str]:
     """Return the lines of the summary, or none if no test recorded a trace.
 
     Args:
         properties: the user properties of all tests.
 
-    >>> for line in told([written("conforms", ["CKPT-B", "CKPT-A"]), written("violates", [])]):
+    >>> first = verdict_property("conforms", ["CKPT-B", "CKPT-A"])
+    >>> for line in summary_lines([first, verdict_property("violates", [])]):
     ...     print(line)
     2 traces checked: 1 conforms, 1 violates
     2 rules exercised: CKPT-A, CKPT-B
     """
-    texts = [value for name, value in properties if name == KEY and isinstance(value, str)]
+    texts = [
+        value for name, value in properties if name == PROPERTY_NAME and isinstance(value, str)
+    ]
     if not texts:
         return []
-    parted = [text.partition(": ") for text in texts]
-    verdicts = Counter(verdict for verdict, _, _ in parted)
-    rules = {one for _, _, listed in parted for one in listed.split(", ") if one}
+    split = [text.partition(": ") for text in texts]
+    verdicts = Counter(verdict for verdict, _, _ in split)
+    rules = {rule for _, _, listed in split for rule in listed.split(", ") if rule}
     counts = ", ".join(f"{number} {verdict}" for verdict, number in sorted(verdicts.items()))
     names = f": {', '.join(sorted(rules))}" if rules else ""
     return [

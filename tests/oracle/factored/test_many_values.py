@@ -129,13 +129,15 @@ def test_the_verdict_of_the_plain_replay(reading: Reading) -> None:
         kinds.add(expected.kind)
 
         if expected.kind is not VerdictKind.UNDECIDED:
-            assert _told(FactoredFollower(start, rules).follow_all(lines)) == _told(expected)
+            assert _verdict_summary(
+                FactoredFollower(start, rules).follow_all(lines)
+            ) == _verdict_summary(expected)
     assert kinds >= {VerdictKind.CONFORMS, VerdictKind.VIOLATES}
 
 
-def _told(report: Report) -> object:
+def _verdict_summary(report: Report) -> object:
     """The verdict; of several rules that may have led to a state, either may be named."""
-    return report.kind, report.explained, [(one.line, one.got) for one in report.violations]
+    return report.kind, report.explained, [(found.line, found.got) for found in report.violations]
 
 
 def test_copies_of_any_moment_are_decided(tmp_path: Path) -> None:

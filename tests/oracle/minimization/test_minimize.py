@@ -13,7 +13,7 @@ from clusckpt.core.rules import MS_CMRP_RULES, MSCS_PAGE_RULES, Rulebook
 from clusckpt.files.trace_file import load_trace
 from clusckpt.oracle import Violation
 from clusckpt.oracle.minimization import NotViolated, Slice, sliced
-from clusckpt.oracle.minimization.trials import Trials, parts, without
+from clusckpt.oracle.minimization.trials import TrialRunner, parts, remove_results
 from clusckpt_spec.formats.events import (
     AnyEvent,
     FailClusterResource,
@@ -38,8 +38,8 @@ def _slice(found: Trace, rules: Rulebook = MSCS_PAGE_RULES) -> Slice:
     return sliced(found.header, found.lines, rules, wanted)
 
 
-def _told(one: Violation | None) -> Violation | None:
-    return one and replace(one, line=0)
+def _without_line_number(broken: Violation | None) -> Violation | None:
+    return broken and replace(broken, line=0)
 
 
 def _seen(node: str, number: int, value: int | None) -> Observation:
@@ -121,7 +121,7 @@ def test_what_explains_a_value_stays() -> None:
         (NodeJoin("N1"), _seen("N2", 0, 1)),
     )
     found = _slice(whole, MS_CMRP_RULES)
-    unseen = without(whole.lines, {(2, part) for part in parts(whole.lines[2])})
+    unseen = remove_results(whole.lines, {(2, part) for part in parts(whole.lines[2])})
 
     assert violation(Trace(whole.header, unseen), MS_CMRP_RULES) is None
     assert RegSetValueEx("N1", key_of(0), "v", 1) in [one.event for one in found.trace.lines]
@@ -136,7 +136,7 @@ def test_what_a_state_rules_out_stays() -> None:
         (RegSetValueEx("N1", key_of(0), "v", 1), _seen("N1", 0, 0)),
     )
     found = _slice(whole)
-    unseen = without(whole.lines, {(0, ("states", "R0"))})
+    unseen = remove_results(whole.lines, {(0, ("states", "R0"))})
 
     assert found.lines == (2, 3)
     assert found.trace.lines[0].observed == Observation({"R0": "Online"})
@@ -217,7 +217,9 @@ def test_every_line_is_needed(events: list[AnyEvent], at: int, seed: int) -> Non
     again = _slice(found.trace)
 
     assert found.is_shortest
-    assert _told(found.violation) == _told(violation(whole, MSCS_PAGE_RULES))
+    assert _without_line_number(found.violation) == _without_line_number(
+        violation(whole, MSCS_PAGE_RULES)
+    )
     assert violation(found.trace, MSCS_PAGE_RULES) == found.violation
     assert again.trace == found.trace
     for place in range(len(found.trace.lines) - 1):
@@ -227,11 +229,11 @@ def test_every_line_is_needed(events: list[AnyEvent], at: int, seed: int) -> Non
 def _is_needed(found: Slice, place: int) -> bool:
     """Whether what was seen after a line is needed; if nothing was, whether its event is."""
     start, lines = found.trace.header, found.trace.lines
-    trials = Trials(MSCS_PAGE_RULES, found.violation)
+    trials = TrialRunner(MSCS_PAGE_RULES, found.violation)
     seen = {(place, part) for part in parts(lines[place])}
     if seen:
-        return not trials.violates_the_same(start, without(lines, seen))
+        return not trials.reproduces(start, remove_results(lines, seen))
     fewer = lines[:place] + lines[place + 1 :]
-    before = trials.without_each(start, lines)
-    is_same = trials.violates_the_same(start, fewer)
-    return not is_same or trials.without_each(start, fewer) != before
+    before = trials.leave_one_out(start, lines)
+    is_same = trials.reproduces(start, fewer)
+    return not is_same or trials.leave_one_out(start, fewer) != before

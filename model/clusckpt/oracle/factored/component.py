@@ -19,7 +19,7 @@ from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import RESTING, ClusterState
 from clusckpt.core.steps import Outcome
 from clusckpt.core.steps.internal import CaptureStep
-from clusckpt.oracle.candidates import Candidate, TooManyCandidates, identity
+from clusckpt.oracle.candidates import Candidate, TooManyCandidates, candidate_key
 from clusckpt.oracle.factored.cell import CellStates, KeyEvent, both_ends
 from clusckpt.oracle.factored.layout import Cell
 from clusckpt.oracle.factored.projection import join
@@ -120,7 +120,7 @@ class Component(Struct, frozen=True):
         waiting, count = deque(self.products), 0
         while waiting:
             product = self._close_cells(waiting.popleft())
-            similar = known[identity(product.control, with_log=with_log)]
+            similar = known[candidate_key(product.control, with_log=with_log)]
             if not _insert(similar, product):
                 continue
             successors = list(self._successors(product, online))

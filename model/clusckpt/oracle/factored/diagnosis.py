@@ -17,9 +17,9 @@ from clusckpt.oracle.factored.component import Component, Product
 from clusckpt.oracle.factored.layout import Cell
 from clusckpt.oracle.factored.projection import join
 from clusckpt.oracle.factored.provenance import NO_HISTORY, with_history
-from clusckpt.oracle.line import adopted
+from clusckpt.oracle.line import adopt_observation
 from clusckpt.oracle.observation import mismatches
-from clusckpt.oracle.verdict import MOST_ALLOWED, Violation, distance, wrong_observation
+from clusckpt.oracle.verdict import MAX_ALLOWED_VALUES, Violation, distance, wrong_observation
 from clusckpt_spec.api.states import state_label
 from clusckpt_spec.formats.trace import Observation, TraceLine
 
@@ -142,7 +142,7 @@ class Diagnosis:
         )
         if is_truncated:
             more = f"{first.what}: other values from earlier writes"
-            return replace(violation, allowed=(*violation.allowed[:MOST_ALLOWED], more))
+            return replace(violation, allowed=(*violation.allowed[:MAX_ALLOWED_VALUES], more))
         return violation
 
     def repaired(self) -> Component:
@@ -157,7 +157,9 @@ class Diagnosis:
                 }
                 seen = self._checks.get(None, Observation())
                 products.append(
-                    with_control(product.updated(cells), adopted(product.control.state, seen))
+                    with_control(
+                        product.updated(cells), adopt_observation(product.control.state, seen)
+                    )
                 )
         return self._component.with_products(products)
 
@@ -173,7 +175,7 @@ class Diagnosis:
             if len(case.wrong) == len(cases[0].wrong)
             for row, history in case.rows.items()
         }
-        return states.with_rows(rows).changed(lambda state: adopted(state, seen))
+        return states.with_rows(rows).changed(lambda state: adopt_observation(state, seen))
 
 
 def _without_history(product: Product, cell: Cell) -> Product:
@@ -192,7 +194,9 @@ def with_control(product: Product, state: ClusterState) -> Product:
     cells = {
         cell: states
         if cell.resources.isdisjoint(labels)
-        else states.changed(lambda data: adopted(join(before, data), Observation(states=labels)))
+        else states.changed(
+            lambda data: adopt_observation(join(before, data), Observation(states=labels))
+        )
         for cell, states in product.cells.items()
     }
     return product.updated(cells, replace(product.control, state=state))

@@ -18,7 +18,7 @@ from clusckpt.oracle.factored.regrouping import Regrouping, initial_components, 
 from clusckpt.oracle.factored.routing import Router
 from clusckpt.oracle.factored.states import FactoredStates, Inexact, Overflow
 from clusckpt.oracle.factored.transitions import Precision, transitions_for
-from clusckpt.oracle.replay import MOST_NAMED, BaseFollower, Follower
+from clusckpt.oracle.replay import MAX_NAMED_RESOURCES, BaseFollower, Follower
 from clusckpt.oracle.search_mode import SearchMode
 from clusckpt.oracle.verdict import Report
 from clusckpt_spec.formats import events
@@ -246,8 +246,10 @@ class FactoredFollower(BaseFollower[FactoredStates]):
 
 
 def _listed(names: Collection[str]) -> str:
-    more = f" and {len(names) - MOST_NAMED} more" if len(names) > MOST_NAMED else ""
-    return ", ".join(sorted(names)[:MOST_NAMED]) + more
+    more = (
+        f" and {len(names) - MAX_NAMED_RESOURCES} more" if len(names) > MAX_NAMED_RESOURCES else ""
+    )
+    return ", ".join(sorted(names)[:MAX_NAMED_RESOURCES]) + more
 
 
 def replay(

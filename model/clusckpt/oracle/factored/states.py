@@ -25,11 +25,11 @@ from clusckpt.oracle.factored.regrouping import merged, with_data
 from clusckpt.oracle.factored.routing import Checks, Route, Router
 from clusckpt.oracle.factored.shapes import Place
 from clusckpt.oracle.factored.transitions import Precision
-from clusckpt.oracle.line import happened, has_failed
-from clusckpt.oracle.observation import Sight
-from clusckpt.oracle.partial_order import seen_online
-from clusckpt.oracle.search_mode import Unlikely
-from clusckpt.oracle.verdict import Violation, impossible, wrong_status
+from clusckpt.oracle.line import call_failed, force_event
+from clusckpt.oracle.observation import ObservationComparer
+from clusckpt.oracle.partial_order import observed_online
+from clusckpt.oracle.search_mode import NoLikelyState
+from clusckpt.oracle.verdict import Violation, impossible_event, wrong_status
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
@@ -44,7 +44,7 @@ class Overflow(TooManyCandidates):
 
 
 @dataclass
-class Inexact(Unlikely):
+class Inexact(NoLikelyState):
     """No remaining state of a component explains a line, but some states were dropped."""
 
     component: int
@@ -109,14 +109,14 @@ class FactoredStates:
     ) -> tuple["FactoredStates", Violation | None]:
         """Return the states after a line; if there are none, the nearest ones and the violation."""
         route = self.route(line)
-        step = _Step(self, line, route)
+        step = _LineApplier(self, line, route)
         if (states := step.accepted()) is not None:
             return states, None
         # Blame has to tell this line's changes from older ones, so run it again with a marker.
         marked = self.mapped(
             route.components, lambda component: component.map_cells(partial(_marked, step.suspects))
         )
-        return _Step(marked, line, route).rejected(earlier)
+        return _LineApplier(marked, line, route).rejected(earlier)
 
     def union(self, other: "FactoredStates") -> "FactoredStates":
         """Return the states that are in either set."""
@@ -197,7 +197,7 @@ _Stage = tuple[FactoredStates, Checks, ClusterState | None]
 """States, checks to apply to them, and data from other cells that the checks need."""
 
 
-class _Step:
+class _LineApplier:
     """Applies one line: internal steps, the event, internal steps again, and the observation."""
 
     def __init__(self, states: FactoredStates, line: TraceLine, route: Route) -> None:
@@ -254,17 +254,17 @@ class _Step:
     def _wrong_result(self, number: int) -> tuple[FactoredStates, Violation]:
         every, line = self._after_event(None), self._line
         if outcomes := [product.control for product in every.components[number].products]:
-            return self._before if has_failed(line) else every, wrong_status(outcomes, line)
+            return self._before if call_failed(line) else every, wrong_status(outcomes, line)
 
         def forced(component: Component) -> Component:
             return component.with_products(
                 [
-                    with_control(product, happened([product.control], line.event)[0].state)
+                    with_control(product, force_event([product.control], line.event)[0].state)
                     for product in component.products
                 ]
             )
 
-        return self._before.mapped([number], forced), impossible(line)
+        return self._before.mapped([number], forced), impossible_event(line)
 
     def _empty(self, states: FactoredStates) -> list[int]:
         return [
@@ -310,7 +310,7 @@ class _Step:
         return states.mapped(targets, lambda component: component.step(event, status, lists))
 
     def _closed(self, states: FactoredStates) -> FactoredStates:
-        online = seen_online(self._line)
+        online = observed_online(self._line)
         states = states.mapped(
             self._route.components,
             lambda component: component.closed(online, with_log=self._with_log),
@@ -364,7 +364,7 @@ class _Step:
             component = states.components[number]
             products = component.products
             if None in parts:
-                sight = Sight(
+                sight = ObservationComparer(
                     structs.replace(self._line, observed=parts[None]), component.model.rules.reading
                 )
                 products = [

@@ -22,15 +22,15 @@ from clusckpt.core.names import (
     parse_path,
 )
 from clusckpt.core.registry import canonical
-from clusckpt.oracle.minimization.trials import Lines, Part, only, parts
+from clusckpt.oracle.minimization.trials import Lines, ResultPath, keep_results, parts
 from clusckpt_spec.formats.cluster import Cluster, Platform, Resource, View
 from clusckpt_spec.formats.events import AnyEvent, ClusterResourceControl
 from clusckpt_spec.formats.trace import Header, TraceLine
 
-Place = tuple[str, Any]
+Entity = tuple[str, Any]
 """A resource, group, key or container, as its kind and its normalized name."""
 
-_SUBJECTS = {
+_ENTITY_KIND_BY_FIELD = {
     "states": "resource",
     "checkpoints": "resource",
     "stored": "resource",
@@ -40,10 +40,10 @@ _SUBJECTS = {
 _VIEWS: tuple[View, ...] = ("native", "32", "64")
 
 
-def key_places(text: str, view: View, platform: Platform) -> Iterator[Place]:
+def key_entities(text: str, view: View, platform: Platform) -> Iterator[Entity]:
     r"""Yield the entity for a key, or nothing if its path is invalid.
 
-    >>> list(key_places("Software\\Acme", "32", "x64"))
+    >>> list(key_entities("Software\\Acme", "32", "x64"))
     [('key', ('SOFTWARE', 'WOW6432NODE', 'ACME'))]
     """
     try:
@@ -52,25 +52,25 @@ def key_places(text: str, view: View, platform: Platform) -> Iterator[Place]:
         return
 
 
-def places_of(event: AnyEvent, platform: Platform) -> frozenset[Place]:
+def event_entities(event: AnyEvent, platform: Platform) -> frozenset[Entity]:
     """Return the entities that an event names; none if it concerns a whole node or the cluster."""
-    found: set[Place] = set()
-    for word in ("resource", "group"):
-        name = getattr(event, word, None)
+    entities: set[Entity] = set()
+    for kind in ("resource", "group"):
+        name = getattr(event, kind, None)
         if name is not None:
-            found.add((word, fold(name)))
+            entities.add((kind, fold(name)))
     key = getattr(event, "key", None)
     if key is not None:
-        found.update(key_places(key, getattr(event, "view", "native"), platform))
+        entities.update(key_entities(key, getattr(event, "view", "native"), platform))
     container = getattr(event, "container", None)
     if container is not None:
-        found.add(("container", container_id(container)))
+        entities.add(("container", container_id(container)))
     if isinstance(event, ClusterResourceControl):
-        found.update(_places_of_input(event, platform))
-    return frozenset(found)
+        entities.update(_input_entities(event, platform))
+    return frozenset(entities)
 
 
-def _places_of_input(event: ClusterResourceControl, platform: Platform) -> Iterator[Place]:
+def _input_entities(event: ClusterResourceControl, platform: Platform) -> Iterator[Entity]:
     """Yield the entities that a control code's input may name: a container, or a key per view."""
     text = event.input
     if event.input_bytes is not None:
@@ -78,60 +78,68 @@ def _places_of_input(event: ClusterResourceControl, platform: Platform) -> Itera
     if text:
         yield "container", container_id(text)
         for view in _VIEWS:
-            yield from key_places(text.strip("\\"), view, platform)  # as A7 and A8 allow
+            yield from key_entities(text.strip("\\"), view, platform)  # as A7 and A8 allow
 
 
-def place_seen(part: Part, platform: Platform) -> frozenset[Place]:
+def observed_entities(part: ResultPath, platform: Platform) -> frozenset[Entity]:
     """Return the entities that one result is about; none if it is about the event itself."""
     field, *names = part
-    if field in _SUBJECTS:
-        return frozenset({(_SUBJECTS[field], fold(names[0]))})
+    if field in _ENTITY_KIND_BY_FIELD:
+        return frozenset({(_ENTITY_KIND_BY_FIELD[field], fold(names[0]))})
     if field == "registry" and len(names) > 1:
-        return frozenset(key_places(names[1], "native", platform))
+        return frozenset(key_entities(names[1], "native", platform))
     if field == "containers" and len(names) > 1:
         return frozenset({("container", container_id(names[1]))})
     return frozenset()
 
 
-def ties(cluster: Cluster, together: Iterable[frozenset[Place]]) -> Iterator[tuple[Place, Place]]:
+def dependency_edges(
+    cluster: Cluster, together: Iterable[frozenset[Entity]]
+) -> Iterator[tuple[Entity, Entity]]:
     """Yield the pairs of entities that can affect each other. An isolated entity gets a loop.
 
     Args:
         cluster: each resource is joined to its group, dependencies, roots and containers.
         together: sets of entities that one event names. Keys are also joined to their ancestors.
     """
-    found = [tie for one in cluster.resources for tie in _of_resource(one, cluster.platform)]
-    for places in together:
-        first, *others = sorted(places, reverse=True)  # the resource first, if there is one
-        found += [(first, other) for other in (first, *others)]
-    yield from found
-    yield from _nested({name for tie in found for word, name in tie if word == "key"})
+    edges = [
+        edge
+        for resource in cluster.resources
+        for edge in _resource_edges(resource, cluster.platform)
+    ]
+    for entities in together:
+        first, *others = sorted(entities, reverse=True)  # the resource first, if there is one
+        edges += [(first, other) for other in (first, *others)]
+    yield from edges
+    yield from _ancestor_edges({name for edge in edges for kind, name in edge if kind == "key"})
 
 
-def _of_resource(resource: Resource, platform: Platform) -> Iterator[tuple[Place, Place]]:
-    own: Place = ("resource", fold(resource.name))
+def _resource_edges(resource: Resource, platform: Platform) -> Iterator[tuple[Entity, Entity]]:
+    own: Entity = ("resource", fold(resource.name))
     yield own, ("group", fold(resource.group))
     yield from ((own, ("resource", fold(name))) for name in resource.dependencies)
-    yield from ((own, ("container", container_id(one))) for one in resource.crypto_checkpoints)
+    yield from (
+        (own, ("container", container_id(container))) for container in resource.crypto_checkpoints
+    )
     for root in resource.registry_checkpoints:
-        yield from ((own, place) for place in key_places(root.key, root.view, platform))
+        yield from ((own, entity) for entity in key_entities(root.key, root.view, platform))
 
 
-def _nested(keys: Iterable[FoldedPath]) -> Iterator[tuple[Place, Place]]:
+def _ancestor_edges(keys: Iterable[FoldedPath]) -> Iterator[tuple[Entity, Entity]]:
     """Yield an edge from each key's nearest ancestor among the keys to that key."""
-    above: list[FoldedPath] = []
+    ancestors: list[FoldedPath] = []
     for key in sorted(keys):
-        while above and not lies_under(above[-1], key):
-            above.pop()
-        if above:
-            yield ("key", above[-1]), ("key", key)
-        above.append(key)
+        while ancestors and not lies_under(ancestors[-1], key):
+            ancestors.pop()
+        if ancestors:
+            yield ("key", ancestors[-1]), ("key", key)
+        ancestors.append(key)
 
 
-Cut = tuple[Header, Lines]
+Subtrace = tuple[Header, Lines]
 
 
-def connected(header: Header, lines: Lines, violating: TraceLine) -> Iterator[Cut]:
+def connected_subtraces(header: Header, lines: Lines, violating: TraceLine) -> Iterator[Subtrace]:
     """Yield subtraces that may contain everything that affects the last line, smallest first.
 
     The first has only the resources whose roots or containers the last line mentions, and their
@@ -147,109 +155,140 @@ def connected(header: Header, lines: Lines, violating: TraceLine) -> Iterator[Cu
     platform = header.cluster.platform
     if any(part[0] == "backup_files" for part in parts(violating)):
         return  # a backup holds files of every resource
-    named = [places_of(line.event, platform) for line in lines]
-    seen = [_seen(line, header.cluster) for line in lines]
-    alone = {frozenset({place}) for places in seen for place in places}
-    tied = list(ties(header.cluster, {*filter(None, named), *alone}))
-    told = named[-1] | _seen(violating, header.cluster)
-    yield _cut(header, lines, _closest(tied, told))
-    sets = connected_sets(tied)
-    near = _reached(sets, told)
-    yield _cut(header, lines, near)
-    beside = [there for there, looked in zip(named, seen, strict=True) if looked & near]
-    yield _cut(header, lines, _reached(sets, near.union(*beside)))
+    named = [event_entities(line.event, platform) for line in lines]
+    seen = [_line_observed_entities(line, header.cluster) for line in lines]
+    alone = {frozenset({entity}) for entities in seen for entity in entities}
+    edges = list(dependency_edges(header.cluster, {*filter(None, named), *alone}))
+    targets = named[-1] | _line_observed_entities(violating, header.cluster)
+    yield _restrict_trace(header, lines, _direct_dependencies(edges, targets))
+    components = connected_sets(edges)
+    relevant = _connected_to(components, targets)
+    yield _restrict_trace(header, lines, relevant)
+    observers = [
+        entities for entities, observed in zip(named, seen, strict=True) if observed & relevant
+    ]
+    yield _restrict_trace(header, lines, _connected_to(components, relevant.union(*observers)))
 
 
-def _seen(line: TraceLine, cluster: Cluster) -> frozenset[Place]:
-    return frozenset().union(*(place_seen(part, cluster.platform) for part in parts(line)))
+def _line_observed_entities(line: TraceLine, cluster: Cluster) -> frozenset[Entity]:
+    return frozenset().union(*(observed_entities(part, cluster.platform) for part in parts(line)))
 
 
-def _closest(tied: Sequence[tuple[Place, Place]], told: frozenset[Place]) -> frozenset[Place]:
+def _direct_dependencies(
+    edges: Sequence[tuple[Entity, Entity]], targets: frozenset[Entity]
+) -> frozenset[Entity]:
     """Return the targets, the resources that checkpoint them, their dependents and groups."""
-    things = [tie for tie in tied if all(word in ("key", "container") for word, _ in tie)]
-    covered = _reached(connected_sets(things), told)
-    near = {own for own, thing in tied if own[0] == "resource" and thing in covered}
-    near |= {place for place in told if place[0] == "resource"}
-    while more := {one for one, needed in tied if one[0] == "resource" and needed in near} - near:
-        near |= more
-    groups = {thing for own, thing in tied if own in near and thing[0] == "group"}
-    return covered | near | groups | told
+    data_edges = [edge for edge in edges if all(kind in ("key", "container") for kind, _ in edge)]
+    covered = _connected_to(connected_sets(data_edges), targets)
+    relevant = {own for own, entity in edges if own[0] == "resource" and entity in covered}
+    relevant |= {entity for entity in targets if entity[0] == "resource"}
+    while (
+        more := {
+            dependent
+            for dependent, needed in edges
+            if dependent[0] == "resource" and needed in relevant
+        }
+        - relevant
+    ):
+        relevant |= more
+    groups = {entity for own, entity in edges if own in relevant and entity[0] == "group"}
+    return covered | relevant | groups | targets
 
 
-def _reached(sets: Iterable[set[Place]], places: frozenset[Place]) -> frozenset[Place]:
-    return frozenset().union(*(one for one in sets if not places.isdisjoint(one)))
+def _connected_to(
+    components: Iterable[set[Entity]], entities: frozenset[Entity]
+) -> frozenset[Entity]:
+    return frozenset().union(
+        *(component for component in components if not entities.isdisjoint(component))
+    )
 
 
-def _cut(header: Header, lines: Lines, near: frozenset[Place]) -> Cut:
+def _restrict_trace(header: Header, lines: Lines, relevant: frozenset[Entity]) -> Subtrace:
     """Return the trace without the events and results that concern only irrelevant entities."""
     cluster = header.cluster
     kept = [
-        only(line, [part for part in parts(line) if _is_near(part, line, cluster, near)])
+        keep_results(
+            line,
+            [part for part in parts(line) if _is_relevant_result(part, line, cluster, relevant)],
+        )
         for line in lines
-        if line is lines[-1] or _concerns(places_of(line.event, cluster.platform), near)
+        if line is lines[-1]
+        or _is_relevant_event(event_entities(line.event, cluster.platform), relevant)
     ]
-    return _smaller(header, near), tuple(kept)
+    return _restrict_header(header, relevant), tuple(kept)
 
 
-def _concerns(places: frozenset[Place], near: frozenset[Place]) -> bool:
+def _is_relevant_event(entities: frozenset[Entity], relevant: frozenset[Entity]) -> bool:
     """Return whether to keep an event. For an event about one checkpoint, its key decides."""
-    data = {place for place in places if place[0] in {"key", "container"}}
-    return not places or not near.isdisjoint(data or places)
+    data = {entity for entity in entities if entity[0] in {"key", "container"}}
+    return not entities or not relevant.isdisjoint(data or entities)
 
 
-def _is_near(part: Part, line: TraceLine, cluster: Cluster, near: Collection[Place]) -> bool:
+def _is_relevant_result(
+    part: ResultPath, line: TraceLine, cluster: Cluster, relevant: Collection[Entity]
+) -> bool:
     if part[0] == "logged":
         logged = (line.observed.logged if line.observed else None) or ()
-        return all(one.resource and ("resource", fold(one.resource)) in near for one in logged)
-    places = place_seen(part, cluster.platform)
-    return not places or any(place in near for place in places)
+        return all(
+            entry.resource and ("resource", fold(entry.resource)) in relevant for entry in logged
+        )
+    entities = observed_entities(part, cluster.platform)
+    return not entities or any(entity in relevant for entity in entities)
 
 
-def _smaller(header: Header, near: frozenset[Place]) -> Header:
+def _restrict_header(header: Header, relevant: frozenset[Entity]) -> Header:
     """Return the header with only the relevant resources, groups, keys and containers."""
     cluster = header.cluster
-    keys = [name for word, name in near if word == "key"]
-    shelves = _Shelves(keys)
+    keys = [name for kind, name in relevant if kind == "key"]
+    key_index = _KeyIndex(keys)
     resources = tuple(
-        _bare(one, cluster, near, shelves)
-        for one in cluster.resources
-        if ("resource", fold(one.name)) in near
+        _restrict_resource(resource, cluster, relevant, key_index)
+        for resource in cluster.resources
+        if ("resource", fold(resource.name)) in relevant
     )
-    groups = tuple(one for one in cluster.groups if ("group", fold(one.name)) in near)
+    groups = tuple(group for group in cluster.groups if ("group", fold(group.name)) in relevant)
     registry = {
-        node: {key: held for key, held in tree.items() if shelves.meets(key, cluster)}
+        node: {key: contents for key, contents in tree.items() if key_index.overlaps(key, cluster)}
         for node, tree in header.registry.items()
     }
     containers = {
-        node: {one: keys for one, keys in held.items() if ("container", container_id(one)) in near}
-        for node, held in header.containers.items()
+        node: {
+            name: keys
+            for name, keys in contents.items()
+            if ("container", container_id(name)) in relevant
+        }
+        for node, contents in header.containers.items()
     }
     return msgspec.structs.replace(
         header,
         cluster=msgspec.structs.replace(cluster, resources=resources, groups=groups),
         registry={node: tree for node, tree in registry.items() if tree},
-        containers={node: held for node, held in containers.items() if held},
+        containers={node: contents for node, contents in containers.items() if contents},
     )
 
 
-def _bare(
-    resource: Resource, cluster: Cluster, near: frozenset[Place], shelves: "_Shelves"
+def _restrict_resource(
+    resource: Resource, cluster: Cluster, relevant: frozenset[Entity], key_index: "_KeyIndex"
 ) -> Resource:
     """Return a resource with only its relevant roots, containers and dependencies."""
     roots = resource.registry_checkpoints
     return msgspec.structs.replace(
         resource,
         registry_checkpoints=tuple(
-            one for one in roots if shelves.meets(one.key, cluster, one.view)
+            root for root in roots if key_index.overlaps(root.key, cluster, root.view)
         ),
         crypto_checkpoints=tuple(
-            one for one in resource.crypto_checkpoints if ("container", container_id(one)) in near
+            name
+            for name in resource.crypto_checkpoints
+            if ("container", container_id(name)) in relevant
         ),
-        dependencies=tuple(one for one in resource.dependencies if ("resource", fold(one)) in near),
+        dependencies=tuple(
+            name for name in resource.dependencies if ("resource", fold(name)) in relevant
+        ),
     )
 
 
-class _Shelves:
+class _KeyIndex:
     """Keys indexed by their first path component, for fast overlap tests."""
 
     def __init__(self, keys: Iterable[FoldedPath]) -> None:
@@ -257,10 +296,10 @@ class _Shelves:
         for key in keys:
             self._keys.setdefault(key[0], []).append(key)
 
-    def meets(self, text: str, cluster: Cluster, view: View = "native") -> bool:
+    def overlaps(self, text: str, cluster: Cluster, view: View = "native") -> bool:
         """Return whether a key of the header overlaps any indexed key."""
         return any(
-            lies_under(one, key) or lies_under(key, one)
-            for _, key in key_places(text, view, cluster.platform)
-            for one in self._keys.get(key[0], ())
+            lies_under(indexed, key) or lies_under(key, indexed)
+            for _, key in key_entities(text, view, cluster.platform)
+            for indexed in self._keys.get(key[0], ())
         )

@@ -27,22 +27,22 @@ from clusckpt.core.names import fold
 from clusckpt.core.rules import Rulebook
 from clusckpt.oracle import VerdictKind, Violation, replay
 from clusckpt.oracle.factored import FactoredFollower
-from clusckpt.oracle.minimization.dependencies import Cut, connected
+from clusckpt.oracle.minimization.dependencies import Subtrace, connected_subtraces
 from clusckpt.oracle.minimization.shrinking import minimal, simpler_starts
 from clusckpt.oracle.minimization.trials import (
     MOST_WORK,
     RETURNED,
-    Gist,
+    BudgetExhausted,
     Lines,
-    Part,
     Progress,
-    Spent,
-    Trials,
+    ResultPath,
+    TrialRunner,
+    TrialSummary,
     is_lifecycle,
-    is_usable,
-    only,
+    is_well_formed,
+    keep_results,
     parts,
-    without,
+    remove_results,
 )
 from clusckpt.oracle.observation_text import observed
 from clusckpt.oracle.replay import LOST
@@ -52,24 +52,26 @@ from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.events import AnyEvent, RegSetValueEx
 from clusckpt_spec.formats.trace import Header, Trace, TraceLine
 
-SHORT: Final = 50
+MAX_SHORT_TRACE_LINES: Final = 50
 """Up to this length, the coarse pass keeps repeated events, so that each line gets a trial."""
 
-NARROW: Final = 4
+MAX_NARROW_CHECKPOINTS: Final = 4
 """With more checkpoints than this, the unrelated ones are dropped first."""
 
-SET_UP: Final = 1_000
+SETUP_LINES: Final = 1_000
 """Checkpoints that a trace adds are counted in this many of its first lines."""
 
-MORE: Final = 8
+GROWTH_FACTOR: Final = 8
 """At first one occurrence of each event is kept. If that fails, the number grows by this factor."""
 
 
-RECENT: Final = MORE * MORE
+RECENT_OCCURRENCES: Final = GROWTH_FACTOR * GROWTH_FACTOR
 """The whole trace is loaded into memory only if this many occurrences of each event are needed."""
 
 
-def rough_cuts(header: Header, trace: Iterable[TraceLine], violation: Violation) -> Iterator[Cut]:
+def coarse_subtraces(
+    header: Header, trace: Iterable[TraceLine], violation: Violation
+) -> Iterator[Subtrace]:
     """Yield subtraces that may violate the same rule, shortest first.
 
     Args:
@@ -77,56 +79,58 @@ def rough_cuts(header: Header, trace: Iterable[TraceLine], violation: Violation)
         trace: the lines, which must be iterable twice.
         violation: the first violation of the trace.
     """
-    lines = latest(_up_to(trace, violation.line), RECENT)
-    told, most = violating_part(lines[-1], violation), 1
-    while len(lines) > SHORT and len(kept := latest(lines, most)) < len(lines):
-        for some in (*_of_one_value(kept, told), kept):
-            for near, (*earlier, last) in connected(header, some, told):
-                yield near, (*map(without_contents, earlier), last)
-        most *= MORE
-        if most == RECENT:
-            lines = tuple(_up_to(trace, violation.line))
-    for near, found in connected(header, lines, told):
-        *earlier, last = found
-        if len(found) > SHORT:
-            yield near, (*map(without_contents, earlier), last)
-        yield near, found
+    lines = latest_occurrences(_lines_through(trace, violation.line), RECENT_OCCURRENCES)
+    violating, occurrences = violating_part(lines[-1], violation), 1
+    while len(lines) > MAX_SHORT_TRACE_LINES and len(
+        kept := latest_occurrences(lines, occurrences)
+    ) < len(lines):
+        for subset in (*_single_value_subsets(kept, violating), kept):
+            for smaller_header, (*earlier, last) in connected_subtraces(header, subset, violating):
+                yield smaller_header, (*map(without_contents, earlier), last)
+        occurrences *= GROWTH_FACTOR
+        if occurrences == RECENT_OCCURRENCES:
+            lines = tuple(_lines_through(trace, violation.line))
+    for smaller_header, subtrace in connected_subtraces(header, lines, violating):
+        *earlier, last = subtrace
+        if len(subtrace) > MAX_SHORT_TRACE_LINES:
+            yield smaller_header, (*map(without_contents, earlier), last)
+        yield smaller_header, subtrace
 
 
-def _of_one_value(lines: Lines, violating: TraceLine) -> Iterator[Lines]:
+def _single_value_subsets(lines: Lines, violating: TraceLine) -> Iterator[Lines]:
     """If a single value is wrong, drop writes to other values: keep its last writes, then all."""
     match list(parts(violating)):
         case [("registry", _, _, name) | ("stored", _, _, _, name) as part]:
             *earlier, last = lines
-            last = only(last, [part, *filter(is_lifecycle, parts(last))])
+            last = keep_results(last, [part, *filter(is_lifecycle, parts(last))])
             writes = {
-                at: one.event
-                for at, one in enumerate(earlier)
-                if isinstance(one.event, RegSetValueEx)
+                index: line.event
+                for index, line in enumerate(earlier)
+                if isinstance(line.event, RegSetValueEx)
             }
-            own = [at for at, write in writes.items() if fold(write.name) == fold(name)]
-            last_by_key = {writes[at].key: at for at in own}
+            own = [index for index, write in writes.items() if fold(write.name) == fold(name)]
+            last_by_key = {writes[index].key: index for index in own}
             for kept in (last_by_key.values(), own):
                 left_out = writes.keys() - kept
-                yield (*(one for at, one in enumerate(earlier) if at not in left_out), last)
+                yield (*(line for index, line in enumerate(earlier) if index not in left_out), last)
 
 
-def latest(lines: Iterable[TraceLine], most: int) -> Lines:
+def latest_occurrences(lines: Iterable[TraceLine], count: int) -> Lines:
     """Keep the last `count` occurrences of each event, ignoring the values that are written.
 
     >>> from clusckpt_spec.formats.events import NodeCrash, RegSetValueEx
     >>> events = [RegSetValueEx("N1", "S", "v", at) for at in (1, 2)]
     >>> events.insert(1, NodeCrash("N1"))
     >>> lines = tuple(TraceLine(at, event) for at, event in enumerate(events, 2))
-    >>> [line.number for line in latest(lines, 1)]
+    >>> [line.number for line in latest_occurrences(lines, 1)]
     [3, 4]
     """
-    kept: dict[AnyEvent, deque[tuple[int, TraceLine]]] = defaultdict(lambda: deque(maxlen=most))
-    for at, line in enumerate(lines):
+    kept: dict[AnyEvent, deque[tuple[int, TraceLine]]] = defaultdict(lambda: deque(maxlen=count))
+    for index, line in enumerate(lines):
         event = line.event
         if isinstance(event, RegSetValueEx):
             event = msgspec.structs.replace(event, value=0)
-        kept[event].append((at, line))
+        kept[event].append((index, line))
     return tuple(line for _, line in sorted(chain.from_iterable(kept.values())))
 
 
@@ -142,16 +146,16 @@ def violating_part(line: TraceLine, violation: Violation) -> TraceLine:
     {'B': 'Online'}
     """
     if violation.got.startswith("returned "):
-        return only(line, [RETURNED])
+        return keep_results(line, [RETURNED])
     # Only a part whose names all appear in the message can match; a line may have thousands.
     named = (part for part in parts(line) if all(name in violation.got for name in part[1:3]))
-    alone = (only(line, [part]) for part in named if part != RETURNED)
-    return next((one for one in alone if observed(one) == (violation.got,)), line)
+    alone = (keep_results(line, [part]) for part in named if part != RETURNED)
+    return next((reduced for reduced in alone if observed(reduced) == (violation.got,)), line)
 
 
 def without_contents(line: TraceLine) -> TraceLine:
     """Return a line with only its lifecycle results: status, states and owners."""
-    return only(line, [part for part in parts(line) if is_lifecycle(part)])
+    return keep_results(line, [part for part in parts(line) if is_lifecycle(part)])
 
 
 FIRST_LINE = 2
@@ -184,13 +188,13 @@ def sliced(
     Raises:
         NotViolated: if this is not the first violation of the trace under this reading.
     """
-    trials = Trials(rules, violation, most_work, progress)
-    trace = tuple(_up_to(lines, violation.line)) if isinstance(lines, Iterator) else lines
-    if related := _related(header, trace, rules, violation):
+    trials = TrialRunner(rules, violation, most_work, progress)
+    trace = tuple(_lines_through(lines, violation.line)) if isinstance(lines, Iterator) else lines
+    if related := _related_trace(header, trace, rules, violation):
         header, trace = related.header, related.lines
-    slicer = _Slicer(trials, *_cut_roughly(trials, header, trace))
-    slicer.narrow()
-    is_shortest = slicer.has_finished()
+    slicer = _Slicer(trials, *_coarse_pass(trials, header, trace))
+    slicer.reduce_last_line()
+    is_shortest = slicer.shrink()
     renumbered = tuple(
         msgspec.structs.replace(line, number=number)
         for number, line in enumerate(slicer.lines, start=FIRST_LINE)
@@ -205,30 +209,38 @@ def sliced(
     )
 
 
-def _related(
+def _related_trace(
     header: Header, trace: Iterable[TraceLine], rules: Rulebook, wanted: Violation
 ) -> Trace | None:
     """Drop the unrelated roots of a wide trace. This makes trials cheap, so it is not budgeted."""
-    if width(header, islice(_up_to(trace, wanted.line), SET_UP)) <= NARROW:
+    if (
+        width(header, islice(_lines_through(trace, wanted.line), SETUP_LINES))
+        <= MAX_NARROW_CHECKPOINTS
+    ):
         return None
-    lines = tuple(_up_to(trace, wanted.line))
-    for near, fewer in islice(connected(header, lines, violating_part(lines[-1], wanted)), 2):
-        if is_usable(near, fewer) and replay(near, fewer, rules).violation == wanted:
-            return Trace(near, fewer)
+    lines = tuple(_lines_through(trace, wanted.line))
+    for smaller_header, fewer in islice(
+        connected_subtraces(header, lines, violating_part(lines[-1], wanted)), 2
+    ):
+        if (
+            is_well_formed(smaller_header, fewer)
+            and replay(smaller_header, fewer, rules).violation == wanted
+        ):
+            return Trace(smaller_header, fewer)
     return None
 
 
-def _cut_roughly(trials: Trials, header: Header, trace: Iterable[TraceLine]) -> Cut:
+def _coarse_pass(trials: TrialRunner, header: Header, trace: Iterable[TraceLine]) -> Subtrace:
     """Return the first coarse subtrace with the same violation, or else the trace up to it."""
     trials.last_work = trials.wanted.line
-    with suppress(Spent):
-        for cut, _ in groupby(rough_cuts(header, trace, trials.wanted)):  # skip repeats
-            if trials.violates_the_same(*cut):
-                return cut
-    return header, tuple(_up_to(trace, trials.wanted.line))
+    with suppress(BudgetExhausted):
+        for subtrace, _ in groupby(coarse_subtraces(header, trace, trials.wanted)):  # skip repeats
+            if trials.reproduces(*subtrace):
+                return subtrace
+    return header, tuple(_lines_through(trace, trials.wanted.line))
 
 
-def _up_to(lines: Iterable[TraceLine], number: int) -> Iterator[TraceLine]:
+def _lines_through(lines: Iterable[TraceLine], number: int) -> Iterator[TraceLine]:
     for line in lines:
         yield line
         if line.number == number:
@@ -240,34 +252,34 @@ def _up_to(lines: Iterable[TraceLine], number: int) -> Iterator[TraceLine]:
 class _Slicer:
     """Holds the best slice so far. Every update preserves the violation."""
 
-    def __init__(self, trials: Trials, header: Header, lines: Lines) -> None:
+    def __init__(self, trials: TrialRunner, header: Header, lines: Lines) -> None:
         self._trials = trials
-        self._without: list[Gist] = []
+        self._baseline: list[TrialSummary] = []
         self._with_lifecycle = False
         self._violating = lines[-1]
         self.header, self.lines = header, lines
 
-    def has_finished(self) -> bool:
+    def shrink(self) -> bool:
         """Shrink the slice to a fixed point. Return False if the budget ran out first."""
         try:
             before: tuple[Header, Lines] | None = None
             while before != (self.header, self.lines):
                 before = self.header, self.lines
                 self._with_lifecycle = False
-                self._leave_out_what_is_not_connected()
-                self._look_at_less(
-                    lambda at, part: at < len(self.lines) - 1 and not is_lifecycle(part)
+                self._remove_unconnected()
+                self._remove_results(
+                    lambda index, part: index < len(self.lines) - 1 and not is_lifecycle(part)
                 )
-                self._let_less_happen(lambda seen: bool(seen) and all(map(is_lifecycle, seen)))
+                self._remove_events(lambda seen: bool(seen) and all(map(is_lifecycle, seen)))
                 self._with_lifecycle = True
-                self._look_at_less(lambda _at, _part: True)
-                self._let_less_happen(lambda seen: not seen)
-                self._start_simpler()
-        except Spent:
+                self._remove_results(lambda _index, _part: True)
+                self._remove_events(lambda seen: not seen)
+                self._simplify_header()
+        except BudgetExhausted:
             return False
         return True
 
-    def narrow(self) -> None:
+    def reduce_last_line(self) -> None:
         """Remove as much as possible of the contents observed in the last line."""
         *earlier, last = self.lines
         follower = FactoredFollower(self.header, self._trials.rules)
@@ -276,12 +288,12 @@ class _Slicer:
             follower.follow(line)
         wanted = self._trials.wanted
 
-        def still(kept: Iterable[Part]) -> bool:
+        def still_violates(kept: Iterable[ResultPath]) -> bool:
             with suppress(*LOST):
-                return follower.objection(only(last, [*kept])) == wanted
+                return follower.violation_if_next(keep_results(last, [*kept])) == wanted
             return False
 
-        if follower.has_ended or not still(parts(last)):
+        if follower.has_ended or not still_violates(parts(last)):
             message = (
                 f"line {wanted.line} is not the first violation of {wanted.rule} under "
                 f"{self._trials.rules.reading.name}; slice a violation that the oracle reports"
@@ -290,89 +302,99 @@ class _Slicer:
 
         lifecycle = [part for part in parts(last) if is_lifecycle(part)]
         contents = tuple(part for part in parts(last) if not is_lifecycle(part))
-        kept = minimal(contents, lambda fewer: still([*lifecycle, *fewer]))
-        self.lines = (*earlier, only(last, [*lifecycle, *kept]))
-        needed = minimal(lifecycle, lambda fewer: still([*fewer, *kept]))
-        self._violating = only(last, [*needed, *kept])
+        kept = minimal(contents, lambda fewer: still_violates([*lifecycle, *fewer]))
+        self.lines = (*earlier, keep_results(last, [*lifecycle, *kept]))
+        needed = minimal(lifecycle, lambda fewer: still_violates([*fewer, *kept]))
+        self._violating = keep_results(last, [*needed, *kept])
 
-    def _leave_out_what_is_not_connected(self) -> None:
-        for header, lines in connected(self.header, self.lines, self._violating):
-            if self._trials.violates_the_same(header, lines):
+    def _remove_unconnected(self) -> None:
+        for header, lines in connected_subtraces(self.header, self.lines, self._violating):
+            if self._trials.reproduces(header, lines):
                 self.header, self.lines = header, lines
                 return
 
-    def _look_at_less(self, which: Callable[[int, Part], bool]) -> None:
+    def _remove_results(self, is_removable: Callable[[int, ResultPath], bool]) -> None:
         """Remove as many of the selected results as possible, and keep every event."""
         lines = self.lines
-        every = tuple(
-            (at, part) for at, line in enumerate(lines) for part in parts(line) if which(at, part)
+        removable = tuple(
+            (index, part)
+            for index, line in enumerate(lines)
+            for part in parts(line)
+            if is_removable(index, part)
         )
 
-        def having(kept: Iterable[tuple[int, Part]]) -> Lines:
-            return without(lines, set(every).difference(kept))
+        def keeping(kept: Iterable[tuple[int, ResultPath]]) -> Lines:
+            return remove_results(lines, set(removable).difference(kept))
 
-        def still(kept: tuple[tuple[int, Part], ...]) -> bool:
-            return self._kept(
-                self._trials.violates_the_same(self.header, having(kept)), having(kept)
+        def still_violates(kept: tuple[tuple[int, ResultPath], ...]) -> bool:
+            return self._accept_if(
+                self._trials.reproduces(self.header, keeping(kept)), keeping(kept)
             )
 
-        minimal(every, still)
-        self._without = self._trials.without_each(
+        minimal(removable, still_violates)
+        self._baseline = self._trials.leave_one_out(
             self.header, self.lines, with_lifecycle=self._with_lifecycle
         )
 
-    def _let_less_happen(self, may_go: Callable[[Sequence[Part]], bool]) -> None:
+    def _remove_events(self, is_removable: Callable[[Sequence[ResultPath]], bool]) -> None:
         """Remove as many lines as possible among those whose results satisfy a predicate."""
         earlier = self.lines[:-1]
-        spare = tuple(line for line in earlier if may_go(tuple(parts(line))))
-        numbers = {line.number for line in spare}
+        removable = tuple(line for line in earlier if is_removable(tuple(parts(line))))
+        numbers = {line.number for line in removable}
         fixed = [line for line in self.lines if line.number not in numbers]
 
-        def still(fewer: tuple[TraceLine, ...]) -> bool:
+        def still_violates(fewer: tuple[TraceLine, ...]) -> bool:
             lines = tuple(sorted((*fixed, *fewer), key=lambda line: line.number))
-            is_spared = self._is_slice(self.header, lines) and self._is_unseen(lines)
-            return self._kept(is_spared, lines)
+            is_valid = self._is_slice(self.header, lines) and self._removed_results_are_redundant(
+                lines
+            )
+            return self._accept_if(is_valid, lines)
 
-        minimal(spare, still)
+        minimal(removable, still_violates)
 
-    def _is_unseen(self, lines: Lines) -> bool:
+    def _removed_results_are_redundant(self, lines: Lines) -> bool:
         """Return whether the violation survives if the dropped lines lose only their results."""
-        left = {line.number for line in lines}
-        gone = [at for at, line in enumerate(self.lines) if line.number not in left]
-        seen = {(at, part) for at in gone for part in parts(self.lines[at])}
-        if not seen:
+        kept = {line.number for line in lines}
+        removed = [index for index, line in enumerate(self.lines) if line.number not in kept]
+        results = {(index, part) for index in removed for part in parts(self.lines[index])}
+        if not results:
             return True
-        found = self._trials.outcome(self.header, without(self.lines, seen))
-        return found.violation == self._trials.wanted or found.kind is VerdictKind.UNDECIDED
+        trial = self._trials.outcome(self.header, remove_results(self.lines, results))
+        return trial.violation == self._trials.wanted or trial.kind is VerdictKind.UNDECIDED
 
-    def _kept(self, is_slice: bool, lines: Lines) -> bool:  # noqa: FBT001 - a test result
+    def _accept_if(self, is_slice: bool, lines: Lines) -> bool:  # noqa: FBT001 - a test result
         """Keep the lines if they are a slice, so that it is available when the budget runs out."""
         if is_slice:
             self.lines = lines
         return is_slice
 
-    def _start_simpler(self) -> None:
+    def _simplify_header(self) -> None:
         """Remove the parts of the initial cluster that the violation does not need."""
         while (
-            found := next(filter(self._fits, simpler(self.header, self.lines)), None)
+            header := next(
+                filter(self._is_slice_with_header, simpler_headers(self.header, self.lines)), None
+            )
         ) is not None:
-            self.header = found
+            self.header = header
 
-    def _fits(self, header: Header) -> bool:
+    def _is_slice_with_header(self, header: Header) -> bool:
         return self._is_slice(header, self.lines)
 
     def _is_slice(self, header: Header, lines: Lines) -> bool:
         """Return whether the violation is the same and each result is needed just as before."""
-        if not self._trials.violates_the_same(header, lines):
+        if not self._trials.reproduces(header, lines):
             return False
-        found = self._trials.without_each(header, lines, with_lifecycle=self._with_lifecycle)
-        return found == self._without
+        summaries = self._trials.leave_one_out(header, lines, with_lifecycle=self._with_lifecycle)
+        return summaries == self._baseline
 
 
-def simpler(header: Header, lines: Lines) -> Iterable[Header]:
+def simpler_headers(header: Header, lines: Lines) -> Iterable[Header]:
     """Yield headers that each lack one element, such as a resource, root, group, node or key."""
     start = ResetParams(header.cluster, header.registry, header.containers)
-    for one in simpler_starts(start, [line.event for line in lines]):
+    for simpler_start in simpler_starts(start, [line.event for line in lines]):
         yield msgspec.structs.replace(
-            header, cluster=one.cluster, registry=one.registry, containers=one.containers
+            header,
+            cluster=simpler_start.cluster,
+            registry=simpler_start.registry,
+            containers=simpler_start.containers,
         )

@@ -15,7 +15,7 @@ from clusckpt_spec.formats.events import AnyEvent
 T = TypeVar("T")
 
 
-def minimal(items: Sequence[T], still: Callable[[tuple[T, ...]], bool]) -> tuple[T, ...]:
+def minimal(items: Sequence[T], predicate: Callable[[tuple[T, ...]], bool]) -> tuple[T, ...]:
     """Return a subsequence that satisfies a predicate and from which no one item can be removed.
 
     Args:
@@ -25,28 +25,28 @@ def minimal(items: Sequence[T], still: Callable[[tuple[T, ...]], bool]) -> tuple
     >>> minimal(range(1000), lambda fewer: 7 in fewer and 900 in fewer)
     (7, 900)
     """
-    left = tuple(items)
-    size = len(left)
+    remaining = tuple(items)
+    size = len(remaining)
     while size:
-        before = len(left)
-        left = _without_chunks(left, size, still)
+        before = len(remaining)
+        remaining = _remove_chunks(remaining, size, predicate)
         if size > 1:
             size = (size + 1) // 2
-        elif len(left) == before:
+        elif len(remaining) == before:
             break
-    return left
+    return remaining
 
 
-def _without_chunks(
-    items: tuple[T, ...], size: int, still: Callable[[tuple[T, ...]], bool]
+def _remove_chunks(
+    items: tuple[T, ...], size: int, predicate: Callable[[tuple[T, ...]], bool]
 ) -> tuple[T, ...]:
-    at = 0
-    while at < len(items):
-        fewer = items[:at] + items[at + size :]
-        if still(fewer):
+    start = 0
+    while start < len(items):
+        fewer = items[:start] + items[start + size :]
+        if predicate(fewer):
             items = fewer
         else:
-            at += size
+            start += size
     return items
 
 
@@ -68,47 +68,47 @@ def simpler_starts(start: ResetParams, events: Sequence[AnyEvent]) -> Iterator[R
         yield msgspec.structs.replace(start, registry=rest)
     for node, tree in start.registry.items():
         for key in tree if len(tree) > 1 else ():
-            fewer = {path: held for path, held in tree.items() if path != key}
+            fewer = {path: values for path, values in tree.items() if path != key}
             yield msgspec.structs.replace(start, registry={**start.registry, node: fewer})
     if start.containers:
         yield msgspec.structs.replace(start, containers={})
-    used = _named(events) | start.registry.keys() | start.containers.keys()
-    for cluster in _smaller(start.cluster, frozenset(used)):
+    used = _names_used(events) | start.registry.keys() | start.containers.keys()
+    for cluster in _smaller_clusters(start.cluster, frozenset(used)):
         yield msgspec.structs.replace(start, cluster=cluster)
 
 
-def _named(events: Sequence[AnyEvent]) -> frozenset[str]:
+def _names_used(events: Sequence[AnyEvent]) -> frozenset[str]:
     """Return every node, group and resource that an event names."""
     fields = ("node", "group", "resource", "host_node")
     return frozenset(str(getattr(event, field, "")) for event in events for field in fields)
 
 
-def _smaller(cluster: Cluster, named: frozenset[str]) -> Iterator[Cluster]:
+def _smaller_clusters(cluster: Cluster, named: frozenset[str]) -> Iterator[Cluster]:
     """Yield the cluster without one resource, root, group or node that nothing else needs."""
-    for at, resource in enumerate(cluster.resources):
-        if resource.name not in named | _needed(cluster):
-            others = (*cluster.resources[:at], *cluster.resources[at + 1 :])
+    for index, resource in enumerate(cluster.resources):
+        if resource.name not in named | _dependency_names(cluster):
+            others = (*cluster.resources[:index], *cluster.resources[index + 1 :])
             yield msgspec.structs.replace(cluster, resources=others)
-        for simpler in _plainer(resource):
-            changed = (*cluster.resources[:at], simpler, *cluster.resources[at + 1 :])
+        for simpler in _simpler_resources(resource):
+            changed = (*cluster.resources[:index], simpler, *cluster.resources[index + 1 :])
             yield msgspec.structs.replace(cluster, resources=changed)
-    held = {resource.group for resource in cluster.resources}
+    occupied = {resource.group for resource in cluster.resources}
     for group in cluster.groups:
-        if group.name not in held | named:
-            rest = tuple(one for one in cluster.groups if one is not group)
+        if group.name not in occupied | named:
+            rest = tuple(other for other in cluster.groups if other is not group)
             yield msgspec.structs.replace(cluster, groups=rest)
-    hosts = {group.owner for group in cluster.groups} | _hosts(cluster)
+    hosts = {group.owner for group in cluster.groups} | _possible_owners(cluster)
     for node in cluster.nodes[1:]:
         if node not in hosts | named:
-            nodes = tuple(one for one in cluster.nodes if one != node)
+            nodes = tuple(other for other in cluster.nodes if other != node)
             yield msgspec.structs.replace(cluster, nodes=nodes)
 
 
-def _plainer(resource: Resource) -> Iterator[Resource]:
+def _simpler_resources(resource: Resource) -> Iterator[Resource]:
     """Yield the resource with one root fewer, without dependencies, or allowed on every node."""
     roots = resource.registry_checkpoints
-    for place in range(len(roots)):
-        fewer = (*roots[:place], *roots[place + 1 :])
+    for index in range(len(roots)):
+        fewer = (*roots[:index], *roots[index + 1 :])
         yield msgspec.structs.replace(resource, registry_checkpoints=fewer)
     if resource.dependencies:
         yield msgspec.structs.replace(resource, dependencies=())
@@ -116,11 +116,13 @@ def _plainer(resource: Resource) -> Iterator[Resource]:
         yield msgspec.structs.replace(resource, possible_owners=None)
 
 
-def _needed(cluster: Cluster) -> frozenset[str]:
+def _dependency_names(cluster: Cluster) -> frozenset[str]:
     """Return the resources that other resources depend on."""
-    return frozenset(one for each in cluster.resources for one in each.dependencies)
+    return frozenset(name for resource in cluster.resources for name in resource.dependencies)
 
 
-def _hosts(cluster: Cluster) -> frozenset[str]:
+def _possible_owners(cluster: Cluster) -> frozenset[str]:
     """Return the nodes that resources list as possible owners."""
-    return frozenset(node for each in cluster.resources for node in each.possible_owners or ())
+    return frozenset(
+        node for resource in cluster.resources for node in resource.possible_owners or ()
+    )

@@ -24,12 +24,12 @@ from clusckpt.oracle.underspecified import width
 from clusckpt_spec.formats.events import RegistryWrite
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 
-Part = tuple[str, ...]
+ResultPath = tuple[str, ...]
 """The path to one result of a line: the observation's field, then the keys within that field."""
 
-RETURNED: Final[Part] = ("returned",)
+RETURNED: Final[ResultPath] = ("returned",)
 
-_LEVELS: Final = {
+_DEPTH_BY_FIELD: Final = {
     "states": 1,
     "owners": 1,
     "groups": 1,
@@ -44,12 +44,12 @@ _LEVELS: Final = {
 _LIFECYCLE: Final = frozenset({"returned", "states", "owners", "groups"})
 
 
-def is_lifecycle(part: Part) -> bool:
+def is_lifecycle(part: ResultPath) -> bool:
     """Return whether a result is a status, a state or an owner, as opposed to stored data."""
     return part[0] in _LIFECYCLE
 
 
-def parts(line: TraceLine) -> Iterator[Part]:
+def parts(line: TraceLine) -> Iterator[ResultPath]:
     """Yield the path of every result that a line records.
 
     >>> from clusckpt_spec.formats.events import NodeCrash
@@ -59,23 +59,23 @@ def parts(line: TraceLine) -> Iterator[Part]:
     """
     if line.returned is not None:
         yield RETURNED
-    for field, held in _fields(line).items():
-        yield from _below((field,), held, _LEVELS.get(field, 0))
+    for field, value in _fields(line).items():
+        yield from _leaf_paths((field,), value, _DEPTH_BY_FIELD.get(field, 0))
 
 
-def only(line: TraceLine, kept: Collection[Part]) -> TraceLine:
+def keep_results(line: TraceLine, kept: Collection[ResultPath]) -> TraceLine:
     """Return a line with only the given results.
 
     >>> from clusckpt_spec.formats.events import NodeCrash
     >>> seen = Observation({"A": "Failed", "B": "Online"}, {"G": "N1"})
-    >>> only(TraceLine(2, NodeCrash("N1"), 0, seen), [("states", "B")]).observed.states
+    >>> keep_results(TraceLine(2, NodeCrash("N1"), 0, seen), [("states", "B")]).observed.states
     {'B': 'Online'}
     """
     seen: dict[str, Any] = {}
     fields, kept = _fields(line), set(kept)
     for part in parts(line):
         if part in kept and part != RETURNED:
-            _put(seen, part, fields)
+            _copy_result(seen, part, fields)
     observed = msgspec.convert(seen, Observation) if seen else None
     returned = line.returned if RETURNED in kept else None
     return msgspec.structs.replace(line, returned=returned, observed=observed)
@@ -86,24 +86,24 @@ def _fields(line: TraceLine) -> dict[str, Any]:
     return fields
 
 
-def _below(part: Part, held: object, levels: int) -> Iterator[Part]:
-    if levels == 0 or not isinstance(held, dict) or not held:
+def _leaf_paths(part: ResultPath, value: object, levels: int) -> Iterator[ResultPath]:
+    if levels == 0 or not isinstance(value, dict) or not value:
         yield part
         return
-    for name, below in held.items():
-        yield from _below((*part, name), below, levels - 1)
+    for name, child in value.items():
+        yield from _leaf_paths((*part, name), child, levels - 1)
 
 
-def _put(seen: dict[str, Any], part: Part, held: Any) -> None:  # noqa: ANN401 - any JSON
+def _copy_result(target: dict[str, Any], part: ResultPath, source: Any) -> None:  # noqa: ANN401 - any JSON
     for name in part[:-1]:
-        seen, held = seen.setdefault(name, {}), held[name]
-    seen[part[-1]] = held[part[-1]]
+        target, source = target.setdefault(name, {}), source[name]
+    target[part[-1]] = source[part[-1]]
 
 
 MOST_WORK: Final = 200_000
 """The default budget for all trials, in lines multiplied by tracked states."""
 
-LEAST_WORK: Final = 100
+BASE_TRIAL_WORK: Final = 100
 """Each trial may use this much work, plus twice the work of the last successful trial."""
 
 
@@ -112,31 +112,31 @@ Progress = Callable[[int, int], None]
 """A callback that receives the number of trials so far and the number of lines in this trial."""
 
 
-class Spent(Exception):
+class BudgetExhausted(Exception):
     """The work budget for minimization has run out."""
 
 
-Gist = tuple[VerdictKind, tuple[int, str] | None]
+TrialSummary = tuple[VerdictKind, tuple[int, str] | None]
 
 
 @dataclass(frozen=True, slots=True)
-class Outcome:
+class TrialResult:
     """The verdict of one trial, and its first violation if there is one."""
 
     kind: VerdictKind
     violation: Violation | None = None
 
     @property
-    def gist(self) -> Gist:
+    def summary(self) -> TrialSummary:
         """The verdict, with the number of the violating line and the result that it recorded.
 
         The allowed results are omitted, because removing an event can reduce them.
         """
-        found = self.violation
-        return self.kind, None if found is None else (found.line, found.got)
+        violation = self.violation
+        return self.kind, None if violation is None else (violation.line, violation.got)
 
 
-class Trials:
+class TrialRunner:
     """Runs and counts trials under one rulebook, and compares them with the target violation.
 
     `last_work` is the work that the last successful trial used.
@@ -152,30 +152,30 @@ class Trials:
         """Set the rulebook, the violation to reproduce and the work budget."""
         self.rules, self.wanted = rules, wanted
         self.count = 0
-        self._left = most_work
+        self._budget = most_work
         self.last_work = 0
         self._progress = progress
-        self._known: dict[bytes, tuple[Outcome, int]] = {}
+        self._cache: dict[bytes, tuple[TrialResult, int]] = {}
 
-    def violates_the_same(self, header: Header, lines: Lines) -> bool:
+    def reproduces(self, header: Header, lines: Lines) -> bool:
         """Return whether the first violation of a trace is exactly the target violation.
 
         Raises:
-            Spent: if the budget has run out.
+            BudgetExhausted: if the budget has run out.
         """
-        if not is_usable(header, lines):
+        if not is_well_formed(header, lines):
             return False
-        left = self._left
+        budget = self._budget
         is_same = self.outcome(header, lines).violation == self.wanted
         if is_same:
-            self.last_work = left - self._left
+            self.last_work = budget - self._budget
         return is_same
 
-    def outcome(self, header: Header, lines: Lines) -> Outcome:
+    def outcome(self, header: Header, lines: Lines) -> TrialResult:
         """Run a trial. It is undecided if it needs much more work than the last successful one.
 
         Raises:
-            Spent: if the budget has run out.
+            BudgetExhausted: if the budget has run out.
         """
         self.count += 1
         if self._progress is not None:
@@ -183,35 +183,35 @@ class Trials:
         # Each round repeats many trials of the previous one. A cached trial is still charged to
         # the budget, so that the slice does not depend on the cache.
         key = sha256(repr((header, lines)).encode()).digest()
-        work, left = LEAST_WORK + 2 * self.last_work, self._left
-        outcome, used = self._known.get(key, (None, 0))
-        if outcome is not None and used <= min(work, left):
-            self._left -= used
+        work, budget = BASE_TRIAL_WORK + 2 * self.last_work, self._budget
+        outcome, used = self._cache.get(key, (None, 0))
+        if outcome is not None and used <= min(work, budget):
+            self._budget -= used
             return outcome
-        outcome = self._replayed(header, lines, work)
+        outcome = self._replay(header, lines, work)
         if outcome.kind is not VerdictKind.UNDECIDED:
-            self._known[key] = outcome, left - self._left
+            self._cache[key] = outcome, budget - self._budget
         return outcome
 
-    def _replayed(self, header: Header, lines: Lines, work: int) -> Outcome:
+    def _replay(self, header: Header, lines: Lines, work: int) -> TrialResult:
         roots = width(header, lines)
         follower = FactoredFollower(header, self.rules)
         for line in lines:
             used = follower.breadth + (0 if isinstance(line.event, RegistryWrite) else roots)
-            self._left, work = self._left - used, work - used
-            if self._left < 0:
-                raise Spent
+            self._budget, work = self._budget - used, work - used
+            if self._budget < 0:
+                raise BudgetExhausted
             if work < 0:
-                return Outcome(VerdictKind.UNDECIDED)
+                return TrialResult(VerdictKind.UNDECIDED)
             follower.follow(line)
             if follower.has_ended:
                 break
         report = follower.report()
-        return Outcome(report.kind, report.violation)
+        return TrialResult(report.kind, report.violation)
 
-    def without_each(
+    def leave_one_out(
         self, header: Header, lines: Lines, *, with_lifecycle: bool = True
-    ) -> list[Gist]:
+    ) -> list[TrialSummary]:
         """Run one trial for each result, with that result removed, and return their summaries.
 
         If the trace has only one result, no trial is run: a trace without results violates no rule.
@@ -222,20 +222,27 @@ class Trials:
             with_lifecycle: whether to also remove statuses, states and owners before the last line.
 
         Raises:
-            Spent: if the budget has run out.
+            BudgetExhausted: if the budget has run out.
         """
         last = len(lines) - 1
-        every = [
-            (at, part)
-            for at, line in enumerate(lines)
+        removable = [
+            (index, part)
+            for index, line in enumerate(lines)
             for part in parts(line)
-            if with_lifecycle or at == last or not is_lifecycle(part)
+            if with_lifecycle or index == last or not is_lifecycle(part)
         ]
-        alone = sum(1 for line in lines for _ in parts(line)) == 1
-        return [] if alone else [self.outcome(header, without(lines, {one})).gist for one in every]
+        is_only_result = sum(1 for line in lines for _ in parts(line)) == 1
+        return (
+            []
+            if is_only_result
+            else [
+                self.outcome(header, remove_results(lines, {result})).summary
+                for result in removable
+            ]
+        )
 
 
-def is_usable(header: Header, lines: Lines) -> bool:
+def is_well_formed(header: Header, lines: Lines) -> bool:
     """Return whether a trace passes input validation: every name that it uses is defined."""
     if next(header_faults(header), None) is not None:
         return False
@@ -249,12 +256,12 @@ def is_usable(header: Header, lines: Lines) -> bool:
     return True
 
 
-def without(lines: Lines, left_out: Collection[tuple[int, Part]]) -> Lines:
+def remove_results(lines: Lines, removed: Collection[tuple[int, ResultPath]]) -> Lines:
     """Return the lines without some results, each given as a line index and a path."""
-    touched = {at for at, _ in left_out}
+    touched = {index for index, _ in removed}
     return tuple(
-        only(line, [part for part in parts(line) if (at, part) not in left_out])
-        if at in touched
+        keep_results(line, [part for part in parts(line) if (index, part) not in removed])
+        if index in touched
         else line
-        for at, line in enumerate(lines)
+        for index, line in enumerate(lines)
     )
