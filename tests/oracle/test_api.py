@@ -1,4 +1,4 @@
-"""What a program hands over by mistake is answered in words."""
+"""The public functions reject invalid arguments with clear error messages."""
 
 import subprocess
 import sys
@@ -67,23 +67,23 @@ LOOKED_AT_N3 = Observation(registry={"N3": {}})
 
 
 def rules(name: str) -> str:
-    """What is wanted in place of something that is no rulebook."""
+    """Return the expected message for an argument that is not a rulebook."""
     return f'a rulebook, such as WINDOWS_OBSERVED_RULES; next: use rulebook(reading("{name}"))'
 
 
 def a_reading(name: str) -> str:
-    """What is wanted in place of something that is no reading."""
+    """Return the expected message for an argument that is not a reading."""
     such_as = "clusckpt_spec.readings.WINDOWS_OBSERVED"
     return f'a reading, such as {such_as}; next: use reading("{name}")'
 
 
 def writing(value: object, view: str = "native") -> RegSetValueEx:
-    """A write of anything."""
+    """Return a registry write of an arbitrary value."""
     return RegSetValueEx("N1", KEY, "Port", value, view)
 
 
 def header(**changed: object) -> Header:
-    """The header with other fields, which may be of a wrong kind."""
+    """Return the header with some fields replaced, possibly by values of the wrong type."""
     fields = {"cluster": HEADER.cluster, "registry": HEADER.registry} | changed
     return Header(TRACE_FORMAT, **fields)
 

@@ -1,4 +1,4 @@
-"""The files of a backup are compared by name, whatever stands in the name of a resource."""
+"""Backup files are compared by name, whatever characters a resource name contains."""
 
 import pytest
 

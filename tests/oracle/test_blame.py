@@ -1,4 +1,4 @@
-"""Which rule is named: that of the request where a state is wrong, else what was there last."""
+"""A wrong state is blamed on the request's rule, and wrong data on the rule that last wrote it."""
 
 import pytest
 
@@ -32,7 +32,7 @@ ADD = ClusterResourceControl("R", "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT", "S
 
 
 def seen(state: str) -> Observation:
-    """The resource is in a state."""
+    """Return an observation of the resource's state."""
     return Observation(states={"R": state})
 
 

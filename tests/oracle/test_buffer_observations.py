@@ -1,4 +1,4 @@
-"""The oracle holds the bytes of a list, and their number, against what is allowed."""
+"""The oracle checks the output buffer and byte count of a list control code."""
 
 from collections.abc import Sequence
 
@@ -30,7 +30,7 @@ def judged(
     choices: dict[AmbiguityID, str] | None = None,
     keys: Sequence[str] = KEYS,
 ) -> Report:
-    """The verdict on a list of the keys, after they were added."""
+    """Return the verdict on listing the checkpoints after these keys were added."""
     adds: list[AnyEvent] = [ClusterResourceControl("A", ADD, key) for key in keys]
     lines = [TraceLine(number, one, 0) for number, one in enumerate(adds, start=2)]
     asked = event or ClusterResourceControl("A", GET, output_size=1024)

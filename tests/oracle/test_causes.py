@@ -1,4 +1,4 @@
-"""What the event log tells of is explained by what must have happened unlogged, and by no more."""
+"""The oracle infers the unlogged causes of event log entries, and no other events."""
 
 import pytest
 

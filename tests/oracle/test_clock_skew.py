@@ -1,4 +1,4 @@
-"""Lines of clocks that disagree are followed in every order that is possible, and in no other."""
+"""Lines from skewed clocks are checked in exactly the orders that their timestamps allow."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Several readings judge a trace in one pass, and the verdict says how many explain it."""
+"""A trace is checked under several readings in one pass, and their verdicts are combined."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""A trace can name a key or a container in any of its ways; the oracle knows what is meant."""
+"""The oracle recognizes every equivalent spelling of a key or container name."""
 
 import pytest
 
@@ -12,14 +12,14 @@ STRONG = "Microsoft Strong Cryptographic Provider"
 
 
 def judged(event: AnyEvent, seen: Observation, platform: Platform = "x64") -> VerdictKind:
-    """The verdict on one event and what was seen after it."""
+    """Return the verdict on one event and its observation."""
     cluster = Cluster(CLUSTER_FORMAT, ("N1",), (), (), platform=platform)
     line = TraceLine(2, event, "ERROR_SUCCESS", seen)
     return replay(Header(TRACE_FORMAT, cluster), (line,), MSCS_PAGE_RULES).kind
 
 
 def value_at(key: str) -> Observation:
-    """A key of the node was seen with the value in it."""
+    """Return an observation of a key with the test value on a node."""
     return Observation(registry={"N1": {key: {"v": 1}}})
 
 

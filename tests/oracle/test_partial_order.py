@@ -1,4 +1,4 @@
-"""What was seen online is brought there first, and no state that fits is lost by that."""
+"""Partial-order reduction loses no state that matches the observation."""
 
 from collections.abc import Sequence
 from dataclasses import replace

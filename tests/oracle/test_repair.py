@@ -1,4 +1,4 @@
-"""After a violation the oracle takes what was seen as it is, and follows the trace on."""
+"""After a violation, the oracle accepts the observation as a fact and checks the later lines."""
 
 from clusckpt.oracle import Judgement, VerdictKind, judge
 from clusckpt_spec.formats.cluster import (

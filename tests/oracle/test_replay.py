@@ -1,4 +1,4 @@
-"""The oracle follows traces with every state that remains possible."""
+"""The oracle checks a trace against every possible state."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""A resource that was seen to have failed has failed by an event, which nobody need write."""
+"""A resource observed as Failed implies a failure event, which the trace need not record."""
 
 import pytest
 

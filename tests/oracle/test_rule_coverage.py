@@ -1,4 +1,4 @@
-"""The rules that a trace puts to the test are those that would be blamed."""
+"""A trace tests the rules that would be blamed if its results were different."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""A few likely states are enough to show that a trace conforms, and each of them is possible."""
+"""Tracking a few likely states can show that a trace conforms, and each of them is reachable."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""What the documents leave open breaks no rule: it is unspecified, and the place is named."""
+"""A trace that the documents leave open is unspecified, and the report names the ambiguity."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""A log that lacks events is not accused of what those explain; whatever else is wrong is found."""
+"""An incomplete log gets no false violation for its missing events; real ones are still found."""
 
 import pytest
 

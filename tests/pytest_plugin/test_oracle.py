@@ -1,4 +1,4 @@
-"""The oracle that a test tells what its system does."""
+"""Tests of `CheckpointOracle`, the value of the `checkpoint_oracle` fixture."""
 
 import ast
 from collections.abc import Callable
@@ -25,7 +25,7 @@ OFFLINE = Observation(states={"SQL": "Offline"})
 
 @pytest.fixture
 def oracle() -> CheckpointOracle:
-    """An oracle that judges by the page, with the resource online."""
+    """An oracle for the `mscs-page` reading, with the resource online."""
     made = CheckpointOracle([MSCS_PAGE])
     made.begin(SmallCluster())
     made.saw(OnlineClusterResource("SQL"), returned="ERROR_SUCCESS", states={"SQL": "Online"})

@@ -1,4 +1,4 @@
-"""The pytest plugin: its fixtures, its option, what it says at the end of a run."""
+"""Tests of the pytest plugin's fixtures, options and terminal summary."""
 
 import re
 import subprocess

@@ -1,4 +1,4 @@
-"""A cluster of two applications, each in a group of its own with a root of its own."""
+"""Test data: a cluster of two applications, each with its own group and root."""
 
 from collections.abc import Mapping, Sequence
 
@@ -22,7 +22,7 @@ def header(
     boxes: Sequence[str] = (),
     nodes: Sequence[str] = ("N1", "N2"),
 ) -> Header:
-    """Resources with these roots on N1, whose keys these nodes have; each has these containers."""
+    """Return a header with these roots and containers. The given nodes have the root keys."""
     resources = tuple(
         Resource(
             name,
@@ -41,5 +41,5 @@ def header(
 
 
 def line(event: AnyEvent, returned: int | None = None, **seen: object) -> TraceLine:
-    """A line with what was observed."""
+    """Return a trace line with an observation."""
     return TraceLine(2, event, returned, Observation(**seen) if seen else None)  # type: ignore[arg-type] # any field

@@ -1,4 +1,4 @@
-"""The benchmark of the oracle measures what it says; nothing is asserted about time."""
+"""Tests of the oracle benchmark's traces and output. They assert nothing about time."""
 
 from pathlib import Path
 

@@ -59,7 +59,7 @@ def every_state(states):
 
 
 def random_rules(random, name):
-    """A shipped reading, as it is, as it applies to products, or with one other choice."""
+    """Pick a built-in reading: unchanged, in its product variant, or with one other choice."""
     ambiguity = random.choice(list(AMBIGUITIES.values()))
     other = with_choice(READINGS[name], ambiguity.id, random.choice(ambiguity.choices).name)
     return random.choice([rulebook(READINGS[name]), of_products(READINGS[name]), rulebook(other)])

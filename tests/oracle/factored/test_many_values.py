@@ -1,4 +1,4 @@
-"""Keys of which several values change, and whose copies may be from any moment."""
+"""Tests of keys with several changing values, whose stored copies may date from any write."""
 
 from pathlib import Path
 from random import Random
@@ -37,7 +37,7 @@ VALUES = ("v", "w", "x")
 
 
 def _event(chance: Random) -> AnyEvent:
-    """A write in most cases; what else happens moves, fails or removes something."""
+    """Return a random event: usually a write, otherwise a move, a failure or a deletion."""
     node, key, value = chance.choice(NODES), chance.choice(KEYS), chance.choice(VALUES)
     name = chance.choice("AB")
     write = events.RegSetValueEx(node, key, value, chance.randrange(6))
@@ -58,7 +58,7 @@ def _event(chance: Random) -> AnyEvent:
 
 
 def _trace(chance: Random, start: Header, rules: Rulebook, length: int) -> list[TraceLine]:
-    """A run of the model, of which a part is told."""
+    """Generate a random run of the model and record some of its results."""
     state, lines = initial_state(start), list[TraceLine]()
     waiting: list[AnyEvent] = [events.OnlineClusterResource(name) for name in "AB"]
     while len(lines) < length:
@@ -79,7 +79,7 @@ def _trace(chance: Random, start: Header, rules: Rulebook, length: int) -> list[
 
 
 def _seen(chance: Random, state: ClusterState) -> Observation | None:
-    """The states, a key of a node and one of a stored copy, each in some cases."""
+    """Observe a random subset of the states, a registry key and a key of a stored copy."""
     if chance.random() < 0.4:
         return None
     states = {name: state_label(one.state) for name, one in state.resources.items()}
@@ -136,7 +136,7 @@ def test_the_verdict_of_the_plain_replay(reading: Reading) -> None:
 
 
 def _verdict_summary(report: Report) -> object:
-    """The verdict; of several rules that may have led to a state, either may be named."""
+    """Return the verdict without rule IDs, which may differ between equally valid runs."""
     return report.kind, report.explained, [(found.line, found.got) for found in report.violations]
 
 

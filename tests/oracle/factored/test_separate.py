@@ -1,4 +1,4 @@
-"""A trace that lacks lines gets the verdict in its parts that it gets as a whole."""
+"""Checking an incomplete log component by component gives the same verdict as a whole check."""
 
 from msgspec.structs import replace
 

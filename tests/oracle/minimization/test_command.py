@@ -1,4 +1,4 @@
-"""`clusckpt check --slice` writes slices that are judged alike, and vectors."""
+"""`clusckpt check --slice` writes test vectors, and slices with the original trace's verdict."""
 
 import json
 from importlib import resources

@@ -1,4 +1,4 @@
-"""The slice of a trace breaks the same rule for the same reason, and nothing of it can go."""
+"""A slice violates the same rule for the same reason as its trace, and is minimal."""
 
 from dataclasses import replace
 from importlib import resources
@@ -47,7 +47,7 @@ def _seen(node: str, number: int, value: int | None) -> Observation:
 
 
 def _fault(found: Trace, at: int, value: int) -> Trace:
-    """The trace with another value of the first root on N1 and N2 after one of its events."""
+    """Return the trace with a wrong value of the first root on N1 and N2 after one event."""
     line = found.lines[at]
     assert line.observed is not None
     seen = {
@@ -227,7 +227,7 @@ def test_every_line_is_needed(events: list[AnyEvent], at: int, seed: int) -> Non
 
 
 def _is_needed(found: Slice, place: int) -> bool:
-    """Whether what was seen after a line is needed; if nothing was, whether its event is."""
+    """Return whether a line's observation is needed or, if it has none, its event."""
     start, lines = found.trace.header, found.trace.lines
     trials = TrialRunner(MSCS_PAGE_RULES, found.violation)
     seen = {(place, part) for part in parts(lines[place])}

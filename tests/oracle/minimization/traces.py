@@ -1,4 +1,4 @@
-"""Traces for the tests of slices: small clusters, runs of the model, innocent lines."""
+"""Test data for minimization: small clusters, runs of the model and unrelated lines."""
 
 from collections.abc import Sequence
 
@@ -21,7 +21,7 @@ NODES = ("N1", "N2")
 
 
 def key_of(number: int) -> str:
-    """The root of the resource of that number."""
+    """Return the root of the resource with this number."""
     return f"Software\\K{number}"
 
 
@@ -41,13 +41,13 @@ def header(resources: int = 1) -> Header:
 
 
 def trace(start: Header, *steps: tuple[AnyEvent, Observation | None]) -> Trace:
-    """A trace of these events, of which it is not known what they returned."""
+    """Return a trace of these events, without statuses."""
     lines = (TraceLine(at, event, None, seen) for at, (event, seen) in enumerate(steps, start=2))
     return Trace(start, tuple(lines))
 
 
 def run(start: Header, events: Sequence[AnyEvent], seed: int = 0) -> Trace:
-    """A run of the model in which every resource is brought online first; all is looked at."""
+    """Return a fully observed run of the model that first brings every resource online."""
     system = ModelSystem(MSCS_PAGE, seed=seed)
     system.reset(ResetParams(start.cluster, start.registry))
     names = tuple(one.name for one in start.cluster.resources)

@@ -5,7 +5,7 @@
 * A *product* is one control state with a set of possible states for each cell.
 * A *component* is a set of groups that share no cell with others. It is a union of products.
 
-No rule is written again here: `transitions` runs the reference model on one cell at a time. A cell
+No rule is reimplemented here: `transitions` runs the reference model on one cell at a time. A cell
 that influences the control state, as a fatal restore failure does, is *coupled*: its data moves
 into the control state. Read `layout`, `component` and `states`, in that order.
 """

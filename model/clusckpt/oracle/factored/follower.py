@@ -1,4 +1,4 @@
-"""The follower behind every command: factored states, with retries when they have to change."""
+"""The follower that the commands use. It retries a line if the layout or precision must change."""
 
 import dataclasses
 from collections import defaultdict
@@ -51,7 +51,7 @@ class FactoredFollower(BaseFollower[FactoredStates]):
         self._deferred: TraceLine | None = None
 
     def follow(self, line: TraceLine) -> None:
-        """Follow one more line, unless the report is final."""
+        """Check one more line, unless the report is final."""
         self._last = line
         if not self.has_ended and self._bursts.defer(self._states, line):
             self._looked_at, self._deferred = line.observed, line
@@ -60,7 +60,7 @@ class FactoredFollower(BaseFollower[FactoredStates]):
             super().follow(line)
 
     def follow_window(self, window: Window) -> None:
-        """Follow lines of unknown order. In an incomplete log, each component has its own order."""
+        """Check lines of unknown order. In an incomplete log, each component has its own order."""
         if len(window) == 1:
             self.follow(window[0])
             return
@@ -255,7 +255,7 @@ def _listed(names: Collection[str]) -> str:
 def replay(
     header: Header, lines: Iterable[TraceLine], rules: Rulebook, mode: SearchMode = SearchMode.EVERY
 ) -> Report:
-    """Follow a trace to its end, to its first violation, or until it cannot be followed.
+    """Check a trace until its end, its first violation, or a limit that leaves it undecided.
 
     Factoring is valid for the clauses of readings. A rulebook with clauses of its own, or a search
     of fewer than all states, uses the reference follower.
