@@ -64,7 +64,7 @@ def test_the_explanation_comes_from_an_accepted_run():
     output = check(KIT / "43-old-value-conforms.jsonl")
 
     assert output.startswith("conforms")
-    assert "still starting" in output
+    assert "changed while the resource was pending" in output
     assert "could not write" not in output
 
 
