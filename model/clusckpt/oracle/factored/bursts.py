@@ -104,7 +104,7 @@ class Bursts:
             else {cell: bursts[cell] for cell in cells if cell and cell in bursts}
         )
         if due:
-            states = states.mapped([number], partial(_applied, due))
+            states = states.mapped([number], partial(_apply_bursts, due))
         for cell in due:
             for name in bursts.pop(cell).paths:
                 del self._by_key[name]
@@ -151,7 +151,7 @@ def _has_one_reader(control: ClusterState, cell: Cell, node: Folded, rules: Rule
     return len(readers) <= 1 or not (rules.delays_captures or rules.severs_deleted_roots)
 
 
-def _applied(bursts: Mapping[Cell, _Burst], component: Component) -> Component:
+def _apply_bursts(bursts: Mapping[Cell, _Burst], component: Component) -> Component:
     products = []
     for product in component.products:
         changed = {}

@@ -164,9 +164,9 @@ class CellStates:
         ):
             # A removal changes how the remaining copy is numbered.
             return [
-                found
+                result
                 for case in self.expanded(row)
-                for found in self._uncached(case, context, event)
+                for result in self._uncached(case, context, event)
             ]
         return [
             ((edge.shape, edge.select(trees)), edge.changes, edge.label)

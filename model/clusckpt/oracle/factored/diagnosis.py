@@ -60,7 +60,7 @@ class Diagnosis:
             for product, case in control
             if distance(case.wrong)[0] == least
         ]
-        self._compared.sort(key=lambda entry: distance(self._wrong(entry[1])))
+        self._compared.sort(key=lambda entry: distance(self._nearest_mismatches(entry[1])))
 
     def _mismatches(self, candidate: Candidate, cell: Cell | None) -> list[Mismatch]:
         line = structs.replace(self._line, observed=self._checks.get(cell))
@@ -106,23 +106,26 @@ class Diagnosis:
     def _position(self, mismatch: Mismatch) -> tuple[int, int]:
         return self._order.get(mismatch.place, len(self._order)), _PARTS.index(mismatch.part)
 
-    def _wrong(self, cases: Mapping[Cell | None, list[_Case]]) -> list[Mismatch]:
+    def _nearest_mismatches(self, cases: Mapping[Cell | None, list[_Case]]) -> list[Mismatch]:
         """Return the mismatches of a product's nearest state, in the order of the observation."""
         return sorted(
-            (wrong for found in cases.values() for wrong in found[0].wrong), key=self._position
+            (wrong for cell_cases in cases.values() for wrong in cell_cases[0].wrong),
+            key=self._position,
         )
 
     @property
     def position(self) -> tuple[int, int]:
         """Where the first mismatch is in the observation."""
-        return self._position(self._wrong(self._compared[0][1])[0])
+        return self._position(self._nearest_mismatches(self._compared[0][1])[0])
 
     def violation(self, before: Component, earlier: Observation | None) -> Violation:
         """Describe the first mismatch, given the states and the observation before the line."""
         nearest = self._compared[0][1]
-        first = self._wrong(nearest)[0]
+        first = self._nearest_mismatches(nearest)[0]
         cell = next(cell for cell, cases in nearest.items() if first in cases[0].wrong)
-        cases = [case for _, found in self._compared for case in found.get(cell, ()) if case.wrong]
+        cases = [
+            case for _, by_cell in self._compared for case in by_cell.get(cell, ()) if case.wrong
+        ]
         is_truncated = self._is_truncated
         previous = (
             candidate
@@ -147,9 +150,9 @@ class Diagnosis:
 
     def repaired(self) -> Component:
         """Return the nearest states, changed to agree with the observation."""
-        least, products = distance(self._wrong(self._compared[0][1])), []
+        least, products = distance(self._nearest_mismatches(self._compared[0][1])), []
         for product, cases in self._compared:
-            if distance(self._wrong(cases)) == least:
+            if distance(self._nearest_mismatches(cases)) == least:
                 cells = {
                     cell: self._repaired_cell(product.cells[cell], cell, cases.get(cell))
                     for cell in self._checks

@@ -149,7 +149,7 @@ class FactoredFollower(BaseFollower[FactoredStates]):
         problem = f"too many states remain possible at line {line.number}"
         if roots:
             return (
-                f"{problem}: the roots {_listed(roots)} depend on each other; observe their "
+                f"{problem}: the roots {_format_names(roots)} depend on each other; observe their "
                 "stored copies and resources more often, or check fewer of them at once"
             )
         names = {
@@ -157,7 +157,7 @@ class FactoredFollower(BaseFollower[FactoredStates]):
             for resource in self._header.cluster.resources
             if layout.component_of(resource.name) in numbers
         }
-        return f"{problem}; observe the states and owners of {_listed(names)} more often"
+        return f"{problem}; observe the states and owners of {_format_names(names)} more often"
 
     def inspect(self, read: Callable[[FactoredStates], _T], line: TraceLine) -> _T:
         """Read the states, with all writes applied in the components that a line involves."""
@@ -232,7 +232,7 @@ class FactoredFollower(BaseFollower[FactoredStates]):
                 states.components[number].products,
                 key=lambda product: product.control.provenance.clock,
             )
-            found = [product.control for product in products]
+            candidates = [product.control for product in products]
             if cell is not None:
                 if line is self._deferred:
                     continue
@@ -241,11 +241,17 @@ class FactoredFollower(BaseFollower[FactoredStates]):
                     for product in products
                     for history in product.cells[cell].rows.values()
                 }
-                found = [with_history(found[-1], found[-1].state, history) for history in histories]
-            yield found, TraceLine(line.number, line.event, None if part else line.returned, part)
+                candidates = [
+                    with_history(candidates[-1], candidates[-1].state, history)
+                    for history in histories
+                ]
+            yield (
+                candidates,
+                TraceLine(line.number, line.event, None if part else line.returned, part),
+            )
 
 
-def _listed(names: Collection[str]) -> str:
+def _format_names(names: Collection[str]) -> str:
     more = (
         f" and {len(names) - MAX_NAMED_RESOURCES} more" if len(names) > MAX_NAMED_RESOURCES else ""
     )

@@ -108,11 +108,11 @@ class Layout:
 
     def overlapping(self, cell: Cell) -> list[Cell]:
         """Return the cells that share data or a checkpoint name with a new one."""
-        found = [self.by_checkpoint.get(name, UNCOVERED) for name in cell.checkpoints]
-        found += [self.by_container.get(name, UNCOVERED) for name in cell.containers]
+        cells = [self.by_checkpoint.get(name, UNCOVERED) for name in cell.checkpoints]
+        cells += [self.by_container.get(name, UNCOVERED) for name in cell.containers]
         for root in sorted(cell.roots):
-            found += self.cell_of_key(root), *self.cells_below(root)
-        return [other for other in dict.fromkeys(found) if other != UNCOVERED]
+            cells += self.cell_of_key(root), *self.cells_below(root)
+        return [other for other in dict.fromkeys(cells) if other != UNCOVERED]
 
     def add(self, cell: Cell, component: int) -> Cell:
         """Add a cell, merged with those that it overlaps, and return the result."""

@@ -33,7 +33,9 @@ def control_state(state: ClusterState, names: Iterable[Folded]) -> ClusterState:
     """Return the state with only the named resources and their groups, and without any data."""
 
     def control(resources: Resources) -> Resources:
-        return HashTrieMap({name: _bare(resources[name]) for name in names if name in resources})
+        return HashTrieMap(
+            {name: _without_checkpoint_data(resources[name]) for name in names if name in resources}
+        )
 
     nodes = {
         name: Node(node.name, node.up, EMPTY_KEY, _EMPTY) for name, node in state.nodes.items()
@@ -57,7 +59,7 @@ def control_state(state: ClusterState, names: Iterable[Folded]) -> ClusterState:
     )
 
 
-def _bare(resource: Resource) -> Resource:
+def _without_checkpoint_data(resource: Resource) -> Resource:
     return Resource(
         resource.name,
         resource.group,

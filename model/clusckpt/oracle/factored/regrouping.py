@@ -215,7 +215,7 @@ class Regrouping:
         components[number] = merged([components.pop(old) for old in self.numbers])
         if new and self._uncovered:
             cell = union_of([new, *self._replaced])
-            self._carve(cell, *self._uncovered)
+            self._split_from_uncovered(cell, *self._uncovered)
             if layout.coupled.intersection(self._replaced):
                 couple = [cell]
         if couple:
@@ -229,7 +229,7 @@ class Regrouping:
             layout.resources[self._request.new_resource] = number
         return components
 
-    def _carve(self, cell: Cell, uncovered: ClusterState, history: History) -> None:
+    def _split_from_uncovered(self, cell: Cell, uncovered: ClusterState, history: History) -> None:
         components, number = self._components, self.numbers[0]
         replaced = [old for old in self._replaced if old not in self._layout.coupled]
         components[number] = _with_cell(

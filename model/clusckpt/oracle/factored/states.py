@@ -54,7 +54,7 @@ class Inexact(NoLikelyState):
 class FactoredStates:
     """The product of all components.
 
-    `repairs` says whether anybody continues from the nearest states after a violation.
+    `repairs` is whether the follower continues from the nearest states after a violation.
     `settled` means that no resource is pending after a line, as an adapter guarantees.
     `needs_snapshots` is set once a line depends on the moment at which a copy was stored.
     """
@@ -114,7 +114,8 @@ class FactoredStates:
             return states, None
         # Blame has to tell this line's changes from older ones, so run it again with a marker.
         marked = self.mapped(
-            route.components, lambda component: component.map_cells(partial(_marked, step.suspects))
+            route.components,
+            lambda component: component.map_cells(partial(_mark_line_start, step.suspects)),
         )
         return _LineApplier(marked, line, route).rejected(earlier)
 
@@ -150,16 +151,16 @@ class FactoredStates:
 
         A symbolic tree is represented by its latest version. `rows` limits the states of the cell.
         """
-        found: list[ClusterState] = []
+        joined: list[ClusterState] = []
         for product in self.components[number].products:
             control = product.control.state
             if cell and cell in product.cells:
                 states = product.cells[cell]
                 states = states.with_rows(dict(islice(states.rows.items(), rows)))
-                found += [join(control, data) for data, _ in states.states(1)]
+                joined += [join(control, data) for data, _ in states.states(1)]
             else:
-                found.append(control)
-        return found
+                joined.append(control)
+        return joined
 
     def samples(self, line: TraceLine) -> list[Candidate]:
         """Return two possible states of the components that a line involves."""
@@ -181,7 +182,7 @@ class FactoredStates:
         return with_data(product.control, cells)
 
 
-def _marked(cells: Collection[Cell], states: CellStates) -> CellStates:
+def _mark_line_start(cells: Collection[Cell], states: CellStates) -> CellStates:
     if next(iter(states.rows))[0].cell not in cells:
         return states
     return states.with_rows(
@@ -217,12 +218,12 @@ class _LineApplier:
     def accepted(self) -> FactoredStates | None:
         """Return the states that explain the line, or None."""
         states = self._after_event(self._status)
-        if self._empty(states):
+        if self._empty_components(states):
             return None
         states = self._closed(states)
         for stage in self._stages():
             states = self._filtered(*stage(states))
-            if self._empty(states):
+            if self._empty_components(states):
                 return None
         return states
 
@@ -230,24 +231,26 @@ class _LineApplier:
         """Return the nearest states and the violation."""
         states, line = self._after_event(self._status), self._line
         violation = None
-        if failing := self._exact(self._empty(states)):
+        if failing := self._exact(self._empty_components(states)):
             states, violation = self._wrong_result(failing[0])
         else:
             states = self._closed(states)
         for stage in self._stages():
             unfiltered, checks, extra = stage(states)
             states = self._filtered(unfiltered, checks, extra)
-            found = {
+            diagnoses = {
                 number: Diagnosis(unfiltered.components[number], checks[number], line, extra)
-                for number in self._empty(states)
+                for number in self._empty_components(states)
             }
-            if found and violation is None:
-                _, first = min((found[number].position, number) for number in self._exact(found))
-                violation = found[first].violation(self._before.components[first], earlier)
+            if diagnoses and violation is None:
+                _, first = min(
+                    (diagnoses[number].position, number) for number in self._exact(diagnoses)
+                )
+                violation = diagnoses[first].violation(self._before.components[first], earlier)
             if violation and not states.repairs:
                 return unfiltered, violation
             states = states.with_components(
-                {number: diagnosis.repaired() for number, diagnosis in found.items()}
+                {number: diagnosis.repaired() for number, diagnosis in diagnoses.items()}
             )
         return states, violation
 
@@ -266,7 +269,7 @@ class _LineApplier:
 
         return self._before.mapped([number], forced), impossible_event(line)
 
-    def _empty(self, states: FactoredStates) -> list[int]:
+    def _empty_components(self, states: FactoredStates) -> list[int]:
         return [
             number for number in self._route.components if not states.components[number].products
         ]
@@ -323,33 +326,33 @@ class _LineApplier:
         if self._route.checks:
             yield lambda states: (states, self._route.checks, None)
         if self._route.parents:
-            yield self._parents
+            yield self._parent_key_stage
         for name in self._seen.checkpoints:
-            yield partial(self._list, name)
+            yield partial(self._checkpoint_list_stage, name)
         if self._seen.backup_files:
-            yield self._backups
+            yield self._backup_stage
 
-    def _parents(self, states: FactoredStates) -> _Stage:
+    def _parent_key_stage(self, states: FactoredStates) -> _Stage:
         seen = Observation(registry=self._route.parents)
         for place, _ in observed_keys(seen):
             states = _with_parent(states, place)
         return states, {0: {None if UNCOVERED in states.layout.coupled else UNCOVERED: seen}}, None
 
-    def _list(self, name: str, states: FactoredStates) -> _Stage:
+    def _checkpoint_list_stage(self, name: str, states: FactoredStates) -> _Stage:
         seen = Observation(checkpoints={name: self._seen.checkpoints[name]})
         lists = _certain(states, states.layout.cells_of(fold(name)), checkpoint_lists)
         return states, {states.layout.component_of(name): {None: seen}}, lists
 
-    def _backups(self, states: FactoredStates) -> _Stage:
+    def _backup_stage(self, states: FactoredStates) -> _Stage:
         parts = [_certain(states, states.layout.cells, backup_contents)]
         for number in sorted(states.components.keys() - {0}):
-            found = {
+            contents = {
                 backup_contents(product.control.state)
                 for product in states.components[number].products
             }
-            if len(found) > 1:
+            if len(contents) > 1:
                 raise LayoutTooFine([0, number])
-            parts += found
+            parts += contents
         return (
             states,
             {0: {None: Observation(backup_files=self._seen.backup_files)}},
@@ -383,7 +386,7 @@ class _LineApplier:
                 cells = {
                     cell: product.cells[cell].matching(seen) for cell, seen in parts.items() if cell
                 }
-                if wrong := [cell for cell, found in cells.items() if not found.rows]:
+                if wrong := [cell for cell, matching in cells.items() if not matching.rows]:
                     self.suspects.update(wrong)
                 else:
                     kept.append(product.updated(cells))
@@ -403,14 +406,14 @@ def _certain(
     states: FactoredStates, cells: Iterable[Cell], summary: Callable[[ClusterState], ClusterState]
 ) -> ClusterState:
     """Join one summary of each uncoupled cell. A cell with several has to be coupled first."""
-    found = {
+    by_cell = {
         cell: set(map(summary, _shapes(states, cell)))
         for cell in cells
         if cell not in states.layout.coupled
     }
-    if uncertain := [cell for cell, summaries in found.items() if len(summaries) > 1]:
+    if uncertain := [cell for cell, summaries in by_cell.items() if len(summaries) > 1]:
         raise LayoutTooFine(couple=uncertain)
-    return reduce(join, chain.from_iterable(found.values()), _NOTHING)
+    return reduce(join, chain.from_iterable(by_cell.values()), _NOTHING)
 
 
 _NOTHING: Final = ClusterState(HashTrieMap(), HashTrieMap(), HashTrieMap())

@@ -178,9 +178,10 @@ class Transitions:
 
     def _edges(self, shape: Shape, context: Context, event: AnyEvent) -> list[Edge]:
         """Return the outcomes of an event that does not look inside trees."""
-        found = self.outcomes(self._joined(context, shape), shape.cell, context, event)
+        results = self.outcomes(self._joined(context, shape), shape.cell, context, event)
         return [
-            Edge(after, _selector(trees), changes, label) for after, trees, changes, label in found
+            Edge(after, _selector(trees), changes, label)
+            for after, trees, changes, label in results
         ]
 
     def _write_edges(
