@@ -65,7 +65,7 @@ def test_the_explanation_comes_from_an_accepted_run():
 
     assert output.startswith("conforms")
     assert "changed while the resource was pending" in output
-    assert "could not write" not in output
+    assert "could not restore" not in output
 
 
 @pytest.mark.parametrize("workload", WORKLOADS)
