@@ -1,6 +1,7 @@
-"""The checkpoint rules of Windows failover clusters as a specification.
+"""The specification of the checkpoint rules of Windows failover clusters.
 
-Rules with their sources (`register`), the places where the documents differ or are silent
-(`ambiguities`), ways to read them (`readings`), the transition system (`system`), the formats
-(`formats`), and the document made of all this (`prose`).
+Start reading at `register`, which has the rules and their sources. `ambiguities` lists where the
+documents disagree or are silent, and `readings` resolves them. `system` is the Z3 transition
+system, `api` has the Windows constants, `formats` defines the file formats, and `prose` generates
+the specification documents. Other packages may import all of them.
 """

@@ -1,10 +1,9 @@
-"""Field incidents: cases that others documented and that the rules must explain.
+"""Published field incidents that the rules must explain.
 
-The one subtle fact: none of them was written for this project. A model of the rules that does not
-predict what was observed is wrong, or the implementation in the case was; the record says which.
-
-The one subtle fact: not every source reports an outcome. Guidance and scripts only show what
-somebody expected, so their `observed` says that no outcome is reported.
+None was written for this project. If the rules do not predict what was observed, then either the
+model or the implementation in that case is wrong, and the record says which. Some sources are
+guidance or scripts that show only what their author expected; their `observed` field says that no
+outcome is reported.
 """
 
 from collections.abc import Mapping
@@ -20,12 +19,11 @@ __all__ = ["INCIDENTS", "INCIDENT_RECORDS", "Incident"]
 
 @dataclass(frozen=True, slots=True)
 class Incident:
-    """One documented case from the field.
+    """One published field report.
 
-    `source` is a plain citation; `story` tells in our own words what was set up and done;
-    `prediction` is what the rules named in `rules` say must follow; `observed` is what the source
-    reports, and it says so where the source reports no outcome. `evidence` has the choices that
-    what was observed, or what its author takes for granted, speaks for.
+    `source` is a citation, and `story` summarizes the setup and actions. `prediction` is what the
+    `rules` require. `observed` is the reported outcome, or states that there is none. `evidence`
+    lists the choices that the outcome, or the author's assumptions, support.
     """
 
     id: str

@@ -1,4 +1,4 @@
-"""Obligations discharged together have the verdicts that each has alone."""
+"""Obligations get the same verdicts in a batch as on their own."""
 
 import pytest
 from z3 import Bool, Not

@@ -1,4 +1,4 @@
-"""Certificates are written once for each text, and only for what can be checked again."""
+"""Each distinct certificate is written once, and only for obligations with evidence."""
 
 from pathlib import Path
 

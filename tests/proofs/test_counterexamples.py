@@ -1,4 +1,4 @@
-"""Where a reading does not promise a rule of the page, a run breaks it, and is a legal trace."""
+"""Each published rule that a reading does not guarantee has a counterexample that conforms."""
 
 import pytest
 

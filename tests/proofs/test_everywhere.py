@@ -1,4 +1,4 @@
-"""Theorems about every action hold, and would not for an action that breaks them."""
+"""The step theorems hold, and fail for an action that violates them."""
 
 from dataclasses import replace
 

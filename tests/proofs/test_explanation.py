@@ -1,4 +1,4 @@
-"""An obligation is explained in words: its rules, its claim, its steps, and how it ends."""
+"""The explanation of an obligation gives its rules, its claim, its steps and its outcome."""
 
 from clusckpt_proofs import Result, obligations
 from clusckpt_proofs.explanation import Explanation, explained

@@ -1,4 +1,4 @@
-"""What waits is captured in the end, under fairness, and would not be without it."""
+"""A pending change is eventually captured under fairness, but not without it."""
 
 from dataclasses import replace
 

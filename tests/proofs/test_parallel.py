@@ -1,4 +1,4 @@
-"""Proofs on several processes: the same verdicts in the same order, and no process left over."""
+"""Parallel proofs give the same verdicts in the same order, and leave no process running."""
 
 import multiprocessing
 from dataclasses import replace

@@ -1,4 +1,4 @@
-"""A premise that is not needed is found out, and a counterexample that is not one too."""
+"""Unnecessary premises and spurious counterexamples are detected."""
 
 import pytest
 from z3 import Solver

@@ -1,4 +1,4 @@
-"""The schedule of the collision theorem works for any conflict, and for nothing less than one."""
+"""The collision schedule loses data for any conflict, and only for a conflict."""
 
 import pytest
 import z3

@@ -1,4 +1,4 @@
-"""The witness runs of the small systems are runs, and they meet what is proved."""
+"""The witness runs of `lists` and `containers` execute and meet the premises of every claim."""
 
 from collections.abc import Callable
 from itertools import product

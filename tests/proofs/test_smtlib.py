@@ -1,4 +1,4 @@
-"""The text of terms is always the same, and says what the terms say."""
+"""The SMT-LIB text of a term is deterministic and equivalent to the term."""
 
 import pytest
 import z3

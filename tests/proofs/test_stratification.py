@@ -1,4 +1,4 @@
-"""The obligations stay in the fragment that the solver decides."""
+"""The obligations stay in the decidable fragment."""
 
 import networkx as nx
 import pytest

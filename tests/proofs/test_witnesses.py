@@ -1,4 +1,4 @@
-"""Witnesses are executed, and what cannot be witnessed fails."""
+"""Witnesses are executed, and a vacuous claim fails its witness obligation."""
 
 from dataclasses import replace
 

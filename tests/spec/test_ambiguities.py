@@ -1,4 +1,4 @@
-"""The ambiguities: all 45 are there, each with real choices."""
+"""All 45 ambiguities are present, each with distinct choices."""
 
 import re
 

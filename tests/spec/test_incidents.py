@@ -1,4 +1,4 @@
-"""The field incidents: all that were handed over, each tied to rules."""
+"""The field incidents are complete and linked to rules."""
 
 import json
 from importlib import resources

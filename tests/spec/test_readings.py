@@ -1,4 +1,4 @@
-"""The shipped readings: total, reasoned, coherent, and found by name only."""
+"""The built-in readings are complete, justified and consistent, and are looked up by name."""
 
 from dataclasses import replace
 from types import MappingProxyType

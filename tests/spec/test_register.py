@@ -1,4 +1,4 @@
-"""The rule register: complete, quoted truly, and helpful about what it does not hold."""
+"""The rule register is complete, quotes its sources exactly, and suggests IDs for typos."""
 
 import copy
 import pickle

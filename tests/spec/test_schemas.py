@@ -1,4 +1,4 @@
-"""The committed schemas are those of the structures, and agree with the readers and the prose."""
+"""The committed schemas match the structures, the file readers and the documentation."""
 
 import json
 import re

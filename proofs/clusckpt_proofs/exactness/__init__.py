@@ -1,8 +1,8 @@
-"""Exactness: on every small design, what the analysis flags is what the rules can lose.
+"""Check on every small design that the collision analysis flags exactly what can lose data.
 
-Three accounts of the same designs are held against each other: the networkx analysis, every state
-that the transition system can reach, and the witnesses that the reference model executes. Start by
-reading `designs`, then `comparison`.
+Three results are compared: the networkx analysis, an exhaustive search of the transition system,
+and the witnesses executed on the reference model. Start reading at `designs`, then `comparison`.
+Other packages may use the names in `__all__`.
 """
 
 from clusckpt_proofs.exactness.comparison import EXACT_READINGS, Compared, compared

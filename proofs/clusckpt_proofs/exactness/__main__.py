@@ -1,4 +1,4 @@
-"""The command: `python -m clusckpt_proofs.exactness`."""
+"""The command line of `python -m clusckpt_proofs.exactness`."""
 
 import argparse
 import os
@@ -23,7 +23,7 @@ NAMES = [reading.name for reading in EXACT_READINGS]
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Compare everything, print a table, and return the exit status."""
+    """Compare all designs, print a table and return the exit status."""
     chosen = _parser().parse_args(arguments)
     console, terminal = Console(), Console(stderr=True)
     portions = all_portions(chosen.reading)
@@ -41,7 +41,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 
 def table(names: Sequence[str], found: Sequence[Compared]) -> Table:
-    """How many designs there were, how many lose data by each account, and what was visited."""
+    """Return a table of the designs, data losses, states and disagreements for each reading."""
     shown = Table("reading", "designs", "flagged", "reachable", "executed", "states", "disagree")
     for name in names:
         own = [one for one in found if one.reading == name]

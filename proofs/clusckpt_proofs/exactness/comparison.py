@@ -1,4 +1,4 @@
-"""What is flagged, what can be lost, what was executed: for one design under one reading."""
+"""Compare the analysis, the transition system and the reference model on one design."""
 
 from dataclasses import dataclass
 from functools import cached_property
@@ -21,11 +21,12 @@ from clusckpt_spec.system.compiler import Concrete, Instance, Program, Table, el
 from clusckpt_spec.system.symbols import ONLINE, Scope
 
 EXACT_READINGS: tuple[Reading, ...] = (MSCS_PAGE, KB174070, MS_CMRP, WINDOWS_OBSERVED)
-"""The readings under which the analysis is exact: those of Windows.
+"""The readings under which the analysis is exact, which are those of Windows.
 
-A product that replicates to other nodes only (`live-pair`) loses nothing on a shared node that
-neither resource can leave, and one that does not restore where a resource was last
-(`vcs-regrep`) needs a node more; there a flag says that data can be lost, not that two nodes do.
+Under `live-pair`, which only replicates to other nodes, no data is lost on a shared node that
+neither resource can leave. `vcs-regrep` does not restore on the node where a resource last ran, so
+it needs one more node. For these products a finding means that data can be lost, but not
+necessarily with two nodes.
 """
 
 _LIFE = frozenset(
@@ -44,7 +45,7 @@ _LIFE = frozenset(
         "join",
     }
 )
-"""What happens to resources that have their checkpoints: no administrator changes anything."""
+"""The actions that are explored. Checkpoint lists do not change."""
 
 _EMPTY = 1
 _LATER = CaptureDelayPasses()
@@ -52,7 +53,7 @@ _LATER = CaptureDelayPasses()
 
 @dataclass(frozen=True)
 class Compared:
-    """The three accounts of a design: resources by name, and how many states were visited."""
+    """The resources that lose data according to each method, and the number of states searched."""
 
     design: Design
     reading: str
@@ -63,12 +64,12 @@ class Compared:
 
     @property
     def agrees(self) -> bool:
-        """Whether exactly the flagged resources can lose data, in each account."""
+        """Whether all three methods name the same resources."""
         return self.flagged == self.lost == self.executed
 
 
 def compared(design: Design, reading: Reading) -> Compared:
-    """Hold the analysis, the transition system and the reference model against each other."""
+    """Run the analysis, the transition system and the reference model on a design."""
     reached = _Reached(design, reading)
     return Compared(
         design,
@@ -81,13 +82,13 @@ def compared(design: Design, reading: Reading) -> Compared:
 
 
 def flagged(design: Design) -> frozenset[str]:
-    """The resources that the analysis finds in a conflict."""
+    """Return the resources for which the analysis reports a conflict."""
     conflicts = find_conflicts(design.cluster).conflicts
     return frozenset(name for one in conflicts for name in one.resources)
 
 
 def executed(design: Design, reading: Reading) -> frozenset[str]:
-    """The resources of which the reference model executes a loss, in the schedule of a conflict."""
+    """Return the resources of each conflict whose schedule loses data on the reference model."""
     cluster, rules = design.cluster, rulebook(reading)
     lost: set[str] = set()
     for conflict in find_conflicts(cluster).conflicts:
@@ -98,9 +99,9 @@ def executed(design: Design, reading: Reading) -> frozenset[str]:
 
 
 def _ends(cluster: Cluster, roles: Roles, rules: Rulebook) -> set[ClusterState]:
-    """The states that the schedule can end in, if every event succeeds and captures come in time.
+    """Return the possible final states, if every event succeeds and every capture completes.
 
-    What of a change may count or not leaves several.
+    There can be several, because some captures are optional.
     """
     states = {initial_state(opening(cluster, roles))}
     for event in schedule(roles):
@@ -111,7 +112,7 @@ def _ends(cluster: Cluster, roles: Roles, rules: Rulebook) -> set[ClusterState]:
 
 
 def _is_lost(state: ClusterState, roles: Roles) -> bool:
-    """Whether the one resource is online on the node, and finds there what the other one left."""
+    """Return whether one resource is online on the shared node with the other's data."""
     now = seen(state, roles)
     kind = roles.key.root.kind
     part = Part.REGISTRY if kind is CheckpointKind.REGISTRY else Part.CONTAINER
@@ -120,7 +121,7 @@ def _is_lost(state: ClusterState, roles: Roles) -> bool:
 
 
 class _Reached:
-    """Every state that the transition system reaches, and who lost data on the way."""
+    """An exhaustive search of the transition system that records which resources lose data."""
 
     def __init__(self, design: Design, reading: Reading) -> None:
         self.design, self.reading = design, reading
@@ -130,7 +131,7 @@ class _Reached:
 
     @cached_property
     def program(self) -> Program:
-        """The transition system on the design: every root of it is in a list from the start."""
+        """The compiled transition system for the design."""
         keys = range(self.design.forest.size)
         under = tuple(tuple(self.design.forest.under(p, k) for k in keys) for p in keys)
         claims = tuple(tuple(key in roots for key in keys) for roots in self.design.roots)
@@ -152,11 +153,11 @@ class _Reached:
 
     @cached_property
     def instances(self) -> list[Instance]:
-        """What may happen."""
+        """The action instances to explore."""
         return [one for one in self.program.instances if one[0] in _LIFE]
 
     def _start(self) -> Concrete:
-        """Every key is there on both nodes, and every resource is offline with its copies."""
+        """Return the state in which all keys exist and each resource is offline with its copies."""
         program, claims = self.program, self.program.rigid["claims"]
         tables: dict[str, Table] = {
             entry.name: program.uniform(entry.name, False if entry.range == "bool" else 0)
@@ -198,7 +199,7 @@ class _Reached:
                     waiting.append(after)
 
     def _losers(self, state: Concrete, restored: int, root: int) -> list[int]:
-        """Who is online where another's root is restored over a tree of its own."""
+        """Return the online resources whose trees are overwritten by this restore."""
         names = [entry.name for entry in self.program.symbols]
         status, owner = (state[names.index(name)] for name in ("status", "owner"))
         return [

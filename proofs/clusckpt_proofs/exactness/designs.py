@@ -1,7 +1,7 @@
-"""Every design of a small scope: two nodes, two resources, up to two keys or containers.
+"""Enumerate all designs with two nodes, two resources and up to two keys or containers.
 
-A design says which key lies under which by construction, and names each key as people do. So the
-transition system is told what is shared, and the analysis has to find it out from the names.
+Each design knows by construction how its keys are nested, and also gives them realistic names. The
+transition system receives the nesting, while the analysis must work it out from the names.
 """
 
 from collections.abc import Iterator
@@ -22,11 +22,11 @@ NODES = ("N1", "N2")
 RESOURCES = ("A", "B")
 
 SUBSETS = ((0,), (1,), (0, 1))
-"""The ways to choose some of two nodes, or of two keys."""
+"""The non-empty subsets of two nodes or two keys."""
 
 
 class Forest(StrEnum):
-    """How the keys of a design lie."""
+    """How the keys of a design are nested."""
 
     ONE = "one key"
     NESTED = "a key and one below it"
@@ -34,16 +34,16 @@ class Forest(StrEnum):
 
     @property
     def size(self) -> int:
-        """How many keys there are."""
+        """The number of keys."""
         return 1 if self is Forest.ONE else 2
 
     def under(self, above: int, key: int) -> bool:
-        """Whether a key is another one or lies below it."""
+        """Return whether `key` is `above` or one of its subkeys."""
         return above == key or (self is Forest.NESTED and above == 0)
 
 
 class Naming(StrEnum):
-    """How the two resources name their keys."""
+    """How the two resources spell the names of their keys."""
 
     NATIVE = "native names"
     VIEWS = "one by the 32-bit view, one by its native alias"
@@ -52,7 +52,7 @@ class Naming(StrEnum):
 
     @property
     def forests(self) -> tuple[Forest, ...]:
-        """Containers are never below one another."""
+        """The possible nestings. Key containers cannot be nested."""
         flat = (Forest.ONE, Forest.APART)
         return flat if self is Naming.CONTAINERS else tuple(Forest)
 
@@ -71,7 +71,7 @@ _CONTAINERS = (("1\\\\Keys", "1\\\\Other"), ("1\\\\KEYS", "1\\\\other"))
 
 @dataclass(frozen=True)
 class Design:
-    """Which keys each resource has as roots, and which nodes may host it; by number."""
+    """The roots and possible owners (`hosts`) of each resource, as key and node numbers."""
 
     naming: Naming
     forest: Forest
@@ -80,7 +80,7 @@ class Design:
 
     @property
     def cluster(self) -> Cluster:
-        """The design as people write it, each resource in a group of its own."""
+        """The design as a cluster document, with each resource in its own group."""
         groups = tuple(
             Group(f"G{name}", NODES[hosts[0]])
             for name, hosts in zip(RESOURCES, self.hosts, strict=True)
@@ -102,7 +102,7 @@ class Design:
 
 
 def designs() -> Iterator[Design]:
-    """Every design of the scope."""
+    """Yield every design."""
     for naming in Naming:
         for forest in naming.forests:
             chosen = SUBSETS if forest.size > 1 else SUBSETS[:1]

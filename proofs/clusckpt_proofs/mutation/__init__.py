@@ -1,7 +1,8 @@
-"""Mutation: who notices a slip in a clause of the transition system, and which does nobody?
+"""Mutation testing: check that errors in the actions of the transition system are detected.
 
-Start by reading `clause`, then `operators`, then `judge`. `python -m clusckpt_proofs.mutation`
-prints the score.
+A mutant is killed by a failed proof, a disagreement with the reference model or an impossible
+witness run. Start reading at `clause`, then `operators` and `classification`. `python -m
+clusckpt_proofs.mutation` prints the score. Other packages may use the names in `__all__`.
 """
 
 from clusckpt_proofs.mutation.classification import Fate

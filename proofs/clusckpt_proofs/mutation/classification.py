@@ -1,4 +1,4 @@
-"""The judge: is a mutant caught by a claim, the model or the witness run, or is it no change?"""
+"""Classify a mutant as killed, equivalent, surviving or unknown."""
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
@@ -16,30 +16,30 @@ _UNDECIDED = "no difference was found, but equivalence was not proved"
 
 
 class Fate(StrEnum):
-    """What becomes of a mutant."""
+    """The outcome of testing a mutant."""
 
     PROOF = "killed by proof"
-    """A claim that is proved of the action fails."""
+    """An invariant or theorem about the action fails."""
     AGREEMENT = "killed by agreement"
-    """No claim fails, but the reference model does otherwise on a small carrier."""
+    """No claim fails, but the reference model disagrees in a finite scope."""
     WITNESS = "killed by witness"
-    """Neither notices, but the witness run is not possible any more."""
+    """Only the witness run detects it: one of its steps is no longer enabled."""
     EQUIVALENT = "equivalent"
-    """It is proved to be the same relation on all lawful states."""
+    """It is proved to be the same relation on all states that satisfy the invariants."""
     SURVIVED = "survived"
-    """It does otherwise in some lawful state, and nothing notices."""
+    """It differs in some state that satisfies the invariants, and nothing detects it."""
     UNKNOWN = "unknown"
-    """The solver gave up, or found no difference and proved none absent."""
+    """The solver gave up, or neither found a difference nor proved equivalence."""
 
 
 @dataclass(frozen=True)
 class Judgement:
-    """What became of a mutant, and why.
+    """The outcome for a mutant, with its evidence.
 
-    `killers` are the claims that fail in known cases; `carrier` is one on which the reference model
-    disagrees; `moments` are the first moments of the witness runs that cannot be, by reading;
-    `otherwise` is the fate where nothing notices. `case` is a state in which the mutant does
-    otherwise.
+    `killers` are the claims that fail. `carrier` names a scope in which the reference model
+    disagrees. `moments` gives, by reading, the first execution of the action in the witness run
+    that the mutant disables. `otherwise` is the outcome if nothing kills the mutant, and `case` is
+    a state in which it differs from the original.
     """
 
     mutant: Mutant
@@ -51,7 +51,7 @@ class Judgement:
     reason: str = ""
 
     def fate(self, reading: str) -> Fate:
-        """The fate under a reading: the claims are the same, and the witness run is its own."""
+        """Return the outcome under one reading. Only the witness run depends on the reading."""
         if self.killers:
             return Fate.PROOF
         if self.carrier is not None:
@@ -61,9 +61,9 @@ class Judgement:
 
 @dataclass
 class Judge:
-    """Judges the mutants of one action; `wide` is a larger instance for what stays open.
+    """Classifies the mutants of one action. `wide` is a larger scope for undecided mutants.
 
-    If it is not `thorough`, it does not ask whether a claim fails too where something else notices.
+    Unless `thorough` is set, no failing claim is sought for a mutant that is already killed.
     """
 
     bench: Bench
@@ -72,7 +72,7 @@ class Judge:
     timeout_milliseconds: int = 10_000
 
     def judgement(self, mutant: Mutant) -> Judgement:
-        """The fate of a mutant."""
+        """Classify a mutant. A solver timeout makes it unknown."""
         try:
             return self._judged(mutant)
         except TimeoutError as timeout:
@@ -105,7 +105,7 @@ class Judge:
         return equivalent(bench.instance.system, bench.clause, mutant, self.timeout_milliseconds)
 
     def _killers(self, mutant: Clause) -> tuple[str, ...]:
-        """The claims that fail in a case that the solver finds, if there is one."""
+        """Return the claims that fail in a counterexample found by the solver, if there is one."""
         for bench in self._benches():
             example = bench.example(bench.broken(bench.terms, mutant))
             if example is not None:
@@ -119,7 +119,7 @@ class Judge:
 
 
 def _difference(bench: Bench, mutant: Clause) -> Case | None:
-    """A case that tells the mutant from the original, known or found; None if there is none."""
+    """Return a known or new case in which the mutant differs from the original, or None."""
     known = bench.known_differences(mutant)
     if known:
         return bench.cases[known[0]]

@@ -1,9 +1,8 @@
-"""Clauses as straight-line programs, and what may be spoken of in each part of one.
+"""Represent a clause as a straight-line program, so that each part is a single mutation site.
 
-A clause builds the state after an action in several layers: what the action does, then what the
-change entails, then what is recorded. Its terms have all layers inlined. Here every layer keeps a
-name, so that a mutation of one layer is seen by the layers that read it, as it would be if the
-clause itself were changed, and every part of the clause is one site and not many.
+A clause builds its post-state in layers: the action's own effect, its side effects, then the
+history variables. Its Z3 terms have all layers inlined. Here each update keeps a name, so a
+mutation in one layer reaches the layers that read it, just as a change to the source would.
 """
 
 from collections.abc import Iterator, Mapping
@@ -19,12 +18,12 @@ from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term
 
 FREE = ".any"
-"""Ends the name of a symbol's value after an action that says nothing of it."""
+"""The suffix for the post-state value of a symbol that the clause leaves unconstrained."""
 
 
 @dataclass(frozen=True)
 class Definition:
-    """One update: `name(variables)` is `body`, where the symbol was `previous` until then."""
+    """One update: `name(variables)` equals `body`, and replaces the version `previous`."""
 
     symbol: str
     name: str
@@ -40,13 +39,13 @@ class Definition:
 
 @dataclass(frozen=True)
 class Clause:
-    """What an action says: its guard, its updates, and which of them is each symbol afterwards."""
+    """An action's guard and updates, and the final version of each symbol."""
 
     action: Action
     guard: Term
     definitions: tuple[Definition, ...]
     final: Mapping[str, str]
-    """The name of every symbol that may change in the state after the action."""
+    """The name of the post-state version of each mutable symbol."""
 
     @cached_property
     def by_name(self) -> Mapping[str, Definition]:
@@ -55,7 +54,7 @@ class Clause:
 
     @cached_property
     def live(self) -> frozenset[str]:
-        """The names of the definitions that the state after the action depends on."""
+        """The names of the definitions that the post-state depends on."""
         found: set[str] = set()
         for name in self.final.values():
             found |= self.needed(name)
@@ -63,7 +62,7 @@ class Clause:
 
     @cached_property
     def text(self) -> str:
-        """The clause as text: equal for clauses that say the same in the same words."""
+        """The clause as text, which is equal for syntactically equal clauses."""
         parts = [
             self.guard.sexpr(),
             *(f"{one.name} {one.body.sexpr()}" for one in self.definitions),
@@ -71,31 +70,31 @@ class Clause:
         return "\n".join([*parts, *(f"{symbol} {name}" for symbol, name in self.final.items())])
 
     def needed(self, name: str) -> set[str]:
-        """The names of the definitions that a symbol's value is made of."""
+        """Return the named definition and all definitions that it reads, transitively."""
         entry = self.by_name.get(name)
         if entry is None:
             return set()
         return {name}.union(*(self.needed(read) for read in entry.reads))
 
     def depends(self, entry: Definition) -> frozenset[str]:
-        """The names of the functions that an update depends on, through other updates too."""
+        """Return the names of the functions that an update reads, transitively."""
         read = entry.reads
         inner = (self.depends(self.by_name[name]) for name in read if name in self.by_name)
         return read.union(*inner)
 
     def redefined(self, entry: Definition, body: Term) -> "Clause":
-        """The clause with another body for one update."""
+        """Return a copy of the clause with a new body for one update."""
         changed = replace(entry, body=body)
         definitions = tuple(changed if one is entry else one for one in self.definitions)
         return replace(self, definitions=definitions)
 
     def freed(self, symbol: str) -> "Clause":
-        """The clause that says nothing of a symbol, so that it may become anything."""
+        """Return a copy of the clause that leaves a symbol unconstrained."""
         return replace(self, final={**self.final, symbol: symbol + FREE})
 
 
 def straight(system: TransitionSystem, action: Action) -> Clause:
-    """The clause of an action as a straight-line program over the symbols of `system.before`.
+    """Return an action's clause as a straight-line program over `system.before`.
 
     >>> from clusckpt_spec.readings import MSCS_PAGE
     >>> from clusckpt_spec.system.calls import call_entry_point
@@ -116,7 +115,7 @@ def straight(system: TransitionSystem, action: Action) -> Clause:
 
 
 def _recording(state: Symbols, definitions: list[Definition]) -> Symbols:
-    """The same state, whose updates are written down as definitions."""
+    """Return a copy of the state that appends each of its updates to `definitions`."""
     entries = {entry.name: entry for entry in mutable_symbols(type(state))}
 
     def updated(self: Symbols, **symbols: Symbol) -> Symbols:
@@ -138,7 +137,7 @@ def _recording(state: Symbols, definitions: list[Definition]) -> Symbols:
 
 
 def function_names(term: Term) -> frozenset[str]:
-    """The names of all functions and constants of a term.
+    """Return the names of all uninterpreted functions and constants in a term.
 
     >>> up = z3.Function("up", z3.IntSort(), z3.BoolSort())
     >>> sorted(function_names(z3.Not(up(z3.Int("n")))))
@@ -163,38 +162,38 @@ def function_names(term: Term) -> frozenset[str]:
 
 @dataclass(frozen=True)
 class Context:
-    """What a part of a clause stands in."""
+    """The symbols and variables that are in scope at a mutation site."""
 
     functions: Mapping[str, Term]
-    """The symbols of the state before, by name."""
+    """The pre-state symbols, by name."""
     elements: tuple[Term, ...]
-    """Parameters and variables that may be spoken of here."""
+    """The parameters and variables in scope."""
     versions: Mapping[str, tuple[Term, ...]]
-    """The versions of each symbol that there are by now, the state before first."""
+    """The versions of each symbol defined so far, starting with the pre-state."""
     guard: bool = False
-    """Whether this is a conjunct of the guard, or all of it."""
+    """Whether the site is the guard or one of its conjuncts."""
 
     def inside(self, *, guard: bool = False) -> "Context":
-        """The context of a part of this part."""
+        """Return the context of a subterm."""
         return self if self.guard == guard else replace(self, guard=guard)
 
     def binding(self, variables: list[Term]) -> "Context":
-        """The context under a quantifier over some more variables."""
+        """Return the context inside a quantifier over `variables`."""
         return replace(self, elements=(*self.elements, *variables), guard=False)
 
     def alike(self, term: Term) -> Iterator[Term]:
-        """The other elements of the same sort that may be spoken of here."""
+        """Yield the other parameters and variables in scope that have the term's sort."""
         for element in self.elements:
             if element.sort() == term.sort() and not element.eq(term):
                 yield element
 
     def of_sort(self, sort: str) -> Iterator[Term]:
-        """The elements of the sort with that name."""
+        """Yield the parameters and variables in scope that have the named sort."""
         return (element for element in self.elements if str(element.sort()) == sort)
 
 
 def opened(term: Term, taken: tuple[Term, ...]) -> tuple[list[Term], Term]:
-    """The variables and the body of a quantifier, with names that are not taken.
+    """Return a quantifier's variables and body, renaming variables that clash with `taken`.
 
     >>> k = z3.Int("k")
     >>> opened(z3.ForAll([k], k > 0), (k,))

@@ -1,4 +1,4 @@
-"""The command: `python -m clusckpt_proofs.mutation`."""
+"""The command line of `python -m clusckpt_proofs.mutation`."""
 
 import os
 import sys
@@ -92,10 +92,7 @@ def mutate(
 
 
 def main() -> None:
-    """Run the command; what the user has to mend is said in words, with status 2.
-
-    If a process has crashed, nothing is known, and the status is 3.
-    """
+    """Run the command. Exit with status 2 for invalid input, or 3 if a worker process crashed."""
     app = typer.Typer(add_completion=False)
     app.command(cls=Command)(mutate)
     try:
@@ -117,7 +114,7 @@ def _allowed(option: str, chosen: list[str], allowed: list[str]) -> None:
 
 @contextmanager
 def _progress() -> Iterator[Told]:
-    """A progress bar on a terminal."""
+    """Yield a callback that updates a progress bar on a terminal."""
     terminal = Console(stderr=True)
     with Progress(console=terminal, transient=True, disable=not terminal.is_terminal) as progress:
         bar = progress.add_task("preparing mutants", total=None)

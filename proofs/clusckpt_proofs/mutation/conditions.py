@@ -1,8 +1,7 @@
-"""Conditions: truth values that depend on something, in the two ways that a mutant is judged.
+"""Boolean conditions with two representations: bit vectors and solver terms.
 
-A condition is a Python truth value where it is the same in every case. Otherwise it is either a
-row of bits, one for each case of a list of known states, or a term for the solver. The
-interpretation of clauses is the same for both.
+A constant condition is a Python bool. Any other is either a row of bits, one for each known case,
+or a propositional Z3 term. The same evaluator works on both.
 """
 
 from collections.abc import Callable, Iterable
@@ -13,52 +12,52 @@ import z3
 from z3 import z3core
 
 Condition = Any
-"""True, False, or what the algebra makes of anything else."""
+"""True, False, or a value of the algebra."""
 
 Choice = Any
-"""An element of a finite sort: its number, or a tuple with one condition for each element."""
+"""An element of a finite sort: its number, or a one-hot tuple of conditions."""
 
 
 class Algebra(Protocol):
-    """How conditions are combined; none of the parts is a Python truth value."""
+    """The Boolean operations on conditions. No operand is a Python bool."""
 
     def negation(self, part: Condition) -> Condition:
-        """The condition that the part does not hold."""
+        """Return the negation of a condition."""
 
     def conjunction(self, parts: list[Condition]) -> Condition:
-        """The condition that all parts hold; there are two at least."""
+        """Return the conjunction of two or more conditions."""
 
     def disjunction(self, parts: list[Condition]) -> Condition:
-        """The condition that some part holds; there are two at least."""
+        """Return the disjunction of two or more conditions."""
 
 
 @dataclass(frozen=True)
 class Rows:
-    """Rows of bits: bit number `i` is the condition in case number `i`."""
+    """Conditions as rows of bits, where bit `i` is the value in case `i`."""
 
     every: int
-    """The row with a bit for every case."""
+    """The row with the bit of every case set."""
 
     def negation(self, part: Condition) -> Condition:
-        """The cases in which the part does not hold."""
+        """Return the cases in which the condition is false."""
         return self.every ^ part
 
     def conjunction(self, parts: list[Condition]) -> Condition:
-        """The cases in which all parts hold."""
+        """Return the cases in which all conditions are true."""
         row = self.every
         for part in parts:
             row &= part
         return self._settled(row)
 
     def disjunction(self, parts: list[Condition]) -> Condition:
-        """The cases in which some part holds."""
+        """Return the cases in which some condition is true."""
         row = 0
         for part in parts:
             row |= part
         return self._settled(row)
 
     def _settled(self, row: int) -> Condition:
-        """A row that is the same in every case is a truth value; nothing more depends on it."""
+        """Convert a constant row to a bool, so that evaluation can short-circuit."""
         if row == self.every:
             return True
         return row or False
@@ -66,23 +65,23 @@ class Rows:
 
 @dataclass(frozen=True)
 class Terms:
-    """Propositional terms for the solver.
+    """Conditions as propositional Z3 terms.
 
-    They are made by z3's own calls, because `z3.And` checks every part for its sort, which takes
-    ten times as long, and there are millions of them.
+    The terms are built with Z3's C API. `z3.And` checks the sort of every operand, which takes ten
+    times as long, and there are millions of terms.
     """
 
     def negation(self, part: Condition) -> Condition:
-        """The negated term."""
+        """Return the negated term."""
         context = part.ctx
         return z3.BoolRef(z3core.Z3_mk_not(context.ref(), part.as_ast()), context)
 
     def conjunction(self, parts: list[Condition]) -> Condition:
-        """All of the terms."""
+        """Return the conjunction of the terms."""
         return _joined(z3core.Z3_mk_and, parts)
 
     def disjunction(self, parts: list[Condition]) -> Condition:
-        """Any of the terms."""
+        """Return the disjunction of the terms."""
         return _joined(z3core.Z3_mk_or, parts)
 
 
@@ -94,16 +93,16 @@ def _joined(make: Callable[..., Any], parts: list[Condition]) -> Condition:
 
 @dataclass(frozen=True)
 class Logic:
-    """Combines conditions and compares elements, whatever the algebra."""
+    """Boolean operations and element comparisons over any algebra, with constant folding."""
 
     algebra: Algebra
 
     def no(self, part: Condition) -> Condition:
-        """That the part does not hold."""
+        """Return the negation of a condition."""
         return (not part) if isinstance(part, bool) else self.algebra.negation(part)
 
     def every(self, parts: Iterable[Condition]) -> Condition:
-        """That all parts hold; parts after a false one are not asked for."""
+        """Return the conjunction, without consuming the parts after a false one."""
         kept = []
         for part in parts:
             if part is False:
@@ -115,7 +114,7 @@ class Logic:
         return self.algebra.conjunction(kept)
 
     def some(self, parts: Iterable[Condition]) -> Condition:
-        """That some part holds; parts after a true one are not asked for."""
+        """Return the disjunction, without consuming the parts after a true one."""
         kept = []
         for part in parts:
             if part is True:
@@ -127,7 +126,7 @@ class Logic:
         return self.algebra.disjunction(kept)
 
     def same(self, left: Condition, right: Condition) -> Condition:
-        """That two conditions agree."""
+        """Return the condition that two conditions are equivalent."""
         if isinstance(left, bool):
             return right if left else self.no(right)
         if isinstance(right, bool):
@@ -136,7 +135,7 @@ class Logic:
         return self.some((both, self.no(self.some((left, right)))))
 
     def equal(self, left: Choice, right: Choice) -> Condition:
-        """That two elements are the same."""
+        """Return the condition that two elements are equal."""
         if isinstance(left, int):
             return left == right if isinstance(right, int) else right[left]
         if isinstance(right, int):
@@ -144,13 +143,13 @@ class Logic:
         return self.some(self.every(pair) for pair in zip(left, right, strict=True))
 
     def either(self, test: Condition, chosen: Condition, other: Condition) -> Condition:
-        """The condition `chosen` where the test holds, else `other`."""
+        """Return if-then-else for conditions."""
         if isinstance(test, bool):
             return chosen if test else other
         return self.some((self.every((test, chosen)), self.every((self.no(test), other))))
 
     def one_of(self, test: Condition, chosen: Choice, other: Choice, size: int) -> Choice:
-        """The element `chosen` where the test holds, else `other`, of a sort of that size."""
+        """Return if-then-else for elements of a sort of the given size."""
         if isinstance(test, bool):
             return chosen if test else other
         if isinstance(chosen, int) and chosen == other:
@@ -160,7 +159,7 @@ class Logic:
 
 
 def spread(choice: Choice, size: int) -> tuple[Condition, ...]:
-    """An element as one condition for each element of its sort.
+    """Return an element as a one-hot tuple of conditions.
 
     >>> spread(1, 3)
     (False, True, False)

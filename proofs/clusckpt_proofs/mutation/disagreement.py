@@ -1,8 +1,8 @@
-"""Disagreement: does the reference model notice a mutant, on every state of the small carriers?
+"""Detect mutants by comparing them with the reference model in the agreement scopes.
 
-What `agreement.compare` finds of a mutated clause, without exploring anything anew: the model does
-not change, so what it does on a carrier is worked out once. A mutant disagrees if it does otherwise
-where the model does the action, or if it comes to a state that no event of the model leads to.
+This does the check of `agreement.compare` without a new search for each mutant: the model does not
+change, so its state graph is computed once for each scope. A mutant disagrees if it disables or
+changes a step of the model, or reaches a state that no event of the model leads to.
 """
 
 from collections.abc import Iterator
@@ -29,15 +29,15 @@ _reached = lru_cache(maxsize=None)(reached)
 
 @dataclass(frozen=True)
 class Ground:
-    """An action on a carrier: every state that is reached there, with every choice of elements."""
+    """One action in one scope: every reachable state with every choice of arguments."""
 
     carrier: Carrier
     clause: Clause
 
     def disagrees(self, mutant: Clause) -> bool:
-        """Whether model and system would not agree on this carrier if the mutant were the clause.
+        """Return whether the mutant makes the system disagree with the model in this scope.
 
-        The carrier knows no history, so a mutant that reads one is not judged.
+        The scope has no history variables, so a mutant that reads one never disagrees.
         """
         original = self._rows
         world = original.mutated(mutant)
@@ -70,7 +70,7 @@ class Ground:
 
     @cached_property
     def _done(self) -> int:
-        """The row of the steps that the model does, and gives this name."""
+        """The bit row of the steps that the model executes as this action."""
         done = self._reached.done
         return sum(1 << at for at, one in enumerate(self._steps) if one in done)
 
@@ -95,7 +95,7 @@ class Ground:
         return int(condition)
 
     def _otherwise(self, original: Interpretation, world: Interpretation) -> Condition:
-        """Where the state after the mutant is another one, as far as the model has it."""
+        """Return the cases in which the post-state differs, ignoring history variables."""
         return world.logic.some(
             world.logic.no(same(original, world, entry.name + "_next", _sort(entry), place))
             for entry in self.carrier.program.symbols
@@ -104,7 +104,7 @@ class Ground:
         )
 
     def _after(self, world: Interpretation, at: int) -> Concrete:
-        """The state that a mutant comes to in one of the steps."""
+        """Return the mutant's post-state in one case."""
         return tuple(self._table(world, entry, at) for entry in self.carrier.program.symbols)
 
     def _table(
@@ -120,19 +120,19 @@ class Ground:
 
 @dataclass(frozen=True)
 class Grounds:
-    """Every carrier on which the clause of an action is what it is under the mutated reading."""
+    """The scopes whose reading has the same clause for the action as the mutated reading."""
 
     clause: Clause
 
     def disagreement(self, mutant: Clause) -> str | None:
-        """The name of a carrier on which the model notices the mutant; None if there is none."""
+        """Return the name of a scope in which the model disagrees with the mutant, or None."""
         if not self._is_seen(mutant):
             return None
         found = (one.carrier.name for one in self._grounds if one.disagrees(mutant))
         return next(found, None)
 
     def _is_seen(self, mutant: Clause) -> bool:
-        """Whether the mutant is another clause as far as the model knows: it knows no history."""
+        """Return whether the mutant changes the guard or anything but history variables."""
         pairs = zip(self.clause.definitions, mutant.definitions, strict=True)
         changed = {old.name for old, new in pairs if old is not new}
         return mutant.guard is not self.clause.guard or any(
@@ -160,12 +160,12 @@ def _sort(entry: Declaration) -> str:
 
 
 def _numbers(row: int) -> Iterator[int]:
-    """The numbers of the bits that are set."""
+    """Yield the indices of the bits that are set."""
     return (at for at, bit in enumerate(reversed(f"{row:b}")) if bit == "1")
 
 
 def _in_case(value: Value, sort: str, at: int) -> Table:
-    """What a value is in one case."""
+    """Return the concrete value in one case."""
     if sort != "Bool":
         if not isinstance(value, tuple):
             return value

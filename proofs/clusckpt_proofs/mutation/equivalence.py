@@ -1,7 +1,7 @@
-"""Equivalence: the proof that a mutant is no change, for any number of nodes and keys.
+"""Prove that a mutant is equivalent to the original, for clusters of any size.
 
-It is the same relation on every state that satisfies the axioms and the invariants, so no claim
-could tell it from the original, and no run either.
+An equivalent mutant is the same relation on every state that satisfies the axioms and invariants,
+so no claim and no run can detect it.
 """
 
 from collections.abc import Iterator
@@ -16,10 +16,7 @@ from clusckpt_spec.system.terms import Term
 
 
 def relation(system: TransitionSystem, clause: Clause) -> Term:
-    """The constraint that `after` is `before` with the clause done, for its arguments.
-
-    A symbol of which the clause says nothing may become anything.
-    """
+    """Return the transition relation of a clause. Freed symbols are unconstrained."""
     return z3.And(clause.guard, *_equations(system, clause))
 
 
@@ -39,7 +36,7 @@ def _equations(system: TransitionSystem, clause: Clause) -> Iterator[Term]:
 
 
 def expanded(clause: Clause, term: Term) -> Term:
-    """The term with every update written out, so that it speaks of the state before alone."""
+    """Return the term with all updates inlined, so that it refers only to the pre-state."""
     for entry in reversed(clause.definitions):
         term = z3.substitute_funs(term, _macro(entry))
     return term
@@ -55,7 +52,7 @@ def _macro(entry: Definition) -> tuple[Term, Term]:
 def equivalent(
     system: TransitionSystem, original: Clause, mutant: Mutant, timeout_milliseconds: int
 ) -> bool:
-    """Whether z3 proves that the mutant does what the original does, in every lawful state."""
+    """Return whether Z3 proves the mutant equivalent on all states that satisfy the invariants."""
     if any(name.endswith(FREE) for name in mutant.clause.final.values()):
         return False
     lawful = [*system.axioms.values(), system.invariant]
@@ -71,7 +68,7 @@ def equivalent(
 def _differences(
     system: TransitionSystem, original: Clause, mutant: Mutant
 ) -> Iterator[list[Term]]:
-    """What must be impossible: first that the update differs, then that a state after does."""
+    """Yield queries of which any, if unsatisfiable, proves equivalence. The cheapest is first."""
     if mutant.where == GUARD:
         yield [z3.Xor(original.guard, mutant.clause.guard)]
         return
@@ -81,10 +78,10 @@ def _differences(
 
 
 def _after(system: TransitionSystem, original: Clause, mutant: Clause) -> Iterator[Term]:
-    """For each symbol, that some element tells the states after the two clauses apart."""
+    """Yield, for each symbol, the condition that the two post-states differ on it."""
     for entry in mutable_symbols(type(system.before)):
         bound = variables(system.sorts, entry)
-        # Constants of their own, so that each symbol may differ elsewhere.
+        # Fresh constants let each symbol differ at its own arguments.
         fresh = [z3.FreshConst(one.sort()) for one in bound]
         old, new = (_final(system, clause, entry.name, fresh) for clause in (original, mutant))
         if not old.eq(new):

@@ -1,7 +1,7 @@
-"""Evaluation: what a term, read once from z3, comes to for values of what is in it.
+"""Convert Z3 terms to Python trees, and evaluate them in a finite scope.
 
-Asking z3 for the parts of a term costs more than evaluating it, and most parts of a mutant are
-parts of its original.
+Traversing a term through Z3's API costs more than evaluating it, and a mutant shares most subterms
+with its original, so each subterm is converted only once.
 """
 
 from collections.abc import Callable, Iterator, Mapping
@@ -32,10 +32,10 @@ _KINDS = {
 
 
 class Node(NamedTuple):
-    """A term: its kind, the sort it has, and what it is made of.
+    """A term as a tree: its kind, its sort and its subterms.
 
-    `name` is a function's; `number` is that of an element, or a bound variable's index; `sorts`
-    are those of a quantifier's variables, or of a function's arguments.
+    `name` is the name of a function. `number` is an element number or a de Bruijn index. `sorts`
+    are the sorts of a quantifier's variables or a function's arguments.
     """
 
     kind: str
@@ -50,24 +50,24 @@ class Node(NamedTuple):
 
 @dataclass(frozen=True)
 class _Read:
-    """A term that was read; z3 gives its number to no other term while it is kept."""
+    """A converted term. Keeping the term alive stops Z3 from reusing its ID."""
 
     term: Term
     node: Node
 
 
 class Reader:
-    """Reads terms, each shared part once."""
+    """Converts Z3 terms to nodes, and caches shared subterms."""
 
     def __init__(self) -> None:
-        """Start with nothing read."""
+        """Start with an empty cache."""
         self._known: dict[int, _Read] = {}
 
     def read(self, term: Term) -> Node:
-        """The term as a tree of nodes.
+        """Return a term as a tree of nodes.
 
         Raises:
-            ValueError: if the term has an operator that clauses are not made of.
+            ValueError: if the term has an operator that clauses do not use.
         """
         found = self._known.get(term.get_id())
         if found is None:
@@ -99,28 +99,28 @@ class Reader:
 
 
 Value = Condition | Choice
-"""What a term comes to: a condition, if it is a formula, or an element."""
+"""The value of a term: a condition for a formula, or else an element."""
 
 
 class World(Protocol):
-    """What gives the functions their values."""
+    """An assignment of values to the functions."""
 
     @property
     def logic(self) -> Logic:
-        """How conditions are combined."""
+        """The operations on conditions."""
 
     @property
     def sizes(self) -> Mapping[str, int]:
-        """How many elements each sort has."""
+        """The number of elements in each sort."""
 
     def cell(self, name: str, sort: str, arguments: tuple[int, ...]) -> Value:
-        """What a function comes to for some elements."""
+        """Return the value of a function for the given arguments."""
 
 
 class Place(NamedTuple):
-    """Where a term is evaluated.
+    """The environment in which a term is evaluated.
 
-    `local` are the variables of an update; `bound` those of the quantifiers around the term, the
+    `local` holds the variables of an update, and `bound` those of the enclosing quantifiers,
     innermost last.
     """
 
@@ -130,7 +130,7 @@ class Place(NamedTuple):
 
 
 def evaluated(node: Node, place: Place) -> Value:
-    """What a term comes to in a place."""
+    """Return the value of a term in an environment."""
     return _EVALUATED[node.kind](node, place)
 
 
@@ -209,7 +209,7 @@ def _apply(node: Node, place: Place) -> Value:
 
 
 def _looked_up(node: Node, arguments: tuple[Value, ...], world: World) -> Value:
-    """The entry of a table where some argument depends on something."""
+    """Return a table entry whose arguments are not all concrete."""
     logic = world.logic
     ranges = (
         [(argument, True)] if isinstance(argument, int) else list(enumerate(argument))

@@ -1,4 +1,4 @@
-"""Findings: judgements in words and names, each with a state told to a person line by line."""
+"""Turn classifications into picklable findings, with a readable example for unkilled mutants."""
 
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
@@ -15,14 +15,14 @@ from clusckpt_spec.system.symbols import Declaration, Role, declarations, mutabl
 from clusckpt_spec.system.terms import Term
 
 _IDLE = (False, "false", "absent", "offline")
-"""What is not worth saying of a state."""
+"""The values that are omitted when a state is described."""
 
 
 def difference(bench: Bench, mutant: Clause, case: Case) -> Iterator[str]:
-    """The action, what it does and what the mutant does, and the state that it happens in.
+    """Yield lines that describe how the mutant differs from the original in one case.
 
-    Of the state, only what the guard and the changed update depend on is told, and of that only
-    what is not false, absent or offline.
+    The state is limited to the symbols that the guard and the mutated update read, without entries
+    that are false, absent or offline.
     """
     shown = ", ".join(
         element_name(sort, case.arguments[name], case.tables)
@@ -62,7 +62,7 @@ def _unlike(
 
 
 def _facts(bench: Bench, mutant: Clause, case: Case) -> Iterator[str]:
-    """What the state is, as far as what differs depends on it."""
+    """Yield the entries of the state that the difference depends on."""
     spoken = set(function_names(bench.clause.guard) | function_names(mutant.guard))
     for old, new in zip(bench.clause.definitions, mutant.definitions, strict=True):
         if old is not new:
@@ -86,21 +86,21 @@ def _applied(entry: Declaration, place: Sequence[int], case: Case) -> str:
 
 
 def _number(value: Table) -> Table:
-    """The element that a value is in its one case."""
+    """Return the concrete element of a value that covers a single case."""
     return value.index(True) if isinstance(value, tuple) else value
 
 
 _TOLD = (Fate.EQUIVALENT, Fate.SURVIVED, Fate.UNKNOWN)
-"""The fates of which a person wants to know why."""
+"""The outcomes that the report explains."""
 
 
 @dataclass(frozen=True)
 class Finding:
-    """What became of a mutant: which part of which clause was replaced, and who noticed.
+    """The result for one mutant under one reading.
 
-    `killers` are the claims that fail; `carrier` is the cluster on which the reference model does
-    otherwise; `moment` is the first of the witness run's moments of the action that cannot be; the
-    story says why nobody noticed.
+    `slip` shows the replaced term. `killers` are the claims that fail, and `carrier` is the scope
+    in which the reference model disagrees. `moment` is the first execution of the action in the
+    witness run that the mutant disables. `story` describes a mutant that was not killed.
     """
 
     reading: str
@@ -117,12 +117,12 @@ class Finding:
 
     @property
     def killed(self) -> bool:
-        """Whether a claim, the reference model or the witness run notices the mutant."""
+        """Whether a claim, the reference model or the witness run detects the mutant."""
         return self.fate in {Fate.PROOF, Fate.AGREEMENT, Fate.WITNESS}
 
 
 def judged(task: Task) -> list[Finding]:
-    """What becomes of the mutants of a task, under each of its readings."""
+    """Test the mutants of a task, and return a finding for each mutant and reading."""
     judge = judge_of(task)
     judgements = [judge.judgement(mutant) for mutant in drawn(task, judge.bench)]
     return [
@@ -161,5 +161,5 @@ def _story(bench: Bench, judgement: Judgement) -> tuple[str, ...]:
 
 
 def _line(term: Term | None) -> str:
-    """A term on one line; what a free symbol becomes is no term."""
+    """Format a term on one line. None stands for an unconstrained symbol."""
     return "anything" if term is None else " ".join(str(term).split())

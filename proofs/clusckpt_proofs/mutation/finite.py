@@ -1,11 +1,10 @@
-"""Finite instances: every lawful state of a small cluster, as a formula and one by one.
+"""The states of a finite scope that satisfy the invariants, as a formula or as a list of cases.
 
-The formula is propositional. An element is coded by one variable for each element but the first,
-of which the last that is true counts: every assignment is a state, and none has to be ruled out.
+The formula is propositional. An element is encoded with one variable for each element except the
+first, and the last true variable wins, so every assignment is valid without side constraints.
 
-The cases of an action are the moments of the witness run that do it, and every counterexample that
-the solver has found for a mutant of it: most mutants break something in a state that is already
-known.
+The cases of an action are its executions in the witness run, plus every counterexample that the
+solver has found for its mutants. Most mutants fail in a case that is already known.
 """
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
@@ -28,14 +27,14 @@ from clusckpt_spec.system.terms import Term
 
 @dataclass(frozen=True)
 class Case:
-    """A lawful state in some scope, one table per symbol, and the action's arguments by name."""
+    """A state that satisfies the invariants, as a table per symbol, and the action's arguments."""
 
     tables: Mapping[str, Table]
     arguments: Mapping[str, int]
     scope: Scope
 
     def value(self, name: str, arguments: tuple[int, ...]) -> Table:
-        """What a symbol or a parameter is for some elements."""
+        """Return the value of a parameter, or of a symbol for the given arguments."""
         if name in self.arguments:
             return self.arguments[name]
         table = self.tables[name]
@@ -45,9 +44,9 @@ class Case:
 
 
 def rows(cases: Sequence[Case], sizes: Mapping[str, int], reader: Reader) -> Interpretation:
-    """The interpretation in which bit number `i` is about case number `i`.
+    """Return the interpretation in which bit `i` of each condition describes case `i`.
 
-    Terms that `reader` knows are not read again.
+    Terms that `reader` has already converted are reused.
     """
     logic = Logic(Rows((1 << len(cases)) - 1))
 
@@ -64,18 +63,18 @@ def rows(cases: Sequence[Case], sizes: Mapping[str, int], reader: Reader) -> Int
         return logic.algebra.disjunction([bits, 0])
 
     def other(value: Value, sort: str) -> Value:
-        # What may become anything becomes something else than it was.
+        # Give an unconstrained symbol a value that differs from its old one.
         return logic.no(value) if sort == "Bool" else (*value[1:], value[0])
 
     return Interpretation(logic, sizes, leaf, reader=reader)
 
 
 _CONSTANTS = {"absent": 0, "empty": 1}
-"""Which elements the constants are, without loss of generality."""
+"""The element numbers of the constants, fixed without loss of generality."""
 
 
 def sizes(scope: Scope) -> dict[str, int]:
-    """How many elements each sort has, by the name of the sort."""
+    """Return the number of elements in each sort, by sort name."""
     return {
         "Node": scope.node,
         "Resource": scope.resource,
@@ -87,7 +86,7 @@ def sizes(scope: Scope) -> dict[str, int]:
 
 @dataclass(frozen=True)
 class Example:
-    """A case that the solver found, and which of the wanted conditions hold in it."""
+    """A case that the solver found, and the names of the requested conditions that hold in it."""
 
     case: Case
     holding: tuple[str, ...]
@@ -95,7 +94,7 @@ class Example:
 
 @dataclass
 class Instance:
-    """The lawful states of a system in one scope."""
+    """The states of a system in one scope that satisfy its axioms and invariants."""
 
     system: TransitionSystem
     scope: Scope
@@ -104,12 +103,12 @@ class Instance:
 
     @cached_property
     def terms(self) -> Interpretation:
-        """The interpretation of the state before, by variables of the solver."""
+        """The interpretation of the pre-state as solver variables."""
         return Interpretation(Logic(Terms()), sizes(self.scope), self._leaf)
 
     @cached_property
     def solver(self) -> z3.Solver:
-        """A solver that knows that the state before is lawful."""
+        """A solver that asserts the axioms and invariants of the pre-state."""
         solver = z3.SimpleSolver()
         solver.set("timeout", self.timeout_milliseconds)
         invariants = self.system.specification.invariants_under(self.system.reading)
@@ -122,7 +121,7 @@ class Instance:
     def example(
         self, wanted: Mapping[str, Condition], action: Action, fixed: Mapping[str, int]
     ) -> "Example | None":
-        """A lawful state, and arguments, in which some condition holds; None if there is none.
+        """Return a state and arguments in which some `wanted` condition holds, or None.
 
         Raises:
             TimeoutError: if the solver gives up.
@@ -212,9 +211,9 @@ def _holds(model: z3.ModelRef, condition: Condition) -> bool:
 
 
 def representatives(action: Action) -> dict[str, int]:
-    """The first parameter of each sort can be its first element: lawful states are symmetric.
+    """Fix the first parameter of each sort to element 0, which symmetry allows.
 
-    Data are not, because two of them are the constants.
+    Data parameters are not fixed, because two data values are constants.
 
     >>> from clusckpt_spec.system.actions.registry import write
     >>> representatives(write)
@@ -230,5 +229,5 @@ def representatives(action: Action) -> dict[str, int]:
 
 
 def places(domain: tuple[str, ...], scope: Scope) -> Iterator[tuple[int, ...]]:
-    """Every choice of arguments of a symbol."""
+    """Yield every tuple of arguments for a symbol's domain."""
     return product(*(range(sizes(scope)[sort.capitalize()]) for sort in domain))

@@ -1,4 +1,4 @@
-"""The bench: one action under one reading, ready for its mutants to be judged."""
+"""The test harness for the mutants of one action under one reading."""
 
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
@@ -24,11 +24,11 @@ from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term
 
 _FRESH_CASES = 6
-"""So many new cases are put beside the known ones at a time; then all rows are made anew."""
+"""The number of new cases after which the bit rows are rebuilt."""
 
 
 def claims(system: TransitionSystem, action: Action) -> dict[str, Term]:
-    """What is proved of an action, by name: invariants after it, theorems about it or about all."""
+    """Return the post-state invariants and the theorems that apply to an action, by name."""
     specification, after = system.specification, system.after
     invariants = specification.invariants_under(system.reading)
     found = {entry.name: entry.formula(after) for entry in invariants}
@@ -51,10 +51,9 @@ def claims(system: TransitionSystem, action: Action) -> dict[str, Term]:
 
 @dataclass
 class Bench:
-    """An action in a finite instance, with the claims about it and the cases known so far.
+    """An action in a finite scope, with its claims and the cases known so far.
 
-    `witness_runs` gives the moments of each witness run that do the action, by the name of the
-    reading.
+    `witness_runs` holds the executions of the action in each reading's witness run.
     """
 
     instance: Instance
@@ -70,31 +69,31 @@ class Bench:
 
     @cached_property
     def claims(self) -> Mapping[str, Term]:
-        """What is proved of the action."""
+        """The claims that are proved about the action."""
         return claims(self.instance.system, self.action)
 
     @cached_property
     def terms(self) -> Interpretation:
-        """The action in every lawful state, for the solver."""
+        """The action over all states that satisfy the invariants, for the solver."""
         return self.instance.terms.mutated(self.clause, representatives(self.action))
 
     @cached_property
     def rows(self) -> Interpretation:
-        """The action in the known cases, but for the latest of them."""
+        """The action over the known cases. The newest cases may not be included yet."""
         widest = max((one.scope for one in self.cases), key=lambda scope: scope.data)
         reader = self.instance.terms.reader
         return rows(self.cases, sizes(widest), reader).mutated(self.clause)
 
     @property
     def cases(self) -> tuple[Case, ...]:
-        """The known cases; those of the witness runs come first, in order."""
+        """The known cases, starting with those of the witness runs in order."""
         return (
             *(case for witness_run in self.witness_runs.values() for case in witness_run),
             *self.found,
         )
 
     def example(self, wanted: Mapping[str, Condition]) -> Example | None:
-        """A case in which one of the conditions holds; it is known from then on.
+        """Find a case in which one of the conditions holds, and remember it.
 
         Raises:
             TimeoutError: if the solver gives up.
@@ -109,7 +108,7 @@ class Bench:
         return example
 
     def broken(self, base: Interpretation, mutant: Clause) -> dict[str, Condition]:
-        """For each claim that the mutant can break: when it happens and the claim fails."""
+        """Return, for each claim that the mutant may violate, the condition under which it does."""
         world = base.mutated(mutant)
         guard = world.formula(mutant.guard)
         found = {}
@@ -123,7 +122,7 @@ class Bench:
         return found
 
     def differs(self, base: Interpretation, mutant: Clause) -> Condition:
-        """When one of mutant and original may happen and the other not, or they do otherwise."""
+        """Return the condition under which the mutant's guard or effect differs."""
         world, logic = base.mutated(mutant), base.logic
         guard, mutated = base.formula(self.clause.guard), world.formula(mutant.guard)
         otherwise = logic.some(
@@ -132,17 +131,17 @@ class Bench:
         return logic.some((logic.no(logic.same(guard, mutated)), logic.every((guard, otherwise))))
 
     def known_broken(self, mutant: Clause) -> tuple[str, ...]:
-        """The claims that the mutant breaks in some known case."""
+        """Return the claims that the mutant violates in some known case."""
         return tuple(self.broken(self.rows, mutant)) if self.cases else ()
 
     def known_differences(self, mutant: Clause) -> list[int]:
-        """The known cases that tell the mutant from the original, by number."""
+        """Return the indices of the known cases in which the mutant differs from the original."""
         if not self.cases:
             return []
         return self._numbers(self.differs(self.rows, mutant))
 
     def _numbers(self, condition: Condition) -> list[int]:
-        """The numbers of the known cases in which a condition holds."""
+        """Return the indices of the known cases in which a condition holds."""
         return [
             at
             for at in range(len(self.cases))
@@ -150,9 +149,9 @@ class Bench:
         ]
 
     def off_witness_run(self, mutant: Clause) -> dict[str, int]:
-        """For each reading whose witness run is impossible with the mutant, the first such moment.
+        """Return, by reading, the first execution in the witness run that the mutant disables.
 
-        What comes of another state after a step is not followed.
+        Only guards are checked. A changed post-state is not followed into later steps.
         """
         if not self.cases or mutant.guard is self.clause.guard:
             return {}
@@ -176,6 +175,6 @@ class Bench:
 def same(
     one: Interpretation, other: Interpretation, name: str, sort: str, place: tuple[int, ...]
 ) -> Condition:
-    """When a function is the same for some elements in two interpretations."""
+    """Return the condition that two interpretations agree on one table entry."""
     compared = one.logic.same if sort == "Bool" else one.logic.equal
     return compared(one.cell(name, sort, place), other.cell(name, sort, place))

@@ -1,7 +1,7 @@
-"""Interpretation: what a clause and its mutants come to in a finite instance.
+"""Evaluate a clause and its mutants in a finite scope.
 
-The functions of the state before have tables whose entries are conditions; every update is
-evaluated from them, element by element, and what a mutation does not touch is taken over.
+Each pre-state function is a table of conditions. Updates are evaluated from those tables entry by
+entry, and a mutant reuses every entry of the original that the mutation does not affect.
 """
 
 from collections.abc import Callable, Mapping
@@ -13,14 +13,14 @@ from clusckpt_proofs.mutation.evaluation import Place, Reader, Value, evaluated
 from clusckpt_spec.system.terms import Term
 
 Leaf = Callable[[str, str, tuple[int, ...]], Value]
-"""What a function that nothing defines comes to: from its name, its sort and its arguments."""
+"""Returns the value of a function that no update defines, given its name, sort and arguments."""
 
 
 @dataclass
 class Interpretation:
-    """The meaning of every function: defined by an update, or given by `leaf`.
+    """The value of every function, which is defined by an update or else given by `leaf`.
 
-    `sizes` says how many elements each sort has.
+    `sizes` holds the number of elements in each sort.
     """
 
     logic: Logic
@@ -29,16 +29,16 @@ class Interpretation:
     definitions: Mapping[str, Definition] = field(default_factory=dict)
     aliases: Mapping[str, str] = field(default_factory=dict)
     fixed: Mapping[str, int] = field(default_factory=dict)
-    """Parameters of the action that stand for an element of their own."""
+    """The action parameters that are fixed to a specific element."""
     original: "Interpretation | None" = None
     changed: frozenset[str] = frozenset()
-    """The functions that differ from those of `original`; all others are taken over from it."""
+    """The functions that differ from `original`. All others are looked up there."""
     reader: Reader = field(default_factory=Reader)
     _cells: dict[tuple[str, tuple[int, ...]], Value] = field(default_factory=dict)
     _formulas: dict[int, Value] = field(default_factory=dict)
 
     def mutated(self, clause: Clause, fixed: Mapping[str, int] | None = None) -> "Interpretation":
-        """The interpretation of another clause, as far as it differs from this one."""
+        """Return the interpretation of another clause, sharing unchanged values with this one."""
         aliases = {symbol + "_next": name for symbol, name in clause.final.items()}
         changed = {name for name, target in aliases.items() if self.aliases.get(name) != target}
         for name, entry in clause.by_name.items():
@@ -58,7 +58,7 @@ class Interpretation:
         )
 
     def formula(self, term: Term) -> Value:
-        """What a closed term comes to."""
+        """Return the value of a closed term."""
         node = self.reader.read(term)
         if self.original is not None and self.changed.isdisjoint(node.names):
             return self.original.formula(term)
@@ -68,7 +68,7 @@ class Interpretation:
         return self._formulas[key]
 
     def cell(self, name: str, sort: str, arguments: tuple[int, ...]) -> Value:
-        """What a function comes to for some elements."""
+        """Return the value of a function for the given arguments."""
         if self.original is not None and name not in self.changed:
             return self.original.cell(name, sort, arguments)
         key = name, arguments

@@ -1,4 +1,4 @@
-"""Mutants: every operator at every site of a clause, each different mutant once."""
+"""Generate the distinct mutants of a clause by applying every operator at every site."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
@@ -18,7 +18,7 @@ GUARD = "guard"
 
 @dataclass(frozen=True)
 class Change:
-    """One part of a term that was replaced, and the whole term after it."""
+    """The replacement of one subterm, and the resulting `whole` term."""
 
     operator: str
     old: Term
@@ -28,10 +28,10 @@ class Change:
 
 @dataclass(frozen=True)
 class Mutant:
-    """A clause with one slip in it.
+    """A clause with one deliberate error.
 
-    `where` is `guard`, or the name of the update; `number` tells apart the mutants that an
-    operator makes there. The part `old` has become `new`; if that is None, anything.
+    `where` is `guard` or the name of an update, and `number` distinguishes the mutants that one
+    operator makes there. The subterm `old` is replaced by `new`; None means an unconstrained value.
     """
 
     operator: str
@@ -43,12 +43,12 @@ class Mutant:
 
     @property
     def name(self) -> str:
-        """What tells the mutant from every other of its action."""
+        """A name that is unique among the mutants of the specification."""
         return f"{self.clause.action.name}/{self.where}/{self.operator}/{self.number}"
 
 
 def changes(term: Term, context: Context) -> Iterator[Change]:
-    """Every operator at every part of a term."""
+    """Yield the result of applying each operator to each subterm."""
     for name, operator in OPERATORS.items():
         for new in operator(term, context):
             yield Change(name, term, new, new)
@@ -67,7 +67,7 @@ def changes(term: Term, context: Context) -> Iterator[Change]:
 
 
 def mutants(system: TransitionSystem, clause: Clause) -> Iterator[Mutant]:
-    """Every mutant of a clause, none twice, and none that z3 simplifies to the original."""
+    """Yield each distinct mutant of a clause, except those that Z3 simplifies to the original."""
     yield from _numbered(GUARD, clause, _of_guard(system, clause))
     for at, entry in enumerate(clause.definitions):
         if entry.name in clause.live:
@@ -102,9 +102,9 @@ def _unframed(system: TransitionSystem, clause: Clause) -> Iterator[Mutant]:
 
 
 def _numbered(where: str, clause: Clause, made: Iterator[Made]) -> Iterator[Mutant]:
-    """The mutants of one term, without repetitions."""
+    """Yield the mutants of one term, numbered and without duplicates."""
     original = clause.guard if where == GUARD else clause.by_name[where].body
-    # z3 orders parts by their numbers in a context, which must not depend on earlier work.
+    # Z3 orders subterms by ID, so a fresh context makes the result independent of earlier work.
     context = z3.Context()
     known = {_normal(original, context)}
     numbers: dict[str, int] = {}
@@ -134,7 +134,7 @@ def _function(system: TransitionSystem, clause: Clause, name: str) -> Term:
 
 
 def _versions(system: TransitionSystem, clause: Clause, at: int) -> dict[str, tuple[Term, ...]]:
-    """The versions of every symbol that an update could read."""
+    """Return the versions of each symbol that an update can read."""
     found: dict[str, tuple[Term, ...]] = {
         symbol: (getattr(system.before, symbol),) for symbol in clause.final
     }

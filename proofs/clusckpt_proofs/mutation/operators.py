@@ -1,7 +1,7 @@
-"""The operators: what a slip of the pen can make of one part of a clause.
+"""The mutation operators.
 
-Each operator looks at one term in its context and yields what it may be replaced by. It is
-applied at every part of every guard and update.
+Each operator takes a term and its context, and yields replacements for the term. It is applied to
+every subterm of every guard and update. Its function name is its name in reports.
 """
 
 from collections.abc import Callable, Iterator, Mapping
@@ -13,29 +13,29 @@ from clusckpt_spec.system.symbols import STATUS
 from clusckpt_spec.system.terms import Term, elements
 
 Rewriting = Callable[[Term, Context], Iterator[Term]]
-"""An operator: from a part of a clause and its context to what may stand in its place."""
+"""Maps a subterm and its context to the possible replacements."""
 
 
 def drop_guard(term: Term, context: Context) -> Iterator[Term]:
-    """A conjunct of the guard is forgotten."""
+    """Replace a conjunct of the guard with true."""
     if context.guard and not z3.is_and(term):
         yield z3.BoolVal(True)  # noqa: FBT003 - the z3 constant true
 
 
 def drop_conjunct(term: Term, context: Context) -> Iterator[Term]:
-    """One condition of several is forgotten."""
+    """Remove one operand of a conjunction outside the guard's top level."""
     if z3.is_and(term) and not context.guard:
         yield from (_joined(z3.And, rest) for rest in _without_one(term))
 
 
 def drop_disjunct(term: Term, _: Context) -> Iterator[Term]:
-    """One case of several is forgotten."""
+    """Remove one operand of a disjunction."""
     if z3.is_or(term):
         yield from (_joined(z3.Or, rest) for rest in _without_one(term))
 
 
 def negate(term: Term, _: Context) -> Iterator[Term]:
-    """A condition is taken for its opposite."""
+    """Negate a condition."""
     if z3.is_not(term):
         yield term.arg(0)
     elif z3.is_bool(term) and not (z3.is_and(term) or z3.is_or(term)):
@@ -43,13 +43,13 @@ def negate(term: Term, _: Context) -> Iterator[Term]:
 
 
 def fix_condition(term: Term, _: Context) -> Iterator[Term]:
-    """A fact or an equation is taken to hold always, or never."""
+    """Replace an atom with true or false."""
     if z3.is_bool(term) and _is_atom(term):
         yield from (z3.BoolVal(True), z3.BoolVal(False))  # noqa: FBT003 - z3 constants
 
 
 def and_or(term: Term, _: Context) -> Iterator[Term]:
-    """`and` is written for `or`, or `or` for `and`."""
+    """Replace `and` with `or`, or `or` with `and`."""
     if z3.is_and(term):
         yield z3.Or(term.children())
     elif z3.is_or(term):
@@ -57,33 +57,33 @@ def and_or(term: Term, _: Context) -> Iterator[Term]:
 
 
 def drop_premise(term: Term, _: Context) -> Iterator[Term]:
-    """An implication forgets its premise, or is turned round."""
+    """Remove the premise of an implication, or reverse the implication."""
     if z3.is_implies(term):
         yield term.arg(1)
         yield z3.Implies(term.arg(1), term.arg(0))
 
 
 def swap_branches(term: Term, _: Context) -> Iterator[Term]:
-    """The two branches of a choice are interchanged."""
+    """Swap the branches of an if-then-else."""
     if z3.is_app_of(term, z3.Z3_OP_ITE):
         yield z3.If(term.arg(0), term.arg(2), term.arg(1))
 
 
 def take_branch(term: Term, _: Context) -> Iterator[Term]:
-    """One branch of a choice is always taken."""
+    """Replace an if-then-else with one of its branches."""
     if z3.is_app_of(term, z3.Z3_OP_ITE):
         yield from (term.arg(1), term.arg(2))
 
 
 def swap_quantifier(term: Term, _: Context) -> Iterator[Term]:
-    """`some` is written for `every`, or `every` for `some`."""
+    """Replace a universal quantifier with an existential one, or the reverse."""
     if z3.is_quantifier(term):
         variables, body = opened(term, ())
         yield z3.Exists(variables, body) if term.is_forall() else z3.ForAll(variables, body)
 
 
 def weaken_quantifier(term: Term, context: Context) -> Iterator[Term]:
-    """What is asked of every element, or of some, is asked of one that is at hand, or of none."""
+    """Replace a quantifier with true, or instantiate one variable with an element in scope."""
     if not z3.is_quantifier(term):
         return
     yield z3.BoolVal(True)  # noqa: FBT003 - the z3 constant true
@@ -96,13 +96,13 @@ def weaken_quantifier(term: Term, context: Context) -> Iterator[Term]:
 
 
 def swap_variable(term: Term, context: Context) -> Iterator[Term]:
-    """One element is taken for another: the target for the owner, the root for the key."""
+    """Replace a variable with another of the same sort, such as the root with the key."""
     if any(term.eq(element) for element in context.elements):
         yield from context.alike(term)
 
 
 def swap_owner(term: Term, context: Context) -> Iterator[Term]:
-    """A node is taken for the owner of a resource, or an owner for a node."""
+    """Replace a node variable with the owner of a resource, or the reverse."""
     if term.sort().name() != "Node":
         return
     if not any(term.eq(element) for element in context.elements):
@@ -114,7 +114,7 @@ def swap_owner(term: Term, context: Context) -> Iterator[Term]:
 
 
 def swap_arguments(term: Term, _: Context) -> Iterator[Term]:
-    """Two arguments of one sort are interchanged: above for below, who asks for who is asked."""
+    """Swap two adjacent arguments of the same sort."""
     if not _is_fact(term):
         return
     parts = term.children()
@@ -125,13 +125,13 @@ def swap_arguments(term: Term, _: Context) -> Iterator[Term]:
 
 
 def key_for_tree(term: Term, _: Context) -> Iterator[Term]:
-    """A tree is taken for its top key alone, or another spelling of a name for another name."""
+    """Replace a relation between keys, such as `under` or `caseless`, with equality."""
     if _is_fact(term) and str(term.decl().name()) in _LOOSE:
         yield term.arg(0) == term.arg(1)
 
 
 def change_constant(term: Term, context: Context) -> Iterator[Term]:
-    """A constant is taken for another: a status, absent or empty, true or false."""
+    """Replace a constant with another: a status, absent or empty, true or false."""
     if z3.is_true(term) or z3.is_false(term):
         yield z3.BoolVal(z3.is_false(term))
     elif term.sort() == STATUS and z3.is_app_of(term, z3.Z3_OP_DT_CONSTRUCTOR):
@@ -143,7 +143,7 @@ def change_constant(term: Term, context: Context) -> Iterator[Term]:
 
 
 def change_symbol(term: Term, context: Context) -> Iterator[Term]:
-    """A symbol is taken for its neighbour of the same kind: the list for the stored copies."""
+    """Replace a symbol with an adjacent one of the same signature, in declaration order."""
     if not (_is_fact(term) and term.num_args()) or _base(term) not in context.functions:
         return
     wanted = _signature(context.functions[_base(term)])
@@ -154,7 +154,7 @@ def change_symbol(term: Term, context: Context) -> Iterator[Term]:
 
 
 def confuse_times(term: Term, context: Context) -> Iterator[Term]:
-    """The state before is read for the state after, or the state after for the one before."""
+    """Read the pre-state version of a symbol instead of the updated one, or the reverse."""
     if not _is_fact(term):
         return
     versions = context.versions.get(_base(term), ())
@@ -165,7 +165,7 @@ def confuse_times(term: Term, context: Context) -> Iterator[Term]:
 
 
 _LOOSE = ("under", "caseless", "one_container", "alias")
-"""Relations between keys that are looser than being the same key."""
+"""The relations between keys that `key_for_tree` replaces with equality."""
 
 OPERATORS: Mapping[str, Rewriting] = {
     function.__name__.replace("_", "-"): function
@@ -190,11 +190,11 @@ OPERATORS: Mapping[str, Rewriting] = {
         confuse_times,
     )
 }
-"""The operators that change a part of a term, by name."""
+"""The operators that replace a subterm, by name."""
 
 
 def _bound(term: Term, variables: list[Term], body: Term) -> Term:
-    """A quantifier like `term` over some variables; the body alone, if there are none."""
+    """Quantify `body` like `term`, or return `body` itself if there are no variables."""
     if not variables:
         return body
     return z3.ForAll(variables, body) if term.is_forall() else z3.Exists(variables, body)
@@ -219,11 +219,11 @@ def _is_atom(term: Term) -> bool:
 
 
 def _base(term: Term) -> str:
-    """The name of the symbol that a function is a version of."""
+    """Return the name of the symbol of which a function is a version."""
     return str(term.decl().name()).split(".")[0]
 
 
 def _signature(declared: Term) -> tuple[str, ...]:
-    """The sorts of the arguments of a function, and its own."""
+    """Return the argument sorts and the result sort of a function."""
     arguments = (declared.domain(at).name() for at in range(declared.arity()))
     return (*arguments, declared.range().name())

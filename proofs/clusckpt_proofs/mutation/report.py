@@ -1,4 +1,4 @@
-"""The report: the score for people, as tables and lists, and for programs."""
+"""Print the mutation score as text tables or as a JSON document."""
 
 from collections import Counter
 from collections.abc import Callable, Iterable
@@ -15,7 +15,7 @@ _LISTED = (Fate.EQUIVALENT, Fate.SURVIVED, Fate.UNKNOWN)
 
 
 def show(console: Console, score: Score, seed: int) -> None:
-    """Write the lists, the tables and the score."""
+    """Print the unkilled mutants, the tables and the score."""
     for fate in _LISTED:
         _list(console, score, fate)
     console.print(_counted("operator", score.findings, lambda one: one.operator))
@@ -38,7 +38,7 @@ def _summary(score: Score, seed: int) -> str:
 
 
 def document(score: Score, seed: int) -> dict[str, Any]:
-    """The score for programs."""
+    """Return the score as a JSON-compatible dictionary."""
     return {
         "score": round(score.ratio, 6),
         "seed": seed,

@@ -1,4 +1,4 @@
-"""The score: all mutants of all actions under some readings, judged on as many cores as wanted."""
+"""Test the mutants of many actions and readings, optionally in parallel, and compute the score."""
 
 from collections import Counter
 from collections.abc import Callable, Sequence
@@ -17,17 +17,17 @@ Outcome = TypeVar("Outcome")
 
 @dataclass(frozen=True)
 class Score:
-    """What became of every mutant."""
+    """The findings for all mutants."""
 
     findings: tuple[Finding, ...]
 
     def fates(self, *fates: Fate) -> list[Finding]:
-        """The findings with one of these fates."""
+        """Return the findings with any of these outcomes."""
         return [one for one in self.findings if one.fate in fates]
 
     @property
     def ratio(self) -> float:
-        """How many of the mutants that are no equivalents are killed."""
+        """The fraction of non-equivalent mutants that are killed."""
         killed = sum(one.killed for one in self.findings)
         wanted = len(self.findings) - len(self.fates(Fate.EQUIVALENT))
         return killed / wanted if wanted else 1.0
@@ -41,20 +41,20 @@ class Score:
 
     @property
     def kills(self) -> Counter[str]:
-        """How many mutants each claim notices at least, and how many else each small carrier."""
+        """A lower bound on the mutants that each claim kills, or each scope if no claim does."""
         names = (one.killers or (one.carrier,) for one in self.findings)
         return Counter(name for some in names for name in some if name is not None)
 
 
 Told = Callable[[str, int, int], None]
-"""Is told what is being done, how much of it is done, and how much there is."""
+"""Called with the current phase, the amount completed and the total."""
 
 
 def scored(chosen: Sequence[Task], *, jobs: int = 1, told: Told = lambda *_: None) -> Score:
-    """Judge the mutants of some tasks.
+    """Test the mutants of some tasks. Tasks with equal fingerprints are tested only once.
 
     Raises:
-        WorkerCrashed: if a process ended before its work.
+        WorkerCrashed: if a worker process exits unexpectedly.
     """
     prints = _each(fingerprint, chosen, jobs, partial(told, "preparing mutants"))
     alike: dict[str, Task] = {}
@@ -71,7 +71,7 @@ def _each(
     jobs: int,
     told: Callable[[int, int], None],
 ) -> list[Outcome]:
-    """The outcomes of some work, in the order of its portions."""
+    """Apply `work` to each item in parallel, and return the results in order."""
     found: dict[int, Outcome] = {}
     told(0, len(portions))
     for number, outcome in in_parallel(work, portions, jobs):

@@ -1,6 +1,6 @@
-"""Tasks: the mutants of one action under one reading, made ready in any process.
+"""Tasks: picklable descriptions of the mutants of one action.
 
-Terms do not travel between processes; names do, and the terms are made again from them.
+Z3 terms cannot be sent between processes, so a task holds names and a worker rebuilds the terms.
 """
 
 import random
@@ -21,18 +21,18 @@ from clusckpt_spec.system.symbols import Scope, declarations, unbounded
 from clusckpt_spec.system.system import Specification, TransitionSystem
 
 _CONTENTS = 3
-"""So many data the solver's instance has: absent, empty, and one content beside them."""
+"""The number of data values in the solver's scope: absent, empty and one more."""
 
 WIDE = Scope(node=3, resource=3, key=3, data=4)
-"""The larger instance, for mutants that nothing catches in the other one."""
+"""The larger scope, for mutants that are not killed in the default one."""
 
 
 @dataclass(frozen=True)
 class Task:
-    """An action under readings that say the same of it, and how many of its mutants to draw.
+    """An action, the readings that share its clause, and the number of mutants to sample.
 
-    A sample of 0 is all of them. If the task is `quick`, the solver is not asked whether a claim
-    fails too where the witness run does, nor for larger instances.
+    A sample of 0 means all mutants. A `quick` task skips the larger scope, and does not look for a
+    failing claim when the mutant is already killed.
     """
 
     readings: tuple[str, ...]
@@ -51,7 +51,7 @@ def planned(
     seed: int = 0,
     quick: bool = False,
 ) -> list[Task]:
-    """Every action of every specification under some readings, or the named ones."""
+    """Return one task for each reading and action, optionally limited to the named actions."""
     return [
         Task((reading.name,), specification.name, action.name, sample, seed, quick)
         for reading in readings
@@ -62,7 +62,7 @@ def planned(
 
 
 def judge_of(task: Task) -> Judge:
-    """The judge of the mutants of a task."""
+    """Build the classifier for the mutants of a task."""
     specification = SPECIFICATIONS[task.specification]
     action = next(one for one in specification.actions if one.name == task.action)
     runs = {name: WitnessRun(specification, READINGS[name]) for name in task.readings}
@@ -74,7 +74,7 @@ def judge_of(task: Task) -> Judge:
 
 
 def drawn(task: Task, bench: Bench) -> list[Mutant]:
-    """The mutants of a task: all, or as many as were asked for, drawn with its seed."""
+    """Return all mutants of a task, or a random sample drawn with its seed."""
     every = list(mutants(bench.instance.system, bench.clause))
     if not 0 < task.sample < len(every):
         return every
@@ -83,7 +83,7 @@ def drawn(task: Task, bench: Bench) -> list[Mutant]:
 
 
 def fingerprint(task: Task) -> str:
-    """What the claims say of a task: equal for tasks of which the same claims fail."""
+    """Return a hash that is equal for tasks with the same clause, claims and options."""
     bench = judge_of(task).bench
     system, clause = bench.instance.system, bench.clause
     invariants = system.specification.invariants_under(system.reading)
@@ -98,14 +98,14 @@ def fingerprint(task: Task) -> str:
 
 
 def _narrowed(specification: Specification, scope: Scope) -> Scope:
-    """The scope with no more data than needed, if no table has an entry for each of them."""
+    """Limit the number of data values, unless a symbol takes data as an argument."""
     if any("data" in entry.domain for entry in declarations(specification.state_type)):
         return scope
     return replace(scope, data=min(scope.data, _CONTENTS))
 
 
 def _cases(witness_run: WitnessRun, action: Action) -> Iterator[Case]:
-    """The moments of a witness run that do an action, as cases."""
+    """Yield the executions of an action in a witness run, as cases."""
     program = witness_run.program
     names = [entry.name for entry in program.symbols]
     parameters = [name for name, _ in action.parameters]

@@ -1,5 +1,5 @@
-"""The independent re-check of certificates: `python -m clusckpt_proofs.recheck DIRECTORY`.
+"""Check certificates independently: `python -m clusckpt_proofs.recheck DIRECTORY`.
 
-Nothing here imports the engine that wrote the certificates: only the specification, the two
-solvers, and libraries. Start by reading `records`, then `checking`.
+This package uses the specification, Z3 and cvc5, and never imports the engine that wrote the
+certificates. Start reading at `records`, which defines the format, then `checking`.
 """

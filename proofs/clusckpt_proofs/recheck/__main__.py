@@ -1,4 +1,4 @@
-"""The command: `python -m clusckpt_proofs.recheck DIRECTORY`."""
+"""The command line of `python -m clusckpt_proofs.recheck DIRECTORY`."""
 
 import argparse
 import os
@@ -23,11 +23,11 @@ STATUSES = """Exit status: 0 all certificates are valid, 1 a check failed, 2 inv
 is not installed, 3 a solver returned unknown or timed out."""
 TIMEOUT_SECONDS = 20.0
 INTERRUPTED = 130
-"""The exit status after Ctrl-C, as shells have it."""
+"""The conventional exit status after Ctrl-C."""
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Check a directory, print what was found, and return the exit status."""
+    """Check a directory, print the findings and return the exit status."""
     chosen = _parser().parse_args(arguments)
     console = Console(highlight=False, soft_wrap=True)
     try:
@@ -53,13 +53,13 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 
 def recheck(directory: Path, jobs: int, milliseconds: int, console: Console) -> list[Finding]:
-    """Check everything, with a progress bar on a terminal.
+    """Check all certificates, showing a progress bar on a terminal.
 
     Raises:
-        Unusable: if there is no manifest that can be read.
-        WorkerCrashed: if a process ended before its work.
+        Unusable: if the manifest is missing or invalid.
+        WorkerCrashed: if a worker process exits unexpectedly.
     """
-    # Only now: without cvc5 these cannot be imported.
+    # Imported late, because these modules need cvc5.
     from clusckpt_proofs.recheck import coverage
     from clusckpt_proofs.recheck.checking import checked
     from clusckpt_proofs.recheck.directory import file_faults, load

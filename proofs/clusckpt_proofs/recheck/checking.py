@@ -1,4 +1,4 @@
-"""One file checked: by both solvers, or by executing it, and against the specification."""
+"""Check one certificate file: solve or execute it, and compare it with the specification."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -17,7 +17,10 @@ from clusckpt_proofs.recheck.statement import Comparison, equations
 
 @dataclass(frozen=True)
 class Task:
-    """A file to check, the run beside it if there is one, and the obligations that it serves."""
+    """A file to check and the obligations that use it (`serves`).
+
+    For a satisfiable formula, `beside` holds the runs that must satisfy it.
+    """
 
     directory: Path
     file: File
@@ -30,14 +33,14 @@ _COMPARISON = Comparison()
 
 
 def checked(tasks: list[Task]) -> list[Finding]:
-    """Everything that is found about some files."""
+    """Return the findings for a batch of files."""
     return [finding for task in tasks for finding in _checked(task)]
 
 
 def _checked(task: Task) -> Iterator[Finding]:
     content = content_of(task.directory, task.file)
     if content is None:
-        return  # It is missing, which is said elsewhere.
+        return  # `file_faults` reports the missing file.
     if task.file.expected == "executes":
         yield from _run_faults(task, content)
         return
@@ -57,7 +60,7 @@ def _checked(task: Task) -> Iterator[Finding]:
 
 
 def _answer_faults(task: Task, text: str) -> Iterator[Finding]:
-    """Every solver that does not say what is expected."""
+    """Yield a finding for each solver that does not return the expected result."""
     about = f" (obligation {task.serves[0].name})" if task.serves else ""
     for name, answer_of in SOLVERS.items():
         answer = answer_of(text, task.milliseconds)
@@ -69,7 +72,7 @@ def _answer_faults(task: Task, text: str) -> Iterator[Finding]:
 
 
 def _text_faults(task: Task, text: str) -> Iterator[Finding]:
-    """Every obligation that the specification calls for, and that these are not the terms of."""
+    """Yield a finding for each required obligation whose formula differs from the file's."""
     for entry in task.serves:
         wanted = called_for(entry.reading).get(entry.name)
         if wanted is not None and (
@@ -85,7 +88,7 @@ def _run_faults(task: Task, content: bytes) -> Iterator[Finding]:
         return
     fault = execution_fault(run)
     if fault is not None:
-        # What no specification of today speaks of cannot be held against it.
+        # A run that the current specification does not require may use older clauses.
         known = any(entry.name in called_for(entry.reading) for entry in task.serves)
         yield (disagreement if known else difference)(task.file.path, fault)
     for entry in task.serves:
@@ -96,10 +99,10 @@ def _run_faults(task: Task, content: bytes) -> Iterator[Finding]:
 
 
 def _unsatisfying(task: Task, text: str, file: File) -> Iterator[Finding]:
-    """Whether the run beside satisfiable terms is no example of them."""
+    """Yield a finding unless the run in `file` satisfies the formula in `text`."""
     run = _run(content_of(task.directory, file) or b"")
     if run is None or execution_fault(run) is not None:
-        return  # That is said of the run itself.
+        return  # The check of the run file reports this.
     answer = SOLVERS["z3"](asserting(text, equations(run, text)), task.milliseconds)
     if answer.startswith("unknown"):
         yield Finding(

@@ -1,4 +1,4 @@
-"""The manifest as a whole: is everything there that the register and the specification call for?"""
+"""Check that a manifest covers every obligation and rule that the specification requires."""
 
 from collections import Counter
 from collections.abc import Iterator, Sequence
@@ -13,10 +13,10 @@ from clusckpt_spec.register import RULES
 
 
 def require_readings(manifest: Manifest) -> None:
-    """Refuse a manifest of readings that do not ship here: nothing could be compared with it.
+    """Reject a manifest with readings that are not built in, since it cannot be compared.
 
     Raises:
-        Unusable: if there is no reading, or one that is not known.
+        Unusable: if the manifest lists no readings or an unknown one.
     """
     unknown = sorted(set(manifest.readings) - set(READINGS))
     if unknown or not manifest.readings:
@@ -26,7 +26,7 @@ def require_readings(manifest: Manifest) -> None:
 
 
 def obligation_faults(manifest: Manifest) -> Iterator[Finding]:
-    """Every obligation that is missing, listed twice, or not as the specification has it."""
+    """Yield a finding for each obligation that is missing, duplicated or incorrectly described."""
     times = Counter(entry.name for entry in manifest.obligations)
     yield from (
         disagreement(name, "the manifest lists the obligation more than once")
@@ -63,7 +63,7 @@ def _evidence(kind: str) -> set[str]:
 
 
 def rule_faults(manifest: Manifest) -> Iterator[Finding]:
-    """Every rule that the register does not have, and every rule of it that nothing certifies."""
+    """Yield a finding for each unknown rule ID and each rule without a certificate."""
     cited = {rule for entry in manifest.obligations for rule in entry.rules}
     for rule in sorted(cited - {str(known) for known in RULES}):
         yield difference(rule, "unknown rule ID")
@@ -72,7 +72,7 @@ def rule_faults(manifest: Manifest) -> Iterator[Finding]:
 
 
 def beyond(manifest: Manifest) -> list[str]:
-    """The obligations that do not follow from the specification alone; their files are checked."""
+    """Return the obligations that the specification does not require. They are still checked."""
     return [
         entry.name
         for entry in manifest.obligations
@@ -81,7 +81,7 @@ def beyond(manifest: Manifest) -> list[str]:
 
 
 def tasks(directory: Path, manifest: Manifest, milliseconds: int) -> Sequence[list[Task]]:
-    """All files to check, in portions; those runs of a reading that are one run go together."""
+    """Group the files into batches. The runs of a reading share a batch, so each executes once."""
     serving: dict[str, list[Certificate]] = {file.path: [] for file in manifest.files}
     for entry in manifest.obligations:
         for path in entry.files:
@@ -100,4 +100,4 @@ def tasks(directory: Path, manifest: Manifest, milliseconds: int) -> Sequence[li
 
 
 _PORTION = 24
-"""So many files of terms are checked at a time, by one process."""
+"""The number of SMT-LIB files in one batch."""

@@ -1,4 +1,4 @@
-"""The directory of certificates: untrusted, and read nowhere but inside itself."""
+"""Read a directory of certificates. Its contents are untrusted, so no path may lead outside it."""
 
 from collections import Counter
 from collections.abc import Iterator
@@ -12,14 +12,14 @@ from clusckpt_proofs.recheck.records import CERTIFICATES_FORMAT, MANIFEST, File,
 
 LARGEST_MANIFEST = 64 * 1024 * 1024
 LARGEST_FILE = 4 * 1024 * 1024
-"""How many bytes are read at most; the engine writes about a fiftieth of that."""
+"""The size limit of a certificate file, about 50 times the size that the engine writes."""
 
 
 def load(directory: Path) -> Manifest:
     """Read the manifest of a directory.
 
     Raises:
-        Unusable: if there is none, or it is not in the format.
+        Unusable: if the manifest is missing, too large or invalid.
     """
     path = directory / MANIFEST
     if path.is_symlink() or not path.is_file():
@@ -36,7 +36,7 @@ def load(directory: Path) -> Manifest:
 
 
 def file_faults(directory: Path, manifest: Manifest) -> Iterator[Finding]:
-    """Every file that is missing, altered, listed twice, not listed, or used by no obligation."""
+    """Yield a finding for each file that is missing, altered, duplicated, unlisted or unused."""
     listed = [file.path for file in manifest.files]
     used = {path for entry in manifest.obligations for path in entry.files}
     for path, times in sorted(Counter(listed).items()):
@@ -61,7 +61,7 @@ def _content_faults(directory: Path, file: File) -> Iterator[Finding]:
 
 
 def content_of(directory: Path, file: File) -> bytes | None:
-    """The bytes of a file, or None where there is no plain file inside the directory."""
+    """Return a file's bytes, or None if it is too large or not a regular file in the directory."""
     path = directory / file.path
     inside = path.resolve().is_relative_to(directory.resolve())
     if not inside or path.is_symlink() or not path.is_file():
@@ -70,6 +70,6 @@ def content_of(directory: Path, file: File) -> bytes | None:
 
 
 def _present(directory: Path) -> set[str]:
-    """Every name under the directory that is not a plain folder; links are not followed."""
+    """Return every path under the directory except real folders. Links are not followed."""
     found = (path for path in directory.rglob("*") if path.is_symlink() or not path.is_dir())
     return {path.relative_to(directory).as_posix() for path in found}

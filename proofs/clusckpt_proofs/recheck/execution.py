@@ -1,4 +1,4 @@
-"""Runs executed again, by the compiled clauses, and whether they show what they say they show."""
+"""Execute a recorded run on the compiled clauses, and check that it demonstrates its claim."""
 
 from collections.abc import Iterable, Mapping
 from functools import lru_cache
@@ -18,20 +18,20 @@ from clusckpt_spec.system.terms import Term
 
 
 class NotARun(ValueError):
-    """Raised for a run that cannot be executed; its text says why."""
+    """Raised for a run that cannot be executed. The message gives the reason."""
 
 
 def scope_of(run: Run) -> Scope:
-    """The sizes of a run's sorts."""
+    """Return the finite scope of a run."""
     sizes = run.sizes
     return Scope(node=sizes.node, resource=sizes.resource, key=sizes.key, data=sizes.data)
 
 
 def tables(run: Run, specification: Specification) -> tuple[dict[str, Table], dict[str, Table]]:
-    """The rigid tables and those of the first state, by symbol.
+    """Return the tables of the rigid symbols and of the first state, by symbol name.
 
     Raises:
-        NotARun: if a table is missing, unknown, or not of its shape.
+        NotARun: if a table is missing, unknown, or has the wrong shape.
     """
     every = declarations(specification.state_type)
     rigid = [entry for entry in every if entry.role is Role.RIGID]
@@ -57,19 +57,19 @@ def _table(run: Run, entry: Declaration, domain: tuple[str, ...], given: object)
 
 
 def is_element(run: Run, sort: str, given: object) -> bool:
-    """Whether a value is a truth value, or the number of an element of a sort."""
+    """Return whether a value is a valid element of a sort: a Boolean or an element number."""
     if sort == "bool":
         return isinstance(given, bool)
     return isinstance(given, int) and not isinstance(given, bool) and 0 <= given < size(run, sort)
 
 
 def size(run: Run, sort: str) -> int:
-    """How many elements a sort has in a run."""
+    """Return the number of elements of a sort in the run's scope."""
     return int(enumerated(scope_of(run)).named(sort).num_constructors())
 
 
 class Entry(Protocol):
-    """Something that a specification names."""
+    """An action or a claim."""
 
     @property
     def name(self) -> str: ...  # noqa: D102 - the name
@@ -79,13 +79,13 @@ Found = TypeVar("Found", bound=Entry)
 
 
 class Executed:
-    """A run that was executed: its program and its states, the first included."""
+    """An executed run: its compiled system, its schedule and all its states."""
 
     def __init__(self, run: Run) -> None:
         """Execute a run.
 
         Raises:
-            NotARun: if it is not one: a table or an element is not there, or a step may not happen.
+            NotARun: if a table, an element or the first state is invalid, or a step is not enabled.
         """
         if run.specification not in SPECIFICATIONS or run.reading not in READINGS:
             message = "unknown specification or reading"
@@ -102,18 +102,18 @@ class Executed:
             self.states.append(self._after(number, instance))
 
     def instance(self, step: Step | Stuck) -> Instance:
-        """An action that exists under the reading, with elements that there are."""
+        """Validate a recorded step and return it as an action instance."""
         return step.action, self.elements(self.action(step.action).parameters, step.elements)
 
     def action(self, name: str) -> Action:
-        """The action of that name."""
+        """Return the named action of the run's reading."""
         specification, reading = self.program.specification, self.program.reading
         return named(name, specification.actions_under(reading))
 
     def elements(
         self, wanted: tuple[tuple[str, str], ...], given: tuple[int, ...]
     ) -> tuple[int, ...]:
-        """Elements of the sorts that are wanted."""
+        """Return `given` after checking that it has one valid element for each parameter."""
         sorts = [sort for _, sort in wanted]
         fitting = zip(sorts, given, strict=False)
         if len(sorts) != len(given) or not all(is_element(self.run, *one) for one in fitting):
@@ -122,11 +122,11 @@ class Executed:
         return given
 
     def holds(self, formula: Term, state: Concrete) -> bool:
-        """Whether a closed formula holds in a state."""
+        """Return whether a closed formula holds in a state."""
         return self.program.predicate(formula)(state)
 
     def _begun(self) -> None:
-        """Refuse a first state that is not what the run says of it."""
+        """Raise unless the first state meets the axioms and the run's start condition."""
         specification, symbols = self.program.specification, self.program.state
         promised = specification.invariants_under(self.program.reading)
         initial = specification.initial(symbols)
@@ -146,7 +146,7 @@ class Executed:
 
 
 def named(name: str, entries: Iterable[Found]) -> Found:
-    """The entry of that name.
+    """Return the action or claim with the given name.
 
     Raises:
         NotARun: if there is none.
@@ -159,7 +159,7 @@ def named(name: str, entries: Iterable[Found]) -> Found:
 
 
 def execution_fault(run: Run) -> str | None:
-    """Why a run is not the evidence that it says it is; None if it is."""
+    """Return the reason why a run is not valid evidence, or None if it is valid."""
     try:
         done = executed(run)
         return None if _is_shown(done, run.shows) else "the run does not demonstrate its claim"
@@ -168,16 +168,16 @@ def execution_fault(run: Run) -> str | None:
 
 
 def executed(run: Run) -> Executed:
-    """The run, executed.
+    """Execute a run, reusing a recent execution of the same steps.
 
     Raises:
-        NotARun: if it cannot be.
+        NotARun: if the run cannot be executed.
     """
     return _executed(msgspec.json.encode(msgspec.structs.replace(run, shows=_ANYTHING)))
 
 
 _ANYTHING = Happens(action="anything", step=0)
-"""What stands for what a run shows, so that a run that shows much is executed once."""
+"""Replaces `shows` in the cache key, so a run that supports many claims executes once."""
 
 
 @lru_cache(maxsize=4)
@@ -238,7 +238,7 @@ def _parameters(done: Executed, action: str) -> list[str]:
 
 
 def _speaks_of(claim: ActionTheorem | StepTheorem, action: str) -> bool:
-    """Whether a theorem is about an action of that name."""
+    """Return whether a theorem applies to the named action."""
     if isinstance(claim, ActionTheorem):
         return claim.action.name == action
     return action not in {one.name for one in claim.except_for}
@@ -258,7 +258,7 @@ def _breaks(done: Executed, shown: Breaks) -> bool:
 
 
 def _breaks_promise(done: Executed, claim: Invariant) -> bool:
-    """Whether the run ends in a state that breaks an invariant as `mscs-page` promises it."""
+    """Return whether the final state violates an invariant as stated for `mscs-page`."""
     specification, sorts = done.program.specification, done.program.state.sorts
     page = declare(specification.state_type, sorts, MSCS_PAGE)
     return claim.when(MSCS_PAGE) and not done.holds(claim.formula(page), done.states[-1])

@@ -1,7 +1,8 @@
-"""What the specification calls for under a reading, worked out without the engine.
+"""Derive the required obligations from the specification, without using the engine.
 
-The specification names its actions and claims, so which obligations there must be, which rules
-they cite, and which terms refute a proof follow from it alone.
+The specification names its actions and claims. That determines which obligations must exist, which
+rules they cite and which terms each proof must refute. The duplication of the engine's logic is
+deliberate.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
@@ -33,7 +34,7 @@ SPECIFICATIONS: Mapping[str, Specification] = {
 
 @cache
 def called_for(reading_name: str) -> Mapping[str, CalledFor]:
-    """Every obligation that the specifications call for under a reading, by name."""
+    """Return every obligation that the specifications require under a reading, by name."""
     found = {}
     for specification in SPECIFICATIONS.values():
         system = TransitionSystem(specification, READINGS[reading_name], unbounded())
@@ -44,7 +45,7 @@ def called_for(reading_name: str) -> Mapping[str, CalledFor]:
 
 
 def fingerprint(reading_names: Iterable[str]) -> str:
-    """What the specifications call for under some readings, with all their terms, as a SHA-256."""
+    """Return a SHA-256 hash of the required obligations and formulas of some readings."""
     made_of = sha256()
     for name, specification in product(tuple(reading_names), SPECIFICATIONS.values()):
         cited = [(called, *entry.rules) for called, entry in sorted(called_for(name).items())]
@@ -62,7 +63,7 @@ def fingerprint(reading_names: Iterable[str]) -> str:
 
 
 def rules_called_for(readings: Iterable[str]) -> set[RuleID]:
-    """The rules that need a certificate: all but the pending and those only other readings have."""
+    """Return the rules that need a certificate: not pending, nor cited only by other readings."""
     elsewhere = _cited(READINGS) - _cited(readings)
     pending = {rule for rule, kind in PENDING if kind is LinkKind.PROOF}
     return set(RuleID) - pending - elsewhere

@@ -1,7 +1,7 @@
-"""What is called for beyond invariants and theorems: of independence, progress and collisions.
+"""Derive the required obligations for noninterference, liveness and the collision schedule.
 
-Also the counterexamples: wherever a reading does not promise what `mscs-page` does, a run must
-show that it is not so there.
+This module also requires a counterexample for each invariant of `mscs-page` that a reading does not
+guarantee.
 """
 
 from collections.abc import Iterator
@@ -28,7 +28,7 @@ Named = Iterator[tuple[str, CalledFor]]
 
 
 def beyond_claims(system: TransitionSystem) -> Named:
-    """Everything, if the system is that of checkpoints: the others make no such promise."""
+    """Yield the extra obligations. Only the `checkpoints` system has any."""
     if system.specification is CHECKPOINTS:
         yield from _independence(system)
         for progress in PROGRESS:
@@ -145,7 +145,7 @@ def _counterexamples(system: TransitionSystem) -> Named:
 
 
 def _promised(system: TransitionSystem, claim: Invariant) -> bool:
-    """Whether the reading promises it with the premises of `mscs-page`, and no others."""
+    """Return whether the reading claims an invariant with exactly the premises of `mscs-page`."""
     page = declare(State, system.sorts, MSCS_PAGE)
     same = claim.formula(system.before).eq(claim.formula(page))
     return claim.when(system.reading) and bool(same)

@@ -1,4 +1,4 @@
-"""What the re-check finds, and what it comes to."""
+"""The findings of a re-check and its overall status."""
 
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -6,23 +6,24 @@ from enum import IntEnum
 
 
 class Status(IntEnum):
-    """What a re-check comes to; the numbers are the exit statuses."""
+    """The result of a re-check. The values are the exit statuses."""
 
     AGREES = 0
-    """Both solvers and the executed runs say what is expected, and nothing is missing."""
+    """Both solvers and all runs give the expected results, and nothing is missing."""
     DISAGREES = 1
-    """Something is not as the manifest, the register or the specification says."""
+    """Something does not match the manifest, the rule register or the specification."""
     UNUSABLE = 2
-    """There is no manifest that can be read, or no second solver."""
+    """The manifest cannot be read, or cvc5 is not installed."""
     UNKNOWN = 3
-    """A solver gave up or ran out of time: that is no agreement."""
+    """A solver returned unknown or timed out. This never counts as agreement."""
 
 
 @dataclass(frozen=True)
 class Finding:
-    """Something that is not as it should be, about a file, an obligation or a rule.
+    """A problem with a file, an obligation or a rule.
 
-    If it `is_difference`, it is only not as today's specification has it.
+    `is_difference` marks a mismatch with the current specification, which is not an error in
+    certificates from an earlier version.
     """
 
     status: Status
@@ -31,29 +32,26 @@ class Finding:
     is_difference: bool = False
 
     def __str__(self) -> str:
-        """One line for people."""
+        """Return the finding as one line of text."""
         return f"{self.subject}: {self.message}"
 
 
 class Unusable(Exception):
-    """Raised when there is nothing that could be checked; its text says what to do."""
+    """Raised when nothing can be checked. The message says how to fix that."""
 
 
 def disagreement(subject: str, message: str) -> Finding:
-    """A finding that something is not as it should be."""
+    """Return a finding that is an error in certificates of any version."""
     return Finding(Status.DISAGREES, subject, message)
 
 
 def difference(subject: str, message: str) -> Finding:
-    """A finding that something is not as today's specification has it.
-
-    That is no fault of certificates that were made from another one.
-    """
+    """Return a finding that is an error only in certificates of the current specification."""
     return Finding(Status.DISAGREES, subject, message, is_difference=True)
 
 
 def overall(findings: Iterable[Finding]) -> Status:
-    """What all findings come to: a disagreement outweighs an unknown.
+    """Return the combined status. A disagreement takes precedence over an unknown.
 
     >>> overall([Finding(Status.UNKNOWN, "a", "b"), Finding(Status.DISAGREES, "c", "d")])
     <Status.DISAGREES: 1>

@@ -1,8 +1,8 @@
-"""Certificates of an earlier version, checked against the specification that they were made from.
+"""Check certificates from an earlier version against the specification that produced them.
 
-Their files state it: each step of an induction gives the axioms and all invariants, the relation of
-an action, and the denial of one invariant after it. What differs from today's specification is
-information, and no fault.
+The files contain that specification: each induction step asserts the axioms, all invariants, one
+action's relation and the negation of one invariant in the post-state. Differences from the current
+specification are reported but are not failures.
 """
 
 import re
@@ -16,18 +16,18 @@ from clusckpt_proofs.recheck.findings import Finding, Status, disagreement
 from clusckpt_proofs.recheck.records import Certificate, Manifest
 
 _NAMED = re.compile(r"'[^']*'|[a-z]+/[0-9a-f]{16}\.[a-z0-9]+")
-"""What tells alike messages apart: the name of a claim, or of a file."""
+"""The claim or file name in a message, which is ignored when messages are grouped."""
 
 
 @dataclass
 class _Induction:
-    """What the certificates of one system under one reading assert, line by line."""
+    """The assertions in the induction certificates of one system under one reading."""
 
     initial: dict[str, list[str]] = field(default_factory=dict)
     steps: dict[tuple[str, str], list[str]] = field(default_factory=dict)
 
     def faults(self) -> Iterator[tuple[str, str]]:
-        """Whatever is missing, or speaks of another specification than the rest."""
+        """Yield the name and problem of each missing or inconsistent certificate."""
         claims = sorted(self.initial.keys() | {claim for claim, _ in self.steps})
         actions = sorted({action for _, action in self.steps})
         for claim in claims:
@@ -41,7 +41,7 @@ class _Induction:
         yield from self._strangers()
 
     def _strangers(self) -> Iterator[tuple[str, str]]:
-        """Every step with other axioms, invariants or relations; and what no certificate shows."""
+        """Yield steps whose formulas differ from the others, and any unproved assumption."""
         given = next((lines[:-2] for lines in self.steps.values()), [])
         relations = {action: lines[-2] for (_, action), lines in self.steps.items()}
         shown = {claim: _denied(lines[-1]) for claim, lines in self.initial.items()}
@@ -60,12 +60,12 @@ class _Induction:
 
 
 def _denied(line: str) -> str:
-    """The invariant that a line denies, of the state before."""
+    """Return the invariant that a line negates, rewritten over the pre-state."""
     return line.replace("_next", "").removeprefix("(assert (not ").removesuffix("))")
 
 
 def own_faults(directory: Path, manifest: Manifest) -> Iterator[Finding]:
-    """Whatever keeps the certificates from being an induction over one specification."""
+    """Yield a finding wherever the certificates do not form an induction over one specification."""
     files = {file.path: file for file in manifest.files}
     found: dict[str, _Induction] = defaultdict(_Induction)
     for entry in manifest.obligations:
@@ -86,10 +86,10 @@ def own_faults(directory: Path, manifest: Manifest) -> Iterator[Finding]:
 
 
 def settled(manifest: Manifest, findings: Sequence[Finding]) -> list[Finding]:
-    """The findings, of which mere differences from today's specification are information.
+    """Return the findings, with differences from the current specification marked as passing.
 
-    Runs are executed by today's clauses. Where those are others, a run that they do not allow is a
-    difference too.
+    Runs are executed on the current clauses. If a system's clauses have changed, a run that they
+    reject also counts as a difference.
     """
     using: dict[str, set[str]] = defaultdict(set)
     for entry in manifest.obligations:
@@ -111,7 +111,7 @@ def settled(manifest: Manifest, findings: Sequence[Finding]) -> list[Finding]:
 
 
 def told(findings: Iterable[Finding]) -> Iterator[str]:
-    """The differences in a few lines: the first of each kind, with the number of those like it."""
+    """Yield one line for each kind of difference: the first example and how many are similar."""
     alike: dict[str, list[Finding]] = defaultdict(list)
     for one in findings:
         alike[_NAMED.sub("", one.message)].append(one)

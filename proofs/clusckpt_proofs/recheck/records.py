@@ -1,7 +1,7 @@
-"""What a directory of certificates holds: the manifest, and executed runs.
+"""The `clusckpt-certificates/1` format: the manifest and the recorded runs.
 
-The format is `clusckpt-certificates/1`. The engine writes it, the re-checker reads it, and neither
-needs more of the other than these structures.
+These structures are the only code that the engine, which writes the format, shares with the
+re-check, which reads it. Their docstrings are the descriptions in the JSON Schema.
 """
 
 from typing import Annotated, Any, Literal
@@ -23,13 +23,13 @@ Number = Annotated[int, msgspec.Meta(ge=0, le=1_000_000)]
 Size = Annotated[int, msgspec.Meta(ge=1, le=8)]
 
 Expected = Literal["unsat", "sat", "executes"]
-"""What the solvers must say of a file of terms, and that a run can be executed."""
+"""The expected result of a file: a solver result, or `executes` for a run."""
 
 
 class Record(
     msgspec.Struct, frozen=True, forbid_unknown_fields=True, kw_only=True, omit_defaults=True
 ):
-    """A part of the format; a field that it does not know is an error."""
+    """The base of all structures of the format. Unknown fields are errors."""
 
 
 class Sizes(Record, frozen=True, kw_only=True):
@@ -92,7 +92,7 @@ class Stuck(Record, tag="stuck", tag_field="what", frozen=True, kw_only=True):
 
 
 Shown = Happens | Met | Applies | Breaks | Stuck
-"""What a run is the evidence of."""
+"""The claim that a run demonstrates."""
 
 
 class Run(Record, frozen=True, kw_only=True):
@@ -147,6 +147,6 @@ class Manifest(Record, frozen=True, kw_only=True):
     solver: Solver
     readings: tuple[Name, ...]
     specification: Hash | None = None
-    """The specification that it was made from, as `expectation.fingerprint` has it."""
+    """The `expectation.fingerprint` of the specification that produced the certificates."""
     files: tuple[File, ...]
     obligations: tuple[Certificate, ...]

@@ -1,4 +1,4 @@
-"""What is called for: an obligation that must be there, and what its files must say."""
+"""The description of an obligation that a certificate directory must contain."""
 
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -10,11 +10,11 @@ from clusckpt_spec.system.terms import Term
 
 @dataclass(frozen=True)
 class CalledFor:
-    """An obligation that must be there: its kind, its rules, and what its files must say."""
+    """A required obligation: its kind, its rules and the expected contents of its files."""
 
     kind: str
     rules: tuple[RuleID, ...]
     refutation: Callable[[], list[Term]] | None = None
-    """The terms that a proof's file must state."""
+    """Builds the terms that the SMT-LIB file of a proof must assert."""
     shows: Callable[[Run], bool] | None = None
-    """Whether a run is about what the obligation is about."""
+    """Returns whether a run makes the claim that this obligation needs."""

@@ -1,6 +1,7 @@
-"""The JSON Schema (draft 2020-12) of a manifest and of a run, generated from their structures.
+"""Generate the JSON Schema (draft 2020-12) of manifests and runs from their structures.
 
-`python -m clusckpt_proofs.recheck.schema` writes it anew; a test holds the file against this.
+`python -m clusckpt_proofs.recheck.schema` rewrites the committed file. A test checks that the file
+is current.
 """
 
 import json
@@ -13,11 +14,11 @@ import msgspec
 from clusckpt_proofs.recheck.records import CERTIFICATES_FORMAT, Manifest, Run
 
 SCHEMA_FILE = Path(__file__).resolve().parent / "certificates-1.schema.json"
-"""Where the generated schema is kept, for tools that do not run Python."""
+"""The committed schema, for tools that do not run Python."""
 
 
 def schema() -> dict[str, Any]:
-    """Generate the schema: of a manifest, or of a run beside it.
+    """Return a schema that accepts a manifest or a run.
 
     >>> schema()["title"]
     'clusckpt-certificates/1'
@@ -38,7 +39,7 @@ def schema() -> dict[str, Any]:
 
 
 def written() -> str:
-    """The text of the schema's file."""
+    """Return the contents of the schema file."""
     return json.dumps(schema(), indent=2) + "\n"
 
 

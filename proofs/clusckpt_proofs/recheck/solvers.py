@@ -1,6 +1,6 @@
-"""The two solvers, each asked about the text of a file that holds harmless commands only.
+"""Run Z3 and cvc5 on SMT-LIB text.
 
-A solver also obeys commands that write files, so a file is looked at before a solver sees it.
+Some SMT-LIB commands write files, so `unsafe_reason` must accept a text before a solver sees it.
 """
 
 import re
@@ -13,11 +13,11 @@ import z3
 from clusckpt_spec.system.solver import solved
 
 Answered = str
-"""`sat`, `unsat`, or why there is no answer."""
+"""`sat`, `unsat`, or the reason why the solver gave neither."""
 
 
 def z3_answer(text: str, milliseconds: int) -> Answered:
-    """What z3 says, in a context of its own.
+    """Return the result of Z3, using a fresh context.
 
     >>> z3_answer("(declare-fun a () Bool)(assert (not (= a a)))(check-sat)", 1000)
     'unsat'
@@ -34,7 +34,7 @@ def z3_answer(text: str, milliseconds: int) -> Answered:
 
 
 def cvc5_answer(text: str, milliseconds: int) -> Answered:
-    """What cvc5 says.
+    """Return the result of cvc5.
 
     >>> cvc5_answer("(set-logic ALL)(declare-fun a () Bool)(assert a)(check-sat)", 1000)
     'sat'
@@ -42,7 +42,7 @@ def cvc5_answer(text: str, milliseconds: int) -> Answered:
     solver = cvc5.Solver()
     solver.setOption("tlimit-per", str(milliseconds))
     solver.setOption("fresh-binders", "true")
-    # Where matching finds no more instances, go on with others: complete for stratified sorts.
+    # When E-matching runs out of instances, enumerate more. This is complete for stratified sorts.
     solver.setOption("full-saturate-quant", "true")
     parser = cvc5.InputParser(solver)
     parser.setStringInput(cvc5.InputLanguage.SMT_LIB_2_6, text, "certificate")
@@ -53,7 +53,7 @@ def cvc5_answer(text: str, milliseconds: int) -> Answered:
             said.append(command.invoke(solver, symbols).strip())
     except (RuntimeError, ValueError) as error:
         return f"parse error: {_first_line(error)}"
-    # A declaration says nothing, and a fault is said too: one question has one answer.
+    # Declarations print nothing and errors print a message, so expect exactly one output.
     answers = [answer for answer in said if answer]
     return answers[0] if len(answers) == 1 else f"parse error: {' '.join(answers) or 'no output'}"
 
@@ -63,7 +63,7 @@ SOLVERS: Mapping[str, Callable[[str, int], Answered]] = {"z3": z3_answer, "cvc5"
 
 
 def versions() -> Mapping[str, str]:
-    """The version of each solver."""
+    """Return the version of each solver."""
     return {"z3": z3.get_version_string(), "cvc5": cvc5.__version__}
 
 
@@ -79,7 +79,7 @@ _END = f"{_ASK}\n"
 
 
 def refusal(text: str) -> str | None:
-    r"""Why the text is not given to a solver, or None if it is.
+    r"""Return the reason why a text must not be passed to a solver, or None if it is safe.
 
     >>> refusal("(set-logic ALL)\n(assert true)\n(check-sat)\n") is None
     True
@@ -98,7 +98,7 @@ def refusal(text: str) -> str | None:
 
 @lru_cache(maxsize=256)  # most lines are in hundreds of files
 def _harmless(line: str) -> bool:
-    """Whether a line is one command of those allowed, and no more than one."""
+    """Return whether a line is exactly one allowed command."""
     if not _ALLOWED.match(line) or not _CHARACTERS.fullmatch(line):
         return False
     depth = 0
@@ -110,11 +110,11 @@ def _harmless(line: str) -> bool:
 
 
 def asserting(text: str, further: Iterable[str]) -> str:
-    """The text with further assertions before the question."""
+    """Return the text with more assertions inserted before its `(check-sat)`."""
     asserted = "".join(f"(assert {term})\n" for term in further)
     return text.removesuffix(_END) + asserted + _END
 
 
 def declares(text: str, name: str) -> bool:
-    """Whether the text declares a function of that name."""
+    """Return whether the text declares a function with the given name."""
     return f"\n(declare-fun {name} (" in text

@@ -1,9 +1,10 @@
-"""Whether a file of terms, or of a run as equations, states what the specification says.
+"""Compare SMT-LIB files with the specification's terms, and convert runs to equations.
 
-Names of bound variables may differ. A line that was compared before, with what it mentions declared
-in the same way, is not compared again: most lines are in hundreds of files.
+The comparison ignores the names of bound variables. Results are cached by line and by the
+declarations that the line uses, because most lines appear in hundreds of files.
 
-With them a solver has nothing left to choose, so the run is an example of the terms, or it is not.
+The equations of a run fix every symbol, so a formula together with them is satisfiable only if the
+run is a model of the formula.
 """
 
 import re
@@ -25,15 +26,15 @@ _Key = tuple[str, tuple[str, ...], int]
 
 
 class Comparison:
-    """Files compared with the terms that they should state."""
+    """Compares SMT-LIB files with expected terms, and caches the result for each line."""
 
     def __init__(self) -> None:
-        """Begin with nothing compared."""
-        # The terms are kept, so that z3 gives no number twice.
+        """Start with an empty cache."""
+        # Keeping the terms alive stops Z3 from reusing their IDs.
         self._known: dict[_Key, tuple[Term, bool]] = {}
 
     def states(self, text: str, terms: list[Term]) -> bool:
-        """Whether a text asserts exactly these terms, in this order; a solver must have read it."""
+        """Return whether a text asserts exactly these terms, in order. The text must parse."""
         lines = text.splitlines()
         declared = {found[1]: line for line in lines if (found := _DECLARED.match(line))}
         asserted = [line for line in lines if line.startswith("(assert ")]
@@ -55,7 +56,7 @@ def _key(line: str, declared: Mapping[str, str], term: Term) -> _Key:
 
 
 def same(one: Term, other: Term) -> bool:
-    """Whether two terms, of any contexts, have the same parts.
+    """Return whether two terms, possibly from different contexts, are structurally equal.
 
     >>> flag = z3.Bool("flag")
     >>> same(z3.Not(flag), z3.Not(flag).translate(z3.Context())), same(flag, z3.Not(flag))
@@ -77,7 +78,7 @@ def _same(one: Term, other: Term, known: set[tuple[int, int]]) -> bool:
 
 
 def _alike(one: Term, other: Term) -> bool:
-    """Whether two terms are the same, but for what their parts are."""
+    """Return whether two terms are equal at the top level, ignoring their children."""
     if z3.is_app(one) and z3.is_app(other):
         return _head(one) == _head(other)
     if z3.is_quantifier(one) and z3.is_quantifier(other):
@@ -101,7 +102,7 @@ def _name(sort: Sort) -> str:
 
 
 def equations(run: Run, text: str) -> Iterator[str]:
-    """What a run says of every symbol that a text declares: before its last step, and after it.
+    """Yield equations that give each declared symbol its value around the run's last step.
 
     Raises:
         NotARun: if the run cannot be executed.

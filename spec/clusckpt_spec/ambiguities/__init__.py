@@ -1,7 +1,8 @@
-"""The 45 ambiguities: every place where the documents differ or are silent.
+"""The 45 ambiguities: questions on which the published documents disagree or are silent.
 
-The one subtle fact: an ambiguity is never decided here. It names the possible choices; a reading
-picks one of each, and whatever depends on the pick is told which reading it has.
+This package only lists the choices. A reading selects one for each ambiguity, and code that depends
+on a choice receives the reading as an argument. Start reading at `record`. Other packages may use
+the names in `__all__`.
 """
 
 from collections.abc import Mapping

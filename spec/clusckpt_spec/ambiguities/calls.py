@@ -1,11 +1,10 @@
-"""Ambiguities about the calls: what the codes cover and answer, and key containers.
+"""Ambiguities about control codes and key containers.
 
-The one subtle fact: there are three codes that add a registry checkpoint, one that deletes and
-one that lists, so both must be read as covering kinds that their pages do not name.
+Three codes add a registry checkpoint, but only one deletes and one lists, so those two must be read
+as covering kinds of entry that their pages do not mention.
 
-The one subtle fact: the documents treat a crypto checkpoint like a registry checkpoint in
-everything but errors and change. A duplicate has no published answer, and no sentence says that
-a container SHOULD be monitored.
+The documents treat a crypto checkpoint like a registry checkpoint except for errors and changes. No
+status is published for a duplicate, and no sentence says that a container SHOULD be monitored.
 """
 
 from clusckpt_spec.ambiguities.record import Ambiguity, AmbiguityID, Choice, Scope

@@ -1,9 +1,7 @@
-"""The choice that follows the stance of the register, and whether a run can tell it from others.
+"""The default choice for each ambiguity, and the ambiguities that no run can observe.
 
-The one subtle fact: a default is no reading by itself. A named reading starts from it and departs
-from it, with a reason, wherever its document speaks.
-
-Every choice counts, unless nothing that a cluster is asked, answers or does depends on it.
+The defaults follow each ambiguity's `stance`. They are not a reading themselves: a reading starts
+from them and overrides, with a reason, the choices that its source decides.
 """
 
 from collections.abc import Mapping
@@ -68,9 +66,9 @@ DEFAULT_CHOICES: Final[Mapping[AmbiguityID, str]] = MappingProxyType(
 
 
 LATER_QUESTIONS: Final[Mapping[AmbiguityID, str]] = MappingProxyType({AmbiguityID.A45: "followed"})
-"""Questions that came after the first release, with the choice of all that does not know them.
+"""The ambiguities added after the first release, with the choice for readings that omit them.
 
-So a reading that somebody wrote before means what it meant, whatever its base chooses today.
+An older reading file thus keeps its meaning, whatever its base reading now chooses.
 """
 
 
@@ -84,4 +82,4 @@ OUT_OF_ALPHABET: Final[Mapping[AmbiguityID, str]] = MappingProxyType(
         AmbiguityID.A44: "This is a matter of wording only; no behaviour depends on it.",
     }
 )
-"""The ambiguities whose choices no run tells apart, each with the reason."""
+"""The ambiguities whose choices no run can distinguish, each with the reason."""

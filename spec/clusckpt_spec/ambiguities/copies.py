@@ -1,10 +1,10 @@
-"""Ambiguities about copies: when one is taken and of what, and what a restore makes of it.
+"""Ambiguities about capture and restore.
 
-The one subtle fact: no document says how soon a change reaches the stored copy. Nearly every
-question here comes from that gap, because a delay leaves room for events in between.
+No document says how soon a change reaches the stored copy. Most of these questions follow from that
+gap, because other events can happen during a delay.
 
-The one subtle fact: a failure is logged for one key at a time (event 1024), so a restore is not
-one act but one per checkpoint, and the documents say nothing about their order.
+A restore failure is logged for one key at a time (event 1024), so each checkpoint is restored
+separately. The documents do not give the order.
 """
 
 from clusckpt_spec.ambiguities.record import Ambiguity, AmbiguityID, Choice, Scope

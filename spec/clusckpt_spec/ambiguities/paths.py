@@ -1,11 +1,10 @@
-"""Ambiguities about the path of a root, and about where stored copies are.
+"""Ambiguities about root paths and the storage of copies.
 
-The one subtle fact: a path is compared as a name in one namespace per resource, while the tree it
-names depends on the registry view. So two paths can be different names of one tree.
+Paths are compared as names in one namespace per resource, but the tree that a path refers to
+depends on the registry view. Two different paths can therefore name the same tree.
 
-The one subtle fact: the documents call the same thing a log file, a checkpoint file and a copy
-on the quorum. Nothing that a resource or an administrator can do depends on which it is, except
-by opening the files of a backup.
+The documents call a stored copy a log file, a checkpoint file and a copy on the quorum. The
+difference is visible only by opening the files of a backup.
 """
 
 from clusckpt_spec.ambiguities.record import Ambiguity, AmbiguityID, Choice, Scope

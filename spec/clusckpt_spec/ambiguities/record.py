@@ -1,11 +1,11 @@
-"""The shape of one ambiguity, and the names of all: A1 to A45."""
+"""The data types of an ambiguity, and the IDs A1 to A45."""
 
 from dataclasses import dataclass
 from enum import StrEnum
 
 
 class AmbiguityID(StrEnum):
-    """One member per place where the documents differ or are silent."""
+    """The ID of a question on which the documents disagree or are silent."""
 
     A1 = "A1"
     A2 = "A2"
@@ -55,12 +55,12 @@ class AmbiguityID(StrEnum):
 
 
 class Scope(StrEnum):
-    """What the ambiguity is about, which says where a choice would show."""
+    """The category of an ambiguity, which determines where its choice has an effect."""
 
     BEHAVIOUR = "behaviour"
     """The choice changes which registry contents, copies or states are possible."""
     INTERFACE = "interface"
-    """The choice changes what a call accepts or answers."""
+    """The choice changes what a call accepts or returns."""
     STORAGE = "storage"
     """The choice changes where or under which name something is kept."""
     WORDING = "wording"
@@ -69,7 +69,7 @@ class Scope(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Choice:
-    """One way to read an ambiguous place. `name` is short, lower case, with hyphens."""
+    """One possible answer to an ambiguity. `name` is short, lower case and hyphenated."""
 
     name: str
     meaning: str
@@ -77,10 +77,10 @@ class Choice:
 
 @dataclass(frozen=True, slots=True)
 class Ambiguity:
-    """One place where the documents differ or are silent.
+    """A question on which the documents disagree or are silent.
 
-    `question` is asked in one sentence; `evidence` names the sources of each side; `stance` is
-    the treatment that the fact base suggests.
+    `question` is one sentence, `evidence` cites the sources for each side, and `stance` is the
+    default treatment that the sources suggest.
     """
 
     id: AmbiguityID

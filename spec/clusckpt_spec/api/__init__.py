@@ -1,1 +1,1 @@
-"""The published vocabulary of the Failover Cluster API: states, status codes, control codes."""
+"""Published constants of the Failover Cluster API: `states`, `status` and `control_codes`."""

@@ -1,12 +1,11 @@
-"""The control codes of the page, composed from their published parts: which bits say what.
+"""The checkpoint control codes, composed from their published bit fields.
 
-Source: MsCS/control-code-architecture and the page of each code. The two codes for resource
-types are named with a leading `TYPE_` here, because their published names differ only in the
-prefix `CLUSCTL_RESOURCE_TYPE_`.
+From the most significant bit, a code has the object type (8 bits), four flags and the operation
+code (20 bits). The lowest two bits of the operation code are the access, and the rest is the
+function number. The two codes for resource types have the prefix `TYPE_` here, because their
+published names differ only in the prefix `CLUSCTL_RESOURCE_TYPE_`.
 
-Source: MsCS/control-code-architecture. From the top: the object that the code is about (8 bits),
-four flags, and the operation code (20 bits), whose lowest two bits are the access. What is left
-of the operation code counts the functions.
+Sources: MsCS/control-code-architecture and the page of each code.
 """
 
 from dataclasses import dataclass
@@ -27,11 +26,11 @@ _MOST_NUMBER = (1 << 32) - 1
 
 
 class InvalidControlCode(ValueError):
-    """A number or a layout that is no control code."""
+    """Raised for a number or layout that is not a valid control code."""
 
 
 class ControlObject(IntEnum):
-    """What a control code is about."""
+    """The type of object that a control code applies to."""
 
     RESOURCE = 0x01
     RESOURCE_TYPE = 0x02
@@ -53,7 +52,7 @@ class Access(IntFlag):
 
 @dataclass(frozen=True, slots=True)
 class CodeLayout:
-    """The parts of a control code.
+    """The bit fields of a control code.
 
     `modify` says that the operation modifies data, which may raise an event; `for_all` is the
     global bit, `user` marks a code that the cluster service does not define, and `internal` one
@@ -75,7 +74,7 @@ class CodeLayout:
 
 
 def composed(layout: CodeLayout) -> int:
-    """The number that a layout has.
+    """Return the numeric control code with these fields.
 
     Raises:
         InvalidControlCode: if the function does not fit its 18 bits.
@@ -97,7 +96,7 @@ def composed(layout: CodeLayout) -> int:
 
 
 def decoded(number: int) -> CodeLayout:
-    """The layout of a number.
+    """Return the fields of a numeric control code.
 
     Raises:
         InvalidControlCode: if it is not a number of 32 bits whose object is a published one.
@@ -123,16 +122,16 @@ def decoded(number: int) -> CodeLayout:
 
 
 class UnknownControlCode(ValueError):
-    """A control code that has nothing to do with checkpoints."""
+    """Raised for a control code that is not a checkpoint code."""
 
 
 def _changes(function: int) -> int:
-    """The number of a function that changes the checkpoints of a resource."""
+    """Return the code of a function that changes the checkpoints of a resource."""
     return composed(CodeLayout(ControlObject.RESOURCE, function, Access.WRITE, modify=True))
 
 
 def _reads(function: int, about: ControlObject = ControlObject.RESOURCE) -> int:
-    """The number of a function that lists checkpoints."""
+    """Return the code of a function that lists checkpoints."""
     return composed(CodeLayout(about, function, Access.READ))
 
 
@@ -187,7 +186,7 @@ class ControlCode(IntEnum):
 
 
 def control_code(named: str | int) -> ControlCode:
-    """The control code that a trace names or numbers.
+    """Return the control code with this name or number.
 
     Args:
         named: the published name, or the number as 32 bits without a sign.

@@ -43,7 +43,7 @@ class GroupState(IntEnum):
 
 
 def group_label(state: GroupState) -> str:
-    """The state's name as traces and reports spell it.
+    """Return the name of a group state as traces and reports spell it.
 
     >>> group_label(GroupState.PARTIAL_ONLINE)
     'PartialOnline'
@@ -52,7 +52,7 @@ def group_label(state: GroupState) -> str:
 
 
 def state_label(state: ResourceState) -> str:
-    """The state's name as traces and reports spell it.
+    """Return the name of a resource state as traces and reports spell it.
 
     >>> state_label(ResourceState.ONLINE_PENDING)
     'OnlinePending'
@@ -61,7 +61,7 @@ def state_label(state: ResourceState) -> str:
 
 
 def state_from_label(label: str) -> ResourceState:
-    """The state that a trace names; ValueError lists the allowed names.
+    """Return the state with this name. Raise ValueError, listing the valid names, if none.
 
     >>> state_from_label("Online")
     <ResourceState.ONLINE: 2>

@@ -1,4 +1,4 @@
-"""Status codes that the documents give a number for, and the one that stands for the rest.
+"""The published status codes, and a placeholder for failures whose code is not published.
 
 Sources: the control-code pages (MsCS), [MS-CMRP] 3.1.4.x, win32 system error codes.
 """
@@ -7,12 +7,12 @@ from enum import IntEnum
 
 
 class Status(IntEnum):
-    """What a call returned."""
+    """The return status of a call."""
 
     UNSPECIFIED_FAILURE = -1
     """Some failing status: the documents say that the call fails, but not with which code."""
     ERROR_SUCCESS = 0
-    """The call did what it says."""
+    """The call succeeded."""
     ERROR_INVALID_FUNCTION = 1
     """The control code is not supported."""
     ERROR_FILE_NOT_FOUND = 2
@@ -26,7 +26,7 @@ class Status(IntEnum):
     ERROR_MORE_DATA = 234
     """The output buffer is too small; the required size was returned."""
     ERROR_IO_PENDING = 997
-    """Accepted; the operation goes on."""
+    """The request was accepted and is still in progress."""
     ERROR_DEPENDENT_RESOURCE_EXISTS = 5001
     """Another resource depends on this one."""
     ERROR_HOST_NODE_NOT_AVAILABLE = 5005
@@ -52,7 +52,7 @@ class Status(IntEnum):
 
     @property
     def is_any_failure(self) -> bool:
-        """Whether the sources say only that the call fails; a number here is the likely one."""
+        """Whether the sources say only that the call fails. The number is then the likely code."""
         return self in {
             Status.UNSPECIFIED_FAILURE,
             Status.ERROR_DEPENDENT_RESOURCE_EXISTS,
@@ -61,7 +61,7 @@ class Status(IntEnum):
         }
 
     def satisfied_by(self, returned: int) -> bool:
-        """Whether a returned status is this one; or any failure where no source gives a number.
+        """Return whether a status matches. Any failure matches if no source gives the code.
 
         >>> Status.UNSPECIFIED_FAILURE.satisfied_by(5), Status.ERROR_SUCCESS.satisfied_by(5)
         (True, False)

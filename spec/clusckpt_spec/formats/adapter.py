@@ -1,10 +1,10 @@
-"""`clusckpt-adapter/1`: how the conformance kit talks to an implementation.
+"""`clusckpt-adapter/1`: the protocol between the conformance kit and an implementation.
 
-JSON-RPC 2.0, one object a line, on the standard input and output of the adapter. The kit asks
-`initialize` once, then `reset`, calls and `observe` as often as it likes, and `shutdown` at the
-end. Every call of a trace is a method of the same name, its fields are the parameters, and the
-result is an `Answer`. What is answered with error -32601, -32602 or -32000 has not happened, and
-the kit leaves it out. `docs/reference/adapter-protocol.md` says what every call does and answers.
+The protocol is JSON-RPC 2.0, with one object per line on the adapter's standard input and output.
+The kit sends `initialize` once, then any number of `reset`, event and `observe` requests, and
+finally `shutdown`. Each trace event is a method of the same name, with its fields as parameters and
+an `Answer` as its result. Error -32601, -32602 or -32000 means that the event did not happen, and
+the kit omits it. `docs/reference/adapter-protocol.md` describes every method.
 """
 
 from typing import Annotated, Final, Literal
@@ -28,10 +28,10 @@ Observable = Literal[
     "logged",
     "backup_files",
 ]
-"""The parts of an observation that an adapter may be able to fill."""
+"""The parts of an observation that an adapter can support."""
 
 NamedValues = dict[str, tuple[str, ...]]
-"""Keys by their path, each with the names of the values that are asked for."""
+"""The names of the requested values, by key path."""
 
 
 class Implementation(msgspec.Struct, frozen=True, omit_defaults=True):

@@ -1,4 +1,4 @@
-"""`clusckpt-baseline/1`: findings of a review that are known and accepted, as JSON or YAML."""
+"""`clusckpt-baseline/1`: the accepted findings of a review, as JSON or YAML."""
 
 from typing import Annotated, Final, Literal
 

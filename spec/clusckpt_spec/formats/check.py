@@ -1,4 +1,4 @@
-"""`clusckpt-check/1`: what `clusckpt check` came to, trace by trace."""
+"""`clusckpt-check/1`: the report of `clusckpt check`, with a verdict for each trace."""
 
 from typing import Any, Final, Literal
 
@@ -8,12 +8,12 @@ from msgspec import UNSET, UnsetType
 CHECK_FORMAT: Final = "clusckpt-check/1"
 
 ReadingVerdict = Literal["conforms", "violates", "undecided"]
-"""What a trace comes to under one reading."""
+"""The verdict on a trace under one reading."""
 
 TraceVerdict = Literal[
     "conforms", "violates", "undecided", "allowed only under readings", "unspecified"
 ]
-"""What it comes to under all that decide."""
+"""The combined verdict on a trace under all deciding readings."""
 
 
 class _Part(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):

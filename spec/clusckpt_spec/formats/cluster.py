@@ -13,7 +13,7 @@ UNKNOWN_GROUP: Final = "unknown group of "
 """The prefix of the placeholder group of a resource whose group no input names."""
 
 View = Literal["native", "32", "64"]
-"""Which registry view a key is named in: that of the system, or the one of 32 or 64 bits."""
+"""The registry view of a key path: native, 32-bit or 64-bit."""
 
 Platform = Literal["x64", "x86"]
 """Whether Windows has a second registry view for 32-bit programs (x64) or just one view (x86)."""
@@ -29,10 +29,10 @@ class RegistryCheckpoint(
 
 
 UnknownOfResource = Literal["possible_owners", "registry_checkpoints", "crypto_checkpoints", "view"]
-"""Lists that may lack some; and the view, if keys that stand as native ones may be in another."""
+"""A list of a resource that may be incomplete, or the view if native paths may be in another."""
 
 UnknownOfCluster = Literal["nodes", "resources"]
-"""Lists that may lack some; of resources, some with checkpoints."""
+"""A list of the cluster that may be incomplete. Missing resources may have checkpoints."""
 
 
 class Resource(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):

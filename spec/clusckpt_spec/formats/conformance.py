@@ -1,4 +1,4 @@
-"""`clusckpt-conformance/1`: what a conformance run has shown about an implementation."""
+"""`clusckpt-conformance/1`: the report of a conformance run."""
 
 from typing import Final, Literal
 

@@ -1,8 +1,8 @@
-"""The calls and happenings of a cluster: the alphabet that traces and the reference model share.
+"""The events that traces and the reference model share: API calls and cluster events.
 
-Each is named after the public function it stands for. The `view` of a registry call is the one
-in which it names its key (KEY_WOW64_32KEY, KEY_WOW64_64KEY, or neither). The last ones are steps
-of the cluster service itself, which real logs seldom show; a trace may leave them out.
+An API call is named after its Windows function. The `view` of a registry call is the registry view
+of its path (KEY_WOW64_32KEY, KEY_WOW64_64KEY or neither). The last events are internal steps of the
+Cluster service. Real logs seldom show them, and a trace may omit them.
 """
 
 from typing import Literal

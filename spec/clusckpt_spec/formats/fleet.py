@@ -1,6 +1,6 @@
-"""`clusckpt-fleet/1`: what the reviews of many clusters came to, as tables and a summary.
+"""`clusckpt-fleet/1`: the results of reviewing many clusters, as tables and a summary.
 
-Each table has rows that are all alike, for tools that read tables: nothing in them is left out.
+All rows of a table have the same fields and omit none, so that tools can load them as tables.
 """
 
 from typing import Final, Literal
@@ -12,7 +12,7 @@ from clusckpt_spec.formats.review import Severity
 FLEET_FORMAT: Final = "clusckpt-fleet/1"
 
 Graded = Severity | Literal["advice", "note"]
-"""How bad a finding is. Advice proves nothing, and a note never makes a review fail."""
+"""The severity of a finding, or the level of advice. A note never fails a review."""
 
 
 class ClusterRow(msgspec.Struct, frozen=True, forbid_unknown_fields=True):

@@ -1,4 +1,4 @@
-"""`clusckpt-gallery/1`: what the conformance kit found out about planted bugs and oddities."""
+"""`clusckpt-gallery/1`: the results of the conformance kit on planted bugs and valid variants."""
 
 from enum import StrEnum
 from typing import Final, Literal
@@ -39,10 +39,11 @@ class Showing(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defa
 
     @property
     def is_as_it_should_be(self) -> bool:
-        """Whether a bug was caught for a right rule, or an oddity was not accused.
+        """Whether a bug was caught for an expected rule, or a valid variant was accepted.
 
-        A bug may make a call impossible, which is a fault; an oddity may not. A bug that showed
-        once is caught: with a timer in it, `steady` depends on the moment.
+        A bug may make a call impossible, which counts as a fault; a valid variant may not. A bug
+        counts as caught if it was detected once, because `steady` depends on timing for a bug with
+        a timer.
         """
         if self.kind is Kind.BUG:
             return self.found in self.right_rules
@@ -82,5 +83,5 @@ class GalleryReport(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
     @property
     def is_as_it_should_be(self) -> bool:
-        """Whether every bug was caught for a right rule, and no oddity was accused."""
+        """Whether every bug was caught for an expected rule and every valid variant accepted."""
         return all(one.is_as_it_should_be for one in self.showings)

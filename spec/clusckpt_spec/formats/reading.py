@@ -1,8 +1,7 @@
-"""`clusckpt-reading/1`: a reading of the documents that somebody else makes, as TOML.
+"""`clusckpt-reading/1`: a user-defined reading, as TOML.
 
-The structures below are the format: the published JSON Schema is generated from them. The one
-subtle fact: a file never repeats a whole reading. It names one that ships, and says what is
-different and why.
+A file names a built-in reading as its base, and lists only the differences and their reasons. The
+published JSON Schema is generated from these structures.
 """
 
 from typing import Annotated, Final, Literal
@@ -15,7 +14,7 @@ from clusckpt_spec.readings import RestoreWhen
 READING_FORMAT: Final = "clusckpt-reading/1"
 NAME_PATTERN: Final = "^[a-z0-9][a-z0-9-]{0,59}$"
 LONGEST_SUMMARY: Final = 100
-"""Characters: a summary is one line."""
+"""The maximum number of characters in a summary, which must fit on one line."""
 
 
 class ProductTable(

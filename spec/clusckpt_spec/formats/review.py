@@ -1,7 +1,7 @@
-"""`clusckpt-review/1`: what the review of a cluster design came to, as JSON.
+"""`clusckpt-review/1`: the result of a design review, as JSON.
 
-Every other form of a review (text, Markdown, SARIF, the HTML page, pictures) is made from this one,
-so that all of them say the same.
+Every other form of a review (text, Markdown, SARIF, HTML and diagrams) is generated from this
+document, so they all agree.
 """
 
 from typing import Final, Literal
@@ -13,14 +13,13 @@ from clusckpt_spec.formats.cluster import View
 REVIEW_FORMAT: Final = "clusckpt-review/1"
 
 Severity = Literal["now", "one-failure", "two-failures", "owner-change"]
-"""When a conflict can lose data: with the groups where they are, after one node failed, after two,
-or not before somebody changes a list of possible owners."""
+"""When a conflict can lose data: now, after one or two node failures, or after an owner change."""
 
 SEVERITIES: Final[tuple[Severity, ...]] = ("now", "one-failure", "two-failures", "owner-change")
 """The severities, worst first."""
 
 AdviceLevel = Literal["warning", "note"]
-"""A warning says what could be better, a note what to watch for in a design that may be right."""
+"""A warning suggests an improvement. A note points out a risk in a design that may be correct."""
 
 
 class Root(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):

@@ -1,10 +1,11 @@
-"""The JSON Schemas (draft 2020-12) of the formats, generated from the structures that are them.
+"""Generate the JSON Schemas (draft 2020-12) of the formats from their structures.
 
-The generated files are committed in `clusckpt_spec/schemas`, for tools that do not run Python;
-a test holds them against this module. `python -m clusckpt_spec.formats.schemas` rewrites them.
-A trace is JSON Lines, so its schema describes any one line: the header or an event. What a
-schema cannot say (names that must be known, or be there once) the readers check. The schema of the
-adapter protocol describes any one line on the pipes: a request or a response.
+The schemas are committed in `clusckpt_spec/schemas` for tools that do not run Python. `python -m
+clusckpt_spec.formats.schemas` rewrites them, and a test checks that they are current.
+
+The trace schema describes one line, either the header or an event. The adapter schema describes one
+request or response. The file readers check what a schema cannot express, such as whether names are
+defined and unique.
 """
 
 import json
@@ -86,7 +87,7 @@ def trace_schema() -> Schema:
 
 
 def reading_schema() -> Schema:
-    """Generate the schema of a document in `clusckpt-reading/1`, with every choice that there is.
+    """Generate the schema of a document in `clusckpt-reading/1`, listing every valid choice.
 
     >>> reading_schema()["$defs"]["ReadingFile"]["properties"]["choices"]["properties"]["A1"]
     {'enum': ['immediate', 'eventual', 'optional']}
@@ -196,7 +197,7 @@ def baseline_schema() -> Schema:
 
 
 def fleet_schema() -> Schema:
-    """Generate the schema of what `clusckpt-fleet/1` is: a summary, or a row of one of its tables.
+    """Generate the schema of `clusckpt-fleet/1`: a summary, or a row of one of its tables.
 
     >>> fleet_schema()["anyOf"][1]
     {'$ref': '#/$defs/ClusterRow'}
@@ -239,13 +240,13 @@ def write_schemas() -> None:
 
 
 def _document(kind: type, name: str, title: str, description: str) -> Schema:
-    """Generate the schema of a format whose documents are structures of one kind."""
+    """Generate the schema of a format whose documents are a single structure."""
     (reference,), definitions = _components((kind,))
     return _headed(name, title, description) | reference | {"$defs": definitions}
 
 
 def _components(kinds: tuple[type, ...]) -> tuple[list[Schema], dict[str, Schema]]:
-    """Generate the definitions of structures, as JSON has them and without indented docstrings."""
+    """Generate the JSON definitions of structures, with their docstrings dedented."""
     generated = msgspec.json.schema_components(kinds, ref_template="#/$defs/{name}")
     references, definitions = json.loads(json.dumps(generated))
     for definition in definitions.values():
@@ -263,7 +264,7 @@ def _choices(name: AmbiguityID) -> list[str]:
 
 
 def _reasoned() -> list[str]:
-    """What a reading file can give a reason for."""
+    """Return the ambiguities and product fields that a reading file can give a reason for."""
     return [*AMBIGUITIES, *(field.encode_name for field in msgspec.structs.fields(ProductTable))]
 
 
@@ -291,7 +292,7 @@ def _returned() -> Schema:
 
 
 def _request() -> Schema:
-    """A request by its method: one of the protocol, or a call of a trace with its fields."""
+    """Return the schema of a request: a protocol method, or an event with its fields."""
     parameters = {
         "initialize": "InitializeParams",
         "reset": "ResetParams",
@@ -313,7 +314,7 @@ def _request() -> Schema:
 
 
 def _response(results: list[str]) -> Schema:
-    """A response: the result of the method that was asked for, or an error."""
+    """Return the schema of a response: a result or an error."""
     fault = {
         "type": "object",
         "properties": {"code": {"type": "integer"}, "message": {"type": "string"}},

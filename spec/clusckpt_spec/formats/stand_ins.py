@@ -1,4 +1,4 @@
-"""`clusckpt-stand-ins/1`: which stand-in took the place of which name, in a file of its own."""
+"""`clusckpt-stand-ins/1`: the mapping between real names and their pseudonyms."""
 
 from typing import Final, Literal
 

@@ -1,7 +1,7 @@
-"""`clusckpt-trace/1`: what happened on a cluster, as JSON Lines.
+"""`clusckpt-trace/1`: a record of cluster events, as JSON Lines.
 
-The first line is the header with the cluster at the start; every further line is one event with
-what it returned and what was observed right after it. Whatever was not seen is left out.
+The first line is a header with the initial cluster. Each further line is one event, with its return
+status and the observations made right after it. Anything not observed is omitted.
 """
 
 from typing import Annotated, Final, Literal
@@ -16,22 +16,25 @@ TRACE_FORMAT: Final = "clusckpt-trace/1"
 
 LEAST_STATUS = -(2**31)
 MOST_STATUS = 2**32 - 1
-"""A status is 32 bits wide; tools print it with or without a sign."""
+"""The largest status. A status has 32 bits, and tools print it signed or unsigned."""
 
 ObservedKey = dict[str, WrittenValue | None] | None
-"""What a key holds: the named values (null: no such value); null instead: no such key."""
+"""The observed values of a key, where null is a missing value, or null for a missing key."""
 
 ObservedTree = dict[str, ObservedKey]
-"""Keys by their path; keys and values that are not named were not looked at."""
+"""Observed keys by path. Keys and values that are not listed were not observed."""
 
 Outcome = Literal["reported", "inferred"]
 
 Missing = Literal["registry", "lifecycle", "ownership", "hindrances"]
-"""Kinds of events: writes to a registry; online, offline and failure; moves, crashes and joins;
-keys that are opened and rights that are taken away."""
+"""The kinds of events that a trace may omit.
+
+They are registry writes; online, offline and failure; moves, crashes and joins; and opened keys and
+revoked permissions.
+"""
 
 Seconds = Annotated[float, msgspec.Meta(ge=0)]
-"""Since any moment, by the clock of the line."""
+"""Seconds since an arbitrary origin, on the clock of the line."""
 
 
 class Header(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):

@@ -1,4 +1,4 @@
-"""Registry contents as the formats write them."""
+"""Registry values, keys and trees as they appear in the file formats."""
 
 from enum import IntEnum
 from typing import Annotated
@@ -31,13 +31,13 @@ class RawValue(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 HexBytes = Annotated[str, msgspec.Meta(pattern="^[0-9A-Fa-f]*$")]
-"""Bytes, two hexadecimal digits for each."""
+"""Bytes as two hexadecimal digits each."""
 
 ByteCount = Annotated[int, msgspec.Meta(ge=0, le=0xFFFFFFFF)]
-"""The size of a buffer in bytes: 32 bits without a sign."""
+"""The size of a buffer in bytes, as an unsigned 32-bit number."""
 
 WrittenValue = str | Annotated[int, msgspec.Meta(ge=0, le=0xFFFFFFFF)] | RawValue
-"""Text stands for REG_SZ, a whole number for REG_DWORD, anything else is written raw."""
+"""A string for REG_SZ, an integer for REG_DWORD, or a raw value for any other type."""
 
 WrittenKey = dict[str, WrittenValue]
 """The values of one key by name; `""` names the default value."""

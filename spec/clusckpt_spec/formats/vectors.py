@@ -1,8 +1,8 @@
-"""`clusckpt-vectors/1`: sequences of events with everything that may come of each of them.
+"""`clusckpt-vectors/1`: sequences of events with all their allowed results.
 
-A case says how a cluster stands at the start, what happens to it, and after each event the
-complete set of results that the rules allow. An implementation in any language is driven through
-the events and is right as long as each of its results is in the set.
+A case has an initial cluster, a list of events, and the complete set of results that the rules
+allow after each event. An implementation in any language passes if each of its results is in the
+set.
 """
 
 from typing import Annotated, Final, Literal
@@ -19,10 +19,10 @@ VECTORS_FORMAT: Final = "clusckpt-vectors/1"
 VECTORS_MANIFEST: Final = "clusckpt-vectors-manifest/1"
 
 Index = Annotated[int, msgspec.Meta(ge=0)]
-"""A place in a list of the file, counted from 0."""
+"""A zero-based index into one of the file's lists."""
 
 CaseID = Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{12}$")]
-"""The first 12 digits of the SHA-256 of what the case says."""
+"""The first 12 hexadecimal digits of the SHA-256 hash of the case's content."""
 
 Digest = Annotated[str, msgspec.Meta(pattern="^[0-9a-f]{64}$")]
 """SHA-256 in hexadecimal."""

@@ -1,7 +1,8 @@
-"""Prose: the specification for people, made from the register and the clauses.
+"""Generate the specification documents from the rule register and the Z3 clauses.
 
-The one subtle fact: it adds no rule. What it prints is the very term that is proved and run, in
-ordinary notation, and a test unfolds the notation again. Start by reading `notation`.
+The printed formulas are the terms that are proved and executed, in mathematical notation. A test
+parses the notation back and compares it with the terms. Start reading at `notation`. Other packages
+may use `clauses_text`.
 """
 
 from clusckpt_spec.prose.clauses import clauses_text

@@ -6,11 +6,11 @@ from pathlib import Path
 from clusckpt_spec.prose.pages import files
 
 SPECIFICATION = Path(__file__).resolve().parents[2]
-"""The folder of the repository that holds what is written."""
+"""The repository's `spec/` folder."""
 
 
 def main() -> int:
-    """Write every file; refuse where this is not the repository but an installed package."""
+    """Write all generated files. Return 2 without writing if run from an installed package."""
     if not (SPECIFICATION.parent / "pyproject.toml").is_file():
         sys.stderr.write(
             f"{SPECIFICATION} is not the repository's spec/ folder, so nothing was written; "

@@ -1,7 +1,7 @@
-"""The clauses of the transition system, and how each reading has them.
+"""Look up the clauses of the transition system, and print them for one reading or for all.
 
-The one subtle fact: a clause is not said to hold under a reading, it is asked. So a clause that
-takes a reading's choice shows that choice, and what readings have alike is printed once.
+Each clause is evaluated under each reading, so the text shows the effect of the reading's choices.
+Parts that all readings share are printed once.
 """
 
 from collections.abc import Iterator, Mapping
@@ -30,7 +30,7 @@ SPECIFICATIONS: Final = (CHECKPOINTS, CALLS, LISTS, CONTAINERS)
 
 
 def clauses_for(rule: RuleID) -> tuple[Clause, ...]:
-    """Every action, invariant and theorem that cites the rule, in this order.
+    """Return the actions, invariants and theorems that cite a rule, in that order.
 
     >>> [clause.name for clause in clauses_for(RuleID.TYPE_GET_CRYPTO)][:2]
     ['list_containers_of_type', 'resource_types_list_nothing']
@@ -39,7 +39,7 @@ def clauses_for(rule: RuleID) -> tuple[Clause, ...]:
 
 
 def every_clause(specification: Specification) -> tuple[Clause, ...]:
-    """All actions, invariants and theorems of a specification."""
+    """Return all actions, invariants and theorems of a specification."""
     return (
         *specification.actions,
         *specification.invariants,
@@ -49,11 +49,10 @@ def every_clause(specification: Specification) -> tuple[Clause, ...]:
 
 
 def state_type_of(clause: Clause) -> type[Symbols]:
-    """The kind of state that a clause is about.
+    """Return the state type of the specification that contains a clause.
 
     Raises:
-        ValueError: when the clause is in none of them.
-
+        ValueError: if no specification contains it.
     """
     for specification in SPECIFICATIONS:
         if any(clause is one for one in every_clause(specification)):
@@ -63,25 +62,25 @@ def state_type_of(clause: Clause) -> type[Symbols]:
 
 
 def kind_of(clause: Clause) -> str:
-    """The word for a kind of clause: `action`, `invariant` or `theorem`."""
+    """Return `action`, `invariant` or `theorem`."""
     is_theorem = isinstance(clause, ActionTheorem | StepTheorem)
     return "theorem" if is_theorem else type(clause).__name__.lower()
 
 
 def clause_text(clause: Clause) -> str:
-    """A clause once for all readings; what only some have stands below their names."""
+    """Format a clause for all readings, labelling the parts that only some readings have."""
     return written(entries_by_reading(clause), len(READINGS))
 
 
 def clause_under(clause: Clause, reading: Reading, *, history: bool = True) -> str:
-    """A clause as it is under one reading, with or without what only records what happened."""
+    """Format a clause under one reading, with or without its history updates."""
     entries = entries_of(clause, state_type_of(clause), reading)
     shown = [one for one in entries if history or one.heading != "history"]
     return written({reading.name: shown}, 1)
 
 
 def clauses_text(rule: RuleID) -> str:
-    """Every clause that cites a rule, with what it says first; empty for a rule without one."""
+    """Format every clause that cites a rule, each after its summary line."""
     texts = []
     for clause in clauses_for(rule):
         summary = clause.purpose.split("\n\n", maxsplit=1)[0]
@@ -90,13 +89,13 @@ def clauses_text(rule: RuleID) -> str:
 
 
 def entries_by_reading(clause: Clause) -> Mapping[str, tuple[Entry, ...]]:
-    """What a clause consists of, by the name of each reading that has it."""
+    """Return the entries of a clause under each reading that has it."""
     found = {name: variant.entries for name, variant in _variants(clause).items()}
     return {name: entries for name, entries in found.items() if entries is not None}
 
 
 def decisive() -> tuple[AmbiguityID, ...]:
-    """The ambiguities that a guard, an effect, a claim or the existence of a clause depends on."""
+    """Return the ambiguities that affect the content or existence of some clause."""
     asked = {
         ambiguity
         for clause in _clauses()
@@ -108,14 +107,14 @@ def decisive() -> tuple[AmbiguityID, ...]:
 
 @dataclass(frozen=True)
 class _Variant:
-    """What a clause consists of, if it exists, and what of a reading makes it so."""
+    """The entries of a clause, or None if it does not exist, and the choices they depend on."""
 
     entries: tuple[Entry, ...] | None
     choices: Mapping[AmbiguityID, str]
     product: Product
 
     def fits(self, reading: Reading) -> bool:
-        """Whether a reading makes the same choices for the same product, and so has the same."""
+        """Return whether a reading has the same choices and product, and so the same entries."""
         same = all(reading[ambiguity] == choice for ambiguity, choice in self.choices.items())
         return same and reading.product == self.product
 

@@ -1,8 +1,7 @@
-"""Folding: the instances of definitions in a term are replaced by the symbols that they define.
+"""Fold definitions: replace each instance of a definition's body in a term with its symbol.
 
-The one subtle fact: only the very term of a definition is folded, never one that is merely
-equivalent. So unfolding gives the first term back, and nothing printed can say more or less than
-what is proved.
+Matching is purely syntactic, so unfolding returns the original term, and a printed formula means
+exactly what was proved.
 """
 
 from collections.abc import Iterator, Sequence
@@ -17,7 +16,7 @@ from clusckpt_spec.system.terms import Term, memoized
 
 @dataclass(frozen=True)
 class Definition:
-    """A symbol, the constants that stand for its arguments, and the term that it stands for."""
+    """A defined symbol, with its parameters and its body."""
 
     symbol: Any
     parameters: tuple[Term, ...]
@@ -31,17 +30,17 @@ class Definition:
 
     @property
     def head(self) -> Term:
-        """The symbol with its parameters."""
+        """The symbol applied to its parameters."""
         return self.symbol(*self.parameters)
 
     @property
     def recognisable(self) -> bool:
-        """Whether finding the body means the definition: a bare symbol may mean just itself."""
+        """Whether the body can be folded. A bare symbol cannot, since it may stand for itself."""
         named = self.body.decl().kind() == z3.Z3_OP_UNINTERPRETED if z3.is_app(self.body) else True
         return not named and bool(self.body.children())
 
     def match(self, term: Term) -> tuple[Term, ...] | None:
-        """The arguments for which the definition is that very term, or None."""
+        """Return the arguments for which the body is exactly `term`, or None."""
         found: dict[int, Term] = {}
         if not _matches(self.body, term, self._places, found) or self._places != set(found):
             return None
@@ -49,7 +48,7 @@ class Definition:
 
     @cached_property
     def root(self) -> int | None:
-        """What the outermost symbol of the body is, to see quickly that a term is none of it."""
+        """The ID of the body's outermost symbol, used to reject most terms quickly."""
         return _root(self.body)
 
     @cached_property
@@ -58,7 +57,7 @@ class Definition:
 
 
 def folded(term: Term, definitions: Sequence[Definition]) -> Term:
-    """The term with each instance of a definition replaced by its symbol, outermost first.
+    """Replace each instance of a definition in a term with its symbol, outermost first.
 
     >>> up, down = (z3.Function(name, z3.IntSort(), z3.BoolSort()) for name in ("up", "down"))
     >>> n, m = z3.Ints("n m")
@@ -69,15 +68,15 @@ def folded(term: Term, definitions: Sequence[Definition]) -> Term:
 
 
 class Folding:
-    """Folds terms by some definitions; what they have in common is folded once."""
+    """Folds a fixed list of definitions, and caches the results for shared subterms."""
 
     def __init__(self, definitions: Sequence[Definition]) -> None:
-        """Take the definitions; of two that fit, the first one is used."""
+        """Store the definitions. If several match, the first is used."""
         self._definitions = definitions
         self._known = memoized(self._folded)
 
     def __call__(self, term: Term) -> Term:
-        """The folded term."""
+        """Return the folded term."""
         return self._known(term)
 
     def _folded(self, term: Term) -> Term:
@@ -106,7 +105,7 @@ def _with_children(term: Term, *children: Term) -> Term:
 
 @memoized
 def opened(quantifier: Term) -> tuple[tuple[Term, ...], Term]:
-    """A quantifier's variables as constants, and its body about them; no name has two meanings.
+    """Return a quantifier's variables as constants, and its body. Clashing names are renamed.
 
     >>> n, up = z3.Int("n"), z3.Function("up", z3.IntSort(), z3.BoolSort())
     >>> opened(z3.ForAll([n], up(n)))
@@ -126,7 +125,7 @@ def opened(quantifier: Term) -> tuple[tuple[Term, ...], Term]:
 
 @memoized
 def _root(term: Term) -> int | None:
-    """The number that z3 gives the outermost symbol; a quantifier has none."""
+    """Return the ID of a term's outermost symbol, or None for a quantifier or a variable."""
     return int(term.decl().get_id()) if z3.is_app(term) else None
 
 
@@ -143,7 +142,7 @@ def _matches(pattern: Term, term: Term, parameters: frozenset[int], found: dict[
 
 
 def _constants(term: Term) -> Iterator[str]:
-    """The names of the constants in a term."""
+    """Yield the names of the constants in a term."""
     if z3.is_const(term):
         yield str(term.decl().name())
     for child in term.children():

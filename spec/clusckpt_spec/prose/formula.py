@@ -1,7 +1,7 @@
-"""Formulas: z3 terms as the small trees that are printed, without anything that says nothing.
+"""Convert Z3 terms to simplified syntax trees for printing.
 
-Nested conjunctions become one, `true` leaves them, a negated equation becomes an inequation, and
-nested case distinctions become one list of cases, of which the first that applies counts.
+Nested conjunctions are flattened, neutral constants are dropped, a negated equation becomes an
+inequation, and nested if-then-else terms become one list of cases in which the first match applies.
 """
 
 from collections.abc import Iterable
@@ -34,14 +34,14 @@ class Atom:
 
 @dataclass(frozen=True, slots=True)
 class Negation:
-    """What is not so."""
+    """A negated formula."""
 
     part: "Formula"
 
 
 @dataclass(frozen=True, slots=True)
 class Junction:
-    """At least two parts of which all hold, or some; no part has the same sign."""
+    """A conjunction or disjunction of two or more parts, none of which has the same `sign`."""
 
     sign: str
     parts: tuple["Formula", ...]
@@ -49,7 +49,7 @@ class Junction:
 
 @dataclass(frozen=True, slots=True)
 class Relation:
-    """Two parts that are equal or not, equivalent, or the one implies the other."""
+    """An equation, inequation, equivalence or implication."""
 
     sign: str
     left: "Formula"
@@ -58,7 +58,7 @@ class Relation:
 
 @dataclass(frozen=True, slots=True)
 class Binder:
-    """A quantifier: its variables with their sorts, as text, and the formula about them."""
+    """A quantifier, with its variable declarations as text, and its body."""
 
     sign: str
     variables: str
@@ -67,7 +67,7 @@ class Binder:
 
 @dataclass(frozen=True, slots=True)
 class Cases:
-    """Values with their conditions; the first whose condition holds counts, else `otherwise`."""
+    """Values with conditions. The first true condition selects the value, or else `otherwise`."""
 
     cases: tuple[tuple["Formula", "Formula"], ...]
     otherwise: "Formula"
@@ -88,7 +88,7 @@ _RELATIONS: Final = {
 
 @memoized
 def formula(term: Term) -> Formula:
-    """The tree of a term.
+    """Return the syntax tree of a term.
 
     >>> a, b, c = z3.Bools("a b c")
     >>> formula(z3.And(z3.And(a, b), z3.BoolVal(True), c)) == formula(z3.And(a, b, c))
@@ -111,7 +111,7 @@ def formula(term: Term) -> Formula:
 
 
 def declared(variables: Iterable[tuple[str, str]]) -> str:
-    """Variables with their sorts, those of one sort together.
+    """Format variable declarations, grouping consecutive variables of the same sort.
 
     >>> declared([("r", "Resource"), ("p", "Key"), ("k", "Key")])
     'r : Resource, p, k : Key'
@@ -126,7 +126,7 @@ def declared(variables: Iterable[tuple[str, str]]) -> str:
 
 
 def junction(sign: str, parts: Iterable[Formula]) -> Formula:
-    """All parts or some part: flat, and without the truth values that decide nothing."""
+    """Return a flattened conjunction or disjunction, without neutral constants."""
     neutral, absorbing = (TRUE, FALSE) if sign == AND else (FALSE, TRUE)
     kept: list[Formula] = []
     for part in parts:
@@ -142,7 +142,7 @@ def junction(sign: str, parts: Iterable[Formula]) -> Formula:
 
 
 def negation(part: Formula) -> Formula:
-    """What is not so, with the sign at its place in an equation."""
+    """Negate a formula, simplifying double negations and negated equations."""
     match part:
         case Negation(inner):
             return inner
@@ -154,7 +154,7 @@ def negation(part: Formula) -> Formula:
 
 
 def cases(condition: Formula, then: Formula, otherwise: Formula) -> Formula:
-    """One list of cases from a case distinction whose branches may be case distinctions."""
+    """Return an if-then-else as one list of cases, flattening nested ones."""
     found: list[tuple[Formula, Formula]] = []
     if isinstance(then, Cases):
         found += [(value, junction(AND, (condition, inner))) for value, inner in then.cases]
@@ -170,7 +170,7 @@ def cases(condition: Formula, then: Formula, otherwise: Formula) -> Formula:
 
 
 def _in_case(condition: Formula, value: Formula) -> Formula:
-    """What a value is where the condition holds, if the condition is an equation."""
+    """Rewrite a value under the assumption that the condition, if it is an equation, holds."""
     match condition, value:
         case Relation("=", left, right), _ if value == left:
             return right
@@ -180,7 +180,7 @@ def _in_case(condition: Formula, value: Formula) -> Formula:
 
 
 def application(term: Term, arguments: tuple[Formula, ...]) -> Formula:
-    """A name applied to arguments; the name of a state of a resource has a blank, not a `_`."""
+    """Return a name applied to arguments. Resource states are printed with spaces for `_`."""
     name = str(term.decl().name())
     if term.decl().kind() == z3.Z3_OP_DT_CONSTRUCTOR:
         name = name.replace("_", " ")

@@ -1,7 +1,7 @@
-"""Layout: formulas as lines of text, with few parentheses, broken where a paper would break them.
+"""Lay out formulas as lines of text, with few parentheses and with line breaks at operators.
 
-Conjunction and disjunction are never mixed without parentheses, although one binds more tightly:
-no reader should have to remember which.
+Mixed conjunctions and disjunctions are always parenthesized, so the reader does not need to know
+their precedence.
 """
 
 from typing import Final
@@ -22,7 +22,7 @@ from clusckpt_spec.prose.formula import (
 )
 
 WIDTH: Final = 90
-"""How long a line of a formula may be."""
+"""The maximum length of a line."""
 
 _INDENT: Final = 4
 _STRENGTH: Final = {IFF: 1, IMPLIES: 2, EQUAL: 5, UNEQUAL: 5}
@@ -32,7 +32,7 @@ _ATOM_STRENGTH: Final = 6
 
 
 def flat(formula: Formula) -> str:
-    """The formula in one line.
+    """Format a formula on one line.
 
     >>> p, q = Atom("p"), Atom("q")
     >>> flat(Relation(EQUAL, p, q))
@@ -56,7 +56,7 @@ def flat(formula: Formula) -> str:
 
 
 def lines(formula: Formula, width: int = WIDTH) -> list[str]:
-    """The formula in one line if it fits, else broken at its outermost signs."""
+    """Format a formula on one line if it fits, or else break it at its outermost operators."""
     if isinstance(formula, Cases):
         return _cases(formula, width)
     whole = flat(formula)
@@ -64,19 +64,19 @@ def lines(formula: Formula, width: int = WIDTH) -> list[str]:
 
 
 def equation(left: str, sign: str, right: Formula, width: int = WIDTH) -> list[str]:
-    """What a symbol is equal, or equivalent, to; below its sign if it does not fit beside it."""
+    """Format `left sign right`, with `right` on the following lines if it does not fit."""
     if not isinstance(right, Cases) and len(f"{left} {sign} {flat(right)}") <= width:
         return [f"{left} {sign} {flat(right)}"]
     return [f"{left} {sign}", *indented(lines(right, width - _INDENT))]
 
 
 def indented(texts: list[str], by: int = _INDENT) -> list[str]:
-    """The lines, moved to the right."""
+    """Indent each line."""
     return [" " * by + text for text in texts]
 
 
 def _broken(formula: Formula, width: int) -> list[str]:
-    """A formula that is too long for one line; a name is never broken."""
+    """Break a formula that is too long for one line. Atoms are never broken."""
     match formula:
         case Junction(sign, parts):
             operands = [_within(part, _JUNCTION_STRENGTH + 1, width - 2) for part in parts]
@@ -111,7 +111,7 @@ def _flat_within(formula: Formula, strength: int) -> str:
 
 
 def _within(formula: Formula, strength: int, width: int) -> list[str]:
-    """The lines of a part beside a sign, in parentheses if its own sign binds less tightly."""
+    """Format an operand, in parentheses if its precedence is too low."""
     if _strength(formula) >= strength:
         return lines(formula, width)
     return _marked("(", [*lines(formula, width - 2)], close=")")
@@ -124,7 +124,7 @@ def _marked(mark: str, texts: list[str], close: str = "") -> list[str]:
 
 
 def _filled(sign: str, parts: list[list[str]], width: int) -> list[str]:
-    """Parts side by side, as many as fit; a part of several lines has them for itself."""
+    """Join operands, as many per line as fit. A multi-line operand gets its own lines."""
     found = list(parts[0])
     room = len(parts[0]) == 1
     for part in parts[1:]:
@@ -137,7 +137,7 @@ def _filled(sign: str, parts: list[list[str]], width: int) -> list[str]:
 
 
 def _cases(formula: Cases, width: int) -> list[str]:
-    """One case a line, the conditions below each other."""
+    """Format one case per line, with the conditions aligned."""
     values = [flat(value) for value, _ in formula.cases]
     column = max(map(len, [*values, flat(formula.otherwise)])) + 2
     found = []

@@ -1,8 +1,8 @@
-"""The life cycle of a resource and of each of its checkpoints, as state diagrams.
+"""State diagrams of the lifecycle of a resource and of its checkpoints.
 
-The one subtle fact: the arrows are stated here and placed in the template, which can neither leave
-one out nor add one; and a test compares them with every step that the actions can take. What
-follows the loss of a stored copy is not drawn: it can happen in every state.
+The arrows are defined here; the SVG template only positions them and can neither add nor omit one.
+A test compares them with the steps that the actions allow. The loss of a stored copy is not drawn,
+because it can happen in every state.
 """
 
 import re
@@ -23,23 +23,23 @@ from clusckpt_spec.readings import (
 
 
 class Effect(StrEnum):
-    """What an arrow does to stored copies."""
+    """The effect of an arrow on the stored copy."""
 
     CAPTURED = "captured"
-    """The stored copy is the tree on the owner, from now on."""
+    """The owner's tree replaces the stored copy."""
     RESTORED = "restored"
-    """The tree on the owner is the stored copy, from now on."""
+    """The stored copy replaces the owner's tree."""
     DROPPED = "dropped"
-    """There is no stored copy any more."""
+    """The stored copy is deleted."""
     AS_BACKED_UP = "as backed up"
-    """The stored copy is the one in the backup."""
+    """The stored copy is reset from the backup."""
     NONE = ""
     """The stored copy stays as it is."""
 
 
 @dataclass(frozen=True, slots=True)
 class Box:
-    """Several states with a border around them: an arrow from it may start in each of them."""
+    """A group of states. An arrow from the box can start in any of them."""
 
     name: str
     states: tuple[str, ...]
@@ -47,9 +47,9 @@ class Box:
 
 @dataclass(frozen=True, slots=True)
 class Arrow:
-    """Actions that lead from any of the sources to the target.
+    """Actions that lead from any of the source states to the target state.
 
-    `only` names the readings that have the arrow, where not all readings of its lane have it.
+    `only` lists the readings that have the arrow, unless all readings of its diagram have it.
     """
 
     name: str
@@ -62,7 +62,7 @@ class Arrow:
 
     @property
     def label(self) -> tuple[tuple[str, str], ...]:
-        """What is written beside the arrow: lines of text, each with its kind."""
+        """The lines of the arrow's label, each with its style."""
         listed = re.split(r"(?<=,) (?=restore|store_snapshot)", ", ".join(self.actions))
         lines = [("action", text) for text in listed]
         lines += [("quiet", text) for text in (self.note, ", ".join(self.only)) if text]
@@ -72,9 +72,10 @@ class Arrow:
 
     @property
     def description(self) -> str:
-        """The arrow in words, for readers who do not see it."""
+        """A text alternative for the arrow, for screen readers."""
         said = f": {self.effect}" if self.effect else ""
         under = f", under {', '.join(self.only)}" if self.only else ""
+        """Return whether a reading has the arrow."""
         path = f"from {', '.join(self.sources)} to {self.target}"
         return f"{', '.join(self.actions)}, {path}{under}{said}"
 
@@ -85,7 +86,7 @@ class Arrow:
 
 @dataclass(frozen=True, slots=True)
 class Lane:
-    """One of the diagrams: of a resource, or of one of its checkpoints under some readings."""
+    """One diagram: of a resource, or of a checkpoint under some readings."""
 
     name: str
     title: str
@@ -96,7 +97,7 @@ class Lane:
 
 
 def kind(effect: Effect) -> str:
-    """The name of the colour of an effect."""
+    """Return the style name of an effect."""
     return effect.replace(" ", "-")
 
 
@@ -167,7 +168,7 @@ _TO_DATABASE: Final = (
 
 
 def _always(states: tuple[str, ...]) -> tuple[Arrow, ...]:
-    """The arrows that both diagrams of a checkpoint have."""
+    """Return the arrows that both checkpoint diagrams share."""
     listed = states[1:]
     return (
         Arrow("add", ("add_checkpoint",), (UNLISTED,), STORED, "if stopped", Effect.CAPTURED),
@@ -213,7 +214,7 @@ AT_ONCE: Final = Lane(
         Arrow("follow", _CHANGES, (FOLLOWED,), FOLLOWED, "for another resource", Effect.CAPTURED),
     ),
 )
-"""A checkpoint where nothing waits: it is followed once its resource is online."""
+"""A checkpoint with immediate capture, which is monitored once its resource is online."""
 
 _LATER: Final = (*_AT_ONCE, CHANGED)
 _ACTIVE: Final = (RESTORED, FOLLOWED, CHANGED)
@@ -257,10 +258,10 @@ LATER: Final = Lane(
         ),
     ),
 )
-"""A checkpoint where changes may wait: it is followed while its resource is online or stopping."""
+"""A checkpoint with delayed capture, monitored while its resource is online or offline pending."""
 
 LANES: Final = (RESOURCE, AT_ONCE, LATER)
-"""The diagrams, from the top."""
+"""The diagrams, from top to bottom."""
 
 _MEANINGS: Final = MappingProxyType(
     {
@@ -273,6 +274,6 @@ _MEANINGS: Final = MappingProxyType(
 
 
 def picture() -> str:
-    """The diagrams as SVG."""
+    """Return the diagrams as SVG."""
     legend = [(kind(effect), str(effect), meaning) for effect, meaning in _MEANINGS.items()]
     return filled("lifecycle.svg.j2", lanes=LANES, legend=legend)

@@ -1,7 +1,7 @@
-r"""Templates, and Markdown: text that shows as it was written, anchors, links to ambiguities.
+r"""Render the Jinja templates, with filters for Markdown escaping, anchors and links.
 
-The one subtle fact: in Markdown a backslash before punctuation disappears, so the two of
-`Type\\Key` have to be escaped although the one of `Software\Acme` has not.
+Markdown drops a backslash before punctuation, so the two in `Type\\Key` must be escaped, but the
+one in `Software\Acme` need not be.
 """
 
 import re
@@ -22,7 +22,7 @@ _NOT_IN_ANCHOR: Final = re.compile(r"[^\w\- ]")
 
 
 def escaped(text: str) -> str:
-    r"""Text that Markdown shows as it is.
+    r"""Escape text so that Markdown displays it literally.
 
     >>> print(escaped(r"1\\AcmeKeys under Software\Acme_X, a*b"))
     1\\\AcmeKeys under Software\Acme_X, a\*b
@@ -31,7 +31,7 @@ def escaped(text: str) -> str:
 
 
 def linked(text: str) -> str:
-    """Text in which each ambiguity that is named leads to its section.
+    """Turn each ambiguity ID in a text into a link to its section.
 
     >>> linked("How soon is A1.")
     'How soon is [A1](#a1).'
@@ -40,7 +40,7 @@ def linked(text: str) -> str:
 
 
 def anchor(heading: str) -> str:
-    """The anchor that GitHub gives a heading.
+    """Return the anchor that GitHub gives a heading.
 
     >>> anchor("Action `write`: what it does")
     'action-write-what-it-does'
@@ -49,7 +49,7 @@ def anchor(heading: str) -> str:
 
 
 def filled(template: str, **content: Any) -> str:  # noqa: ANN401 - whatever a template takes
-    """The template of that name, filled in; a name that it misses is an error."""
+    """Render the named template. An undefined variable is an error."""
     environment = jinja2.Environment(
         loader=jinja2.FileSystemLoader(_TEMPLATES),
         autoescape=jinja2.select_autoescape(("svg.j2",)),

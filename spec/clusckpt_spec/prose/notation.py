@@ -1,9 +1,8 @@
-"""Clauses in ordinary mathematical notation, as plain text.
+"""Format clauses in mathematical notation, as plain text.
 
-The one subtle fact: what a clause leaves unsaid is unchanged, so only the symbols that it changes
-are printed, each with a prime for what it is afterwards. The history that follows every action in
-the same way is printed once (`clause_of_usual_history`), and with an action only where it differs:
-its terms are compared with those that `with_history` gives for that action.
+Only the symbols that an action changes are printed, with a prime for the post-state. The default
+history updates are printed once, by `clause_of_usual_history`. An action shows a history update
+only if its term differs from the one that `with_history` gives for that action.
 """
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -32,19 +31,19 @@ from clusckpt_spec.system.symbols import (
 from clusckpt_spec.system.terms import Term
 
 _ACTION_MARGIN: Final = len("then  ")
-"""Where the parts of an action begin."""
+"""The column at which the parts of an action start."""
 
 _CLAIM_MARGIN: Final = len("for all   ")
-"""Where the parts of a claim begin."""
+"""The column at which the parts of a claim start."""
 
 
 _HEADINGS: Final = ("", "after", "for all", "when", "if", "then", "holds", "history")
-"""What the parts of a clause begin with, in order."""
+"""The headings of the parts of a clause, in order."""
 
 
 @dataclass(frozen=True, slots=True)
 class Entry:
-    """One thing that a clause says, below its heading; a premise has a name."""
+    """One printed part of a clause, under a heading. A premise also has a name."""
 
     heading: str
     lines: tuple[str, ...]
@@ -56,7 +55,7 @@ def entries_of(
     state_type: type[Symbols],
     reading: Reading,
 ) -> tuple[Entry, ...]:
-    """What a clause consists of under a reading."""
+    """Return the entries of a clause under a reading."""
     match clause:
         case Action():
             return tuple(_of_action(clause, state_type, reading))
@@ -71,10 +70,10 @@ def entries_of(
 
 
 def written(having: Mapping[str, Sequence[Entry]], readings: int) -> str:
-    """A clause as text, from what it consists of under each reading that has it.
+    """Format a clause, given its entries under each reading that has it.
 
-    Under a heading comes first what all of them have, then what some have, with their names. If
-    they are fewer than all `readings`, the text begins with their names.
+    Under each heading, the shared entries come first, then the others with the names of their
+    readings. If fewer than `readings` readings have the clause, the text starts with their names.
     """
     found: dict[Entry, tuple[str, ...]] = {}
     for name, entries in having.items():
@@ -100,12 +99,12 @@ def written(having: Mapping[str, Sequence[Entry]], readings: int) -> str:
 
 
 def clause_of_usual_history() -> str:
-    """What the history symbols are after every action, unless the action says otherwise."""
+    """Format the default updates of the history variables."""
     return _text([text for texts in _equations(usual_history(), State).values() for text in texts])
 
 
 def clause_of_terms(terms: Mapping[str, Term], state_type: type[Symbols]) -> str:
-    """Named formulas about one state, each below its name."""
+    """Format single-state formulas, each below its name."""
     return _text(
         *(
             [f"{name}:", *indented(lines(_formula_of(term, state_type), WIDTH - 4))]
@@ -115,7 +114,7 @@ def clause_of_terms(terms: Mapping[str, Term], state_type: type[Symbols]) -> str
 
 
 def words_of(state_type: type[Symbols]) -> tuple[tuple[str, str, str], ...]:
-    """Each word with its parameters, what it says, and the formula that it stands for."""
+    """Return the head, description and formula of each helper predicate."""
     return tuple(
         (flat(formula(word.head)), word.purpose, flat(formula(word.body)))
         for word in words(state_type)
@@ -123,7 +122,7 @@ def words_of(state_type: type[Symbols]) -> tuple[tuple[str, str, str], ...]:
 
 
 def usual_history() -> Mapping[str, Definition]:
-    """What the history symbols are after any action, said with the primes of the other symbols.
+    """Return the default history updates, in terms of the primed state variables.
 
     >>> sorted(usual_history())
     ['diverged', 'inconsistent', 'seen', 'unchanged']
@@ -134,9 +133,9 @@ def usual_history() -> Mapping[str, Definition]:
 
 
 def unusual(before: Symbols, after: Symbols) -> tuple[str, ...]:
-    """The history symbols that an action does not treat in the usual way, by name.
+    """Return the history variables that an action does not update in the default way.
 
-    One that it does not mention is among them, if the usual way would be to change it.
+    That includes a variable that the action leaves unchanged although the default would change it.
     """
     usual: Mapping[str, Definition] = {}
     if isinstance(before, State) and isinstance(after, State):
@@ -152,7 +151,7 @@ def unusual(before: Symbols, after: Symbols) -> tuple[str, ...]:
 
 
 def _recorded(before: State, after: State) -> Mapping[str, Definition]:
-    """The usual history of a step, whatever its own history is."""
+    """Return the default history updates of a step, ignoring its actual ones."""
     names = [entry.name for entry in mutable_symbols(State) if entry.role is Role.HISTORY]
     plain = replace(after, **{name: getattr(before, name) for name in names})
     history = with_history(before, plain)
@@ -214,7 +213,7 @@ def _equations(
 
 
 def _headed(heading: str, texts: Sequence[str], margin: int) -> list[str]:
-    """Lines beside their heading, or below one that is too long or has none of its own."""
+    """Place lines beside their heading, or below it if the heading is too long."""
     if not heading:
         return list(texts)
     if len(heading) >= margin or not texts:
@@ -224,5 +223,5 @@ def _headed(heading: str, texts: Sequence[str], margin: int) -> list[str]:
 
 
 def _text(*parts: Sequence[str]) -> str:
-    """The parts, with an empty line between them."""
+    """Join the parts with empty lines."""
     return "\n\n".join("\n".join(part) for part in parts if part)

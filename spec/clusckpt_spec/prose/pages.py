@@ -1,7 +1,7 @@
-"""The specification as documents: `spec/README.md`, and the look-up pages of `spec/reference/`.
+"""Generate `spec/README.md` and the pages in `spec/reference/`.
 
-The one subtle fact: nothing in them says a second time what a record or a clause says. They are
-written out from these, so they cannot drift, and a test compares the committed files.
+Rule texts and formulas come from the records and clauses, so the pages cannot drift from them. A
+test checks that the committed files are current.
 """
 
 import re
@@ -41,7 +41,7 @@ from clusckpt_spec.system.symbols import (
 from clusckpt_spec.system.system import Specification
 
 OVERVIEW: Final = "README.md"
-"""The document that people read; every other page is for looking things up."""
+"""The introductory page. All other pages are for reference."""
 
 FORMULAS: Final[Mapping[RuleID, str]] = MappingProxyType(
     {
@@ -54,7 +54,7 @@ FORMULAS: Final[Mapping[RuleID, str]] = MappingProxyType(
         RuleID.NOT_PASSED_TO_DLL: "checkpoint_code_is_answerable",
     }
 )
-"""The claim that says each rule of the page best in one formula."""
+"""The claim that best expresses each rule of the "Checkpointing" page."""
 
 SHOWN: Final = ("write", "restore", "complete_online", "begin_offline", "delete")
 """The actions that the overview shows."""
@@ -95,12 +95,12 @@ _LINK: Final = re.compile(r"\]\(#([^)]*)\)")
 _HEADING: Final = re.compile(r"^#+ (.*)$", re.MULTILINE)
 _CODE: Final = re.compile(r"^```.*?^```$", re.MULTILINE | re.DOTALL)
 _EMPTY_LINES: Final = re.compile(r"\n{3,}")
-"""More empty lines than one, which the templates leave where a part is left out."""
+"""Runs of empty lines, which the templates leave where a part is omitted."""
 
 
 @dataclass(frozen=True)
 class ClauseSection:
-    """An action, invariant or theorem: its heading, what it says in words, and its clause."""
+    """The section for an action, invariant or theorem: its heading, clause and formula text."""
 
     heading: str
     clause: Clause
@@ -120,7 +120,7 @@ class SymbolRow:
 
 @dataclass(frozen=True)
 class SystemSection:
-    """One specification: its symbols, its words, what is given, its start, its clauses."""
+    """The section for one system: symbols, helper predicates (`words`), axioms and clauses."""
 
     title: str
     symbols: tuple[SymbolRow, ...]
@@ -132,7 +132,7 @@ class SystemSection:
 
 
 def files() -> Mapping[str, str]:
-    """Every generated file of the folder `spec/`, by its path there."""
+    """Return the text of every generated file, by its path in `spec/`."""
     systems = tuple(map(_system, SPECIFICATIONS))
     content = {
         "systems": systems,
@@ -170,7 +170,7 @@ def files() -> Mapping[str, str]:
 
 
 def headings(page: str) -> Iterator[str]:
-    """The headings of a page of Markdown."""
+    """Yield the headings of a Markdown page."""
     yield from _HEADING.findall(_CODE.sub("", page))
 
 
@@ -179,7 +179,7 @@ def _filled(template: str, **content: Any) -> str:  # noqa: ANN401 - whatever a 
 
 
 def _linked(pages: Mapping[str, str]) -> Mapping[str, str]:
-    """The pages, with each link to a heading of another page leading there."""
+    """Point each link to a heading on another page at that page."""
     places = {
         anchor(heading): name
         for name, page in pages.items()
@@ -202,7 +202,7 @@ def _linked(pages: Mapping[str, str]) -> Mapping[str, str]:
 
 
 def _overview(systems: tuple[SystemSection, ...]) -> Mapping[str, Any]:
-    """What only the overview shows, as `windows-observed` has it, and the symbols used there."""
+    """Return the overview's formulas under `windows-observed`, and the symbols that they use."""
     clauses = {one.name: one for each in SPECIFICATIONS for one in every_clause(each)}
     formulas = {
         rule: clause_under(clauses[name], WINDOWS_OBSERVED) for rule, name in FORMULAS.items()
@@ -214,7 +214,7 @@ def _overview(systems: tuple[SystemSection, ...]) -> Mapping[str, Any]:
     shown = " ".join([*formulas.values(), *(text for _, text in actions)])
     words: dict[str, tuple[str, str, str]] = {}
     for word in (word for each in systems for word in each.words):
-        words.setdefault(word[0], word)  # systems share some, which mean the same in each
+        words.setdefault(word[0], word)  # shared predicates mean the same in each system
     return {
         "formulas": formulas,
         "actions": actions,
@@ -227,7 +227,7 @@ def _overview(systems: tuple[SystemSection, ...]) -> Mapping[str, Any]:
 
 
 def _names(text: str, head: str) -> bool:
-    """Whether a text has the symbol or word that `head` applies to variables, primed or not."""
+    """Return whether a text uses the symbol or predicate of `head`, primed or not."""
     name, applied, _ = head.partition("(")
     end = rf"{PRIME}?\(" if applied else r"\b"
     return re.search(rf"\b{name}{end}", text) is not None
@@ -267,17 +267,17 @@ def _row(entry: Declaration) -> SymbolRow:
 
 
 def _source(rule: Rule) -> str:
-    """Where a rule is published; the place of the page itself is said once."""
+    """Return a rule's source, without the location of the page, which is given once."""
     return rule.source.replace(PAGE_SOURCE, _PAGE_NAME)
 
 
 def _choosing(ambiguity: AmbiguityID, choice: str) -> list[str]:
-    """The readings that make a choice."""
+    """Return the readings that make a choice."""
     return [name for name, reading in READINGS.items() if reading[ambiguity] == choice]
 
 
 def _reasons(ambiguity: AmbiguityID) -> list[tuple[str, str, str]]:
-    """The readings that give a reason, with choice and reason; those that agree together."""
+    """Return (readings, choice, reason) rows, merging readings with the same reason."""
     together: dict[tuple[str, str], list[str]] = {}
     for reading in READINGS.values():
         if ambiguity in reading.reasons:
@@ -287,7 +287,7 @@ def _reasons(ambiguity: AmbiguityID) -> list[tuple[str, str, str]]:
 
 
 def _evidence(ambiguity: AmbiguityID) -> list[tuple[Incident, str]]:
-    """The incidents that speak for a choice, each with the choice."""
+    """Return the incidents that support a choice, each with that choice."""
     return [
         (incident, choice)
         for incident in INCIDENTS.values()

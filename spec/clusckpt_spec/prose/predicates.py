@@ -1,7 +1,7 @@
-"""Words: the predicates that clauses are written in, and what symbols are after an action.
+"""Definitions of the helper predicates and state updates, used to shorten printed formulas.
 
-The one subtle fact: a clause calls `online(s, r)`, but its z3 term says `status(r) = online`. The
-definitions here are made by calling those same predicates, so they cannot drift from the clauses.
+A clause calls `online(s, r)`, but its Z3 term is `status(r) = online`. The definitions are built by
+calling the same predicates, so they cannot drift from the clauses.
 """
 
 import inspect
@@ -24,7 +24,7 @@ from clusckpt_spec.system.symbols import Symbols, declare, mutable_symbols, unbo
 from clusckpt_spec.system.terms import Term
 
 PRIME: Final = "\N{PRIME}"
-"""Marks what a symbol is after an action."""
+"""The suffix of a post-state symbol."""
 
 _PREDICATES: Final[Mapping[type[Symbols], tuple[Callable[..., Term], ...]]] = MappingProxyType(
     {
@@ -50,7 +50,7 @@ _PREDICATES: Final[Mapping[type[Symbols], tuple[Callable[..., Term], ...]]] = Ma
         ),
     }
 )
-"""The predicates over each kind of state, in the order in which they are explained."""
+"""The helper predicates of each state type, in the order in which they are documented."""
 
 _SORTS: Final = MappingProxyType(
     {
@@ -68,7 +68,7 @@ _SORTS: Final = MappingProxyType(
 
 
 def words(state_type: type[Symbols]) -> tuple[Definition, ...]:
-    """The words for a single state, or for the state before an action.
+    """Return the definitions of the helper predicates over a single state or a pre-state.
 
     >>> [word.name for word in words(CallState)]
     ['answerable']
@@ -77,16 +77,16 @@ def words(state_type: type[Symbols]) -> tuple[Definition, ...]:
 
 
 def words_after(state_type: type[Symbols]) -> tuple[Definition, ...]:
-    """The words for the state after an action, primed; only those that an action can change."""
+    """Return the primed definitions of the helper predicates that an action can change."""
     return _WORDS_AFTER[state_type]
 
 
 def changes(
     before: Symbols, after: Symbols, also: Collection[str] = ()
 ) -> Mapping[str, Definition]:
-    """What each symbol that changes is after an action, by its name without the prime.
+    """Return the post-state definition of each changed symbol, by its unprimed name.
 
-    The symbols named in `also` are there even if they do not change.
+    The symbols in `also` are included even if they do not change.
     """
     primed = declare(type(before), before.sorts, before.reading, PRIME)
     found = {}
@@ -101,14 +101,14 @@ def changes(
 
 
 def in_words(term: Term, state_type: type[Symbols]) -> Term:
-    """The term, said in words about the states before and after an action."""
+    """Return the term with its helper predicates folded, in both states."""
     return _FOLDINGS[state_type](term)
 
 
 def changes_in_words(
     changed: Mapping[str, Definition], state_type: type[Symbols]
 ) -> Mapping[str, Term]:
-    """What each symbol is after an action, said in words and with the primes of those before it."""
+    """Return each update with helper predicates and earlier updates folded."""
     known: list[Definition] = []
     found = {}
     for name, one in changed.items():
@@ -138,7 +138,7 @@ def _word(state: Symbols, predicate: Callable[..., Term], suffix: str) -> Defini
 _WORDS: Final[Mapping[type[Symbols], tuple[Definition, ...]]] = MappingProxyType(
     {state_type: _words(state_type, "") for state_type in _PREDICATES}
 )
-"""The words of each kind of state."""
+"""The predicate definitions of each state type."""
 
 _WORDS_AFTER: Final[Mapping[type[Symbols], tuple[Definition, ...]]] = MappingProxyType(
     {
@@ -150,6 +150,6 @@ _WORDS_AFTER: Final[Mapping[type[Symbols], tuple[Definition, ...]]] = MappingPro
         for state_type, before_action in _WORDS.items()
     }
 )
-"""The words of each kind of state after an action that mean something else than before it."""
+"""The primed definitions that differ from their unprimed forms."""
 
 _FOLDINGS: Final = {one: Folding((*words(one), *words_after(one))) for one in _WORDS}

@@ -1,8 +1,8 @@
-"""Readings: frozen records that pick one choice for every ambiguity.
+"""Readings: immutable interpretations of the documents, with one choice for every ambiguity.
 
-The one subtle fact: a reading is passed in; no code asks for a product or a version. The four
-about MSCS are named after the documents, or the field evidence, that they follow; two more are
-about products of other vendors.
+Code receives a reading as an argument and never tests for a product or version. Four built-in
+readings describe Microsoft Cluster Service (MSCS) and are named after their sources; two describe
+other vendors' products. Start reading at `record`. The names in `__all__` are public.
 """
 
 from typing import Final
@@ -38,23 +38,20 @@ __all__ = [
 ]
 
 _LONGEST_SHOWN: Final = 60
-"""How much of an unknown name is quoted: it may come from a hostile file."""
+"""The number of characters of an unknown name to quote, since it may be untrusted input."""
 
 
 class UnknownReading(LookupError):
-    """Raised when a reading is asked for by a name that none has.
-
-    `name` is what came, unshortened.
-    """
+    """Raised when no built-in reading has the requested name. `name` is the name in full."""
 
     def __init__(self, name: str) -> None:
-        """Take the name that came."""
+        """Store the requested name."""
         super().__init__(name)
         self.name = name
 
     def __str__(self) -> str:
-        """Say what came, and which names are allowed."""
-        name = str(self.name)  # a program may have asked by something else, such as a reading
+        """Return a message with the requested name and the valid names."""
+        name = str(self.name)  # a caller may pass another type, such as a Reading
         shown = repr(name[:_LONGEST_SHOWN])
         if len(name) > _LONGEST_SHOWN:
             shown += "..."
@@ -62,7 +59,7 @@ class UnknownReading(LookupError):
 
 
 def reading(name: str) -> Reading:
-    """Look up a shipped reading by its name, spelled exactly.
+    """Return the built-in reading with exactly this name.
 
     Raises:
         UnknownReading: when no reading has that name.
@@ -71,7 +68,6 @@ def reading(name: str) -> Reading:
         >>> from clusckpt_spec.ambiguities import AmbiguityID
         >>> reading("mscs-page")[AmbiguityID.A1]
         'immediate'
-
     """
     try:
         return READINGS[name]

@@ -1,7 +1,7 @@
-"""Choices that exclude each other: a reading that makes both says nothing that can happen.
+"""Detect contradictory choices in a reading.
 
-`at-add` (A4) beside `nothing-captured` (A5) is not among them: it reads as a capture at the add
-that is put off while the resource is offline.
+`at-add` (A4) with `nothing-captured` (A5) is not a contradiction. It means that the capture at add
+is postponed while the resource is offline.
 """
 
 from collections.abc import Iterator, Mapping
@@ -12,11 +12,11 @@ from clusckpt_spec.readings.record import Product
 __all__ = ["contradictions"]
 
 Contradiction = tuple[AmbiguityID, str]
-"""The ambiguity whose choice does not fit the others, and what would."""
+"""An ambiguity whose choice conflicts with the others, and the choice that it requires."""
 
 
 def contradictions(choices: Mapping[AmbiguityID, str], product: Product) -> Iterator[Contradiction]:
-    """Find the choices of a reading that exclude each other, in order of ambiguity.
+    """Yield the contradictory choices of a reading.
 
     >>> from clusckpt_spec.readings import MSCS, MSCS_PAGE
     >>> choices = {**MSCS_PAGE.choices, AmbiguityID.A40: "may-mix"}

@@ -1,8 +1,7 @@
-"""The four readings that are named after the documents, or the evidence, that they follow.
+"""The four readings of Microsoft Cluster Service, each named after its source.
 
-The one subtle fact: each follows its document where that speaks, and the stance of the register
-where it is silent. So two readings differ only in what their documents say, and every departure
-from the register carries its reason.
+A reading follows its source where that decides an ambiguity, and the default choice elsewhere.
+Readings therefore differ only where their sources do, and every override has a reason.
 """
 
 from collections.abc import Mapping
@@ -35,7 +34,7 @@ def named(
     product: Product = MSCS,
     product_reasons: Mapping[str, str] | None = None,
 ) -> Reading:
-    """Build a reading: what its document decides, and the register's stance for the rest.
+    """Build a reading from the choices that its source decides and the defaults for the rest.
 
     Args:
         name: The published name of the reading.
@@ -283,21 +282,21 @@ MSCS_PAGE: Final = named(
     'Microsoft\'s "Checkpointing" page, taken literally: changes are captured immediately.',
     _DECIDED_BY_PAGE,
 )
-"""The page, literally."""
+"""Microsoft's "Checkpointing" page, taken literally."""
 
 KB174070: Final = named(
     "kb174070",
     "KB174070: the same as mscs-page, and an orderly offline also saves the checkpoints.",
     _DECIDED_BY_KB174070,
 )
-"""The older article, which adds the save at offline."""
+"""The older Knowledge Base article, which adds the save at offline."""
 
 MS_CMRP: Final = named(
     "ms-cmrp",
     "The [MS-CMRP] protocol specification: delayed capture, and a restore MUST succeed.",
     _DECIDED_BY_MS_CMRP,
 )
-"""The protocol document."""
+"""The [MS-CMRP] protocol specification."""
 
 WINDOWS_OBSERVED: Final = named(
     "windows-observed",
@@ -307,7 +306,7 @@ WINDOWS_OBSERVED: Final = named(
     ),
     _DECIDED_BY_OBSERVATION,
 )
-"""The field evidence."""
+"""The default reading, based on published field reports."""
 
 MSCS_READINGS: Final = (MSCS_PAGE, KB174070, MS_CMRP, WINDOWS_OBSERVED)
-"""All four, which are those that the transition system covers."""
+"""The four readings of Microsoft Cluster Service."""

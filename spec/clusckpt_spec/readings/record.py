@@ -1,12 +1,10 @@
-"""The shape of a reading: one choice for every ambiguity, what a product does beyond, and why.
+"""The `Reading` type: a choice for every ambiguity, product-specific behaviour, and the reasons.
 
-A reading is passed in; no code asks for a product or a version.
-
-The one subtle fact: every default is what MSCS does, so `Product()` changes nothing. Only what a
-vendor's text says is here. Left out because no text that we could find says it: whether one key
-on two resources is refused (for MSCS that is A23), what nested roots do, when a change of the key
-list takes effect, and what RestoreLocally is by default. Left out because no shipped reading
-needs it: that PolyServe MxDB puts a node's original keys back after failback.
+The defaults of `Product` describe Microsoft Cluster Service (MSCS), and it has only fields that a
+vendor documents. No published text was found on whether a vendor refuses one key on two resources
+(A23 for MSCS), how nested roots behave, when a changed key list takes effect, or the default of
+RestoreLocally. PolyServe MxDB restores a node's original keys after failback, but no built-in
+reading needs that.
 """
 
 from collections.abc import Callable, Mapping
@@ -25,22 +23,21 @@ RestoreWhen = Literal["before-online", "continuous"]
 
 @dataclass(frozen=True, slots=True)
 class Product:
-    """The dimensions in which products differ from MSCS, each with the value of MSCS by default."""
+    """The ways in which a product can differ from MSCS. The defaults describe MSCS."""
 
     restore_when: RestoreWhen = "before-online"
-    """When a node receives the trees: before the resource comes online there, or all the time.
+    """When a node receives the trees: before the resource comes online there, or continuously.
 
     Source: MsCS "Checkpointing", rule 3; Neverfail and vCenter Heartbeat documentation for
     `continuous`: the passive node's live registry is kept the same, and there is no restore step.
     """
     restore_same_node: bool = True
-    """Whether the online restores on the node on which the resource was last offline, too.
+    """Whether a restore also happens on the node where the resource last went offline.
 
     Source: MsCS "Checkpointing", rule 2; Veritas RegRep agent, attribute RestoreLocally.
     """
     restore_force: bool = False
-    """Whether a restore backs the local tree up, deletes it, applies the copy, and if that fails
-    puts the backup back.
+    """Whether a restore backs up and deletes the local tree first, and reverts it on failure.
 
     Source: Veritas RegRep agent, attribute ForceRestore, documented default 0.
     """
@@ -50,23 +47,23 @@ class Product:
     Source: Veritas RegRep agent, attribute ExcludeKeys, with its table of what excludes what.
     """
     ignore_subkeys: tuple[str, ...] = ()
-    """Roots of which the values are replicated and the subkeys are not.
+    """Roots whose values are replicated but whose subkeys are not.
 
     Source: Veritas RegRep agent, attribute IgnoreSubKeys.
     """
     most_checkpoints: int | None = None
-    """The most roots that one resource can have; None if no limit is documented.
+    """The maximum number of roots per resource, or None if no limit is documented.
 
     Source: Veritas RegRep agent: 63 keys, beyond which the state of the resource is UNKNOWN.
     """
 
 
 MSCS = Product()
-"""Windows itself."""
+"""The behaviour of Windows (Microsoft Cluster Service)."""
 
 
 def dimension(field: str) -> str:
-    """The name of a field as reading files and reasons spell it.
+    """Return the name of a `Product` field as it is spelled in reading files and reasons.
 
     >>> dimension("restore_same_node")
     'restore-same-node'
@@ -75,7 +72,7 @@ def dimension(field: str) -> str:
 
 
 def departures(product: Product) -> tuple[str, ...]:
-    """The names of the dimensions in which a product differs from MSCS, in order.
+    """Return the names of the fields in which a product differs from MSCS, in order.
 
     >>> departures(Product(restore_force=True, most_checkpoints=63))
     ('restore-force', 'most-checkpoints')
@@ -89,12 +86,11 @@ def departures(product: Product) -> tuple[str, ...]:
 
 @dataclass(frozen=True, slots=True)
 class Reading(ChoicePredicates):
-    """One way to read all the documents at once: a choice for each of A1 to A45.
+    """An interpretation of the documents: one choice for each of A1 to A45.
 
-    `choices` names one of the register's choices per ambiguity; `reasons` says why, with the
-    source, for each choice that is not simply the register's stance. `product` is what a product
-    does beyond that; `reasons` has the name of a dimension, such as `restore-same-node`, for each
-    in which it departs from MSCS.
+    `choices` maps each ambiguity to the name of a choice, and `product` holds product-specific
+    behaviour. `reasons` gives the reason and source for each choice that is not the default, and
+    for each product field that differs from MSCS, under a name such as `restore-same-node`.
     """
 
     name: str
@@ -104,7 +100,7 @@ class Reading(ChoicePredicates):
     product: Product = MSCS
 
     def __getitem__(self, ambiguity: AmbiguityID) -> str:
-        """Return the name of the choice that this reading makes, or made before it was asked."""
+        """Return the name of the choice, or the fallback if the reading predates the ambiguity."""
         if ambiguity in LATER_QUESTIONS and ambiguity not in self.choices:
             return LATER_QUESTIONS[ambiguity]
         return self.choices[ambiguity]
@@ -120,9 +116,9 @@ Answer = TypeVar("Answer")
 def noted(
     function: Callable[[Reading], Answer], reading: Reading
 ) -> tuple[Answer, Mapping[AmbiguityID, str]]:
-    """What a function answers for a reading, and the choices that it asked for, in that order.
+    """Call a function with a reading, and return its result and the choices that it read.
 
-    No other choice can change the answer, unless the function remembers what it once asked.
+    No other choice can affect the result, unless the function caches earlier lookups.
 
     >>> from clusckpt_spec.readings import MSCS_PAGE
     >>> noted(lambda reading: reading[AmbiguityID.A1], MSCS_PAGE)[1]
@@ -133,6 +129,8 @@ def noted(
 
 
 class _Noting(dict[AmbiguityID, str]):
+    """A mapping of choices that records which ones are looked up."""
+
     def __init__(self, choices: Mapping[AmbiguityID, str]) -> None:
         super().__init__(choices)
         self.asked: dict[AmbiguityID, str] = {}

@@ -1,4 +1,4 @@
-"""Every reading that ships here, by its name."""
+"""The built-in readings, by name."""
 
 from collections.abc import Mapping
 from types import MappingProxyType
@@ -15,4 +15,4 @@ _SHIPPED: Final = (MSCS_PAGE, KB174070, MS_CMRP, WINDOWS_OBSERVED, VCS_REGREP, L
 READINGS: Final[Mapping[str, Reading]] = MappingProxyType(
     {reading.name: reading for reading in _SHIPPED}
 )
-"""Every shipped reading by its name."""
+"""Every built-in reading, by name."""

@@ -1,7 +1,7 @@
-"""Readings of products that compete with MSCS checkpoints, where their vendors' texts suffice.
+"""Readings for other vendors' products, based on their published documentation.
 
-The one subtle fact: where a vendor's text is silent, a reading keeps the stance of the register,
-which is about MSCS. That is an assumption about the product and no statement of its vendor.
+Where a vendor is silent, the reading keeps the default choice, which describes MSCS. That is an
+assumption about the product, not a statement by its vendor.
 """
 
 from typing import Final
@@ -78,4 +78,4 @@ LIVE_PAIR: Final = named(
         ),
     },
 )
-"""Products that keep the registry of a second node the same."""
+"""Products that continuously replicate the registry to a second node."""

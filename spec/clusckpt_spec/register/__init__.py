@@ -1,7 +1,7 @@
-"""The rule register: every rule, its published sentence, and the evidence for it.
+"""The rule register: every rule, its published sentence and its evidence.
 
-The one subtle fact: the register is the only place where a rule is worded. Clauses, vectors,
-proofs and reports cite a rule by its ID and look the words up here, so they cannot drift apart.
+The wording of a rule appears only here. Clauses, vectors, proofs and reports cite rules by ID and
+look up the text. Start reading at `record`. Other packages may use the names in `__all__`.
 """
 
 import difflib
@@ -35,20 +35,20 @@ RULES: Final[Mapping[RuleID, Rule]] = MappingProxyType(
 """Every rule by its ID, in register order: page, KB174070, control codes, context."""
 
 _PREFIX: Final = "CKPT-"
-"""What every ID begins with, and so tells no ID from another."""
+"""The prefix of every ID, which is ignored when looking for similar IDs."""
 
 _LONGEST_SHOWN: Final = 60
-"""How much of an unknown ID is quoted and compared: it may come from a hostile file."""
+"""The number of characters of an unknown ID to quote and compare, since it may be untrusted."""
 
 
 class UnknownRule(LookupError):
-    """Raised when something is looked up that is not the ID of a rule.
+    """Raised for an unknown rule ID.
 
-    `identifier` is what came, unshortened; `nearest` holds up to three IDs that look like it.
+    `identifier` is the requested ID in full, and `nearest` holds up to three similar IDs.
     """
 
     def __init__(self, identifier: str) -> None:
-        """Take what came, and find the IDs that look like it."""
+        """Store the requested ID and find similar ones."""
         super().__init__(identifier)
         self.identifier = identifier
         by_ending = {member.removeprefix(_PREFIX): member for member in RuleID}
@@ -58,7 +58,7 @@ class UnknownRule(LookupError):
         )
 
     def __str__(self) -> str:
-        """Say what came, and what was probably meant."""
+        """Return a message with the requested ID and suggestions."""
         shown = repr(self.identifier[:_LONGEST_SHOWN])
         if len(self.identifier) > _LONGEST_SHOWN:
             shown += "..."

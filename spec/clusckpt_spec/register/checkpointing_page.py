@@ -1,8 +1,8 @@
-"""The seven rules of the MsCS page "Checkpointing".
+"""The seven rules of Microsoft's "Checkpointing" page.
 
-The one subtle fact: the page is the only document that is both complete and short, so each
-sentence here is quoted from it word for word, and a test holds it against a copy of the page.
-Where another document says the same, `source` names it after the page.
+The page is the only document that is both complete and short, so each sentence is quoted word for
+word, and a test compares it with a copy of the page. If another document states the same rule,
+`source` cites it after the page.
 """
 
 from clusckpt_spec.ambiguities.record import AmbiguityID
@@ -14,7 +14,7 @@ PAGE_SOURCE = (
     'MsCS "Checkpointing" '
     "(learn.microsoft.com, previous-versions/windows/desktop/mscs/checkpointing)"
 )
-"""The tag under which every record cites the page."""
+"""The citation of the page that every record uses."""
 
 PAGE_RULES: tuple[Rule, ...] = (
     Rule(

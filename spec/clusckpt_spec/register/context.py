@@ -1,8 +1,8 @@
-"""The rules that the page and the control codes stand on.
+"""Supporting rules about resources, groups, registries and backups.
 
-The one subtle fact: these documents describe resources, groups, registries and backups, and most
-of them never mention checkpoints. Where a rule joins such a document with checkpointing, the
-joint is ours: the sentence says what the document says and, apart from it, what is inferred.
+Most of their sources never mention checkpoints. Where a rule connects such a source to
+checkpointing, the connection is this project's inference, and the sentence separates it from what
+the source says.
 """
 
 from clusckpt_spec.ambiguities.record import AmbiguityID

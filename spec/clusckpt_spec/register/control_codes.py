@@ -1,10 +1,9 @@
 """The contracts of the eleven checkpoint control codes.
 
-The one subtle fact: the reference pages are short, and most of what a caller would like to know
-(the code of a refused path, the order of a list, case) is not in them. Each sentence here says
-what is published: the code, its input, the return codes with their numbers, the remark. What is
-missing is an ambiguity. [MS-CMRP] confirms the effect of a code but lists no return codes, so no
-contract is graded better than `documented`.
+Each sentence gives what the reference page publishes: the code, its input, its return codes and its
+remarks. What the pages omit, such as the status for an invalid path, the order of a list and case
+sensitivity, is an ambiguity. [MS-CMRP] confirms the effect of each code but lists no return codes,
+so no contract is graded higher than `documented`.
 """
 
 from clusckpt_spec.ambiguities.record import AmbiguityID

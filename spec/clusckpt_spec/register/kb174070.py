@@ -1,8 +1,7 @@
-"""The four rules of KB174070, the older and more operational account of checkpoints.
+"""The four rules of KB174070, an older and more operational description of checkpoints.
 
-The one subtle fact: KB174070 names two moments of capture that the page "Checkpointing" does
-not, at add and at offline. KB199756 repeats the statements of KB174070, which makes it a copy and
-not a second witness: it never lifts a grade.
+It names two captures that the "Checkpointing" page does not: at add and at offline. KB199756
+repeats its statements, so it is not an independent source and never raises an evidence grade.
 """
 
 from clusckpt_spec.ambiguities.record import AmbiguityID
@@ -12,7 +11,7 @@ from clusckpt_spec.register.record import Grade, Origin, Rule, RuleID, WorkedExa
 __all__ = ["KB174070_RULES", "KB174070_SOURCE"]
 
 KB174070_SOURCE = 'KB174070 "Registry Replication in Microsoft Cluster Server"'
-"""The tag under which every record cites the article."""
+"""The citation of the article that every record uses."""
 
 KB174070_RULES: tuple[Rule, ...] = (
     Rule(

@@ -1,10 +1,10 @@
-"""The shape of one rule: its name, what was published and where, and what it must be tied to.
+"""The data types of a rule, the rule IDs, and the kinds of link that each rule needs.
 
-An ID is never renamed and never reused. The docstring under each member says the rule in our
-own words; the published sentence and its source are in the rule's record (`record.Rule`).
+An ID is never renamed or reused. The docstring of each ID paraphrases the rule; the published
+sentence and its source are in the `Rule` record.
 
-A rule whose link is missing and not listed in `PENDING` is an orphan, and an orphan fails the
-tests; so does a pending entry whose link exists by now.
+The tests fail if a required link is missing and not listed in `PENDING`, or if a link listed there
+exists.
 """
 
 from collections.abc import Mapping
@@ -16,7 +16,7 @@ from clusckpt_spec.ambiguities.record import AmbiguityID
 
 
 class RuleID(StrEnum):
-    """Every rule that the project decides about."""
+    """The permanent ID of each rule."""
 
     # The Checkpointing page
     CAPTURE_ONLINE = "CKPT-CAPTURE-ONLINE"
@@ -68,7 +68,7 @@ class RuleID(StrEnum):
     TYPE_GET_CRYPTO = "CKPT-TYPE-GET-CRYPTO"
     """CLUSCTL_RESOURCE_TYPE_GET_CRYPTO_CHECKPOINTS is not supported."""
 
-    # What the rules above stand on
+    # Supporting rules
     TREE_REPLACED = "CKPT-TREE-REPLACED"
     """A restore replaces the whole tree; it does not merge."""
     NAMES_CASELESS = "CKPT-NAMES-CASELESS"
@@ -78,9 +78,9 @@ class RuleID(StrEnum):
     CRYPTO_CONTAINERS = "CKPT-CRYPTO-CONTAINERS"
     """Crypto key containers can be checkpointed as well as registry keys."""
     ONLINE_STATES = "CKPT-ONLINE-STATES"
-    """From which states a resource may be brought online, and what each request answers."""
+    """From which states a resource may be brought online, and what each request returns."""
     OFFLINE_STATES = "CKPT-OFFLINE-STATES"
-    """From which states a resource may be taken offline, and what each request answers."""
+    """From which states a resource may be taken offline, and what each request returns."""
     DELETE_STATES = "CKPT-DELETE-STATES"
     """Only an offline or failed resource can be deleted."""
     MOVE_GROUP = "CKPT-MOVE-GROUP"
@@ -92,7 +92,7 @@ class RuleID(StrEnum):
 
 
 class Grade(StrEnum):
-    """How good the evidence for a rule is."""
+    """The strength of the evidence for a rule."""
 
     DOCUMENTED = "documented"
     """One published document states it."""
@@ -116,14 +116,14 @@ class Origin(StrEnum):
     CONTROL_CODE = "control-code"
     """The reference page of one control code."""
     CONTEXT = "context"
-    """Documents around the page that its rules stand on."""
+    """Other documents that the checkpoint rules depend on."""
 
 
 @dataclass(frozen=True, slots=True)
 class WorkedExample:
-    """A rule at work, for readers who will never open the code.
+    """An example of a rule for the documentation.
 
-    `steps` are short sentences in order; `ending` says what holds afterwards and why.
+    `steps` are short sentences in order, and `ending` states the outcome and the reason.
     """
 
     steps: tuple[str, ...]
@@ -132,9 +132,9 @@ class WorkedExample:
 
 @dataclass(frozen=True, slots=True)
 class Rule:
-    """One rule with its published sentence, its source and the evidence for it.
+    """One rule with its published sentence, its source and its evidence.
 
-    `sentence` quotes or closely paraphrases the source; `meaning` says it in our own words in
+    `sentence` quotes or closely paraphrases the source; `meaning` summarizes it in
     at most two lines; `ambiguities` are those that touch the rule.
     """
 
@@ -150,7 +150,7 @@ class Rule:
 
 
 class LinkKind(StrEnum):
-    """What a rule is tied to."""
+    """The kinds of artifact that can cite a rule."""
 
     SYSTEM = "system clause"
     """An action, an invariant or a theorem of the transition system."""
@@ -159,7 +159,7 @@ class LinkKind(StrEnum):
     PROOF = "proof"
     """An invariant or a theorem whose obligations `clusckpt prove` discharges."""
     PROPERTY = "property"
-    """What checks random runs of the model: a monitor, or the comparison with the system."""
+    """A check on random runs of the model: a monitor, or the agreement with the system."""
     TEST = "test"
     """A test that is marked with the rule."""
     INCIDENT = "incident"
@@ -171,8 +171,10 @@ class LinkKind(StrEnum):
 
 
 REQUIRED = frozenset(LinkKind) - {LinkKind.INCIDENT, LinkKind.PROPERTY}
-"""The links that every rule must have; published incidents do not touch every rule, and what a
-property checks a marked test runs."""
+"""The links that every rule must have.
+
+Incidents do not cover every rule, and properties are run by marked tests.
+"""
 
 PENDING: Mapping[tuple[RuleID, LinkKind], str] = MappingProxyType({})
-"""The links that later issues fill, each with the issue and the reason: the one visible place."""
+"""Required links that are known to be missing, each with the reason."""

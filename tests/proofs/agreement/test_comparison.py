@@ -1,4 +1,4 @@
-"""Model and transition system agree on every state of every carrier, in both directions."""
+"""The model and the transition system agree in both directions in every finite scope."""
 
 from dataclasses import replace
 

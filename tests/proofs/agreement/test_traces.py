@@ -1,4 +1,4 @@
-"""A run of the transition system is retold as a trace of the model, or said not to be one."""
+"""Converting runs of the transition system to traces of the reference model."""
 
 import pytest
 

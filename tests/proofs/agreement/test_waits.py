@@ -1,4 +1,4 @@
-"""A state of the calls is stuck exactly if the graph of who waits for whom has a closed cycle."""
+"""A state of the `calls` system is deadlocked exactly if its wait-for graph has a closed cycle."""
 
 from functools import cache
 from itertools import product

@@ -1,8 +1,7 @@
-"""Agreement on waiting: the transition system of calls against the wait-for graph of the model.
+"""Compare deadlock in the `calls` system with cycles in the model's wait-for graph.
 
-The transition system knows no graph: a state of it is stuck if some code will never be answered,
-whatever else happens. The graph knows no steps: it has a closed cycle or not. On every reachable
-state of a small scope the two must say the same (CKPT-NOT-PASSED-TO-DLL).
+A system state is deadlocked if some control code can never return. The two criteria must agree on
+every reachable state of a small scope (CKPT-NOT-PASSED-TO-DLL).
 """
 
 from collections.abc import Iterator, Mapping

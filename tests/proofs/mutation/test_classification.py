@@ -1,4 +1,4 @@
-"""Every fate that a mutant can have, on a system whose mutants are known."""
+"""Each mutant outcome, tested on a small system whose mutants are known."""
 
 import pytest
 

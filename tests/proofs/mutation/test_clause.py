@@ -1,4 +1,4 @@
-"""A clause as a straight-line program says what the clause says."""
+"""The straight-line form of a clause is equivalent to the clause."""
 
 import pytest
 import z3

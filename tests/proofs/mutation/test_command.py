@@ -1,4 +1,4 @@
-"""`python -m clusckpt_proofs.mutation` prints the score, and its status says how it is."""
+"""The output and exit status of `python -m clusckpt_proofs.mutation`."""
 
 import json
 import sys

@@ -1,4 +1,4 @@
-"""The reference model notices a slip in a clause on a small carrier, and nothing in the clause."""
+"""The reference model disagrees with mutants in a finite scope, but not with the original."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""A mutant is equivalent only if that is proved; what is proved of it is of its relation."""
+"""A mutant counts as equivalent only if its relation is proved equal to the original's."""
 
 import pytest
 import z3

@@ -1,4 +1,4 @@
-"""In a finite instance a clause comes to what the compiled clauses and the solver say."""
+"""The finite interpretation of a clause agrees with the compiled clauses and the solver."""
 
 from typing import Any
 

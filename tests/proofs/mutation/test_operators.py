@@ -1,4 +1,4 @@
-"""Each operator makes the slips that it is for, and no others."""
+"""Each mutation operator generates exactly its intended mutants."""
 
 from typing import Any
 

@@ -1,4 +1,4 @@
-"""The report says of every mutant that was not killed why, and counts the others."""
+"""The report explains every mutant that was not killed, and counts the others."""
 
 from io import StringIO
 

@@ -1,4 +1,4 @@
-"""A small system whose mutants are known: lamps that are lit, and a record of who ever was."""
+"""A toy system with known mutants: lamps, and a history of which were ever lit."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass

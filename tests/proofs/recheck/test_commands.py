@@ -1,4 +1,4 @@
-"""Only commands that declare, assert and ask reach a solver."""
+"""Only declarations, assertions and `(check-sat)` are passed to a solver."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""What is called for beyond claims is what the engine shows, worked out without it."""
+"""The independently derived extra obligations match those of the engine."""
 
 import pytest
 

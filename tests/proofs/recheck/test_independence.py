@@ -1,4 +1,4 @@
-"""The re-check shares nothing with the engine that wrote what it checks."""
+"""The re-check does not import the proof engine."""
 
 import ast
 import subprocess

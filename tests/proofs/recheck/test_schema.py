@@ -1,4 +1,4 @@
-"""The published schema of certificates is the one that the structures come to."""
+"""The committed certificate schema matches the structures."""
 
 import json
 

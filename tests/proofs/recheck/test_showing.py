@@ -1,4 +1,4 @@
-"""Runs are executed again, and a run that is not what it says is told from one that is."""
+"""The re-check executes runs, and rejects those that do not demonstrate their claim."""
 
 from collections.abc import Callable
 

@@ -1,6 +1,6 @@
-"""The certificates of a whole reading, checked again by both solvers; and what is not as it says.
+"""Re-check all certificates of one reading with both solvers, and detect tampering.
 
-Everything is written once. What is planted is planted in a copy, or in the manifest alone.
+The certificates are written once. Faults are planted in a copy, or only in the manifest.
 """
 
 import os

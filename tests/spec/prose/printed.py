@@ -1,5 +1,5 @@
 # ruff: noqa: RUF001 - what is expected is written in the notation that is tested
-"""Clauses as they are printed, word for word."""
+"""The expected text of some printed clauses."""
 
 WRITE = """\
 write(node : Node, key : Key, data : Data)

@@ -1,5 +1,5 @@
 # ruff: noqa: RUF001 - what is expected is written in the notation that is tested
-"""Notation: it says what the term says, no more and no less, and reads like a paper."""
+"""The printed notation is readable and equivalent to the Z3 terms."""
 
 import operator
 import re

@@ -1,4 +1,4 @@
-"""What tests of the small systems share: other readings, and actions with another clause."""
+"""Modified readings and actions for the tests of the `lists` and `containers` systems."""
 
 from collections.abc import Callable
 from dataclasses import replace

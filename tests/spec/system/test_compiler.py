@@ -1,4 +1,4 @@
-"""The clauses that are proved are the clauses that are run."""
+"""The compiled clauses agree with the Z3 terms that are proved."""
 
 import random
 from itertools import product

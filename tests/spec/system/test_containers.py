@@ -1,4 +1,4 @@
-"""Key containers: copied at an add, restored before online, never watched; bugs are refuted."""
+"""The `containers` system: capture at add, restore before online, and detection of bugs."""
 
 import pytest
 from z3 import And, BoolVal, If, Not, Or

@@ -1,4 +1,4 @@
-"""Lists: names without case, the alias of the 32-bit view, answers, and bugs that are refuted."""
+"""The `lists` system: case-insensitive names, 32-bit aliases, results and detection of bugs."""
 
 import pytest
 

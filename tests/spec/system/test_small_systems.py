@@ -1,4 +1,4 @@
-"""The small systems of lists and of key containers: proved, with needed premises."""
+"""The claims of the `lists` and `containers` systems hold, and their premises are necessary."""
 
 import pytest
 

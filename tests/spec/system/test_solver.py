@@ -1,4 +1,4 @@
-"""Questions to z3: the answer is its own, and Ctrl-C ends them."""
+"""The interruptible check returns Z3's result, and Ctrl-C stops it."""
 
 import subprocess
 import sys

@@ -1,4 +1,4 @@
-"""History records and never steers; every clause cites a rule and says what it does."""
+"""No action depends on a history variable, and every clause has a rule and a description."""
 
 import pytest
 

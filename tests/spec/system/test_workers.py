@@ -1,4 +1,4 @@
-"""Worker processes: a crash is an error, and nobody is left behind."""
+"""A crashed worker process raises an error, and no process is left running."""
 
 import multiprocessing
 import os
