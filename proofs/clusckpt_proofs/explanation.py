@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 from clusckpt_proofs.decode import differences, element_name, instance_name
 from clusckpt_proofs.obligation import Obligation, Result
-from clusckpt_proofs.recheck.execution import Executed, executed, named
+from clusckpt_proofs.recheck.execution import Execution, execute, find_named
 from clusckpt_proofs.recheck.records import Applies, Breaks, Happens, Met, Run, Stuck
 from clusckpt_spec.register import RULES
 from clusckpt_spec.system.clause import ActionTheorem, StepTheorem
@@ -41,36 +41,36 @@ def explained(obligation: Obligation) -> Explanation:
     if answer.run is None:
         says = answer.story or ("Proved for any number of nodes, resources and keys.",)
         return Explanation(obligation.name, answer.result, rules, says, (), "")
-    execution = executed(answer.run)
+    execution = execute(answer.run)
     says, ending = _statement_and_ending(execution, answer.run)
     rows = (_start_row(execution, answer.run), *_step_rows(execution))
     return Explanation(obligation.name, answer.result, rules, says, rows, ending)
 
 
-def _step_rows(execution: Executed) -> Iterator[Row]:
+def _step_rows(execution: Execution) -> Iterator[Row]:
     for number, instance in enumerate(execution.schedule, start=1):
         before, after = execution.states[number - 1 : number + 1]
         changes = tuple(differences(execution.program, before, after)) or ("no change",)
         yield Row(f"{number}. {instance_name(execution.program, instance)}", changes)
 
 
-def _start_row(execution: Executed, run: Run) -> Row:
+def _start_row(execution: Execution, run: Run) -> Row:
     """Describe the first state. For a counterexample to induction, list the relevant facts."""
     if run.start == "initial":
         return Row("start", ("an initial state",))
     if not isinstance(run.shows, Breaks):
         return Row("start", ("a state that satisfies all invariants",))
-    claim = named(run.shows.invariant, execution.program.specification.invariants)
+    claim = find_named(run.shows.invariant, execution.program.specification.invariants)
     symbols = mentioned(claim.formula(execution.program.state))
     return Row("start", tuple(facts(execution.program, execution.states[0], symbols)))
 
 
-def _statement_and_ending(execution: Executed, run: Run) -> tuple[tuple[str, ...], str]:
+def _statement_and_ending(execution: Execution, run: Run) -> tuple[tuple[str, ...], str]:
     """Return the statement of the obligation, and a sentence on what the run demonstrates."""
     specification = execution.program.specification
     match run.shows:
         case Breaks(invariant=name, without=premise):
-            claim = named(name, specification.invariants)
+            claim = find_named(name, specification.invariants)
             dropped = (
                 f"Without the premise {premise!r}, the invariant is violated:"
                 if premise
@@ -78,20 +78,22 @@ def _statement_and_ending(execution: Executed, run: Run) -> tuple[tuple[str, ...
             )
             return (claim.purpose, dropped), f"The final state violates {name}."
         case Happens(action=name, step=step):
-            return (named(name, specification.actions).purpose,), f"Step {step} executes {name}."
+            return (
+                find_named(name, specification.actions).purpose,
+            ), f"Step {step} executes {name}."
         case Met(invariant=name, step=step):
-            purpose = named(name, specification.invariants).purpose
+            purpose = find_named(name, specification.invariants).purpose
             return (purpose,), f"All premises of {name} hold after step {step}."
         case Applies(theorem=name, step=step):
             theorems: tuple[ActionTheorem | StepTheorem, ...] = (
                 *specification.theorems,
                 *specification.step_theorems,
             )
-            purpose = named(name, theorems).purpose
+            purpose = find_named(name, theorems).purpose
             return (purpose,), f"All premises of {name} hold in step {step}."
         case Stuck(action=name):
             return (
-                named(name, specification.actions).purpose,
+                find_named(name, specification.actions).purpose,
             ), f"The action {name} is not enabled in the final state."
 
 

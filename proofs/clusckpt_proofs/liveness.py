@@ -13,7 +13,7 @@ from clusckpt_proofs.obligation import Kind, Obligation, Refutation
 from clusckpt_proofs.unbounded import proof
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
-from clusckpt_spec.system.clause import Action, Step, equalities
+from clusckpt_spec.system.clause import Action, Transition, equalities
 from clusckpt_spec.system.progress import PROGRESS, Progress
 from clusckpt_spec.system.symbols import unbounded
 from clusckpt_spec.system.system import Specification, TransitionSystem
@@ -56,7 +56,7 @@ class _LivenessProof:
         waiting = self.progress.waiting(self.system.before, *self.elements)
         return [*self.system.axioms.values(), self.system.invariant, waiting]
 
-    def _helpful_step(self) -> Step:
+    def _helpful_step(self) -> Transition:
         helpful = self.progress.helpful
         return helpful.clause(self.system.before, *self.elements[: len(helpful.parameters)])
 

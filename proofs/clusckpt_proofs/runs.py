@@ -4,7 +4,7 @@ from collections.abc import Iterable
 from dataclasses import asdict
 from typing import Literal
 
-from clusckpt_proofs.recheck.records import Run, Shown, Sizes, Step
+from clusckpt_proofs.recheck.records import Run, RunClaim, RunStep, Sizes
 from clusckpt_spec.system.compiler import Concrete, Instance, Program
 
 
@@ -12,7 +12,7 @@ def record_run(
     program: Program,
     state: Concrete,
     schedule: Iterable[Instance],
-    shows: Shown,
+    shows: RunClaim,
     *,
     start: Literal["initial", "promised"] = "initial",
 ) -> Run:
@@ -29,6 +29,6 @@ def record_run(
         rigid=dict(program.rigid),
         state={entry.name: table for entry, table in zip(program.symbols, state, strict=True)},
         start=start,
-        steps=tuple(Step(action=name, elements=elements) for name, elements in schedule),
+        steps=tuple(RunStep(action=name, elements=elements) for name, elements in schedule),
         shows=shows,
     )

@@ -15,7 +15,7 @@ from clusckpt_proofs.obligation import Kind, Obligation
 from clusckpt_proofs.unbounded import proof
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
-from clusckpt_spec.system.clause import Step, equalities
+from clusckpt_spec.system.clause import Transition, equalities
 from clusckpt_spec.system.collision import COLLISION_RULE, MOVERS, Collision
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import declare, unbounded
@@ -53,7 +53,7 @@ class _ScheduleProof:
         return [declare(State, sorts, reading, f"_{index}" if index else "") for index in numbers]
 
     @cached_property
-    def steps(self) -> list[Step]:
+    def steps(self) -> list[Transition]:
         """The clause of each step, applied to its pre-state."""
         elements = self.collision.elements
         return [

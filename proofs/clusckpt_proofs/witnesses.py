@@ -8,7 +8,7 @@ import z3
 
 from clusckpt_proofs.decode import element_name, instance_name
 from clusckpt_proofs.obligation import Answer, Kind, Obligation, Result
-from clusckpt_proofs.recheck.records import Applies, Happens, Met, Shown, Stuck
+from clusckpt_proofs.recheck.records import Applies, Happens, Met, RunClaim, Stuck
 from clusckpt_proofs.runs import record_run
 from clusckpt_proofs.small_witness_runs import (
     container_program,
@@ -61,7 +61,7 @@ class WitnessRun:
         """The states of the run, including the initial state."""
         return run(self.program, self._start, self.schedule)
 
-    def answer(self, shows: Shown, message: str) -> Answer:
+    def answer(self, shows: RunClaim, message: str) -> Answer:
         """Return a `holds` answer with this run as its evidence."""
         run = record_run(self.program, self._start, self.schedule, shows)
         return Answer(Result.HOLDS, (message,), run)

@@ -11,7 +11,7 @@ from clusckpt_proofs.unbounded import unbounded_obligations
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
-from clusckpt_spec.system.clause import Action, Step
+from clusckpt_spec.system.clause import Action, Transition
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.terms import Term
 from tests.undecided import undecided
@@ -102,7 +102,7 @@ def test_only_one_rule() -> None:
     assert all(RuleID.NOT_PASSED_TO_DLL in one.rules for one in chosen)
 
 
-def _broken(name: str, clause: Callable[..., Step]) -> list[Verdict]:
+def _broken(name: str, clause: Callable[..., Transition]) -> list[Verdict]:
     """The step verdicts of one action, with its clause replaced."""
 
     def swapped(action: Action) -> Action:
@@ -119,10 +119,10 @@ def test_a_broken_action_is_not_proved(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(unbounded, "TIMEOUT_MILLISECONDS", 1_500)
     delete = next(one for one in CHECKPOINTS.actions if one.name == "delete")
 
-    def keeping(s: State, resource: Term) -> Step:
+    def keeping(s: State, resource: Term) -> Transition:
         step = delete.clause(s, resource)
         kept = step.after.updated(checkpoint=s.checkpoint, stored=s.stored, copy=s.copy)
-        return Step(step.guard, kept)
+        return Transition(step.guard, kept)
 
     wanting = {
         one.name.split("/")[3]: one for one in _broken("delete", keeping) if one.result != "holds"

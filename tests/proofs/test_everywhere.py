@@ -10,7 +10,7 @@ from clusckpt_proofs.unbounded import check_unsat, step_theorem_obligations
 from clusckpt_spec.readings import LIVE_PAIR, MSCS_PAGE, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.system.actions.ownership import join
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
-from clusckpt_spec.system.clause import Action, Step, action
+from clusckpt_spec.system.clause import Action, Transition, action
 from clusckpt_spec.system.independence import independent, twin
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import OFFLINE, ONLINE, declare, unbounded
@@ -40,33 +40,33 @@ def test_each_speaks_of_every_action_but_its_exceptions() -> None:
 
 
 @action(node="node", key="key", resource="resource")
-def mixed_up(s: State, node: Term, key: Term, resource: Term) -> Step:
+def mixed_up(s: State, node: Term, key: Term, resource: Term) -> Transition:
     """One key of every copy of a resource is taken from any node."""
 
     def taken(r: Term, p: Term, k: Term) -> Term:
         return z3.If(z3.And(r == resource, k == key), s.registry(node, k), s.copy(r, p, k))
 
-    return Step(z3.BoolVal(val=True), s.updated(copy=taken))
+    return Transition(z3.BoolVal(val=True), s.updated(copy=taken))
 
 
 @action(node="node", key="key")
-def wiped(s: State, node: Term, key: Term) -> Step:
+def wiped(s: State, node: Term, key: Term) -> Transition:
     """The cluster service empties any key of any node."""
 
     def emptied(n: Term, k: Term) -> Term:
         return z3.If(z3.And(n == node, k == key), s.empty(), s.registry(n, k))
 
-    return Step(z3.BoolVal(val=True), s.updated(registry=emptied))
+    return Transition(z3.BoolVal(val=True), s.updated(registry=emptied))
 
 
 @action(resource="resource")
-def jumped(s: State, resource: Term) -> Step:
+def jumped(s: State, resource: Term) -> Transition:
     """A resource that is offline is online at once."""
 
     def online(r: Term) -> Term:
         return z3.If(r == resource, ONLINE, s.status(r))
 
-    return Step(s.status(resource) == OFFLINE, s.updated(status=online))
+    return Transition(s.status(resource) == OFFLINE, s.updated(status=online))
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE", "CKPT-TREE-REPLACED", "CKPT-OFFLINE-OVERWRITTEN")

@@ -12,7 +12,7 @@ from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
-from clusckpt_spec.system.clause import Step, action
+from clusckpt_spec.system.clause import Transition, action
 from clusckpt_spec.system.progress import captured_in_the_end, captures_eventually
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import bound, unbounded
@@ -50,7 +50,7 @@ def test_every_premise_of_the_fairness_rule_holds() -> None:
 
 
 @action(resource="resource", root="key")
-def forgets(s: State, resource: Term, root: Term) -> Step:
+def forgets(s: State, resource: Term, root: Term) -> Transition:
     """A change that waits is forgotten."""
 
     def kept(r: Term, p: Term) -> Term:
@@ -58,7 +58,7 @@ def forgets(s: State, resource: Term, root: Term) -> Step:
 
     # One resource and one key: the solver finds a counterexample of this size at once.
     r, p = *bound(s, "resource", "r"), *bound(s, "key", "p")
-    return Step(z3.ForAll([r, p], z3.And(r == resource, p == root)), s.updated(dirty=kept))
+    return Transition(z3.ForAll([r, p], z3.And(r == resource, p == root)), s.updated(dirty=kept))
 
 
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")

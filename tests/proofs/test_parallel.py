@@ -13,7 +13,7 @@ from clusckpt_spec.register import RuleID
 ONLY = RuleID.NOT_PASSED_TO_DLL
 
 
-def _told(verdicts: list[Verdict]) -> list[tuple[object, ...]]:
+def _comparable(verdicts: list[Verdict]) -> list[tuple[object, ...]]:
     return [(one.name, one.kind, one.rules, one.result) for one in verdicts]
 
 
@@ -24,7 +24,7 @@ def test_processes_change_nothing() -> None:
     shared = list(prove(readings, ONLY, jobs=2))
 
     assert alone
-    assert _told(shared) == _told(alone)
+    assert _comparable(shared) == _comparable(alone)
 
 
 def test_progress_is_told() -> None:

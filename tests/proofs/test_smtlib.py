@@ -3,8 +3,8 @@
 import pytest
 import z3
 
-from clusckpt_proofs.recheck.solvers import refusal
-from clusckpt_proofs.recheck.statement import same
+from clusckpt_proofs.recheck.solvers import unsafe_reason
+from clusckpt_proofs.recheck.statement import same_structure
 from clusckpt_proofs.smtlib import text
 from clusckpt_proofs.unbounded import unbounded_obligations
 from clusckpt_spec.readings import MSCS_PAGE
@@ -35,12 +35,12 @@ def test_text_is_read_back() -> None:
         read = z3.parse_smt2_string(text(terms, "unsat"), ctx=z3.Context())
 
         assert len(read) == len(terms)
-        assert all(same(one, term) for one, term in zip(read, terms, strict=True))
+        assert all(same_structure(one, term) for one, term in zip(read, terms, strict=True))
 
 
 def test_texts_are_let_through() -> None:
     """No text that is written is refused before a solver sees it."""
-    assert [refusal(text(terms, "unsat")) for terms in _some()] == [None] * len(_some())
+    assert [unsafe_reason(text(terms, "unsat")) for terms in _some()] == [None] * len(_some())
 
 
 def test_variables_of_one_name_are_told_apart() -> None:

@@ -5,7 +5,7 @@ and the witnesses executed on the reference model. Start reading at `designs`, t
 Other packages may use the names in `__all__`.
 """
 
-from clusckpt_proofs.exactness.comparison import EXACT_READINGS, Compared, compared
+from clusckpt_proofs.exactness.comparison import EXACT_READINGS, DesignComparison, compare_design
 from clusckpt_proofs.exactness.designs import Design, Naming, designs
 
-__all__ = ["EXACT_READINGS", "Compared", "Design", "Naming", "compared", "designs"]
+__all__ = ["EXACT_READINGS", "Design", "DesignComparison", "Naming", "compare_design", "designs"]

@@ -9,8 +9,8 @@ from rich.console import Console
 from rich.progress import Progress
 from rich.table import Table
 
-from clusckpt_proofs.exactness import EXACT_READINGS, Compared
-from clusckpt_proofs.exactness.batches import all_portions, portion
+from clusckpt_proofs.exactness import EXACT_READINGS, DesignComparison
+from clusckpt_proofs.exactness.batches import compare_batch, plan_batches
 from clusckpt_spec.system.workers import in_parallel
 
 DESCRIPTION = """Check that the collision analysis is exact on small designs. For every design with
@@ -24,37 +24,37 @@ NAMES = [reading.name for reading in EXACT_READINGS]
 
 def main(arguments: Sequence[str] | None = None) -> int:
     """Compare all designs, print a table and return the exit status."""
-    chosen = _parser().parse_args(arguments)
+    options = _parser().parse_args(arguments)
     console, terminal = Console(), Console(stderr=True)
-    portions = all_portions(chosen.reading)
-    found: list[Compared] = []
+    batches = plan_batches(options.reading)
+    results: list[DesignComparison] = []
     with Progress(console=terminal, transient=True, disable=not terminal.is_terminal) as progress:
-        task = progress.add_task("designs", total=len(portions))
-        for _, some in in_parallel(portion, portions, chosen.jobs):
-            found += some
+        task = progress.add_task("designs", total=len(batches))
+        for _, batch_results in in_parallel(compare_batch, batches, options.jobs):
+            results += batch_results
             progress.advance(task)
-    console.print(table(chosen.reading, found))
-    for one in found:
-        if not one.agrees:
-            console.print(f"disagreement under {one.reading}: {one}", markup=False)
-    return 0 if all(one.agrees for one in found) else 1
+    console.print(table(options.reading, results))
+    for result in results:
+        if not result.agrees:
+            console.print(f"disagreement under {result.reading}: {result}", markup=False)
+    return 0 if all(result.agrees for result in results) else 1
 
 
-def table(names: Sequence[str], found: Sequence[Compared]) -> Table:
+def table(names: Sequence[str], results: Sequence[DesignComparison]) -> Table:
     """Return a table of the designs, data losses, states and disagreements for each reading."""
-    shown = Table("reading", "designs", "flagged", "reachable", "executed", "states", "disagree")
+    summary = Table("reading", "designs", "flagged", "reachable", "executed", "states", "disagree")
     for name in names:
-        own = [one for one in found if one.reading == name]
-        shown.add_row(
+        own = [result for result in results if result.reading == name]
+        summary.add_row(
             name,
             str(len(own)),
-            str(sum(bool(one.flagged) for one in own)),
-            str(sum(bool(one.lost) for one in own)),
-            str(sum(bool(one.executed) for one in own)),
-            str(sum(one.states for one in own)),
-            str(sum(not one.agrees for one in own)),
+            str(sum(bool(result.flagged) for result in own)),
+            str(sum(bool(result.lost) for result in own)),
+            str(sum(bool(result.executed) for result in own)),
+            str(sum(result.states for result in own)),
+            str(sum(not result.agrees for result in own)),
         )
-    return shown
+    return summary
 
 
 def _parser() -> argparse.ArgumentParser:

@@ -29,7 +29,7 @@ it needs one more node. For these products a finding means that data can be lost
 necessarily with two nodes.
 """
 
-_LIFE = frozenset(
+_LIFECYCLE_ACTIONS = frozenset(
     {
         "capture",
         "begin_online",
@@ -48,11 +48,11 @@ _LIFE = frozenset(
 """The actions that are explored. Checkpoint lists do not change."""
 
 _EMPTY = 1
-_LATER = CaptureDelayPasses()
+_CAPTURE_DELAY = CaptureDelayPasses()
 
 
 @dataclass(frozen=True)
-class Compared:
+class DesignComparison:
     """The resources that lose data according to each method, and the number of states searched."""
 
     design: Design
@@ -68,23 +68,23 @@ class Compared:
         return self.flagged == self.lost == self.executed
 
 
-def compared(design: Design, reading: Reading) -> Compared:
+def compare_design(design: Design, reading: Reading) -> DesignComparison:
     """Run the analysis, the transition system and the reference model on a design."""
-    reached = _Reached(design, reading)
-    return Compared(
+    search = _StateSearch(design, reading)
+    return DesignComparison(
         design,
         reading.name,
         flagged(design),
-        frozenset(RESOURCES[number] for number in reached.losers),
+        frozenset(RESOURCES[number] for number in search.losers),
         executed(design, reading),
-        len(reached.states),
+        len(search.states),
     )
 
 
 def flagged(design: Design) -> frozenset[str]:
     """Return the resources for which the analysis reports a conflict."""
     conflicts = find_conflicts(design.cluster).conflicts
-    return frozenset(name for one in conflicts for name in one.resources)
+    return frozenset(name for conflict in conflicts for name in conflict.resources)
 
 
 def executed(design: Design, reading: Reading) -> frozenset[str]:
@@ -93,21 +93,25 @@ def executed(design: Design, reading: Reading) -> frozenset[str]:
     lost: set[str] = set()
     for conflict in find_conflicts(cluster).conflicts:
         roles = cast(cluster, conflict)
-        if any(_is_lost(state, roles) for state in _ends(cluster, roles, rules)):
+        if any(_is_lost(state, roles) for state in _final_states(cluster, roles, rules)):
             lost |= {roles.replaced.resource, roles.replacing.resource}
     return frozenset(lost)
 
 
-def _ends(cluster: Cluster, roles: Roles, rules: Rulebook) -> set[ClusterState]:
+def _final_states(cluster: Cluster, roles: Roles, rules: Rulebook) -> set[ClusterState]:
     """Return the possible final states, if every event succeeds and every capture completes.
 
     There can be several, because some captures are optional.
     """
     states = {initial_state(opening(cluster, roles))}
     for event in schedule(roles):
-        followed = {one for state in states for one in step(state, event, rules)}
-        done = {one.state for one in followed if one.status is Status.ERROR_SUCCESS}
-        states = {one.state for state in done for one in step(state, _LATER, rules)}
+        outcomes = {outcome for state in states for outcome in step(state, event, rules)}
+        succeeded = {
+            outcome.state for outcome in outcomes if outcome.status is Status.ERROR_SUCCESS
+        }
+        states = {
+            outcome.state for state in succeeded for outcome in step(state, _CAPTURE_DELAY, rules)
+        }
     return states
 
 
@@ -116,11 +120,13 @@ def _is_lost(state: ClusterState, roles: Roles) -> bool:
     now = seen(state, roles)
     kind = roles.key.root.kind
     part = Part.REGISTRY if kind is CheckpointKind.REGISTRY else Part.CONTAINER
-    found = now[part, roles.node] == left_by(roles.replacing)
-    return found and now[Part.STATE, roles.replaced.resource] == state_label(ResourceState.ONLINE)
+    has_foreign_data = now[part, roles.node] == left_by(roles.replacing)
+    return has_foreign_data and now[Part.STATE, roles.replaced.resource] == state_label(
+        ResourceState.ONLINE
+    )
 
 
-class _Reached:
+class _StateSearch:
     """An exhaustive search of the transition system that records which resources lose data."""
 
     def __init__(self, design: Design, reading: Reading) -> None:
@@ -154,7 +160,9 @@ class _Reached:
     @cached_property
     def instances(self) -> list[Instance]:
         """The action instances to explore."""
-        return [one for one in self.program.instances if one[0] in _LIFE]
+        return [
+            instance for instance in self.program.instances if instance[0] in _LIFECYCLE_ACTIONS
+        ]
 
     def _start(self) -> Concrete:
         """Return the state in which all keys exist and each resource is offline with its copies."""
@@ -184,10 +192,10 @@ class _Reached:
         return row
 
     def _visit(self) -> None:
-        waiting = [self._start()]
-        self.states.update(waiting)
-        while waiting:
-            state = waiting.pop()
+        stack = [self._start()]
+        self.states.update(stack)
+        while stack:
+            state = stack.pop()
             for instance in self.instances:
                 after = self.program.step(state, instance)
                 if after is None:
@@ -196,7 +204,7 @@ class _Reached:
                     self.losers.update(self._losers(state, *instance[1]))
                 if after not in self.states:
                     self.states.add(after)
-                    waiting.append(after)
+                    stack.append(after)
 
     def _losers(self, state: Concrete, restored: int, root: int) -> list[int]:
         """Return the online resources whose trees are overwritten by this restore."""
@@ -211,6 +219,6 @@ class _Reached:
             and any(self._overlap(root, own) for own in self.design.roots[number])
         ]
 
-    def _overlap(self, one: int, other: int) -> bool:
+    def _overlap(self, root: int, other: int) -> bool:
         under = self.design.forest.under
-        return under(one, other) or under(other, one)
+        return under(root, other) or under(other, root)

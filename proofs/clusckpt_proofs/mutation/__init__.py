@@ -6,7 +6,7 @@ clusckpt_proofs.mutation` prints the score. Other packages may use the names in 
 """
 
 from clusckpt_proofs.mutation.classification import Fate
-from clusckpt_proofs.mutation.score import Score, scored
-from clusckpt_proofs.mutation.tasks import Task, planned
+from clusckpt_proofs.mutation.score import Score, run_mutation_tests
+from clusckpt_proofs.mutation.tasks import Task, plan_tasks
 
-__all__ = ["Fate", "Score", "Task", "planned", "scored"]
+__all__ = ["Fate", "Score", "Task", "plan_tasks", "run_mutation_tests"]

@@ -6,10 +6,10 @@ from enum import StrEnum
 from functools import cached_property
 
 from clusckpt_proofs.mutation.clause import Clause
-from clusckpt_proofs.mutation.disagreement import Grounds
+from clusckpt_proofs.mutation.disagreement import AgreementCheck
 from clusckpt_proofs.mutation.equivalence import equivalent
 from clusckpt_proofs.mutation.finite import Case
-from clusckpt_proofs.mutation.harness import Bench
+from clusckpt_proofs.mutation.harness import Harness
 from clusckpt_proofs.mutation.mutants import Mutant
 
 _UNDECIDED = "no difference was found, but equivalence was not proved"
@@ -33,7 +33,7 @@ class Fate(StrEnum):
 
 
 @dataclass(frozen=True)
-class Judgement:
+class Classification:
     """The outcome for a mutant, with its evidence.
 
     `killers` are the claims that fail. `carrier` names a scope in which the reference model
@@ -60,45 +60,47 @@ class Judgement:
 
 
 @dataclass
-class Judge:
+class Classifier:
     """Classifies the mutants of one action. `wide` is a larger scope for undecided mutants.
 
     Unless `thorough` is set, no failing claim is sought for a mutant that is already killed.
     """
 
-    bench: Bench
-    wide: Bench | None = None
+    bench: Harness
+    wide: Harness | None = None
     thorough: bool = True
     timeout_milliseconds: int = 10_000
 
-    def judgement(self, mutant: Mutant) -> Judgement:
+    def classify(self, mutant: Mutant) -> Classification:
         """Classify a mutant. A solver timeout makes it unknown."""
         try:
-            return self._judged(mutant)
+            return self._classify(mutant)
         except TimeoutError as timeout:
-            return Judgement(mutant, Fate.UNKNOWN, reason=f"the solver returned unknown: {timeout}")
+            return Classification(
+                mutant, Fate.UNKNOWN, reason=f"the solver returned unknown: {timeout}"
+            )
 
-    def _judged(self, mutant: Mutant) -> Judgement:
-        moments = self.bench.off_witness_run(mutant.clause)
+    def _classify(self, mutant: Mutant) -> Classification:
+        moments = self.bench.disabled_witness_steps(mutant.clause)
         killers = self.bench.known_broken(mutant.clause)
-        carrier = None if killers else self._grounds.disagreement(mutant.clause)
+        carrier = None if killers else self._agreement.disagreement(mutant.clause)
         case = None
         if not killers and not moments and carrier is None:
             case = _difference(self.bench, mutant.clause)
             if case is None and self._equivalent(mutant):
-                return Judgement(mutant, Fate.EQUIVALENT)
+                return Classification(mutant, Fate.EQUIVALENT)
             if case is None and self.wide is not None:
                 case = _difference(self.wide, mutant.clause)
             if case is None:
-                return Judgement(mutant, Fate.UNKNOWN, reason=_UNDECIDED)
-        noticed = carrier is not None or len(moments) == len(self.bench.witness_runs) > 0
-        if not killers and (self.thorough or not noticed):
+                return Classification(mutant, Fate.UNKNOWN, reason=_UNDECIDED)
+        killed = carrier is not None or len(moments) == len(self.bench.witness_runs) > 0
+        if not killers and (self.thorough or not killed):
             killers = self._killers(mutant.clause)
-        return Judgement(mutant, Fate.SURVIVED, killers, carrier, moments, case)
+        return Classification(mutant, Fate.SURVIVED, killers, carrier, moments, case)
 
     @cached_property
-    def _grounds(self) -> Grounds:
-        return Grounds(self.bench.clause)
+    def _agreement(self) -> AgreementCheck:
+        return AgreementCheck(self.bench.clause)
 
     def _equivalent(self, mutant: Mutant) -> bool:
         bench = self.bench
@@ -112,13 +114,13 @@ class Judge:
                 return example.holding
         return ()
 
-    def _benches(self) -> Iterator[Bench]:
+    def _benches(self) -> Iterator[Harness]:
         yield self.bench
         if self.wide is not None:
             yield self.wide
 
 
-def _difference(bench: Bench, mutant: Clause) -> Case | None:
+def _difference(bench: Harness, mutant: Clause) -> Case | None:
     """Return a known or new case in which the mutant differs from the original, or None."""
     known = bench.known_differences(mutant)
     if known:

@@ -55,17 +55,17 @@ class Clause:
     @cached_property
     def live(self) -> frozenset[str]:
         """The names of the definitions that the post-state depends on."""
-        found: set[str] = set()
+        names: set[str] = set()
         for name in self.final.values():
-            found |= self.needed(name)
-        return frozenset(found)
+            names |= self.needed(name)
+        return frozenset(names)
 
     @cached_property
     def text(self) -> str:
         """The clause as text, which is equal for syntactically equal clauses."""
         parts = [
             self.guard.sexpr(),
-            *(f"{one.name} {one.body.sexpr()}" for one in self.definitions),
+            *(f"{entry.name} {entry.body.sexpr()}" for entry in self.definitions),
         ]
         return "\n".join([*parts, *(f"{symbol} {name}" for symbol, name in self.final.items())])
 
@@ -85,7 +85,7 @@ class Clause:
     def redefined(self, entry: Definition, body: Term) -> "Clause":
         """Return a copy of the clause with a new body for one update."""
         changed = replace(entry, body=body)
-        definitions = tuple(changed if one is entry else one for one in self.definitions)
+        definitions = tuple(changed if other is entry else other for other in self.definitions)
         return replace(self, definitions=definitions)
 
     def freed(self, symbol: str) -> "Clause":
@@ -93,14 +93,14 @@ class Clause:
         return replace(self, final={**self.final, symbol: symbol + FREE})
 
 
-def straight(system: TransitionSystem, action: Action) -> Clause:
+def straight_line(system: TransitionSystem, action: Action) -> Clause:
     """Return an action's clause as a straight-line program over `system.before`.
 
     >>> from clusckpt_spec.readings import MSCS_PAGE
     >>> from clusckpt_spec.system.calls import call_entry_point
     >>> from clusckpt_spec.system.calls import CALLS
     >>> from clusckpt_spec.system.symbols import unbounded
-    >>> clause = straight(TransitionSystem(CALLS, MSCS_PAGE, unbounded()), call_entry_point)
+    >>> clause = straight_line(TransitionSystem(CALLS, MSCS_PAGE, unbounded()), call_entry_point)
     >>> [(entry.name, entry.body) for entry in clause.definitions]
     [('runs.1', Or(runs(r), r == resource))]
     """
@@ -125,7 +125,9 @@ def _recording(state: Symbols, definitions: list[Definition]) -> Symbols:
             version = 1 + sum(entry.symbol == name for entry in definitions)
             previous = getattr(self, name)
             body = symbol(*bound)
-            declared = z3.Function(f"{name}.{version}", *(one.sort() for one in bound), body.sort())
+            declared = z3.Function(
+                f"{name}.{version}", *(variable.sort() for variable in bound), body.sort()
+            )
             definitions.append(Definition(name, declared.name(), bound, body, str(previous.name())))
             named[name] = declared
         return replace(self, **named)
@@ -143,21 +145,21 @@ def function_names(term: Term) -> frozenset[str]:
     >>> sorted(function_names(z3.Not(up(z3.Int("n")))))
     ['n', 'up']
     """
-    found: set[str] = set()
+    names: set[str] = set()
     seen: set[int] = set()
     pending = [term]
     while pending:
-        one = pending.pop()
-        if one.get_id() in seen:
+        subterm = pending.pop()
+        if subterm.get_id() in seen:
             continue
-        seen.add(one.get_id())
-        if z3.is_quantifier(one):
-            pending.append(one.body())
-        elif z3.is_app(one):
-            if one.decl().kind() == z3.Z3_OP_UNINTERPRETED:
-                found.add(str(one.decl().name()))
-            pending.extend(one.children())
-    return frozenset(found)
+        seen.add(subterm.get_id())
+        if z3.is_quantifier(subterm):
+            pending.append(subterm.body())
+        elif z3.is_app(subterm):
+            if subterm.decl().kind() == z3.Z3_OP_UNINTERPRETED:
+                names.add(str(subterm.decl().name()))
+            pending.extend(subterm.children())
+    return frozenset(names)
 
 
 @dataclass(frozen=True)
@@ -192,19 +194,19 @@ class Context:
         return (element for element in self.elements if str(element.sort()) == sort)
 
 
-def opened(term: Term, taken: tuple[Term, ...]) -> tuple[list[Term], Term]:
+def open_quantifier(term: Term, taken: tuple[Term, ...]) -> tuple[list[Term], Term]:
     """Return a quantifier's variables and body, renaming variables that clash with `taken`.
 
     >>> k = z3.Int("k")
-    >>> opened(z3.ForAll([k], k > 0), (k,))
+    >>> open_quantifier(z3.ForAll([k], k > 0), (k,))
     ([k'], k' > 0)
     """
-    names = {str(one) for one in taken}
+    names = {str(variable) for variable in taken}
     variables = []
-    for at in range(term.num_vars()):
-        name = str(term.var_name(at))
+    for index in range(term.num_vars()):
+        name = str(term.var_name(index))
         while name in names:
             name += "'"
         names.add(name)
-        variables.append(z3.Const(name, term.var_sort(at)))
+        variables.append(z3.Const(name, term.var_sort(index)))
     return variables, z3.substitute_vars(term.body(), *reversed(variables))

@@ -15,8 +15,8 @@ from clusckpt.cli.options import Format, FormatOption, OutputOption
 from clusckpt.cli.output import opened, write_json
 from clusckpt.files.errors import UnusableInput
 from clusckpt_proofs.mutation.report import document, show
-from clusckpt_proofs.mutation.score import Told, scored
-from clusckpt_proofs.mutation.tasks import planned
+from clusckpt_proofs.mutation.score import ProgressCallback, run_mutation_tests
+from clusckpt_proofs.mutation.tasks import plan_tasks
 from clusckpt_proofs.recheck.expectation import SPECIFICATIONS
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.system.workers import WorkerCrashed
@@ -76,14 +76,18 @@ def mutate(
     Exit status: 0 all mutants are killed or equivalent, 1 a mutant survived, 2 invalid input,
     3 none survived but some are unknown.
     """
-    _allowed("--reading", reading or [], list(READINGS))
-    known = {one.name: None for entry in SPECIFICATIONS.values() for one in entry.actions}
-    _allowed("--action", action or [], list(known))
+    _require_known("--reading", reading or [], list(READINGS))
+    known = {
+        known_action.name: None
+        for entry in SPECIFICATIONS.values()
+        for known_action in entry.actions
+    }
+    _require_known("--action", action or [], list(known))
     readings = [READINGS[name] for name in reading or READINGS]
-    chosen = planned(readings, action or (), sample=sample, seed=seed, quick=quick)
+    tasks = plan_tasks(readings, action or (), sample=sample, seed=seed, quick=quick)
     with opened(output) as console:
-        with _progress() as told:
-            score = scored(chosen, jobs=jobs, told=told)
+        with _progress() as report:
+            score = run_mutation_tests(tasks, jobs=jobs, progress=report)
         if form is Format.JSON:
             write_json(console, document(score, seed))
         else:
@@ -103,7 +107,7 @@ def main() -> None:
         sys.exit(_UNUSABLE if isinstance(fault, UnusableInput) else _UNKNOWN)
 
 
-def _allowed(option: str, chosen: list[str], allowed: list[str]) -> None:
+def _require_known(option: str, chosen: list[str], allowed: list[str]) -> None:
     for name in chosen:
         if name not in allowed:
             message = (
@@ -113,13 +117,13 @@ def _allowed(option: str, chosen: list[str], allowed: list[str]) -> None:
 
 
 @contextmanager
-def _progress() -> Iterator[Told]:
+def _progress() -> Iterator[ProgressCallback]:
     """Yield a callback that updates a progress bar on a terminal."""
     terminal = Console(stderr=True)
     with Progress(console=terminal, transient=True, disable=not terminal.is_terminal) as progress:
         bar = progress.add_task("preparing mutants", total=None)
 
-        def told(what: str, done: int, whole: int) -> None:
-            progress.update(bar, description=what, completed=done, total=whole)
+        def report(what: str, done: int, total: int) -> None:
+            progress.update(bar, description=what, completed=done, total=total)
 
-        yield told
+        yield report

@@ -32,7 +32,7 @@ class Algebra(Protocol):
 
 
 @dataclass(frozen=True)
-class Rows:
+class BitAlgebra:
     """Conditions as rows of bits, where bit `i` is the value in case `i`."""
 
     every: int
@@ -47,16 +47,16 @@ class Rows:
         row = self.every
         for part in parts:
             row &= part
-        return self._settled(row)
+        return self._simplify(row)
 
     def disjunction(self, parts: list[Condition]) -> Condition:
         """Return the cases in which some condition is true."""
         row = 0
         for part in parts:
             row |= part
-        return self._settled(row)
+        return self._simplify(row)
 
-    def _settled(self, row: int) -> Condition:
+    def _simplify(self, row: int) -> Condition:
         """Convert a constant row to a bool, so that evaluation can short-circuit."""
         if row == self.every:
             return True
@@ -64,7 +64,7 @@ class Rows:
 
 
 @dataclass(frozen=True)
-class Terms:
+class TermAlgebra:
     """Conditions as propositional Z3 terms.
 
     The terms are built with Z3's C API. `z3.And` checks the sort of every operand, which takes ten
@@ -154,14 +154,14 @@ class Logic:
             return chosen if test else other
         if isinstance(chosen, int) and chosen == other:
             return chosen
-        pairs = zip(spread(chosen, size), spread(other, size), strict=True)
-        return tuple(self.either(test, one, another) for one, another in pairs)
+        pairs = zip(one_hot(chosen, size), one_hot(other, size), strict=True)
+        return tuple(self.either(test, left, right) for left, right in pairs)
 
 
-def spread(choice: Choice, size: int) -> tuple[Condition, ...]:
+def one_hot(choice: Choice, size: int) -> tuple[Condition, ...]:
     """Return an element as a one-hot tuple of conditions.
 
-    >>> spread(1, 3)
+    >>> one_hot(1, 3)
     (False, True, False)
     """
     if isinstance(choice, int):

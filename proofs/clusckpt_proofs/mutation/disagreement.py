@@ -10,11 +10,11 @@ from dataclasses import dataclass
 from functools import cached_property, lru_cache
 
 from clusckpt_proofs.agreement import CARRIERS, Carrier, Reached, reached
-from clusckpt_proofs.mutation.clause import FREE, Clause, straight
+from clusckpt_proofs.mutation.clause import FREE, Clause, straight_line
 from clusckpt_proofs.mutation.conditions import Condition
 from clusckpt_proofs.mutation.evaluation import Reader, Value
-from clusckpt_proofs.mutation.finite import Case, places, rows, sizes
-from clusckpt_proofs.mutation.harness import same
+from clusckpt_proofs.mutation.finite import Case, argument_tuples, rows, sizes
+from clusckpt_proofs.mutation.harness import same_entry
 from clusckpt_proofs.mutation.interpretation import Interpretation
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.compiler import Concrete, Instance, Table
@@ -22,13 +22,13 @@ from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import Declaration, Role, declarations, unbounded
 from clusckpt_spec.system.system import TransitionSystem
 
-_HISTORY = {one.name for one in declarations(State) if one.role is Role.HISTORY}
+_HISTORY = {symbol.name for symbol in declarations(State) if symbol.role is Role.HISTORY}
 
 _reached = lru_cache(maxsize=None)(reached)
 
 
 @dataclass(frozen=True)
-class Ground:
+class ScopeCheck:
     """One action in one scope: every reachable state with every choice of arguments."""
 
     carrier: Carrier
@@ -44,18 +44,18 @@ class Ground:
         try:
             allowed = self._row(world.formula(mutant.guard))
             refused = self._row(original.formula(self.clause.guard)) & ~allowed
-            otherwise = self._row(self._otherwise(original, world)) & allowed
+            changed = self._row(self._post_state_differs(original, world)) & allowed
         except KeyError:
             return False
-        more = allowed & ~self._row(original.formula(self.clause.guard))
+        newly_enabled = allowed & ~self._row(original.formula(self.clause.guard))
         is_free = any(name.endswith(FREE) for name in mutant.final.values())
-        if self._done & (refused | (0 if is_free else otherwise)):
+        if self._done & (refused | (0 if is_free else changed)):
             return True
         if self.carrier.only_forward or self.clause.action.name in self.carrier.missing_actions:
             return False
         return any(
-            self._after(world, at) not in self._reached.successors[self._steps[at][0]]
-            for at in _numbers(more | otherwise)
+            self._after(world, index) not in self._reached.successors[self._steps[index][0]]
+            for index in _set_bits(newly_enabled | changed)
         )
 
     @cached_property
@@ -65,14 +65,14 @@ class Ground:
     @cached_property
     def _steps(self) -> list[tuple[Concrete, Instance]]:
         name = self.clause.action.name
-        instances = [one for one in self.carrier.program.instances if one[0] == name]
-        return [(state, one) for state in self._reached.successors for one in instances]
+        instances = [instance for instance in self.carrier.program.instances if instance[0] == name]
+        return [(state, instance) for state in self._reached.successors for instance in instances]
 
     @cached_property
     def _done(self) -> int:
         """The bit row of the steps that the model executes as this action."""
         done = self._reached.done
-        return sum(1 << at for at, one in enumerate(self._steps) if one in done)
+        return sum(1 << index for index, step in enumerate(self._steps) if step in done)
 
     @cached_property
     def _rows(self) -> Interpretation:
@@ -94,44 +94,46 @@ class Ground:
             return (1 << len(self._steps)) - 1 if condition else 0
         return int(condition)
 
-    def _otherwise(self, original: Interpretation, world: Interpretation) -> Condition:
+    def _post_state_differs(self, original: Interpretation, world: Interpretation) -> Condition:
         """Return the cases in which the post-state differs, ignoring history variables."""
         return world.logic.some(
-            world.logic.no(same(original, world, entry.name + "_next", _sort(entry), place))
+            world.logic.no(same_entry(original, world, entry.name + "_next", _sort(entry), place))
             for entry in self.carrier.program.symbols
             if entry.name + "_next" in world.changed
-            for place in places(entry.domain, self.carrier.program.scope)
+            for place in argument_tuples(entry.domain, self.carrier.program.scope)
         )
 
-    def _after(self, world: Interpretation, at: int) -> Concrete:
+    def _after(self, world: Interpretation, index: int) -> Concrete:
         """Return the mutant's post-state in one case."""
-        return tuple(self._table(world, entry, at) for entry in self.carrier.program.symbols)
+        return tuple(self._table(world, entry, index) for entry in self.carrier.program.symbols)
 
     def _table(
-        self, world: Interpretation, entry: Declaration, at: int, chosen: tuple[int, ...] = ()
+        self, world: Interpretation, entry: Declaration, index: int, chosen: tuple[int, ...] = ()
     ) -> Table:
         if len(chosen) == len(entry.domain):
             return _in_case(
-                world.cell(entry.name + "_next", _sort(entry), chosen), _sort(entry), at
+                world.cell(entry.name + "_next", _sort(entry), chosen), _sort(entry), index
             )
         size = world.sizes[entry.domain[len(chosen)].capitalize()]
-        return tuple(self._table(world, entry, at, (*chosen, one)) for one in range(size))
+        return tuple(
+            self._table(world, entry, index, (*chosen, element)) for element in range(size)
+        )
 
 
 @dataclass(frozen=True)
-class Grounds:
+class AgreementCheck:
     """The scopes whose reading has the same clause for the action as the mutated reading."""
 
     clause: Clause
 
     def disagreement(self, mutant: Clause) -> str | None:
         """Return the name of a scope in which the model disagrees with the mutant, or None."""
-        if not self._is_seen(mutant):
+        if not self._is_observable(mutant):
             return None
-        found = (one.carrier.name for one in self._grounds if one.disagrees(mutant))
-        return next(found, None)
+        names = (check.carrier.name for check in self._checks if check.disagrees(mutant))
+        return next(names, None)
 
-    def _is_seen(self, mutant: Clause) -> bool:
+    def _is_observable(self, mutant: Clause) -> bool:
         """Return whether the mutant changes the guard or anything but history variables."""
         pairs = zip(self.clause.definitions, mutant.definitions, strict=True)
         changed = {old.name for old, new in pairs if old is not new}
@@ -142,32 +144,34 @@ class Grounds:
         )
 
     @cached_property
-    def _grounds(self) -> tuple[Ground, ...]:
-        action, said = self.clause.action, self.clause.text
+    def _checks(self) -> tuple[ScopeCheck, ...]:
+        action, text = self.clause.action, self.clause.text
         if action not in CHECKPOINTS.actions:
             return ()
-        same_there = {}
-        for reading in {one.reading.name: one.reading for one in CARRIERS}.values():
+        has_same_clause = {}
+        for reading in {carrier.reading.name: carrier.reading for carrier in CARRIERS}.values():
             system = TransitionSystem(CHECKPOINTS, reading, unbounded())
             exists = action.when(reading)
-            same_there[reading.name] = exists and straight(system, action).text == said
-        chosen = (one for one in CARRIERS if same_there[one.reading.name])
-        return tuple(Ground(one, self.clause) for one in chosen)
+            has_same_clause[reading.name] = exists and straight_line(system, action).text == text
+        chosen = (carrier for carrier in CARRIERS if has_same_clause[carrier.reading.name])
+        return tuple(ScopeCheck(carrier, self.clause) for carrier in chosen)
 
 
 def _sort(entry: Declaration) -> str:
     return entry.range.capitalize()
 
 
-def _numbers(row: int) -> Iterator[int]:
+def _set_bits(row: int) -> Iterator[int]:
     """Yield the indices of the bits that are set."""
-    return (at for at, bit in enumerate(reversed(f"{row:b}")) if bit == "1")
+    return (index for index, bit in enumerate(reversed(f"{row:b}")) if bit == "1")
 
 
-def _in_case(value: Value, sort: str, at: int) -> Table:
+def _in_case(value: Value, sort: str, index: int) -> Table:
     """Return the concrete value in one case."""
     if sort != "Bool":
         if not isinstance(value, tuple):
             return value
-        return next(number for number, one in enumerate(value) if _in_case(one, "Bool", at))
-    return value if isinstance(value, bool) else bool(value >> at & 1)
+        return next(
+            number for number, condition in enumerate(value) if _in_case(condition, "Bool", index)
+        )
+    return value if isinstance(value, bool) else bool(value >> index & 1)

@@ -43,9 +43,9 @@ def expanded(clause: Clause, term: Term) -> Term:
 
 
 def _macro(entry: Definition) -> tuple[Term, Term]:
-    sorts = [one.sort() for one in entry.variables]
+    sorts = [variable.sort() for variable in entry.variables]
     declared = z3.Function(entry.name, *sorts, entry.body.sort())
-    places = [z3.Var(at, sort) for at, sort in enumerate(sorts)]
+    places = [z3.Var(index, sort) for index, sort in enumerate(sorts)]
     return declared, z3.substitute(entry.body, *zip(entry.variables, places, strict=True))
 
 
@@ -55,11 +55,11 @@ def equivalent(
     """Return whether Z3 proves the mutant equivalent on all states that satisfy the invariants."""
     if any(name.endswith(FREE) for name in mutant.clause.final.values()):
         return False
-    lawful = [*system.axioms.values(), system.invariant]
+    assumptions = [*system.axioms.values(), system.invariant]
     for difference in _differences(system, original, mutant):
         solver = z3.Solver()
         solver.set("timeout", timeout_milliseconds)
-        solver.add(*lawful, *difference)
+        solver.add(*assumptions, *difference)
         if solver.check() == z3.unsat:
             return True
     return False
@@ -74,15 +74,17 @@ def _differences(
         return
     old, new = original.by_name[mutant.where], mutant.clause.by_name[mutant.where]
     yield [original.guard, expanded(original, old.body) != expanded(original, new.body)]
-    yield [original.guard, z3.Or(list(_after(system, original, mutant.clause)))]
+    yield [original.guard, z3.Or(list(_post_state_differences(system, original, mutant.clause)))]
 
 
-def _after(system: TransitionSystem, original: Clause, mutant: Clause) -> Iterator[Term]:
+def _post_state_differences(
+    system: TransitionSystem, original: Clause, mutant: Clause
+) -> Iterator[Term]:
     """Yield, for each symbol, the condition that the two post-states differ on it."""
     for entry in mutable_symbols(type(system.before)):
         bound = variables(system.sorts, entry)
         # Fresh constants let each symbol differ at its own arguments.
-        fresh = [z3.FreshConst(one.sort()) for one in bound]
+        fresh = [z3.FreshConst(variable.sort()) for variable in bound]
         old, new = (_final(system, clause, entry.name, fresh) for clause in (original, mutant))
         if not old.eq(new):
             yield old != new

@@ -11,7 +11,7 @@ from typing import NamedTuple, Protocol
 
 import z3
 
-from clusckpt_proofs.mutation.conditions import Choice, Condition, Logic, spread
+from clusckpt_proofs.mutation.conditions import Choice, Condition, Logic, one_hot
 from clusckpt_spec.system.compiler import element_number
 from clusckpt_spec.system.terms import Term
 
@@ -49,7 +49,7 @@ class Node(NamedTuple):
 
 
 @dataclass(frozen=True)
-class _Read:
+class _CacheEntry:
     """A converted term. Keeping the term alive stops Z3 from reusing its ID."""
 
     term: Term
@@ -61,7 +61,7 @@ class Reader:
 
     def __init__(self) -> None:
         """Start with an empty cache."""
-        self._known: dict[int, _Read] = {}
+        self._known: dict[int, _CacheEntry] = {}
 
     def read(self, term: Term) -> Node:
         """Return a term as a tree of nodes.
@@ -69,17 +69,17 @@ class Reader:
         Raises:
             ValueError: if the term has an operator that clauses do not use.
         """
-        found = self._known.get(term.get_id())
-        if found is None:
-            found = self._known[term.get_id()] = _Read(term, self._made(term))
-        return found.node
+        entry = self._known.get(term.get_id())
+        if entry is None:
+            entry = self._known[term.get_id()] = _CacheEntry(term, self._convert(term))
+        return entry.node
 
-    def _made(self, term: Term) -> Node:
+    def _convert(self, term: Term) -> Node:
         if z3.is_var(term):
             return Node("variable", str(term.sort()), number=z3.get_var_index(term))
         if z3.is_quantifier(term):
             body = self.read(term.body())
-            sorts = tuple(str(term.var_sort(at)) for at in range(term.num_vars()))
+            sorts = tuple(str(term.var_sort(index)) for index in range(term.num_vars()))
             kind = "all" if term.is_forall() else "any"
             return Node(kind, "Bool", (body,), sorts=sorts, names=body.names)
         declared = term.decl()
@@ -102,7 +102,7 @@ Value = Condition | Choice
 """The value of a term: a condition for a formula, or else an element."""
 
 
-class World(Protocol):
+class Valuation(Protocol):
     """An assignment of values to the functions."""
 
     @property
@@ -117,98 +117,98 @@ class World(Protocol):
         """Return the value of a function for the given arguments."""
 
 
-class Place(NamedTuple):
+class Environment(NamedTuple):
     """The environment in which a term is evaluated.
 
     `local` holds the variables of an update, and `bound` those of the enclosing quantifiers,
     innermost last.
     """
 
-    world: World
+    world: Valuation
     local: Mapping[str, int]
     bound: tuple[Value, ...] = ()
 
 
-def evaluated(node: Node, place: Place) -> Value:
+def evaluate(node: Node, env: Environment) -> Value:
     """Return the value of a term in an environment."""
-    return _EVALUATED[node.kind](node, place)
+    return _EVALUATORS[node.kind](node, env)
 
 
-def _constant(node: Node, _: Place) -> Value:
+def _constant(node: Node, _: Environment) -> Value:
     return node.kind == "true"
 
 
-def _element(node: Node, _: Place) -> Value:
+def _element(node: Node, _: Environment) -> Value:
     return node.number
 
 
-def _variable(node: Node, place: Place) -> Value:
-    return place.bound[-1 - node.number]
+def _variable(node: Node, env: Environment) -> Value:
+    return env.bound[-1 - node.number]
 
 
-def _not(node: Node, place: Place) -> Value:
-    return place.world.logic.no(evaluated(node.parts[0], place))
+def _not(node: Node, env: Environment) -> Value:
+    return env.world.logic.no(evaluate(node.parts[0], env))
 
 
-def _and(node: Node, place: Place) -> Value:
-    return place.world.logic.every(evaluated(part, place) for part in node.parts)
+def _and(node: Node, env: Environment) -> Value:
+    return env.world.logic.every(evaluate(part, env) for part in node.parts)
 
 
-def _or(node: Node, place: Place) -> Value:
-    return place.world.logic.some(evaluated(part, place) for part in node.parts)
+def _or(node: Node, env: Environment) -> Value:
+    return env.world.logic.some(evaluate(part, env) for part in node.parts)
 
 
-def _implies(node: Node, place: Place) -> Value:
+def _implies(node: Node, env: Environment) -> Value:
     premise, conclusion = node.parts
-    denied = place.world.logic.no(evaluated(premise, place))
+    denied = env.world.logic.no(evaluate(premise, env))
     if denied is True:
         return True
-    return place.world.logic.some((denied, evaluated(conclusion, place)))
+    return env.world.logic.some((denied, evaluate(conclusion, env)))
 
 
-def _if(node: Node, place: Place) -> Value:
-    test = evaluated(node.parts[0], place)
+def _if(node: Node, env: Environment) -> Value:
+    test = evaluate(node.parts[0], env)
     if isinstance(test, bool):
-        return evaluated(node.parts[1 if test else 2], place)
-    chosen, other = (evaluated(part, place) for part in node.parts[1:])
+        return evaluate(node.parts[1 if test else 2], env)
+    chosen, other = (evaluate(part, env) for part in node.parts[1:])
     if node.sort == "Bool":
-        return place.world.logic.either(test, chosen, other)
-    return place.world.logic.one_of(test, chosen, other, place.world.sizes[node.sort])
+        return env.world.logic.either(test, chosen, other)
+    return env.world.logic.one_of(test, chosen, other, env.world.sizes[node.sort])
 
 
-def _equal(node: Node, place: Place) -> Value:
-    left, right = (evaluated(part, place) for part in node.parts)
-    logic = place.world.logic
+def _equal(node: Node, env: Environment) -> Value:
+    left, right = (evaluate(part, env) for part in node.parts)
+    logic = env.world.logic
     return (logic.same if node.parts[0].sort == "Bool" else logic.equal)(left, right)
 
 
-def _distinct(node: Node, place: Place) -> Value:
-    return place.world.logic.no(_equal(node, place))
+def _distinct(node: Node, env: Environment) -> Value:
+    return env.world.logic.no(_equal(node, env))
 
 
-def _all(node: Node, place: Place) -> Value:
-    return place.world.logic.every(_instances(node, place))
+def _all(node: Node, env: Environment) -> Value:
+    return env.world.logic.every(_instances(node, env))
 
 
-def _any(node: Node, place: Place) -> Value:
-    return place.world.logic.some(_instances(node, place))
+def _any(node: Node, env: Environment) -> Value:
+    return env.world.logic.some(_instances(node, env))
 
 
-def _instances(node: Node, place: Place) -> Iterator[Value]:
-    for chosen in product(*(range(place.world.sizes[sort]) for sort in node.sorts)):
-        yield evaluated(node.parts[0], place._replace(bound=(*place.bound, *chosen)))
+def _instances(node: Node, env: Environment) -> Iterator[Value]:
+    for chosen in product(*(range(env.world.sizes[sort]) for sort in node.sorts)):
+        yield evaluate(node.parts[0], env._replace(bound=(*env.bound, *chosen)))
 
 
-def _apply(node: Node, place: Place) -> Value:
-    if not node.parts and node.name in place.local:
-        return place.local[node.name]
-    arguments = tuple(evaluated(part, place) for part in node.parts)
+def _apply(node: Node, env: Environment) -> Value:
+    if not node.parts and node.name in env.local:
+        return env.local[node.name]
+    arguments = tuple(evaluate(part, env) for part in node.parts)
     if all(isinstance(argument, int) for argument in arguments):
-        return place.world.cell(node.name, node.sort, arguments)
-    return _looked_up(node, arguments, place.world)
+        return env.world.cell(node.name, node.sort, arguments)
+    return _symbolic_lookup(node, arguments, env.world)
 
 
-def _looked_up(node: Node, arguments: tuple[Value, ...], world: World) -> Value:
+def _symbolic_lookup(node: Node, arguments: tuple[Value, ...], world: Valuation) -> Value:
     """Return a table entry whose arguments are not all concrete."""
     logic = world.logic
     ranges = (
@@ -224,13 +224,14 @@ def _looked_up(node: Node, arguments: tuple[Value, ...], world: World) -> Value:
     if node.sort == "Bool":
         return logic.some(logic.every(case) for case in cases)
     size = world.sizes[node.sort]
-    spreads = [(here, spread(value, size)) for here, value in cases]
+    encoded = [(here, one_hot(value, size)) for here, value in cases]
     return tuple(
-        logic.some(logic.every((here, value[at])) for here, value in spreads) for at in range(size)
+        logic.some(logic.every((here, value[index])) for here, value in encoded)
+        for index in range(size)
     )
 
 
-_EVALUATED: Mapping[str, Callable[[Node, Place], Value]] = {
+_EVALUATORS: Mapping[str, Callable[[Node, Environment], Value]] = {
     "true": _constant,
     "false": _constant,
     "element": _element,

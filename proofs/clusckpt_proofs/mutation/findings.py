@@ -4,27 +4,27 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
 from clusckpt_proofs.decode import element_name
-from clusckpt_proofs.mutation.classification import Fate, Judgement
+from clusckpt_proofs.mutation.classification import Classification, Fate
 from clusckpt_proofs.mutation.clause import Clause, function_names
-from clusckpt_proofs.mutation.finite import Case, places, rows, sizes
-from clusckpt_proofs.mutation.harness import Bench
+from clusckpt_proofs.mutation.finite import Case, argument_tuples, rows, sizes
+from clusckpt_proofs.mutation.harness import Harness
 from clusckpt_proofs.mutation.interpretation import Interpretation
-from clusckpt_proofs.mutation.tasks import Task, drawn, judge_of
+from clusckpt_proofs.mutation.tasks import Task, classifier_for, select_mutants
 from clusckpt_spec.system.compiler import Table
 from clusckpt_spec.system.symbols import Declaration, Role, declarations, mutable_symbols
 from clusckpt_spec.system.terms import Term
 
-_IDLE = (False, "false", "absent", "offline")
+_DEFAULT_VALUES = (False, "false", "absent", "offline")
 """The values that are omitted when a state is described."""
 
 
-def difference(bench: Bench, mutant: Clause, case: Case) -> Iterator[str]:
+def describe_difference(bench: Harness, mutant: Clause, case: Case) -> Iterator[str]:
     """Yield lines that describe how the mutant differs from the original in one case.
 
     The state is limited to the symbols that the guard and the mutated update read, without entries
     that are false, absent or offline.
     """
-    shown = ", ".join(
+    arguments = ", ".join(
         element_name(sort, case.arguments[name], case.tables)
         for name, sort in bench.action.parameters
     )
@@ -35,44 +35,45 @@ def difference(bench: Bench, mutant: Clause, case: Case) -> Iterator[str]:
         (True, False): "disables",
         (False, True): "enables",
     }
-    yield f"the mutant {verb.get((allowed, happens), 'differs in')} {bench.action.name}({shown})"
+    change = verb.get((allowed, happens), "differs in")
+    yield f"the mutant {change} {bench.action.name}({arguments})"
     if allowed and happens:
-        yield from _unlike(bench, original, mutated, case)
+        yield from _changed_entries(bench, original, mutated, case)
     yield "where " + ", ".join(_facts(bench, mutant, case))
 
 
-def _worlds(bench: Bench, mutant: Clause, case: Case) -> tuple[Interpretation, Interpretation]:
+def _worlds(bench: Harness, mutant: Clause, case: Case) -> tuple[Interpretation, Interpretation]:
     scope = sizes(case.scope)
     original = rows([case], scope, bench.instance.terms.reader).mutated(bench.clause)
     return original, original.mutated(mutant)
 
 
-def _unlike(
-    bench: Bench, original: Interpretation, mutated: Interpretation, case: Case
+def _changed_entries(
+    bench: Harness, original: Interpretation, mutated: Interpretation, case: Case
 ) -> Iterator[str]:
     for entry in mutable_symbols(bench.instance.system.specification.state_type):
-        for place in places(entry.domain, case.scope):
+        for place in argument_tuples(entry.domain, case.scope):
             old, new = (
                 _number(world.cell(entry.name + "_next", entry.range.capitalize(), place))
                 for world in (original, mutated)
             )
             if old != new:
-                was, now = (element_name(entry.range, one, case.tables) for one in (old, new))
+                was, now = (element_name(entry.range, value, case.tables) for value in (old, new))
                 yield f"  {_applied(entry, place, case)} becomes {now} instead of {was}"
 
 
-def _facts(bench: Bench, mutant: Clause, case: Case) -> Iterator[str]:
+def _facts(bench: Harness, mutant: Clause, case: Case) -> Iterator[str]:
     """Yield the entries of the state that the difference depends on."""
-    spoken = set(function_names(bench.clause.guard) | function_names(mutant.guard))
+    relevant = set(function_names(bench.clause.guard) | function_names(mutant.guard))
     for old, new in zip(bench.clause.definitions, mutant.definitions, strict=True):
         if old is not new:
-            spoken |= bench.clause.depends(old) | mutant.depends(new)
+            relevant |= bench.clause.depends(old) | mutant.depends(new)
     for entry in declarations(bench.instance.system.specification.state_type):
-        if entry.name not in spoken or (entry.role is Role.RIGID and not entry.domain):
+        if entry.name not in relevant or (entry.role is Role.RIGID and not entry.domain):
             continue
-        for place in places(entry.domain, case.scope):
+        for place in argument_tuples(entry.domain, case.scope):
             value = element_name(entry.range, case.value(entry.name, place), case.tables)
-            if value not in _IDLE:
+            if value not in _DEFAULT_VALUES:
                 fact = _applied(entry, place, case)
                 yield fact if value == "true" else f"{fact} = {value}"
 
@@ -90,7 +91,7 @@ def _number(value: Table) -> Table:
     return value.index(True) if isinstance(value, tuple) else value
 
 
-_TOLD = (Fate.EQUIVALENT, Fate.SURVIVED, Fate.UNKNOWN)
+_EXPLAINED_FATES = (Fate.EQUIVALENT, Fate.SURVIVED, Fate.UNKNOWN)
 """The outcomes that the report explains."""
 
 
@@ -121,43 +122,41 @@ class Finding:
         return self.fate in {Fate.PROOF, Fate.AGREEMENT, Fate.WITNESS}
 
 
-def judged(task: Task) -> list[Finding]:
+def run_task(task: Task) -> list[Finding]:
     """Test the mutants of a task, and return a finding for each mutant and reading."""
-    judge = judge_of(task)
-    judgements = [judge.judgement(mutant) for mutant in drawn(task, judge.bench)]
-    return [
-        finding for judgement in judgements for finding in _findings(task, judge.bench, judgement)
-    ]
+    classifier = classifier_for(task)
+    results = [classifier.classify(mutant) for mutant in select_mutants(task, classifier.bench)]
+    return [finding for result in results for finding in _findings(task, classifier.bench, result)]
 
 
-def _findings(task: Task, bench: Bench, judgement: Judgement) -> Iterator[Finding]:
-    mutant = judgement.mutant
+def _findings(task: Task, bench: Harness, result: Classification) -> Iterator[Finding]:
+    mutant = result.mutant
     for reading in task.readings:
-        fate = judgement.fate(reading)
-        told = fate in _TOLD
+        fate = result.fate(reading)
+        explain = fate in _EXPLAINED_FATES
         yield Finding(
             reading,
             task.specification,
             task.action,
             mutant.name,
             mutant.operator,
-            f"{_line(mutant.old)}  ->  {_line(mutant.new)}" if told else "",
+            f"{_line(mutant.old)}  ->  {_line(mutant.new)}" if explain else "",
             fate,
-            judgement.killers,
-            judgement.carrier,
-            judgement.moments.get(reading),
-            _story(bench, judgement) if told else (),
+            result.killers,
+            result.carrier,
+            result.moments.get(reading),
+            _explanation(bench, result) if explain else (),
         )
 
 
-def _story(bench: Bench, judgement: Judgement) -> tuple[str, ...]:
-    case = judgement.case
+def _explanation(bench: Harness, result: Classification) -> tuple[str, ...]:
+    case = result.case
     if case is None:
-        differing = bench.known_differences(judgement.mutant.clause)
+        differing = bench.known_differences(result.mutant.clause)
         case = bench.cases[differing[0]] if differing else None
     if case is None:
-        return (judgement.reason,) if judgement.reason else ()
-    return tuple(difference(bench, judgement.mutant.clause, case))
+        return (result.reason,) if result.reason else ()
+    return tuple(describe_difference(bench, result.mutant.clause, case))
 
 
 def _line(term: Term | None) -> str:

@@ -15,7 +15,7 @@ from itertools import product
 import z3
 
 from clusckpt_proofs.mutation.clause import FREE
-from clusckpt_proofs.mutation.conditions import Condition, Logic, Rows, Terms
+from clusckpt_proofs.mutation.conditions import BitAlgebra, Condition, Logic, TermAlgebra
 from clusckpt_proofs.mutation.evaluation import Reader, Value
 from clusckpt_proofs.mutation.interpretation import Interpretation
 from clusckpt_spec.system.clause import Action
@@ -48,7 +48,7 @@ def rows(cases: Sequence[Case], sizes: Mapping[str, int], reader: Reader) -> Int
 
     Terms that `reader` has already converted are reused.
     """
-    logic = Logic(Rows((1 << len(cases)) - 1))
+    logic = Logic(BitAlgebra((1 << len(cases)) - 1))
 
     def leaf(name: str, sort: str, arguments: tuple[int, ...]) -> Value:
         if name.endswith(FREE):
@@ -93,7 +93,7 @@ class Example:
 
 
 @dataclass
-class Instance:
+class FiniteInstance:
     """The states of a system in one scope that satisfy its axioms and invariants."""
 
     system: TransitionSystem
@@ -104,7 +104,7 @@ class Instance:
     @cached_property
     def terms(self) -> Interpretation:
         """The interpretation of the pre-state as solver variables."""
-        return Interpretation(Logic(Terms()), sizes(self.scope), self._leaf)
+        return Interpretation(Logic(TermAlgebra()), sizes(self.scope), self._leaf)
 
     @cached_property
     def solver(self) -> z3.Solver:
@@ -112,9 +112,9 @@ class Instance:
         solver = z3.SimpleSolver()
         solver.set("timeout", self.timeout_milliseconds)
         invariants = self.system.specification.invariants_under(self.system.reading)
-        lawful = [*self.system.axioms.values()]
-        lawful += [entry.formula(self.system.before) for entry in invariants]
-        for term in lawful:
+        assumptions = [*self.system.axioms.values()]
+        assumptions += [entry.formula(self.system.before) for entry in invariants]
+        for term in assumptions:
             solver.add(self.terms.formula(term))
         return solver
 
@@ -138,8 +138,8 @@ class Instance:
             if answer == z3.unsat:
                 return None
             model = self.solver.model()
-            holding = tuple(name for name, one in wanted.items() if _holds(model, one))
-            return Example(self._decoded(model, action, fixed), holding)
+            holding = tuple(name for name, condition in wanted.items() if _holds(model, condition))
+            return Example(self._decode(model, action, fixed), holding)
         finally:
             self.solver.pop()
 
@@ -166,14 +166,16 @@ class Instance:
             self._bits[key] = z3.Bool(f"{name}{arguments}{element}")
         return self._bits[key]
 
-    def _decoded(self, model: z3.ModelRef, action: Action, fixed: Mapping[str, int]) -> Case:
+    def _decode(self, model: z3.ModelRef, action: Action, fixed: Mapping[str, int]) -> Case:
         def number(name: str, sort: str, arguments: tuple[int, ...]) -> Table:
             if name in _CONSTANTS or name in fixed:
                 return {**_CONSTANTS, **fixed}[name]
             if sort == "bool":
-                return self._true(model, name, arguments, 0)
+                return self._is_set(model, name, arguments, 0)
             chain = range(sizes(self.scope)[sort.capitalize()] - 1, 0, -1)
-            return next((at for at in chain if self._true(model, name, arguments, at)), 0)
+            return next(
+                (element for element in chain if self._is_set(model, name, arguments, element)), 0
+            )
 
         tables = {
             entry.name: self._table(entry.name, entry.range, entry.domain, number)
@@ -182,7 +184,7 @@ class Instance:
         arguments = {name: number(name, sort, ()) for name, sort in action.parameters}
         return Case(tables, arguments, self.scope)
 
-    def _true(
+    def _is_set(
         self, model: z3.ModelRef, name: str, arguments: tuple[int, ...], element: int
     ) -> bool:
         bit = self._bits.get((name, arguments, element))
@@ -228,6 +230,6 @@ def representatives(action: Action) -> dict[str, int]:
     return chosen
 
 
-def places(domain: tuple[str, ...], scope: Scope) -> Iterator[tuple[int, ...]]:
+def argument_tuples(domain: tuple[str, ...], scope: Scope) -> Iterator[tuple[int, ...]]:
     """Yield every tuple of arguments for a symbol's domain."""
     return product(*(range(sizes(scope)[sort.capitalize()]) for sort in domain))

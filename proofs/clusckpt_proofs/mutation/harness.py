@@ -6,13 +6,13 @@ from functools import cached_property
 
 import z3
 
-from clusckpt_proofs.mutation.clause import Clause, straight
+from clusckpt_proofs.mutation.clause import Clause, straight_line
 from clusckpt_proofs.mutation.conditions import Condition
 from clusckpt_proofs.mutation.finite import (
     Case,
     Example,
-    Instance,
-    places,
+    FiniteInstance,
+    argument_tuples,
     representatives,
     rows,
     sizes,
@@ -23,7 +23,7 @@ from clusckpt_spec.system.symbols import bound, mutable_symbols
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term
 
-_FRESH_CASES = 6
+_REBUILD_AFTER_CASES = 6
 """The number of new cases after which the bit rows are rebuilt."""
 
 
@@ -31,7 +31,7 @@ def claims(system: TransitionSystem, action: Action) -> dict[str, Term]:
     """Return the post-state invariants and the theorems that apply to an action, by name."""
     specification, after = system.specification, system.after
     invariants = specification.invariants_under(system.reading)
-    found = {entry.name: entry.formula(after) for entry in invariants}
+    formulas = {entry.name: entry.formula(after) for entry in invariants}
     about: list[ActionTheorem | StepTheorem] = [
         entry
         for entry in specification.theorems_under(system.reading)
@@ -45,18 +45,18 @@ def claims(system: TransitionSystem, action: Action) -> dict[str, Term]:
     for entry in about:
         formula = entry.claim(system.before, after).formula()
         elements = [bound(system.before, sort, name)[0] for name, sort in entry.variables]
-        found[entry.name] = z3.ForAll(elements, formula) if elements else formula
-    return found
+        formulas[entry.name] = z3.ForAll(elements, formula) if elements else formula
+    return formulas
 
 
 @dataclass
-class Bench:
+class Harness:
     """An action in a finite scope, with its claims and the cases known so far.
 
     `witness_runs` holds the executions of the action in each reading's witness run.
     """
 
-    instance: Instance
+    instance: FiniteInstance
     action: Action
     witness_runs: Mapping[str, tuple[Case, ...]] = field(default_factory=dict)
     found: list[Case] = field(default_factory=list)
@@ -65,7 +65,7 @@ class Bench:
     @cached_property
     def clause(self) -> Clause:
         """The clause of the action."""
-        return straight(self.instance.system, self.action)
+        return straight_line(self.instance.system, self.action)
 
     @cached_property
     def claims(self) -> Mapping[str, Term]:
@@ -80,7 +80,7 @@ class Bench:
     @cached_property
     def rows(self) -> Interpretation:
         """The action over the known cases. The newest cases may not be included yet."""
-        widest = max((one.scope for one in self.cases), key=lambda scope: scope.data)
+        widest = max((case.scope for case in self.cases), key=lambda scope: scope.data)
         reader = self.instance.terms.reader
         return rows(self.cases, sizes(widest), reader).mutated(self.clause)
 
@@ -102,7 +102,7 @@ class Bench:
         if example is not None:
             self.found.append(example.case)
             self._fresh += 1
-            if self._fresh >= min(_FRESH_CASES, len(self.found)):
+            if self._fresh >= min(_REBUILD_AFTER_CASES, len(self.found)):
                 self._fresh = 0
                 self.__dict__.pop("rows", None)
         return example
@@ -111,24 +111,28 @@ class Bench:
         """Return, for each claim that the mutant may violate, the condition under which it does."""
         world = base.mutated(mutant)
         guard = world.formula(mutant.guard)
-        found = {}
+        failures = {}
         for name, term in self.claims.items():
             untouched = world.changed.isdisjoint(world.reader.read(term).names)
             if untouched and mutant.guard is self.clause.guard:
                 continue
             failed = world.logic.every((guard, world.logic.no(world.formula(term))))
             if failed is not False:
-                found[name] = failed
-        return found
+                failures[name] = failed
+        return failures
 
     def differs(self, base: Interpretation, mutant: Clause) -> Condition:
         """Return the condition under which the mutant's guard or effect differs."""
         world, logic = base.mutated(mutant), base.logic
         guard, mutated = base.formula(self.clause.guard), world.formula(mutant.guard)
-        otherwise = logic.some(
-            logic.no(same(base, world, *cell)) for cell in self._after() if cell[0] in world.changed
+        effect_differs = logic.some(
+            logic.no(same_entry(base, world, *cell))
+            for cell in self._post_state_cells()
+            if cell[0] in world.changed
         )
-        return logic.some((logic.no(logic.same(guard, mutated)), logic.every((guard, otherwise))))
+        return logic.some(
+            (logic.no(logic.same(guard, mutated)), logic.every((guard, effect_differs)))
+        )
 
     def known_broken(self, mutant: Clause) -> tuple[str, ...]:
         """Return the claims that the mutant violates in some known case."""
@@ -138,17 +142,17 @@ class Bench:
         """Return the indices of the known cases in which the mutant differs from the original."""
         if not self.cases:
             return []
-        return self._numbers(self.differs(self.rows, mutant))
+        return self._case_indices(self.differs(self.rows, mutant))
 
-    def _numbers(self, condition: Condition) -> list[int]:
+    def _case_indices(self, condition: Condition) -> list[int]:
         """Return the indices of the known cases in which a condition holds."""
         return [
-            at
-            for at in range(len(self.cases))
-            if condition is True or (condition is not False and condition >> at & 1)
+            index
+            for index in range(len(self.cases))
+            if condition is True or (condition is not False and condition >> index & 1)
         ]
 
-    def off_witness_run(self, mutant: Clause) -> dict[str, int]:
+    def disabled_witness_steps(self, mutant: Clause) -> dict[str, int]:
         """Return, by reading, the first execution in the witness run that the mutant disables.
 
         Only guards are checked. A changed post-state is not followed into later steps.
@@ -156,25 +160,27 @@ class Bench:
         if not self.cases or mutant.guard is self.clause.guard:
             return {}
         world = self.rows.mutated(mutant)
-        differing = self._numbers(world.logic.no(world.formula(mutant.guard)))
-        found = {}
+        differing = self._case_indices(world.logic.no(world.formula(mutant.guard)))
+        first_disabled = {}
         start = 0
         for reading, witness_run in self.witness_runs.items():
-            moments = [at - start for at in differing if start <= at < start + len(witness_run)]
+            moments = [
+                index - start for index in differing if start <= index < start + len(witness_run)
+            ]
             if moments:
-                found[reading] = moments[0]
+                first_disabled[reading] = moments[0]
             start += len(witness_run)
-        return found
+        return first_disabled
 
-    def _after(self) -> Iterator[tuple[str, str, tuple[int, ...]]]:
+    def _post_state_cells(self) -> Iterator[tuple[str, str, tuple[int, ...]]]:
         for entry in mutable_symbols(self.instance.system.specification.state_type):
-            for place in places(entry.domain, self.instance.scope):
+            for place in argument_tuples(entry.domain, self.instance.scope):
                 yield entry.name + "_next", entry.range.capitalize(), place
 
 
-def same(
-    one: Interpretation, other: Interpretation, name: str, sort: str, place: tuple[int, ...]
+def same_entry(
+    first: Interpretation, second: Interpretation, name: str, sort: str, place: tuple[int, ...]
 ) -> Condition:
     """Return the condition that two interpretations agree on one table entry."""
-    compared = one.logic.same if sort == "Bool" else one.logic.equal
-    return compared(one.cell(name, sort, place), other.cell(name, sort, place))
+    compared = first.logic.same if sort == "Bool" else first.logic.equal
+    return compared(first.cell(name, sort, place), second.cell(name, sort, place))

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 
 from clusckpt_proofs.mutation.clause import Clause, Definition
 from clusckpt_proofs.mutation.conditions import Logic
-from clusckpt_proofs.mutation.evaluation import Place, Reader, Value, evaluated
+from clusckpt_proofs.mutation.evaluation import Environment, Reader, Value, evaluate
 from clusckpt_spec.system.terms import Term
 
 Leaf = Callable[[str, str, tuple[int, ...]], Value]
@@ -64,7 +64,7 @@ class Interpretation:
             return self.original.formula(term)
         key = term.get_id()
         if key not in self._formulas:
-            self._formulas[key] = evaluated(node, Place(self, {}))
+            self._formulas[key] = evaluate(node, Environment(self, {}))
         return self._formulas[key]
 
     def cell(self, name: str, sort: str, arguments: tuple[int, ...]) -> Value:
@@ -72,12 +72,12 @@ class Interpretation:
         if self.original is not None and name not in self.changed:
             return self.original.cell(name, sort, arguments)
         key = name, arguments
-        found = self._cells.get(key)
-        if found is None:
-            found = self._cells[key] = self._defined(name, sort, arguments)
-        return found
+        value = self._cells.get(key)
+        if value is None:
+            value = self._cells[key] = self._compute(name, sort, arguments)
+        return value
 
-    def _defined(self, name: str, sort: str, arguments: tuple[int, ...]) -> Value:
+    def _compute(self, name: str, sort: str, arguments: tuple[int, ...]) -> Value:
         if name in self.fixed:
             return self.fixed[name]
         target = self.aliases.get(name)
@@ -88,4 +88,4 @@ class Interpretation:
             return self.leaf(name, sort, arguments)
         names = (variable.decl().name() for variable in entry.variables)
         local = dict(zip(names, arguments, strict=True))
-        return evaluated(self.reader.read(entry.body), Place(self, local))
+        return evaluate(self.reader.read(entry.body), Environment(self, local))

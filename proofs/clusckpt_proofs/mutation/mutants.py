@@ -5,7 +5,7 @@ from dataclasses import dataclass, replace
 
 import z3
 
-from clusckpt_proofs.mutation.clause import Clause, Context, opened
+from clusckpt_proofs.mutation.clause import Clause, Context, open_quantifier
 from clusckpt_proofs.mutation.operators import OPERATORS
 from clusckpt_spec.system.symbols import declarations
 from clusckpt_spec.system.system import TransitionSystem
@@ -53,62 +53,62 @@ def changes(term: Term, context: Context) -> Iterator[Change]:
         for new in operator(term, context):
             yield Change(name, term, new, new)
     if z3.is_quantifier(term):
-        variables, body = opened(term, context.elements)
+        variables, body = open_quantifier(term, context.elements)
         quantified = z3.ForAll if term.is_forall() else z3.Exists
         for change in changes(body, context.binding(variables)):
             yield replace(change, whole=quantified(variables, change.whole))
         return
     parts = term.children() if z3.is_app(term) else []
     inside = context.inside(guard=context.guard and z3.is_and(term))
-    for at, part in enumerate(parts):
+    for index, part in enumerate(parts):
         for change in changes(part, inside):
-            whole = term.decl()(*parts[:at], change.whole, *parts[at + 1 :])
+            whole = term.decl()(*parts[:index], change.whole, *parts[index + 1 :])
             yield replace(change, whole=whole)
 
 
 def mutants(system: TransitionSystem, clause: Clause) -> Iterator[Mutant]:
     """Yield each distinct mutant of a clause, except those that Z3 simplifies to the original."""
-    yield from _numbered(GUARD, clause, _of_guard(system, clause))
-    for at, entry in enumerate(clause.definitions):
+    yield from _numbered(GUARD, clause, _guard_candidates(system, clause))
+    for index, entry in enumerate(clause.definitions):
         if entry.name in clause.live:
-            yield from _numbered(entry.name, clause, _of_update(system, clause, at))
-    yield from _unframed(system, clause)
+            yield from _numbered(entry.name, clause, _update_candidates(system, clause, index))
+    yield from _frame_mutants(system, clause)
 
 
-Made = tuple[Change, Clause]
+Candidate = tuple[Change, Clause]
 
 
-def _of_guard(system: TransitionSystem, clause: Clause) -> Iterator[Made]:
+def _guard_candidates(system: TransitionSystem, clause: Clause) -> Iterator[Candidate]:
     context = Context(_functions(system), clause.action.arguments(system.sorts), {}, guard=True)
     for change in changes(clause.guard, context):
         yield change, replace(clause, guard=change.whole)
 
 
-def _of_update(system: TransitionSystem, clause: Clause, at: int) -> Iterator[Made]:
-    entry = clause.definitions[at]
+def _update_candidates(system: TransitionSystem, clause: Clause, index: int) -> Iterator[Candidate]:
+    entry = clause.definitions[index]
     dropped = _function(system, clause, entry.previous)(*entry.variables)
     yield Change(DROP_UPDATE, entry.body, dropped, dropped), clause.redefined(entry, dropped)
     elements = (*clause.action.arguments(system.sorts), *entry.variables)
-    context = Context(_functions(system), elements, _versions(system, clause, at))
+    context = Context(_functions(system), elements, _versions(system, clause, index))
     for change in changes(entry.body, context):
         yield change, clause.redefined(entry, change.whole)
 
 
-def _unframed(system: TransitionSystem, clause: Clause) -> Iterator[Mutant]:
+def _frame_mutants(system: TransitionSystem, clause: Clause) -> Iterator[Mutant]:
     for symbol, name in clause.final.items():
         if name == symbol:
             term = getattr(system.before, symbol)
             yield Mutant(SKIP_FRAME, symbol, 0, term, None, clause.freed(symbol))
 
 
-def _numbered(where: str, clause: Clause, made: Iterator[Made]) -> Iterator[Mutant]:
+def _numbered(where: str, clause: Clause, candidates: Iterator[Candidate]) -> Iterator[Mutant]:
     """Yield the mutants of one term, numbered and without duplicates."""
     original = clause.guard if where == GUARD else clause.by_name[where].body
     # Z3 orders subterms by ID, so a fresh context makes the result independent of earlier work.
     context = z3.Context()
     known = {_normal(original, context)}
     numbers: dict[str, int] = {}
-    for change, mutated in made:
+    for change, mutated in candidates:
         normal = _normal(change.whole, context)
         if normal in known:
             continue
@@ -130,14 +130,14 @@ def _function(system: TransitionSystem, clause: Clause, name: str) -> Term:
     entry = clause.by_name.get(name)
     if entry is None:
         return getattr(system.before, name)
-    return z3.Function(name, *(one.sort() for one in entry.variables), entry.body.sort())
+    return z3.Function(name, *(variable.sort() for variable in entry.variables), entry.body.sort())
 
 
-def _versions(system: TransitionSystem, clause: Clause, at: int) -> dict[str, tuple[Term, ...]]:
+def _versions(system: TransitionSystem, clause: Clause, index: int) -> dict[str, tuple[Term, ...]]:
     """Return the versions of each symbol that an update can read."""
-    found: dict[str, tuple[Term, ...]] = {
+    versions: dict[str, tuple[Term, ...]] = {
         symbol: (getattr(system.before, symbol),) for symbol in clause.final
     }
-    for entry in clause.definitions[:at]:
-        found[entry.symbol] += (_function(system, clause, entry.name),)
-    return found
+    for entry in clause.definitions[:index]:
+        versions[entry.symbol] += (_function(system, clause, entry.name),)
+    return versions

@@ -8,11 +8,11 @@ from collections.abc import Callable, Iterator, Mapping
 
 import z3
 
-from clusckpt_proofs.mutation.clause import Context, opened
+from clusckpt_proofs.mutation.clause import Context, open_quantifier
 from clusckpt_spec.system.symbols import STATUS
 from clusckpt_spec.system.terms import Term, elements
 
-Rewriting = Callable[[Term, Context], Iterator[Term]]
+Operator = Callable[[Term, Context], Iterator[Term]]
 """Maps a subterm and its context to the possible replacements."""
 
 
@@ -78,7 +78,7 @@ def take_branch(term: Term, _: Context) -> Iterator[Term]:
 def swap_quantifier(term: Term, _: Context) -> Iterator[Term]:
     """Replace a universal quantifier with an existential one, or the reverse."""
     if z3.is_quantifier(term):
-        variables, body = opened(term, ())
+        variables, body = open_quantifier(term, ())
         yield z3.Exists(variables, body) if term.is_forall() else z3.ForAll(variables, body)
 
 
@@ -87,12 +87,12 @@ def weaken_quantifier(term: Term, context: Context) -> Iterator[Term]:
     if not z3.is_quantifier(term):
         return
     yield z3.BoolVal(True)  # noqa: FBT003 - the z3 constant true
-    variables, body = opened(term, ())
+    variables, body = open_quantifier(term, ())
     for variable in variables:
-        others = [one for one in variables if not one.eq(variable)]
+        others = [other for other in variables if not other.eq(variable)]
         for element in context.alike(variable):
             narrowed = z3.substitute(body, (variable, element))
-            yield _bound(term, others, narrowed)
+            yield _requantified(term, others, narrowed)
 
 
 def swap_variable(term: Term, context: Context) -> Iterator[Term]:
@@ -115,18 +115,18 @@ def swap_owner(term: Term, context: Context) -> Iterator[Term]:
 
 def swap_arguments(term: Term, _: Context) -> Iterator[Term]:
     """Swap two adjacent arguments of the same sort."""
-    if not _is_fact(term):
+    if not _is_application(term):
         return
     parts = term.children()
-    for at in range(len(parts) - 1):
-        if parts[at].sort() == parts[at + 1].sort() and not parts[at].eq(parts[at + 1]):
-            swapped = [*parts[:at], parts[at + 1], parts[at], *parts[at + 2 :]]
+    for index in range(len(parts) - 1):
+        if parts[index].sort() == parts[index + 1].sort() and not parts[index].eq(parts[index + 1]):
+            swapped = [*parts[:index], parts[index + 1], parts[index], *parts[index + 2 :]]
             yield term.decl()(*swapped)
 
 
 def key_for_tree(term: Term, _: Context) -> Iterator[Term]:
     """Replace a relation between keys, such as `under` or `caseless`, with equality."""
-    if _is_fact(term) and str(term.decl().name()) in _LOOSE:
+    if _is_application(term) and str(term.decl().name()) in _KEY_RELATIONS:
         yield term.arg(0) == term.arg(1)
 
 
@@ -136,7 +136,7 @@ def change_constant(term: Term, context: Context) -> Iterator[Term]:
         yield z3.BoolVal(z3.is_false(term))
     elif term.sort() == STATUS and z3.is_app_of(term, z3.Z3_OP_DT_CONSTRUCTOR):
         yield from (status for status in elements(STATUS) if not status.eq(term))
-    elif _is_fact(term) and not z3.is_bool(term) and term.num_args() == 0:
+    elif _is_application(term) and not z3.is_bool(term) and term.num_args() == 0:
         for constant in context.functions.values():
             if _signature(constant) == (term.sort().name(),) and not constant().eq(term):
                 yield constant()
@@ -144,18 +144,20 @@ def change_constant(term: Term, context: Context) -> Iterator[Term]:
 
 def change_symbol(term: Term, context: Context) -> Iterator[Term]:
     """Replace a symbol with an adjacent one of the same signature, in declaration order."""
-    if not (_is_fact(term) and term.num_args()) or _base(term) not in context.functions:
+    if not (_is_application(term) and term.num_args()) or _base(term) not in context.functions:
         return
-    wanted = _signature(context.functions[_base(term)])
-    alike = [name for name, one in context.functions.items() if _signature(one) == wanted]
-    at = alike.index(_base(term))
-    for name in (*alike[max(at - 1, 0) : at], *alike[at + 1 : at + 2]):
+    signature = _signature(context.functions[_base(term)])
+    candidates = [
+        name for name, function in context.functions.items() if _signature(function) == signature
+    ]
+    index = candidates.index(_base(term))
+    for name in (*candidates[max(index - 1, 0) : index], *candidates[index + 1 : index + 2]):
         yield context.functions[name](*term.children())
 
 
 def confuse_times(term: Term, context: Context) -> Iterator[Term]:
     """Read the pre-state version of a symbol instead of the updated one, or the reverse."""
-    if not _is_fact(term):
+    if not _is_application(term):
         return
     versions = context.versions.get(_base(term), ())
     for version in {0: versions[:1], 1: versions[-1:]}.values():
@@ -164,10 +166,10 @@ def confuse_times(term: Term, context: Context) -> Iterator[Term]:
                 yield declared(*term.children())
 
 
-_LOOSE = ("under", "caseless", "one_container", "alias")
+_KEY_RELATIONS = ("under", "caseless", "one_container", "alias")
 """The relations between keys that `key_for_tree` replaces with equality."""
 
-OPERATORS: Mapping[str, Rewriting] = {
+OPERATORS: Mapping[str, Operator] = {
     function.__name__.replace("_", "-"): function
     for function in (
         drop_guard,
@@ -193,7 +195,7 @@ OPERATORS: Mapping[str, Rewriting] = {
 """The operators that replace a subterm, by name."""
 
 
-def _bound(term: Term, variables: list[Term], body: Term) -> Term:
+def _requantified(term: Term, variables: list[Term], body: Term) -> Term:
     """Quantify `body` like `term`, or return `body` itself if there are no variables."""
     if not variables:
         return body
@@ -202,20 +204,20 @@ def _bound(term: Term, variables: list[Term], body: Term) -> Term:
 
 def _without_one(term: Term) -> Iterator[list[Term]]:
     parts = term.children()
-    for at in range(len(parts)):
-        yield [*parts[:at], *parts[at + 1 :]]
+    for index in range(len(parts)):
+        yield [*parts[:index], *parts[index + 1 :]]
 
 
 def _joined(connective: Callable[..., Term], parts: list[Term]) -> Term:
     return parts[0] if len(parts) == 1 else connective(parts)
 
 
-def _is_fact(term: Term) -> bool:
+def _is_application(term: Term) -> bool:
     return z3.is_app_of(term, z3.Z3_OP_UNINTERPRETED) if z3.is_app(term) else False
 
 
 def _is_atom(term: Term) -> bool:
-    return _is_fact(term) or z3.is_eq(term) or z3.is_distinct(term)
+    return _is_application(term) or z3.is_eq(term) or z3.is_distinct(term)
 
 
 def _base(term: Term) -> str:
@@ -225,5 +227,5 @@ def _base(term: Term) -> str:
 
 def _signature(declared: Term) -> tuple[str, ...]:
     """Return the argument sorts and the result sort of a function."""
-    arguments = (declared.domain(at).name() for at in range(declared.arity()))
+    arguments = (declared.domain(index).name() for index in range(declared.arity()))
     return (*arguments, declared.range().name())

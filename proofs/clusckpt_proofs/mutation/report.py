@@ -17,17 +17,17 @@ _LISTED = (Fate.EQUIVALENT, Fate.SURVIVED, Fate.UNKNOWN)
 def show(console: Console, score: Score, seed: int) -> None:
     """Print the unkilled mutants, the tables and the score."""
     for fate in _LISTED:
-        _list(console, score, fate)
-    console.print(_counted("operator", score.findings, lambda one: one.operator))
-    console.print(_counted("action", score.findings, lambda one: one.action))
-    console.print(_counted("reading", score.findings, lambda one: one.reading))
+        _print_mutants(console, score, fate)
+    console.print(_count_table("operator", score.findings, lambda finding: finding.operator))
+    console.print(_count_table("action", score.findings, lambda finding: finding.action))
+    console.print(_count_table("reading", score.findings, lambda finding: finding.reading))
     console.print(_killers(score))
     console.print(_summary(score, seed))
 
 
 def _summary(score: Score, seed: int) -> str:
     counts = {fate: len(score.fates(fate)) for fate in Fate}
-    killed = sum(one.killed for one in score.findings)
+    killed = sum(finding.killed for finding in score.findings)
     return (
         f"specification mutation score {score.ratio:.2%}: {killed} of {len(score.findings)} "
         f"mutants killed ({counts[Fate.PROOF]} by proof, {counts[Fate.AGREEMENT]} by agreement, "
@@ -44,39 +44,41 @@ def document(score: Score, seed: int) -> dict[str, Any]:
         "seed": seed,
         "mutants": len(score.findings),
         "fates": {fate.value: len(score.fates(fate)) for fate in Fate},
-        "operators": _table(score.findings, lambda one: one.operator),
-        "actions": _table(score.findings, lambda one: one.action),
-        "readings": _table(score.findings, lambda one: one.reading),
+        "operators": _count_by(score.findings, lambda finding: finding.operator),
+        "actions": _count_by(score.findings, lambda finding: finding.action),
+        "readings": _count_by(score.findings, lambda finding: finding.reading),
         "killers": dict(score.kills.most_common()),
-        "listed": [_described(one) for one in score.fates(*_LISTED)],
+        "listed": [_finding_record(finding) for finding in score.fates(*_LISTED)],
     }
 
 
-def _list(console: Console, score: Score, fate: Fate) -> None:
+def _print_mutants(console: Console, score: Score, fate: Fate) -> None:
     listed: dict[tuple[str, str, tuple[str, ...]], list[str]] = {}
-    for one in score.fates(fate):
-        listed.setdefault((one.name, one.slip, one.story), []).append(one.reading)
-    for (name, slip, story), readings in listed.items():
+    for finding in score.fates(fate):
+        listed.setdefault((finding.name, finding.slip, finding.story), []).append(finding.reading)
+    for (name, change, lines), readings in listed.items():
         console.print(f"{fate.value}: {name} ({', '.join(readings)})", markup=False)
-        console.print(f"    {slip}", markup=False)
-        for line in story:
+        console.print(f"    {change}", markup=False)
+        for line in lines:
             console.print(f"    {line}", markup=False)
 
 
-def _counted(title: str, findings: Iterable[Finding], key: Callable[[Finding], str]) -> Table:
+def _count_table(title: str, findings: Iterable[Finding], key: Callable[[Finding], str]) -> Table:
     table = Table(title, "mutants", *(fate.value for fate in Fate))
     table.columns[0].no_wrap = True
     for column in table.columns[1:]:
         column.justify, column.overflow = "right", "fold"
-    for name, counts in _table(findings, key).items():
+    for name, counts in _count_by(findings, key).items():
         table.add_row(name, str(sum(counts.values())), *(str(counts[fate]) for fate in Fate))
     return table
 
 
-def _table(findings: Iterable[Finding], key: Callable[[Finding], str]) -> dict[str, dict[str, int]]:
+def _count_by(
+    findings: Iterable[Finding], key: Callable[[Finding], str]
+) -> dict[str, dict[str, int]]:
     counted: dict[str, Counter[Fate]] = {}
-    for one in findings:
-        counted.setdefault(key(one), Counter())[one.fate] += 1
+    for finding in findings:
+        counted.setdefault(key(finding), Counter())[finding.fate] += 1
     return {name: {fate.value: counts[fate] for fate in Fate} for name, counts in counted.items()}
 
 
@@ -87,11 +89,11 @@ def _killers(score: Score) -> Table:
     return table
 
 
-def _described(one: Finding) -> dict[str, Any]:
+def _finding_record(finding: Finding) -> dict[str, Any]:
     return {
-        "fate": one.fate.value,
-        "reading": one.reading,
-        "mutant": one.name,
-        "slip": one.slip,
-        "story": list(one.story),
+        "fate": finding.fate.value,
+        "reading": finding.reading,
+        "mutant": finding.name,
+        "slip": finding.slip,
+        "story": list(finding.story),
     }

@@ -7,11 +7,11 @@ from functools import partial
 from typing import TypeVar
 
 from clusckpt_proofs.mutation.classification import Fate
-from clusckpt_proofs.mutation.findings import Finding, judged
+from clusckpt_proofs.mutation.findings import Finding, run_task
 from clusckpt_proofs.mutation.tasks import Task, fingerprint
 from clusckpt_spec.system.workers import in_parallel
 
-Portion = TypeVar("Portion")
+Item = TypeVar("Item")
 Outcome = TypeVar("Outcome")
 
 
@@ -23,14 +23,14 @@ class Score:
 
     def fates(self, *fates: Fate) -> list[Finding]:
         """Return the findings with any of these outcomes."""
-        return [one for one in self.findings if one.fate in fates]
+        return [finding for finding in self.findings if finding.fate in fates]
 
     @property
     def ratio(self) -> float:
         """The fraction of non-equivalent mutants that are killed."""
-        killed = sum(one.killed for one in self.findings)
-        wanted = len(self.findings) - len(self.fates(Fate.EQUIVALENT))
-        return killed / wanted if wanted else 1.0
+        killed = sum(finding.killed for finding in self.findings)
+        scored = len(self.findings) - len(self.fates(Fate.EQUIVALENT))
+        return killed / scored if scored else 1.0
 
     @property
     def exit_status(self) -> int:
@@ -42,39 +42,43 @@ class Score:
     @property
     def kills(self) -> Counter[str]:
         """A lower bound on the mutants that each claim kills, or each scope if no claim does."""
-        names = (one.killers or (one.carrier,) for one in self.findings)
-        return Counter(name for some in names for name in some if name is not None)
+        names = (finding.killers or (finding.carrier,) for finding in self.findings)
+        return Counter(name for group in names for name in group if name is not None)
 
 
-Told = Callable[[str, int, int], None]
+ProgressCallback = Callable[[str, int, int], None]
 """Called with the current phase, the amount completed and the total."""
 
 
-def scored(chosen: Sequence[Task], *, jobs: int = 1, told: Told = lambda *_: None) -> Score:
+def run_mutation_tests(
+    tasks: Sequence[Task], *, jobs: int = 1, progress: ProgressCallback = lambda *_: None
+) -> Score:
     """Test the mutants of some tasks. Tasks with equal fingerprints are tested only once.
 
     Raises:
         WorkerCrashed: if a worker process exits unexpectedly.
     """
-    prints = _each(fingerprint, chosen, jobs, partial(told, "preparing mutants"))
-    alike: dict[str, Task] = {}
-    for value, task in zip(prints, chosen, strict=True):
-        first = alike.setdefault(value, replace(task, readings=()))
-        alike[value] = replace(task, readings=(*first.readings, *task.readings))
-    judgements = _each(judged, list(alike.values()), jobs, partial(told, "testing mutants"))
-    return Score(tuple(finding for found in judgements for finding in found))
+    fingerprints = _map_in_order(fingerprint, tasks, jobs, partial(progress, "preparing mutants"))
+    merged: dict[str, Task] = {}
+    for value, task in zip(fingerprints, tasks, strict=True):
+        first = merged.setdefault(value, replace(task, readings=()))
+        merged[value] = replace(task, readings=(*first.readings, *task.readings))
+    results = _map_in_order(
+        run_task, list(merged.values()), jobs, partial(progress, "testing mutants")
+    )
+    return Score(tuple(finding for findings in results for finding in findings))
 
 
-def _each(
-    work: Callable[[Portion], Outcome],
-    portions: Sequence[Portion],
+def _map_in_order(
+    work: Callable[[Item], Outcome],
+    items: Sequence[Item],
     jobs: int,
-    told: Callable[[int, int], None],
+    progress: Callable[[int, int], None],
 ) -> list[Outcome]:
     """Apply `work` to each item in parallel, and return the results in order."""
-    found: dict[int, Outcome] = {}
-    told(0, len(portions))
-    for number, outcome in in_parallel(work, portions, jobs):
-        found[number] = outcome
-        told(len(found), len(portions))
-    return [found[number] for number in range(len(portions))]
+    results: dict[int, Outcome] = {}
+    progress(0, len(items))
+    for number, outcome in in_parallel(work, items, jobs):
+        results[number] = outcome
+        progress(len(results), len(items))
+    return [results[number] for number in range(len(items))]

@@ -9,9 +9,9 @@ from dataclasses import dataclass, replace
 from functools import lru_cache
 from hashlib import sha256
 
-from clusckpt_proofs.mutation.classification import Judge
-from clusckpt_proofs.mutation.finite import Case, Instance
-from clusckpt_proofs.mutation.harness import Bench
+from clusckpt_proofs.mutation.classification import Classifier
+from clusckpt_proofs.mutation.finite import Case, FiniteInstance
+from clusckpt_proofs.mutation.harness import Harness
 from clusckpt_proofs.mutation.mutants import Mutant, mutants
 from clusckpt_proofs.recheck.expectation import SPECIFICATIONS
 from clusckpt_proofs.witnesses import WitnessRun
@@ -20,7 +20,7 @@ from clusckpt_spec.system.clause import Action
 from clusckpt_spec.system.symbols import Scope, declarations, unbounded
 from clusckpt_spec.system.system import Specification, TransitionSystem
 
-_CONTENTS = 3
+_DATA_VALUES = 3
 """The number of data values in the solver's scope: absent, empty and one more."""
 
 WIDE = Scope(node=3, resource=3, key=3, data=4)
@@ -43,7 +43,7 @@ class Task:
     quick: bool = False
 
 
-def planned(
+def plan_tasks(
     readings: Sequence[Reading],
     actions: Sequence[str] = (),
     *,
@@ -61,30 +61,32 @@ def planned(
     ]
 
 
-def judge_of(task: Task) -> Judge:
+def classifier_for(task: Task) -> Classifier:
     """Build the classifier for the mutants of a task."""
     specification = SPECIFICATIONS[task.specification]
-    action = next(one for one in specification.actions if one.name == task.action)
+    action = next(entry for entry in specification.actions if entry.name == task.action)
     runs = {name: WitnessRun(specification, READINGS[name]) for name in task.readings}
     witness_runs = {name: tuple(_cases(witness_run, action)) for name, witness_run in runs.items()}
     scope = runs[task.readings[0]].program.scope
-    small, large = (_instance(task, one) for one in (_narrowed(specification, scope), WIDE))
-    bench = Bench(small, action, witness_runs)
-    return Judge(bench, None if task.quick else Bench(large, action), thorough=not task.quick)
+    small, large = (_instance(task, size) for size in (_narrowed(specification, scope), WIDE))
+    bench = Harness(small, action, witness_runs)
+    return Classifier(
+        bench, None if task.quick else Harness(large, action), thorough=not task.quick
+    )
 
 
-def drawn(task: Task, bench: Bench) -> list[Mutant]:
+def select_mutants(task: Task, bench: Harness) -> list[Mutant]:
     """Return all mutants of a task, or a random sample drawn with its seed."""
-    every = list(mutants(bench.instance.system, bench.clause))
-    if not 0 < task.sample < len(every):
-        return every
+    candidates = list(mutants(bench.instance.system, bench.clause))
+    if not 0 < task.sample < len(candidates):
+        return candidates
     generator = random.Random(f"{task.seed}/{task.action}")  # noqa: S311 - a sample, no secret
-    return generator.sample(every, task.sample)
+    return generator.sample(candidates, task.sample)
 
 
 def fingerprint(task: Task) -> str:
     """Return a hash that is equal for tasks with the same clause, claims and options."""
-    bench = judge_of(task).bench
+    bench = classifier_for(task).bench
     system, clause = bench.instance.system, bench.clause
     invariants = system.specification.invariants_under(system.reading)
     parts = [
@@ -101,7 +103,7 @@ def _narrowed(specification: Specification, scope: Scope) -> Scope:
     """Limit the number of data values, unless a symbol takes data as an argument."""
     if any("data" in entry.domain for entry in declarations(specification.state_type)):
         return scope
-    return replace(scope, data=min(scope.data, _CONTENTS))
+    return replace(scope, data=min(scope.data, _DATA_VALUES))
 
 
 def _cases(witness_run: WitnessRun, action: Action) -> Iterator[Case]:
@@ -114,11 +116,11 @@ def _cases(witness_run: WitnessRun, action: Action) -> Iterator[Case]:
         yield Case(tables, dict(zip(parameters, elements, strict=True)), program.scope)
 
 
-def _instance(task: Task, scope: Scope) -> Instance:
-    return _made(task.readings[0], task.specification, scope)
+def _instance(task: Task, scope: Scope) -> FiniteInstance:
+    return _cached_instance(task.readings[0], task.specification, scope)
 
 
 @lru_cache(maxsize=4)
-def _made(reading: str, specification: str, scope: Scope) -> Instance:
+def _cached_instance(reading: str, specification: str, scope: Scope) -> FiniteInstance:
     system = TransitionSystem(SPECIFICATIONS[specification], READINGS[reading], unbounded())
-    return Instance(system, scope)
+    return FiniteInstance(system, scope)

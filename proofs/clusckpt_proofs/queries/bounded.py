@@ -9,7 +9,7 @@ from typing import Final, cast
 
 import z3
 
-from clusckpt_proofs.mutation.conditions import Logic, Terms
+from clusckpt_proofs.mutation.conditions import Logic, TermAlgebra
 from clusckpt_proofs.mutation.evaluation import Value
 from clusckpt_proofs.mutation.finite import sizes
 from clusckpt_proofs.mutation.interpretation import Interpretation
@@ -100,7 +100,7 @@ class Encoding:
             *(name for name, symbol in SYMBOLS.items() if symbol.role is not Role.HISTORY),
         }
         self._actions = system.specification.actions_under(system.reading)
-        self._terms = Interpretation(Logic(Terms()), self._sizes, self._leaf)
+        self._terms = Interpretation(Logic(TermAlgebra()), self._sizes, self._leaf)
         self._bits: list[tuple[str, str]] = []
         self._one_hot: list[Term] = []
         self.searched = -1
@@ -245,7 +245,7 @@ def _is_set(model: z3.ModelRef, name: str, entry: str, depth: int) -> bool:
 
 
 def _exactly_one(bits: list[Term]) -> Term:
-    logic = Logic(Terms())
+    logic = Logic(TermAlgebra())
     return logic.every(
         [logic.some(bits), *(logic.no(logic.every(pair)) for pair in combinations(bits, 2))]
     )

@@ -18,7 +18,7 @@ def normalized(formula: Term) -> Term:
 
 
 def is_finite(formula: Term) -> bool:
-    """Whether a formula has only Boolean operators and the sorts of the state."""
+    """Return whether a formula has only Boolean operators and the sorts of the state."""
 
     def has_known_sorts(node: Node) -> bool:
         return {sort.lower() for sort in node.sorts} <= {*SORTS} and all(

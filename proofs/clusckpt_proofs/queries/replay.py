@@ -26,7 +26,7 @@ from clusckpt_spec.system.terms import Term
 
 
 def violates(run: FiniteRun, formula: Term) -> bool:
-    """Whether the compiled clauses lead through a state in which a formula is false."""
+    """Return whether the compiled clauses lead through a state in which a formula is false."""
     scope = run.program.scope
     cases = [
         Case(run.tables(state), {}, scope) for state in execute(run.program, run.start, run.steps)

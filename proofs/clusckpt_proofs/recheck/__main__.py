@@ -11,7 +11,11 @@ from rich.console import Console
 from rich.progress import Progress
 
 from clusckpt_proofs.recheck.findings import Finding, Status, Unusable, overall
-from clusckpt_proofs.recheck.older_versions import own_faults, settled, told
+from clusckpt_proofs.recheck.older_versions import (
+    accept_differences,
+    induction_faults,
+    summarize_differences,
+)
 from clusckpt_spec.system.workers import WorkerCrashed, in_parallel
 
 DESCRIPTION = """Verify the certificates written by `clusckpt prove --certificates`, independently
@@ -28,11 +32,11 @@ INTERRUPTED = 130
 
 def main(arguments: Sequence[str] | None = None) -> int:
     """Check a directory, print the findings and return the exit status."""
-    chosen = _parser().parse_args(arguments)
+    options = _parser().parse_args(arguments)
     console = Console(highlight=False, soft_wrap=True)
     try:
         _require_cvc5()
-        findings = recheck(chosen.directory, chosen.jobs, round(chosen.timeout * 1000), console)
+        findings = recheck(options.directory, options.jobs, round(options.timeout * 1000), console)
     except (Unusable, OSError) as error:
         print(f"recheck: {error}", file=sys.stderr)  # noqa: T201 - the command's message
         return Status.UNUSABLE
@@ -41,9 +45,9 @@ def main(arguments: Sequence[str] | None = None) -> int:
         return Status.UNKNOWN
     except KeyboardInterrupt:
         return INTERRUPTED
-    for line in told(one for one in findings if one.status is Status.AGREES):
+    for line in summarize_differences(item for item in findings if item.status is Status.AGREES):
         console.print(line, markup=False)
-    findings = [one for one in findings if one.status is not Status.AGREES]
+    findings = [item for item in findings if item.status is not Status.AGREES]
     for finding in findings:
         console.print(f"{finding.status.name.lower():9} {finding}", markup=False)
     status = overall(findings)
@@ -61,37 +65,37 @@ def recheck(directory: Path, jobs: int, milliseconds: int, console: Console) -> 
     """
     # Imported late, because these modules need cvc5.
     from clusckpt_proofs.recheck import coverage
-    from clusckpt_proofs.recheck.checking import checked
+    from clusckpt_proofs.recheck.checking import check_files
     from clusckpt_proofs.recheck.directory import file_faults, load
     from clusckpt_proofs.recheck.expectation import fingerprint
     from clusckpt_proofs.recheck.solvers import versions
 
     manifest = load(directory)
     coverage.require_readings(manifest)
-    named = ", ".join(f"{name} {version}" for name, version in versions().items())
-    beyond = len(coverage.beyond(manifest))
+    solver_versions = ", ".join(f"{name} {version}" for name, version in versions().items())
+    extra = len(coverage.unrequired_obligations(manifest))
     console.print(
-        f"recheck: {len(manifest.obligations)} obligations ({beyond} not required by the current "
+        f"recheck: {len(manifest.obligations)} obligations ({extra} not required by the current "
         f"specification) under {', '.join(manifest.readings)}, "
-        f"{len(manifest.files)} files, {named}"
+        f"{len(manifest.files)} files, {solver_versions}"
     )
     findings = [
         *file_faults(directory, manifest),
         *coverage.obligation_faults(manifest),
         *coverage.rule_faults(manifest),
     ]
-    portions = coverage.tasks(directory, manifest, milliseconds)
-    found: dict[int, list[Finding]] = {}
+    batches = coverage.tasks(directory, manifest, milliseconds)
+    results: dict[int, list[Finding]] = {}
     terminal = Console(stderr=True)
     with Progress(console=terminal, transient=True, disable=not terminal.is_terminal) as progress:
         bar = progress.add_task("checking", total=len(manifest.files))
-        for number, some in in_parallel(checked, portions, jobs):
-            found[number] = some
-            progress.advance(bar, len(portions[number]))
-    findings += [one for number in sorted(found) for one in found[number]]
+        for number, batch_findings in in_parallel(check_files, batches, jobs):
+            results[number] = batch_findings
+            progress.advance(bar, len(batches[number]))
+    findings += [finding for number in sorted(results) for finding in results[number]]
     if manifest.specification == fingerprint(manifest.readings):
         return findings
-    return [*own_faults(directory, manifest), *settled(manifest, findings)]
+    return [*induction_faults(directory, manifest), *accept_differences(manifest, findings)]
 
 
 def _require_cvc5() -> None:

@@ -5,7 +5,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from clusckpt_proofs.recheck.checking import Task
-from clusckpt_proofs.recheck.expectation import SPECIFICATIONS, called_for, rules_called_for
+from clusckpt_proofs.recheck.expectation import SPECIFICATIONS, required_obligations, required_rules
 from clusckpt_proofs.recheck.findings import Finding, Unusable, difference, disagreement
 from clusckpt_proofs.recheck.records import Certificate, Manifest
 from clusckpt_spec.readings import READINGS
@@ -27,37 +27,39 @@ def require_readings(manifest: Manifest) -> None:
 
 def obligation_faults(manifest: Manifest) -> Iterator[Finding]:
     """Yield a finding for each obligation that is missing, duplicated or incorrectly described."""
-    times = Counter(entry.name for entry in manifest.obligations)
+    counts = Counter(entry.name for entry in manifest.obligations)
     yield from (
         disagreement(name, "the manifest lists the obligation more than once")
-        for name, number in sorted(times.items())
+        for name, number in sorted(counts.items())
         if number > 1
     )
     for reading in manifest.readings:
-        for name in sorted(called_for(reading).keys() - times.keys()):
+        for name in sorted(required_obligations(reading).keys() - counts.keys()):
             yield difference(name, "missing certificate for a required obligation")
     expected = {file.path: file.expected for file in manifest.files}
     for entry in manifest.obligations:
-        yield from _faults(manifest, entry, {expected.get(path) for path in entry.files})
+        yield from _entry_faults(manifest, entry, {expected.get(path) for path in entry.files})
 
 
-def _faults(manifest: Manifest, entry: Certificate, shown: set[str | None]) -> Iterator[Finding]:
+def _entry_faults(
+    manifest: Manifest, entry: Certificate, evidence: set[str | None]
+) -> Iterator[Finding]:
     reading, specification, kind, *_ = (*entry.name.split("/"), "", "")
     if (reading, specification, kind) != (entry.reading, entry.specification, entry.kind):
         yield disagreement(entry.name, "the name does not match the reading, system and kind")
     if entry.reading not in manifest.readings or entry.specification not in SPECIFICATIONS:
         yield disagreement(entry.name, "unlisted reading or unknown system")
         return
-    wanted = called_for(entry.reading).get(entry.name)
-    if wanted is not None and tuple(wanted.rules) != entry.rules:
+    required = required_obligations(entry.reading).get(entry.name)
+    if required is not None and tuple(required.rules) != entry.rules:
         yield difference(entry.name, "the rule IDs do not match the specification")
-    if shown != _evidence(entry.kind):
+    if evidence != _required_evidence(entry.kind):
         yield disagreement(entry.name, "wrong file types for this kind of obligation")
-    if shown == {"sat"}:
+    if evidence == {"sat"}:
         yield disagreement(entry.name, "a satisfiable formula requires a run as evidence")
 
 
-def _evidence(kind: str) -> set[str]:
+def _required_evidence(kind: str) -> set[str]:
     executed = {"witness": {"executes"}, "counterexample": {"executes"}}
     return {"needed": {"sat", "executes"}, **executed}.get(kind, {"unsat"})
 
@@ -67,16 +69,17 @@ def rule_faults(manifest: Manifest) -> Iterator[Finding]:
     cited = {rule for entry in manifest.obligations for rule in entry.rules}
     for rule in sorted(cited - {str(known) for known in RULES}):
         yield difference(rule, "unknown rule ID")
-    for missing in sorted(rules_called_for(manifest.readings) - cited):
+    for missing in sorted(required_rules(manifest.readings) - cited):
         yield difference(missing, "the rule has no certificate and is not listed as pending")
 
 
-def beyond(manifest: Manifest) -> list[str]:
+def unrequired_obligations(manifest: Manifest) -> list[str]:
     """Return the obligations that the specification does not require. They are still checked."""
     return [
         entry.name
         for entry in manifest.obligations
-        if entry.reading in manifest.readings and entry.name not in called_for(entry.reading)
+        if entry.reading in manifest.readings
+        and entry.name not in required_obligations(entry.reading)
     ]
 
 
@@ -87,17 +90,17 @@ def tasks(directory: Path, manifest: Manifest, milliseconds: int) -> Sequence[li
         for path in entry.files:
             serving.setdefault(path, []).append(entry)
     files = {file.path: file for file in manifest.files}
-    found: dict[tuple[str, str], list[Task]] = {}
+    batches: dict[tuple[str, str], list[Task]] = {}
     for number, file in enumerate(manifest.files):
         serves = tuple(serving[file.path])
         others = {path for entry in serves for path in entry.files} & files.keys() - {file.path}
-        beside = tuple(files[path] for path in sorted(others)) if file.expected == "sat" else ()
+        runs = tuple(files[path] for path in sorted(others)) if file.expected == "sat" else ()
         first = serves[0].reading if serves else ""
-        portion = first if file.expected == "executes" else str(number // _PORTION)
-        task = Task(directory, file, beside, serves, milliseconds)
-        found.setdefault((file.expected, portion), []).append(task)
-    return list(found.values())
+        batch = first if file.expected == "executes" else str(number // _BATCH_SIZE)
+        task = Task(directory, file, runs, serves, milliseconds)
+        batches.setdefault((file.expected, batch), []).append(task)
+    return list(batches.values())
 
 
-_PORTION = 24
+_BATCH_SIZE = 24
 """The number of SMT-LIB files in one batch."""

@@ -10,8 +10,8 @@ import msgspec
 from clusckpt_proofs.recheck.findings import Finding, Unusable, disagreement
 from clusckpt_proofs.recheck.records import CERTIFICATES_FORMAT, MANIFEST, File, Manifest
 
-LARGEST_MANIFEST = 64 * 1024 * 1024
-LARGEST_FILE = 4 * 1024 * 1024
+MAX_MANIFEST_BYTES = 64 * 1024 * 1024
+MAX_FILE_BYTES = 4 * 1024 * 1024
 """The size limit of a certificate file, about 50 times the size that the engine writes."""
 
 
@@ -25,8 +25,8 @@ def load(directory: Path) -> Manifest:
     if path.is_symlink() or not path.is_file():
         message = f"{path}: file not found; create it with `clusckpt prove --certificates FOLDER`"
         raise Unusable(message)
-    if path.stat().st_size > LARGEST_MANIFEST:
-        message = f"{path}: file is larger than the limit of {LARGEST_MANIFEST} bytes"
+    if path.stat().st_size > MAX_MANIFEST_BYTES:
+        message = f"{path}: file is larger than the limit of {MAX_MANIFEST_BYTES} bytes"
         raise Unusable(message)
     try:
         return msgspec.json.decode(path.read_bytes(), type=Manifest)
@@ -39,14 +39,14 @@ def file_faults(directory: Path, manifest: Manifest) -> Iterator[Finding]:
     """Yield a finding for each file that is missing, altered, duplicated, unlisted or unused."""
     listed = [file.path for file in manifest.files]
     used = {path for entry in manifest.obligations for path in entry.files}
-    for path, times in sorted(Counter(listed).items()):
-        if times > 1:
+    for path, count in sorted(Counter(listed).items()):
+        if count > 1:
             yield disagreement(path, "the manifest lists the file more than once")
     for path in sorted(used - set(listed)):
         yield disagreement(path, "the file is used by an obligation but not listed in the manifest")
     for path in sorted(set(listed) - used):
         yield disagreement(path, "no obligation uses the file")
-    for path in sorted(_present(directory) - {*listed, MANIFEST}):
+    for path in sorted(_list_files(directory) - {*listed, MANIFEST}):
         yield disagreement(path, "the file is not listed in the manifest")
     for file in manifest.files:
         yield from _content_faults(directory, file)
@@ -66,10 +66,10 @@ def content_of(directory: Path, file: File) -> bytes | None:
     inside = path.resolve().is_relative_to(directory.resolve())
     if not inside or path.is_symlink() or not path.is_file():
         return None
-    return path.read_bytes() if path.stat().st_size <= LARGEST_FILE else None
+    return path.read_bytes() if path.stat().st_size <= MAX_FILE_BYTES else None
 
 
-def _present(directory: Path) -> set[str]:
+def _list_files(directory: Path) -> set[str]:
     """Return every path under the directory except real folders. Links are not followed."""
-    found = (path for path in directory.rglob("*") if path.is_symlink() or not path.is_dir())
-    return {path.relative_to(directory).as_posix() for path in found}
+    paths = (path for path in directory.rglob("*") if path.is_symlink() or not path.is_dir())
+    return {path.relative_to(directory).as_posix() for path in paths}

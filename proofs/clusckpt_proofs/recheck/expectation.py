@@ -12,9 +12,9 @@ from itertools import product
 
 import z3
 
-from clusckpt_proofs.recheck.extra_obligations import beyond_claims
+from clusckpt_proofs.recheck.extra_obligations import extra_obligations
 from clusckpt_proofs.recheck.records import Applies, Breaks, Happens, Met, Run
-from clusckpt_proofs.recheck.required import CalledFor
+from clusckpt_proofs.recheck.required import RequiredObligation
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.register.record import PENDING, LinkKind, RuleID
 from clusckpt_spec.system.calls import CALLS
@@ -27,126 +27,146 @@ from clusckpt_spec.system.system import Specification, TransitionSystem
 from clusckpt_spec.system.terms import Term
 
 SPECIFICATIONS: Mapping[str, Specification] = {
-    one.name: one for one in (CHECKPOINTS, CALLS, LISTS, CONTAINERS)
+    specification.name: specification for specification in (CHECKPOINTS, CALLS, LISTS, CONTAINERS)
 }
 """The specifications, by name."""
 
 
 @cache
-def called_for(reading_name: str) -> Mapping[str, CalledFor]:
+def required_obligations(reading_name: str) -> Mapping[str, RequiredObligation]:
     """Return every obligation that the specifications require under a reading, by name."""
-    found = {}
+    required = {}
     for specification in SPECIFICATIONS.values():
         system = TransitionSystem(specification, READINGS[reading_name], unbounded())
-        for source in (_initially, _preserved, _promised, _possible, _needed, beyond_claims):
+        for source in (
+            _initial_obligations,
+            _step_obligations,
+            _theorem_obligations,
+            _witness_obligations,
+            _premise_obligations,
+            extra_obligations,
+        ):
             for name, entry in source(system):
-                found[f"{reading_name}/{specification.name}/{entry.kind}/{name}"] = entry
-    return found
+                required[f"{reading_name}/{specification.name}/{entry.kind}/{name}"] = entry
+    return required
 
 
 def fingerprint(reading_names: Iterable[str]) -> str:
     """Return a SHA-256 hash of the required obligations and formulas of some readings."""
-    made_of = sha256()
+    digest = sha256()
     for name, specification in product(tuple(reading_names), SPECIFICATIONS.values()):
-        cited = [(called, *entry.rules) for called, entry in sorted(called_for(name).items())]
-        made_of.update(repr(cited).encode())
+        cited = [
+            (obligation, *entry.rules)
+            for obligation, entry in sorted(required_obligations(name).items())
+        ]
+        digest.update(repr(cited).encode())
         system = TransitionSystem(specification, READINGS[name], unbounded())
         theorems: tuple[ActionTheorem | StepTheorem, ...] = (
             *specification.theorems_under(system.reading),
             *specification.step_theorems_under(system.reading),
         )
-        claims = [one.claim(system.before, system.after) for one in theorems]
+        claims = [theorem.claim(system.before, system.after) for theorem in theorems]
         terms = [*system.axioms.values(), system.initial, system.invariant]
-        terms += [*system.relations.values(), *(one.formula() for one in claims)]
-        made_of.update("\n".join([name, *(term.sexpr() for term in terms)]).encode())
-    return made_of.hexdigest()
+        terms += [*system.relations.values(), *(claim.formula() for claim in claims)]
+        digest.update("\n".join([name, *(term.sexpr() for term in terms)]).encode())
+    return digest.hexdigest()
 
 
-def rules_called_for(readings: Iterable[str]) -> set[RuleID]:
+def required_rules(readings: Iterable[str]) -> set[RuleID]:
     """Return the rules that need a certificate: not pending, nor cited only by other readings."""
-    elsewhere = _cited(READINGS) - _cited(readings)
+    other_readings_only = _cited_rules(READINGS) - _cited_rules(readings)
     pending = {rule for rule, kind in PENDING if kind is LinkKind.PROOF}
-    return set(RuleID) - pending - elsewhere
+    return set(RuleID) - pending - other_readings_only
 
 
-def _cited(readings: Iterable[str]) -> set[RuleID]:
-    return {rule for name in readings for one in called_for(name).values() for rule in one.rules}
+def _cited_rules(readings: Iterable[str]) -> set[RuleID]:
+    return {
+        rule
+        for name in readings
+        for entry in required_obligations(name).values()
+        for rule in entry.rules
+    }
 
 
-def _initially(system: TransitionSystem) -> Iterator[tuple[str, CalledFor]]:
+def _initial_obligations(system: TransitionSystem) -> Iterator[tuple[str, RequiredObligation]]:
     for claim in system.specification.invariants_under(system.reading):
-        refutation = partial(_unlike_initially, system, claim)
-        yield claim.name, CalledFor("initial", claim.rules, refutation)
+        refutation = partial(_initial_terms, system, claim)
+        yield claim.name, RequiredObligation("initial", claim.rules, refutation)
 
 
-def _preserved(system: TransitionSystem) -> Iterator[tuple[str, CalledFor]]:
+def _step_obligations(system: TransitionSystem) -> Iterator[tuple[str, RequiredObligation]]:
     for claim in system.specification.invariants_under(system.reading):
         for action in system.specification.actions_under(system.reading):
-            refutation = partial(_broken, system, action, claim)
-            yield f"{claim.name}/{action.name}", CalledFor("step", claim.rules, refutation)
+            refutation = partial(_invariant_terms, system, action, claim)
+            yield f"{claim.name}/{action.name}", RequiredObligation("step", claim.rules, refutation)
 
 
-def _promised(system: TransitionSystem) -> Iterator[tuple[str, CalledFor]]:
+def _theorem_obligations(system: TransitionSystem) -> Iterator[tuple[str, RequiredObligation]]:
     for claim in system.specification.theorems_under(system.reading):
-        refutation = partial(_otherwise, system, claim)
-        yield claim.name, CalledFor("theorem", claim.rules, refutation)
-    for everywhere in system.specification.step_theorems_under(system.reading):
-        for action in system.specification.actions_for(everywhere, system.reading):
-            refutation = partial(_otherwise_somewhere, system, action, everywhere)
+        refutation = partial(_theorem_terms, system, claim)
+        yield claim.name, RequiredObligation("theorem", claim.rules, refutation)
+    for theorem in system.specification.step_theorems_under(system.reading):
+        for action in system.specification.actions_for(theorem, system.reading):
+            refutation = partial(_step_theorem_terms, system, action, theorem)
             yield (
-                f"{everywhere.name}/{action.name}",
-                CalledFor("theorem", everywhere.rules, refutation),
+                f"{theorem.name}/{action.name}",
+                RequiredObligation("theorem", theorem.rules, refutation),
             )
 
 
-def _possible(system: TransitionSystem) -> Iterator[tuple[str, CalledFor]]:
+def _witness_obligations(system: TransitionSystem) -> Iterator[tuple[str, RequiredObligation]]:
     specification, reading = system.specification, system.reading
-    every: tuple[Action | Invariant | ActionTheorem | StepTheorem, ...] = (
+    clauses: tuple[Action | Invariant | ActionTheorem | StepTheorem, ...] = (
         *specification.actions_under(reading),
         *specification.invariants_under(reading),
         *specification.theorems_under(reading),
         *specification.step_theorems_under(reading),
     )
-    for one in every:
-        yield one.name, CalledFor("witness", one.rules, shows=partial(_shows_possible, one.name))
+    for clause in clauses:
+        yield (
+            clause.name,
+            RequiredObligation(
+                "witness", clause.rules, shows=partial(_is_witness_for, clause.name)
+            ),
+        )
 
 
-def _needed(system: TransitionSystem) -> Iterator[tuple[str, CalledFor]]:
+def _premise_obligations(system: TransitionSystem) -> Iterator[tuple[str, RequiredObligation]]:
     for claim in system.specification.invariants_under(system.reading):
         for premise in claim.claim(system.before).premises:
-            shows = partial(_shows_broken, claim.name, premise)
-            yield f"{claim.name}/{premise}", CalledFor("needed", claim.rules, shows=shows)
+            shows = partial(_is_counterexample_for, claim.name, premise)
+            yield f"{claim.name}/{premise}", RequiredObligation("needed", claim.rules, shows=shows)
 
 
-def _unlike_initially(system: TransitionSystem, claim: Invariant) -> list[Term]:
+def _initial_terms(system: TransitionSystem, claim: Invariant) -> list[Term]:
     return [*system.axioms.values(), system.initial, z3.Not(claim.formula(system.before))]
 
 
-def _broken(system: TransitionSystem, action: Action, claim: Invariant) -> list[Term]:
-    return _step(system, action, z3.Not(system.invariants_after[claim.name]))
+def _invariant_terms(system: TransitionSystem, action: Action, claim: Invariant) -> list[Term]:
+    return _step_terms(system, action, z3.Not(system.invariants_after[claim.name]))
 
 
-def _otherwise(system: TransitionSystem, claim: ActionTheorem) -> list[Term]:
-    return _step(system, claim.action, z3.Not(claim.claim(system.before, system.after).formula()))
+def _theorem_terms(system: TransitionSystem, claim: ActionTheorem) -> list[Term]:
+    return _step_terms(
+        system, claim.action, z3.Not(claim.claim(system.before, system.after).formula())
+    )
 
 
-def _otherwise_somewhere(
-    system: TransitionSystem, action: Action, claim: StepTheorem
-) -> list[Term]:
-    return _step(system, action, z3.Not(claim.claim(system.before, system.after).formula()))
+def _step_theorem_terms(system: TransitionSystem, action: Action, claim: StepTheorem) -> list[Term]:
+    return _step_terms(system, action, z3.Not(claim.claim(system.before, system.after).formula()))
 
 
-def _step(system: TransitionSystem, action: Action, denial: Term) -> list[Term]:
+def _step_terms(system: TransitionSystem, action: Action, negation: Term) -> list[Term]:
     relation = system.relations[action.name]
-    return [*system.axioms.values(), system.invariant, relation, denial]
+    return [*system.axioms.values(), system.invariant, relation, negation]
 
 
-def _shows_possible(name: str, run: Run) -> bool:
+def _is_witness_for(name: str, run: Run) -> bool:
     match run.shows:
         case Happens(action=shown) | Met(invariant=shown) | Applies(theorem=shown):
             return run.start == "initial" and shown == name
     return False
 
 
-def _shows_broken(name: str, premise: str, run: Run) -> bool:
+def _is_counterexample_for(name: str, premise: str, run: Run) -> bool:
     return run.shows == Breaks(invariant=name, without=premise)

@@ -10,11 +10,11 @@ from functools import cache, partial
 from z3 import Not, Or
 
 from clusckpt_proofs.recheck.records import Breaks, Run
-from clusckpt_proofs.recheck.required import CalledFor
+from clusckpt_proofs.recheck.required import RequiredObligation
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system.actions.restore import restores
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
-from clusckpt_spec.system.clause import Action, Invariant, Step, equalities
+from clusckpt_spec.system.clause import Action, Invariant, Transition, equalities
 from clusckpt_spec.system.collision import COLLISION_RULE, MOVERS, Collision
 from clusckpt_spec.system.independence import INDEPENDENCE, RULES, independent, twin
 from clusckpt_spec.system.invariants.published_rules import PUBLISHED_RULES
@@ -24,10 +24,10 @@ from clusckpt_spec.system.symbols import declare
 from clusckpt_spec.system.system import TransitionSystem
 from clusckpt_spec.system.terms import Term
 
-Named = Iterator[tuple[str, CalledFor]]
+NamedObligations = Iterator[tuple[str, RequiredObligation]]
 
 
-def beyond_claims(system: TransitionSystem) -> Named:
+def extra_obligations(system: TransitionSystem) -> NamedObligations:
     """Yield the extra obligations. Only the `checkpoints` system has any."""
     if system.specification is CHECKPOINTS:
         yield from _independence(system)
@@ -39,77 +39,77 @@ def beyond_claims(system: TransitionSystem) -> Named:
         yield from _counterexamples(system)
 
 
-def _independence(system: TransitionSystem) -> Named:
+def _independence(system: TransitionSystem) -> NamedObligations:
     for action in system.specification.actions_under(system.reading):
-        refutation = partial(_dependent, system, action)
-        yield f"{INDEPENDENCE}/{action.name}", CalledFor("theorem", RULES, refutation)
+        refutation = partial(_independence_terms, system, action)
+        yield f"{INDEPENDENCE}/{action.name}", RequiredObligation("theorem", RULES, refutation)
 
 
-def _dependent(system: TransitionSystem, action: Action) -> list[Term]:
+def _independence_terms(system: TransitionSystem, action: Action) -> list[Term]:
     state = declare(State, system.sorts, system.reading)
     return [*system.axioms.values(), Not(independent(state, twin(state), action))]
 
 
-def _progress(system: TransitionSystem, progress: Progress) -> Named:
-    def called(refutation: partial[list[Term]]) -> CalledFor:
-        return CalledFor("progress", progress.rules, refutation)
+def _progress(system: TransitionSystem, progress: Progress) -> NamedObligations:
+    def required(refutation: partial[list[Term]]) -> RequiredObligation:
+        return RequiredObligation("progress", progress.rules, refutation)
 
-    yield f"{progress.name}/enabled", called(partial(_disabled, system, progress))
-    yield f"{progress.name}/reached", called(partial(_missed, system, progress))
+    yield f"{progress.name}/enabled", required(partial(_enabled_terms, system, progress))
+    yield f"{progress.name}/reached", required(partial(_reached_terms, system, progress))
     for action in system.specification.actions_under(system.reading):
         name = f"{progress.name}/stable/{action.name}"
-        yield name, called(partial(_abandoned, system, progress, action))
+        yield name, required(partial(_stable_terms, system, progress, action))
 
 
-def _waiting(system: TransitionSystem, progress: Progress) -> list[Term]:
+def _waiting_terms(system: TransitionSystem, progress: Progress) -> list[Term]:
     elements = progress.elements(system.before)
     waiting = progress.waiting(system.before, *elements)
     return [*system.axioms.values(), system.invariant, waiting]
 
 
-def _helpful(system: TransitionSystem, progress: Progress) -> Step:
+def _helpful_step(system: TransitionSystem, progress: Progress) -> Transition:
     arguments = progress.elements(system.before)[: len(progress.helpful.parameters)]
     return progress.helpful.clause(system.before, *arguments)
 
 
-def _disabled(system: TransitionSystem, progress: Progress) -> list[Term]:
-    return [*_waiting(system, progress), Not(_helpful(system, progress).guard)]
+def _enabled_terms(system: TransitionSystem, progress: Progress) -> list[Term]:
+    return [*_waiting_terms(system, progress), Not(_helpful_step(system, progress).guard)]
 
 
-def _missed(system: TransitionSystem, progress: Progress) -> list[Term]:
-    step = _helpful(system, progress)
+def _reached_terms(system: TransitionSystem, progress: Progress) -> list[Term]:
+    step = _helpful_step(system, progress)
     goal = progress.goal(system.after, *progress.elements(system.before))
     happened = [step.guard, *equalities(step.after, system.after)]
-    return [*_waiting(system, progress), *happened, Not(goal)]
+    return [*_waiting_terms(system, progress), *happened, Not(goal)]
 
 
-def _abandoned(system: TransitionSystem, progress: Progress, action: Action) -> list[Term]:
+def _stable_terms(system: TransitionSystem, progress: Progress, action: Action) -> list[Term]:
     elements = progress.elements(system.before)
     kept = Or(progress.waiting(system.after, *elements), progress.goal(system.after, *elements))
-    return [*_waiting(system, progress), system.relations[action.name], Not(kept)]
+    return [*_waiting_terms(system, progress), system.relations[action.name], Not(kept)]
 
 
-def _collision(collision: Collision) -> Named:
+def _collision(collision: Collision) -> NamedObligations:
     case = "_and_".join(collision.movers) or "nobody"
     for number, planned in enumerate(collision.schedule):
         name = f"{case}_moves/step_{number + 1}_{planned.action.name}"
-        refutation = partial(_stopped, collision, number)
-        yield name, CalledFor("collision", (COLLISION_RULE,), refutation)
+        refutation = partial(_guard_terms, collision, number)
+        yield name, RequiredObligation("collision", (COLLISION_RULE,), refutation)
     states = _states(collision)
     for part in collision.goal(states[0], states[-1]):
-        refutation = partial(_harmless, collision, part)
+        refutation = partial(_goal_terms, collision, part)
         name = f"{case}_moves/{part.replace(' ', '_')}"
-        yield name, CalledFor("collision", (COLLISION_RULE,), refutation)
+        yield name, RequiredObligation("collision", (COLLISION_RULE,), refutation)
 
 
 @cache
 def _states(collision: Collision) -> list[State]:
-    marks = ["", *(f"_{number + 1}" for number in range(len(collision.schedule)))]
-    return [declare(State, collision.sorts, collision.reading, mark) for mark in marks]
+    suffixes = ["", *(f"_{number + 1}" for number in range(len(collision.schedule)))]
+    return [declare(State, collision.sorts, collision.reading, suffix) for suffix in suffixes]
 
 
 @cache
-def _steps(collision: Collision) -> list[Step]:
+def _steps(collision: Collision) -> list[Transition]:
     given, states = collision.elements, _states(collision)
     return [
         planned.action.clause(state, *(given[name] for name in planned.arguments))
@@ -118,42 +118,42 @@ def _steps(collision: Collision) -> list[Step]:
 
 
 @cache
-def _until(collision: Collision, number: int) -> tuple[Term, ...]:
+def _unrolled(collision: Collision, number: int) -> tuple[Term, ...]:
     state = _states(collision)[number]
     if number == 0:
         start = CHECKPOINTS.axioms(state), CHECKPOINTS.initial(state), collision.premises(state)
         return tuple(term for named in start for term in named.values())
     step = _steps(collision)[number - 1]
-    return (*_until(collision, number - 1), step.guard, *equalities(step.after, state))
+    return (*_unrolled(collision, number - 1), step.guard, *equalities(step.after, state))
 
 
-def _stopped(collision: Collision, number: int) -> list[Term]:
-    return [*_until(collision, number), Not(_steps(collision)[number].guard)]
+def _guard_terms(collision: Collision, number: int) -> list[Term]:
+    return [*_unrolled(collision, number), Not(_steps(collision)[number].guard)]
 
 
-def _harmless(collision: Collision, part: str) -> list[Term]:
+def _goal_terms(collision: Collision, part: str) -> list[Term]:
     states = _states(collision)
     goal = collision.goal(states[0], states[-1])
-    return [*_until(collision, len(collision.schedule)), Not(goal[part])]
+    return [*_unrolled(collision, len(collision.schedule)), Not(goal[part])]
 
 
-def _counterexamples(system: TransitionSystem) -> Named:
+def _counterexamples(system: TransitionSystem) -> NamedObligations:
     for claim in PUBLISHED_RULES:
-        if not _promised(system, claim) and _arises(system, claim):
-            shows = partial(_shows_broken, claim.name)
-            yield claim.name, CalledFor("counterexample", claim.rules, shows=shows)
+        if not _is_guaranteed(system, claim) and _is_applicable(system, claim):
+            shows = partial(_is_counterexample_for, claim.name)
+            yield claim.name, RequiredObligation("counterexample", claim.rules, shows=shows)
 
 
-def _promised(system: TransitionSystem, claim: Invariant) -> bool:
+def _is_guaranteed(system: TransitionSystem, claim: Invariant) -> bool:
     """Return whether the reading claims an invariant with exactly the premises of `mscs-page`."""
     page = declare(State, system.sorts, MSCS_PAGE)
     same = claim.formula(system.before).eq(claim.formula(page))
     return claim.when(system.reading) and bool(same)
 
 
-def _arises(system: TransitionSystem, claim: Invariant) -> bool:
+def _is_applicable(system: TransitionSystem, claim: Invariant) -> bool:
     return restores(system.reading) or "restored" not in claim.claim(system.before).premises
 
 
-def _shows_broken(name: str, run: Run) -> bool:
+def _is_counterexample_for(name: str, run: Run) -> bool:
     return run.start == "initial" and run.shows == Breaks(invariant=name)

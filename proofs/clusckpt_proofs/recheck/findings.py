@@ -58,6 +58,6 @@ def overall(findings: Iterable[Finding]) -> Status:
     >>> overall([])
     <Status.AGREES: 0>
     """
-    found = {finding.status for finding in findings}
+    statuses = {finding.status for finding in findings}
     order = (Status.DISAGREES, Status.UNKNOWN)
-    return next((status for status in order if status in found), Status.AGREES)
+    return next((status for status in order if status in statuses), Status.AGREES)

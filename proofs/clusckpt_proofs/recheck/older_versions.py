@@ -15,7 +15,7 @@ from clusckpt_proofs.recheck.directory import content_of
 from clusckpt_proofs.recheck.findings import Finding, Status, disagreement
 from clusckpt_proofs.recheck.records import Certificate, Manifest
 
-_NAMED = re.compile(r"'[^']*'|[a-z]+/[0-9a-f]{16}\.[a-z0-9]+")
+_VARIABLE_PART = re.compile(r"'[^']*'|[a-z]+/[0-9a-f]{16}\.[a-z0-9]+")
 """The claim or file name in a message, which is ignored when messages are grouped."""
 
 
@@ -38,19 +38,19 @@ class _Induction:
             for action in actions:
                 if (claim, action) not in self.steps:
                     yield f"step/{claim}/{action}", "missing certificate for this action"
-        yield from self._strangers()
+        yield from self._inconsistencies()
 
-    def _strangers(self) -> Iterator[tuple[str, str]]:
+    def _inconsistencies(self) -> Iterator[tuple[str, str]]:
         """Yield steps whose formulas differ from the others, and any unproved assumption."""
         given = next((lines[:-2] for lines in self.steps.values()), [])
         relations = {action: lines[-2] for (_, action), lines in self.steps.items()}
-        shown = {claim: _denied(lines[-1]) for claim, lines in self.initial.items()}
+        proved = {claim: _negated_invariant(lines[-1]) for claim, lines in self.initial.items()}
         for (claim, action), lines in self.steps.items():
-            own = [*given, relations[action], shown.get(claim)]
-            if [*lines[:-1], _denied(lines[-1])] != own:
+            expected = [*given, relations[action], proved.get(claim)]
+            if [*lines[:-1], _negated_invariant(lines[-1])] != expected:
                 yield f"step/{claim}/{action}", "the specification differs between certificates"
         assumed = given[-1] if given else ""
-        for formula in shown.values():
+        for formula in proved.values():
             assumed = assumed.replace(formula, "", 1)
         if "forall" in assumed:
             yield (
@@ -59,33 +59,33 @@ class _Induction:
             )
 
 
-def _denied(line: str) -> str:
+def _negated_invariant(line: str) -> str:
     """Return the invariant that a line negates, rewritten over the pre-state."""
     return line.replace("_next", "").removeprefix("(assert (not ").removesuffix("))")
 
 
-def own_faults(directory: Path, manifest: Manifest) -> Iterator[Finding]:
+def induction_faults(directory: Path, manifest: Manifest) -> Iterator[Finding]:
     """Yield a finding wherever the certificates do not form an induction over one specification."""
     files = {file.path: file for file in manifest.files}
-    found: dict[str, _Induction] = defaultdict(_Induction)
+    inductions: dict[str, _Induction] = defaultdict(_Induction)
     for entry in manifest.obligations:
         if entry.kind in {"initial", "step"} and entry.files[0] in files:
             content = content_of(directory, files[entry.files[0]]) or b""
             lines = content.decode("ascii", "replace").splitlines()
             asserted = [line for line in lines if line.startswith("(assert ")]
             _, _, _, claim, *action = entry.name.split("/")
-            induction = found[_system(entry)]
+            induction = inductions[_system(entry)]
             if len(asserted) < len(("invariants", "relation", "denial")) and action:
                 yield disagreement(entry.name, "the file is not an induction step")
             elif action:
                 induction.steps[claim, action[0]] = asserted
             else:
                 induction.initial[claim] = asserted
-    for system, induction in found.items():
+    for system, induction in inductions.items():
         yield from (disagreement(f"{system}/{name}", fault) for name, fault in induction.faults())
 
 
-def settled(manifest: Manifest, findings: Sequence[Finding]) -> list[Finding]:
+def accept_differences(manifest: Manifest, findings: Sequence[Finding]) -> list[Finding]:
     """Return the findings, with differences from the current specification marked as passing.
 
     Runs are executed on the current clauses. If a system's clauses have changed, a run that they
@@ -95,27 +95,27 @@ def settled(manifest: Manifest, findings: Sequence[Finding]) -> list[Finding]:
     for entry in manifest.obligations:
         for name in (entry.name, *entry.files):
             using[name].add(_system(entry))
-    texts = {entry.name for entry in manifest.obligations if entry.kind == "step"}
+    steps = {entry.name for entry in manifest.obligations if entry.kind == "step"}
     changed = {
         system
-        for one in findings
-        if one.is_difference and one.subject in texts
-        for system in using[one.subject]
+        for finding in findings
+        if finding.is_difference and finding.subject in steps
+        for system in using[finding.subject]
     }
     return [
-        replace(one, status=Status.AGREES)
-        if one.is_difference or ("runs/" in str(one) and using[one.subject] & changed)
-        else one
-        for one in findings
+        replace(finding, status=Status.AGREES)
+        if finding.is_difference or ("runs/" in str(finding) and using[finding.subject] & changed)
+        else finding
+        for finding in findings
     ]
 
 
-def told(findings: Iterable[Finding]) -> Iterator[str]:
+def summarize_differences(findings: Iterable[Finding]) -> Iterator[str]:
     """Yield one line for each kind of difference: the first example and how many are similar."""
-    alike: dict[str, list[Finding]] = defaultdict(list)
-    for one in findings:
-        alike[_NAMED.sub("", one.message)].append(one)
-    for first, *others in alike.values():
+    groups: dict[str, list[Finding]] = defaultdict(list)
+    for finding in findings:
+        groups[_VARIABLE_PART.sub("", finding.message)].append(finding)
+    for first, *others in groups.values():
         more = f" and {len(others)} similar" if others else ""
         yield f"differs from the current specification: {first.message} ({first.subject}{more})"
 

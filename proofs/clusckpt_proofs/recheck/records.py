@@ -41,7 +41,7 @@ class Sizes(Record, frozen=True, kw_only=True):
     data: Size
 
 
-class Step(Record, frozen=True, kw_only=True):
+class RunStep(Record, frozen=True, kw_only=True):
     """An action and its arguments, given as element numbers."""
 
     action: Name
@@ -91,7 +91,7 @@ class Stuck(Record, tag="stuck", tag_field="what", frozen=True, kw_only=True):
     elements: tuple[Number, ...] = ()
 
 
-Shown = Happens | Met | Applies | Breaks | Stuck
+RunClaim = Happens | Met | Applies | Breaks | Stuck
 """The claim that a run demonstrates."""
 
 
@@ -109,8 +109,8 @@ class Run(Record, frozen=True, kw_only=True):
     rigid: dict[Name, Any]
     state: dict[Name, Any]
     start: Literal["initial", "promised"]
-    steps: tuple[Step, ...] = ()
-    shows: Shown
+    steps: tuple[RunStep, ...] = ()
+    shows: RunClaim
 
 
 class File(Record, frozen=True, kw_only=True):

@@ -9,7 +9,7 @@ from clusckpt_spec.system.terms import Term
 
 
 @dataclass(frozen=True)
-class CalledFor:
+class RequiredObligation:
     """A required obligation: its kind, its rules and the expected contents of its files."""
 
     kind: str

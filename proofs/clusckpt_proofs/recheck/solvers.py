@@ -12,11 +12,11 @@ import z3
 
 from clusckpt_spec.system.solver import solved
 
-Answered = str
+SolverResult = str
 """`sat`, `unsat`, or the reason why the solver gave neither."""
 
 
-def z3_answer(text: str, milliseconds: int) -> Answered:
+def z3_answer(text: str, milliseconds: int) -> SolverResult:
     """Return the result of Z3, using a fresh context.
 
     >>> z3_answer("(declare-fun a () Bool)(assert (not (= a a)))(check-sat)", 1000)
@@ -33,7 +33,7 @@ def z3_answer(text: str, milliseconds: int) -> Answered:
     return f"unknown: {solver.reason_unknown()}" if answer == z3.unknown else str(answer)
 
 
-def cvc5_answer(text: str, milliseconds: int) -> Answered:
+def cvc5_answer(text: str, milliseconds: int) -> SolverResult:
     """Return the result of cvc5.
 
     >>> cvc5_answer("(set-logic ALL)(declare-fun a () Bool)(assert a)(check-sat)", 1000)
@@ -47,18 +47,18 @@ def cvc5_answer(text: str, milliseconds: int) -> Answered:
     parser = cvc5.InputParser(solver)
     parser.setStringInput(cvc5.InputLanguage.SMT_LIB_2_6, text, "certificate")
     symbols = parser.getSymbolManager()
-    said = []
+    outputs = []
     try:
         while not (command := parser.nextCommand()).isNull():
-            said.append(command.invoke(solver, symbols).strip())
+            outputs.append(command.invoke(solver, symbols).strip())
     except (RuntimeError, ValueError) as error:
         return f"parse error: {_first_line(error)}"
     # Declarations print nothing and errors print a message, so expect exactly one output.
-    answers = [answer for answer in said if answer]
+    answers = [answer for answer in outputs if answer]
     return answers[0] if len(answers) == 1 else f"parse error: {' '.join(answers) or 'no output'}"
 
 
-SOLVERS: Mapping[str, Callable[[str, int], Answered]] = {"z3": z3_answer, "cvc5": cvc5_answer}
+SOLVERS: Mapping[str, Callable[[str, int], SolverResult]] = {"z3": z3_answer, "cvc5": cvc5_answer}
 """Both solvers, by name."""
 
 
@@ -73,31 +73,31 @@ def _first_line(error: Exception) -> str:
 
 _ALLOWED = re.compile(r"\((set-logic ALL|declare-(sort|fun|datatypes) |assert |check-sat)")
 _CHARACTERS = re.compile(r"[A-Za-z0-9_=>() \-]*")
-_REMARK = "; clusckpt: the answer is "
-_ASK = "(check-sat)"
-_END = f"{_ASK}\n"
+_HEADER_COMMENT = "; clusckpt: the answer is "
+_CHECK_SAT = "(check-sat)"
+_END = f"{_CHECK_SAT}\n"
 
 
-def refusal(text: str) -> str | None:
+def unsafe_reason(text: str) -> str | None:
     r"""Return the reason why a text must not be passed to a solver, or None if it is safe.
 
-    >>> refusal("(set-logic ALL)\n(assert true)\n(check-sat)\n") is None
+    >>> unsafe_reason("(set-logic ALL)\n(assert true)\n(check-sat)\n") is None
     True
-    >>> refusal('(set-option :diagnostic-output-channel "x")\n(check-sat)\n')
+    >>> unsafe_reason('(set-option :diagnostic-output-channel "x")\n(check-sat)\n')
     'line 1 is not a declaration, an assertion or the final (check-sat)'
     """
     lines = text.splitlines()
-    if not lines or lines[-1] != _ASK or lines.count(_ASK) != 1:
+    if not lines or lines[-1] != _CHECK_SAT or lines.count(_CHECK_SAT) != 1:
         return "the file must have exactly one (check-sat), on its last line"
     for number, line in enumerate(lines, start=1):
-        remark = number == 1 and line in (_REMARK + "unsat", _REMARK + "sat")
-        if not remark and not _harmless(line):
+        is_header = number == 1 and line in (_HEADER_COMMENT + "unsat", _HEADER_COMMENT + "sat")
+        if not is_header and not _is_allowed_command(line):
             return f"line {number} is not a declaration, an assertion or the final (check-sat)"
     return None
 
 
 @lru_cache(maxsize=256)  # most lines are in hundreds of files
-def _harmless(line: str) -> bool:
+def _is_allowed_command(line: str) -> bool:
     """Return whether a line is exactly one allowed command."""
     if not _ALLOWED.match(line) or not _CHARACTERS.fullmatch(line):
         return False
@@ -109,9 +109,9 @@ def _harmless(line: str) -> bool:
     return False
 
 
-def asserting(text: str, further: Iterable[str]) -> str:
+def with_assertions(text: str, terms: Iterable[str]) -> str:
     """Return the text with more assertions inserted before its `(check-sat)`."""
-    asserted = "".join(f"(assert {term})\n" for term in further)
+    asserted = "".join(f"(assert {term})\n" for term in terms)
     return text.removesuffix(_END) + asserted + _END
 
 

@@ -12,7 +12,7 @@ from collections.abc import Iterator, Mapping
 
 import z3
 
-from clusckpt_proofs.recheck.execution import executed
+from clusckpt_proofs.recheck.execution import execute
 from clusckpt_proofs.recheck.records import Run
 from clusckpt_proofs.recheck.solvers import declares
 from clusckpt_spec.system.compiler import Table
@@ -25,7 +25,7 @@ _NAME = re.compile(r"[^ ()]+")
 _Key = tuple[str, tuple[str, ...], int]
 
 
-class Comparison:
+class FormulaMatcher:
     """Compares SMT-LIB files with expected terms, and caches the result for each line."""
 
     def __init__(self) -> None:
@@ -33,19 +33,19 @@ class Comparison:
         # Keeping the terms alive stops Z3 from reusing their IDs.
         self._known: dict[_Key, tuple[Term, bool]] = {}
 
-    def states(self, text: str, terms: list[Term]) -> bool:
+    def matches(self, text: str, terms: list[Term]) -> bool:
         """Return whether a text asserts exactly these terms, in order. The text must parse."""
         lines = text.splitlines()
-        declared = {found[1]: line for line in lines if (found := _DECLARED.match(line))}
+        declared = {match[1]: line for line in lines if (match := _DECLARED.match(line))}
         asserted = [line for line in lines if line.startswith("(assert ")]
         if len(asserted) != len(terms):
             return False
         keys = [_key(line, declared, term) for line, term in zip(asserted, terms, strict=True)]
         if any(key not in self._known for key in keys):
             parsed = z3.parse_smt2_string(text, ctx=z3.Context())
-            for key, one, term in zip(keys, parsed, terms, strict=True):
+            for key, actual, term in zip(keys, parsed, terms, strict=True):
                 if key not in self._known:
-                    self._known[key] = term, same(one, term)
+                    self._known[key] = term, same_structure(actual, term)
         return all(self._known[key][1] for key in keys)
 
 
@@ -55,36 +55,38 @@ def _key(line: str, declared: Mapping[str, str], term: Term) -> _Key:
     return line, (*(declared[name] for name in mentioned), *sorts), term.get_id()
 
 
-def same(one: Term, other: Term) -> bool:
+def same_structure(term: Term, other: Term) -> bool:
     """Return whether two terms, possibly from different contexts, are structurally equal.
 
     >>> flag = z3.Bool("flag")
-    >>> same(z3.Not(flag), z3.Not(flag).translate(z3.Context())), same(flag, z3.Not(flag))
-    (True, False)
+    >>> same_structure(z3.Not(flag), z3.Not(flag).translate(z3.Context()))
+    True
+    >>> same_structure(flag, z3.Not(flag))
+    False
     """
-    return _same(one, other, set())
+    return _same_structure(term, other, set())
 
 
-def _same(one: Term, other: Term, known: set[tuple[int, int]]) -> bool:
-    key = one.get_id(), other.get_id()
+def _same_structure(term: Term, other: Term, known: set[tuple[int, int]]) -> bool:
+    key = term.get_id(), other.get_id()
     if key in known:
         return True
-    alike = _alike(one, other)
-    parts = zip(one.children(), other.children(), strict=False)
-    if alike and all(_same(part, with_part, known) for part, with_part in parts):
+    alike = _same_head(term, other)
+    parts = zip(term.children(), other.children(), strict=False)
+    if alike and all(_same_structure(part, other_part, known) for part, other_part in parts):
         known.add(key)
         return True
     return False
 
 
-def _alike(one: Term, other: Term) -> bool:
+def _same_head(term: Term, other: Term) -> bool:
     """Return whether two terms are equal at the top level, ignoring their children."""
-    if z3.is_app(one) and z3.is_app(other):
-        return _head(one) == _head(other)
-    if z3.is_quantifier(one) and z3.is_quantifier(other):
-        return one.is_forall() == other.is_forall() and _variables(one) == _variables(other)
-    if z3.is_var(one) and z3.is_var(other):
-        return bool(z3.get_var_index(one) == z3.get_var_index(other))
+    if z3.is_app(term) and z3.is_app(other):
+        return _head(term) == _head(other)
+    if z3.is_quantifier(term) and z3.is_quantifier(other):
+        return term.is_forall() == other.is_forall() and _variables(term) == _variables(other)
+    if z3.is_var(term) and z3.is_var(other):
+        return bool(z3.get_var_index(term) == z3.get_var_index(other))
     return False
 
 
@@ -94,7 +96,7 @@ def _head(term: Term) -> tuple[int, str, str, int]:
 
 
 def _variables(term: Term) -> list[str]:
-    return [_name(term.var_sort(at)) for at in range(term.num_vars())]
+    return [_name(term.var_sort(index)) for index in range(term.num_vars())]
 
 
 def _name(sort: Sort) -> str:
@@ -107,21 +109,23 @@ def equations(run: Run, text: str) -> Iterator[str]:
     Raises:
         NotARun: if the run cannot be executed.
     """
-    done = executed(run)
-    sorts = done.program.state.sorts
-    *before, last = done.states
+    execution = execute(run)
+    sorts = execution.program.state.sorts
+    *before, last = execution.states
     first = before[-1] if before else last
-    names = [entry.name for entry in done.program.symbols]
-    tables = {**done.program.rigid, **dict(zip(names, first, strict=True))}
-    for entry in declarations(done.program.specification.state_type):
+    names = [entry.name for entry in execution.program.symbols]
+    tables = {**execution.program.rigid, **dict(zip(names, first, strict=True))}
+    for entry in declarations(execution.program.specification.state_type):
         if declares(text, entry.name):
             yield from _equations(sorts, entry, entry.name, (), tables[entry.name])
         if declares(text, f"{entry.name}_next"):
             after = last[names.index(entry.name)]
             yield from _equations(sorts, entry, f"{entry.name}_next", (), after)
-    if done.schedule:
-        name, chosen = done.schedule[-1]
-        for (parameter, sort), number in zip(done.action(name).parameters, chosen, strict=True):
+    if execution.schedule:
+        name, chosen = execution.schedule[-1]
+        for (parameter, sort), number in zip(
+            execution.action(name).parameters, chosen, strict=True
+        ):
             if declares(text, parameter):
                 yield f"(= {parameter} {_element(sorts, sort, number)})"
 

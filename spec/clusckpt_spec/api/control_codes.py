@@ -21,8 +21,8 @@ _INTERNAL = 1 << 20
 _OPERATION_BITS = (1 << 20) - 1
 _ACCESS_BITS = 0b11
 _FUNCTION_SHIFT = 2
-_MOST_FUNCTION = _OPERATION_BITS >> _FUNCTION_SHIFT
-_MOST_NUMBER = (1 << 32) - 1
+_MAX_FUNCTION = _OPERATION_BITS >> _FUNCTION_SHIFT
+_MAX_CODE = (1 << 32) - 1
 
 
 class InvalidControlCode(ValueError):
@@ -73,17 +73,17 @@ class CodeLayout:
         return self.function << _FUNCTION_SHIFT | self.access
 
 
-def composed(layout: CodeLayout) -> int:
+def encode_layout(layout: CodeLayout) -> int:
     """Return the numeric control code with these fields.
 
     Raises:
         InvalidControlCode: if the function does not fit its 18 bits.
 
-    >>> hex(composed(CodeLayout(ControlObject.GROUP, 1, Access.WRITE, modify=True)))
+    >>> hex(encode_layout(CodeLayout(ControlObject.GROUP, 1, Access.WRITE, modify=True)))
     '0x4400006'
     """
-    if not 0 <= layout.function <= _MOST_FUNCTION:
-        message = f"function {layout.function} is outside the range 0 to {_MOST_FUNCTION}"
+    if not 0 <= layout.function <= _MAX_FUNCTION:
+        message = f"function {layout.function} is outside the range 0 to {_MAX_FUNCTION}"
         raise InvalidControlCode(message)
     flags = (
         (_GLOBAL, layout.for_all),
@@ -95,18 +95,18 @@ def composed(layout: CodeLayout) -> int:
     return number + sum(bit for bit, is_set in flags if is_set)
 
 
-def decoded(number: int) -> CodeLayout:
+def decode_layout(number: int) -> CodeLayout:
     """Return the fields of a numeric control code.
 
     Raises:
         InvalidControlCode: if it is not a number of 32 bits whose object is a published one.
 
-    >>> decoded(composed(CodeLayout(ControlObject.NODE, 7, Access.READ))).function
+    >>> decode_layout(encode_layout(CodeLayout(ControlObject.NODE, 7, Access.READ))).function
     7
     """
-    objects = {one.value for one in ControlObject}
-    if not 0 <= number <= _MOST_NUMBER or number >> _OBJECT_SHIFT not in objects:
-        names = ", ".join(f"0x{one.value:02X} {one.name}" for one in ControlObject)
+    objects = {kind.value for kind in ControlObject}
+    if not 0 <= number <= _MAX_CODE or number >> _OBJECT_SHIFT not in objects:
+        names = ", ".join(f"0x{kind.value:02X} {kind.name}" for kind in ControlObject)
         message = f"{number} is not a control code: bits 31 to 24 name the object, one of {names}"
         raise InvalidControlCode(message)
     operation = number & _OPERATION_BITS
@@ -125,30 +125,30 @@ class UnknownControlCode(ValueError):
     """Raised for a control code that is not a checkpoint code."""
 
 
-def _changes(function: int) -> int:
+def _write_code(function: int) -> int:
     """Return the code of a function that changes the checkpoints of a resource."""
-    return composed(CodeLayout(ControlObject.RESOURCE, function, Access.WRITE, modify=True))
+    return encode_layout(CodeLayout(ControlObject.RESOURCE, function, Access.WRITE, modify=True))
 
 
-def _reads(function: int, about: ControlObject = ControlObject.RESOURCE) -> int:
+def _read_code(function: int, about: ControlObject = ControlObject.RESOURCE) -> int:
     """Return the code of a function that lists checkpoints."""
-    return composed(CodeLayout(about, function, Access.READ))
+    return encode_layout(CodeLayout(about, function, Access.READ))
 
 
 class ControlCode(IntEnum):
     """Every control code involved with checkpointing, by the number of its function."""
 
-    ADD_REGISTRY_CHECKPOINT = _changes(40)
-    DELETE_REGISTRY_CHECKPOINT = _changes(41)
-    GET_REGISTRY_CHECKPOINTS = _reads(42)
-    ADD_CRYPTO_CHECKPOINT = _changes(43)
-    DELETE_CRYPTO_CHECKPOINT = _changes(44)
-    GET_CRYPTO_CHECKPOINTS = _reads(45)
-    ADD_REGISTRY_CHECKPOINT_64BIT = _changes(47)
-    ADD_REGISTRY_CHECKPOINT_32BIT = _changes(48)
-    ADD_CRYPTO_CHECKPOINT_EX = _changes(181)
-    TYPE_GET_REGISTRY_CHECKPOINTS = _reads(42, ControlObject.RESOURCE_TYPE)
-    TYPE_GET_CRYPTO_CHECKPOINTS = _reads(45, ControlObject.RESOURCE_TYPE)
+    ADD_REGISTRY_CHECKPOINT = _write_code(40)
+    DELETE_REGISTRY_CHECKPOINT = _write_code(41)
+    GET_REGISTRY_CHECKPOINTS = _read_code(42)
+    ADD_CRYPTO_CHECKPOINT = _write_code(43)
+    DELETE_CRYPTO_CHECKPOINT = _write_code(44)
+    GET_CRYPTO_CHECKPOINTS = _read_code(45)
+    ADD_REGISTRY_CHECKPOINT_64BIT = _write_code(47)
+    ADD_REGISTRY_CHECKPOINT_32BIT = _write_code(48)
+    ADD_CRYPTO_CHECKPOINT_EX = _write_code(181)
+    TYPE_GET_REGISTRY_CHECKPOINTS = _read_code(42, ControlObject.RESOURCE_TYPE)
+    TYPE_GET_CRYPTO_CHECKPOINTS = _read_code(45, ControlObject.RESOURCE_TYPE)
 
     @property
     def published_name(self) -> str:
@@ -166,7 +166,7 @@ class ControlCode(IntEnum):
         >>> ControlCode.DELETE_CRYPTO_CHECKPOINT.layout.function
         44
         """
-        return decoded(self.value)
+        return decode_layout(self.value)
 
     @property
     def needs_all_access(self) -> bool:

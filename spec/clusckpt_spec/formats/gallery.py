@@ -84,4 +84,4 @@ class GalleryReport(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     @property
     def is_as_it_should_be(self) -> bool:
         """Whether every bug was caught for an expected rule and every valid variant accepted."""
-        return all(one.is_as_it_should_be for one in self.showings)
+        return all(result.is_as_it_should_be for result in self.showings)

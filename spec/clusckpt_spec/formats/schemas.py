@@ -97,7 +97,9 @@ def reading_schema() -> Schema:
         "summary": {"type": "string", "minLength": 1, "maxLength": LONGEST_SUMMARY},
         "base": {"enum": list(READINGS)},
         "choices": _named_only({name: {"enum": _choices(name)} for name in AMBIGUITIES}),
-        "reasons": _named_only({name: {"type": "string", "minLength": 1} for name in _reasoned()}),
+        "reasons": _named_only(
+            {name: {"type": "string", "minLength": 1} for name in _reason_keys()}
+        ),
     }
     description = "A custom reading in TOML: a built-in reading and the differences from it."
     return _headed("reading-1", READING_FORMAT, description) | reference | {"$defs": definitions}
@@ -114,7 +116,7 @@ def adapter_schema() -> Schema:
     for event in EVENTS:
         parameters = definitions[event.__name__]
         del parameters["properties"]["call"]
-        parameters["required"] = [one for one in parameters["required"] if one != "call"]
+        parameters["required"] = [entry for entry in parameters["required"] if entry != "call"]
     definitions["Answer"]["properties"]["returned"] = {"$ref": "#/$defs/Returned"}
     definitions["Returned"] = _returned()
     definitions["Request"] = _request()
@@ -263,7 +265,7 @@ def _choices(name: AmbiguityID) -> list[str]:
     return [choice.name for choice in AMBIGUITIES[name].choices]
 
 
-def _reasoned() -> list[str]:
+def _reason_keys() -> list[str]:
     """Return the ambiguities and product fields that a reading file can give a reason for."""
     return [*AMBIGUITIES, *(field.encode_name for field in msgspec.structs.fields(ProductTable))]
 

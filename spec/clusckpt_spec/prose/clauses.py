@@ -10,7 +10,7 @@ from functools import cache, partial
 from typing import Final
 
 from clusckpt_spec.ambiguities.record import AmbiguityID
-from clusckpt_spec.prose.notation import Entry, entries_of, written
+from clusckpt_spec.prose.notation import Entry, entries_of, format_entries
 from clusckpt_spec.readings import READINGS, Product, Reading
 from clusckpt_spec.readings.record import noted
 from clusckpt_spec.register.record import RuleID
@@ -55,7 +55,7 @@ def state_type_of(clause: Clause) -> type[Symbols]:
         ValueError: if no specification contains it.
     """
     for specification in SPECIFICATIONS:
-        if any(clause is one for one in every_clause(specification)):
+        if any(clause is other for other in every_clause(specification)):
             return specification.state_type
     message = f"the clause {clause.name!r} is in no specification"
     raise ValueError(message)
@@ -69,14 +69,14 @@ def kind_of(clause: Clause) -> str:
 
 def clause_text(clause: Clause) -> str:
     """Format a clause for all readings, labelling the parts that only some readings have."""
-    return written(entries_by_reading(clause), len(READINGS))
+    return format_entries(entries_by_reading(clause), len(READINGS))
 
 
 def clause_under(clause: Clause, reading: Reading, *, history: bool = True) -> str:
     """Format a clause under one reading, with or without its history updates."""
     entries = entries_of(clause, state_type_of(clause), reading)
-    shown = [one for one in entries if history or one.heading != "history"]
-    return written({reading.name: shown}, 1)
+    shown = [entry for entry in entries if history or entry.heading != "history"]
+    return format_entries({reading.name: shown}, 1)
 
 
 def clauses_text(rule: RuleID) -> str:
@@ -90,11 +90,11 @@ def clauses_text(rule: RuleID) -> str:
 
 def entries_by_reading(clause: Clause) -> Mapping[str, tuple[Entry, ...]]:
     """Return the entries of a clause under each reading that has it."""
-    found = {name: variant.entries for name, variant in _variants(clause).items()}
-    return {name: entries for name, entries in found.items() if entries is not None}
+    by_reading = {name: variant.entries for name, variant in _variants(clause).items()}
+    return {name: entries for name, entries in by_reading.items() if entries is not None}
 
 
-def decisive() -> tuple[AmbiguityID, ...]:
+def decisive_ambiguities() -> tuple[AmbiguityID, ...]:
     """Return the ambiguities that affect the content or existence of some clause."""
     asked = {
         ambiguity
@@ -121,11 +121,11 @@ class _Variant:
 
 @cache
 def _variants(clause: Clause) -> Mapping[str, _Variant]:
-    found: dict[str, _Variant] = {}
+    variants: dict[str, _Variant] = {}
     for reading in READINGS.values():
-        known = next((one for one in found.values() if one.fits(reading)), None)
-        found[reading.name] = known or _variant(clause, reading)
-    return found
+        known = next((variant for variant in variants.values() if variant.fits(reading)), None)
+        variants[reading.name] = known or _variant(clause, reading)
+    return variants
 
 
 def _variant(clause: Clause, reading: Reading) -> _Variant:
@@ -142,4 +142,6 @@ def _entries_if_any(clause: Clause, reading: Reading) -> tuple[Entry, ...] | Non
 def _clauses() -> Iterator[Clause]:
     for kind in (Action, Invariant, ActionTheorem, StepTheorem):
         for specification in SPECIFICATIONS:
-            yield from (one for one in every_clause(specification) if isinstance(one, kind))
+            yield from (
+                clause for clause in every_clause(specification) if isinstance(clause, kind)
+            )

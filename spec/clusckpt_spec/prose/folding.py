@@ -41,10 +41,12 @@ class Definition:
 
     def match(self, term: Term) -> tuple[Term, ...] | None:
         """Return the arguments for which the body is exactly `term`, or None."""
-        found: dict[int, Term] = {}
-        if not _matches(self.body, term, self._places, found) or self._places != set(found):
+        bindings: dict[int, Term] = {}
+        if not _matches(
+            self.body, term, self._parameter_ids, bindings
+        ) or self._parameter_ids != set(bindings):
             return None
-        return tuple(found[one.get_id()] for one in self.parameters)
+        return tuple(bindings[parameter.get_id()] for parameter in self.parameters)
 
     @cached_property
     def root(self) -> int | None:
@@ -52,16 +54,16 @@ class Definition:
         return _root(self.body)
 
     @cached_property
-    def _places(self) -> frozenset[int]:
-        return frozenset(one.get_id() for one in self.parameters)
+    def _parameter_ids(self) -> frozenset[int]:
+        return frozenset(parameter.get_id() for parameter in self.parameters)
 
 
-def folded(term: Term, definitions: Sequence[Definition]) -> Term:
+def fold_definitions(term: Term, definitions: Sequence[Definition]) -> Term:
     """Replace each instance of a definition in a term with its symbol, outermost first.
 
     >>> up, down = (z3.Function(name, z3.IntSort(), z3.BoolSort()) for name in ("up", "down"))
     >>> n, m = z3.Ints("n m")
-    >>> folded(z3.Or(up(m), z3.Not(up(m))), [Definition(down, (n,), z3.Not(up(n)))])
+    >>> fold_definitions(z3.Or(up(m), z3.Not(up(m))), [Definition(down, (n,), z3.Not(up(n)))])
     Or(up(m), down(m))
     """
     return Folding(definitions)(term)
@@ -86,7 +88,7 @@ class Folding:
             if arguments is not None:
                 return definition.symbol(*map(self, arguments))
         if z3.is_quantifier(term):
-            chosen, body = opened(term)
+            chosen, body = open_quantifier(term)
             close = z3.ForAll if term.is_forall() else z3.Exists
             return close(list(chosen), self(body))
         children = _children(term)
@@ -104,11 +106,11 @@ def _with_children(term: Term, *children: Term) -> Term:
 
 
 @memoized
-def opened(quantifier: Term) -> tuple[tuple[Term, ...], Term]:
+def open_quantifier(quantifier: Term) -> tuple[tuple[Term, ...], Term]:
     """Return a quantifier's variables as constants, and its body. Clashing names are renamed.
 
     >>> n, up = z3.Int("n"), z3.Function("up", z3.IntSort(), z3.BoolSort())
-    >>> opened(z3.ForAll([n], up(n)))
+    >>> open_quantifier(z3.ForAll([n], up(n)))
     ((n,), up(n))
     """
     taken = set(_constants(quantifier.body()))
@@ -129,15 +131,18 @@ def _root(term: Term) -> int | None:
     return int(term.decl().get_id()) if z3.is_app(term) else None
 
 
-def _matches(pattern: Term, term: Term, parameters: frozenset[int], found: dict[int, Term]) -> bool:
+def _matches(
+    pattern: Term, term: Term, parameters: frozenset[int], bindings: dict[int, Term]
+) -> bool:
     if pattern.get_id() in parameters:
-        known: Term = found.setdefault(pattern.get_id(), term)
+        known: Term = bindings.setdefault(pattern.get_id(), term)
         return bool(known.eq(term))
     if _root(pattern) is None or _root(pattern) != _root(term):
         return False
-    wanted, there = _children(pattern), _children(term)
-    return len(wanted) == len(there) and all(
-        _matches(left, right, parameters, found) for left, right in zip(wanted, there, strict=True)
+    expected, actual = _children(pattern), _children(term)
+    return len(expected) == len(actual) and all(
+        _matches(left, right, parameters, bindings)
+        for left, right in zip(expected, actual, strict=True)
     )
 
 

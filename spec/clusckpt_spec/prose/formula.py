@@ -10,7 +10,7 @@ from typing import Final
 
 import z3
 
-from clusckpt_spec.prose.folding import opened
+from clusckpt_spec.prose.folding import open_quantifier
 from clusckpt_spec.system.terms import Term, memoized
 
 AND: Final = "\N{LOGICAL AND}"
@@ -95,9 +95,13 @@ def formula(term: Term) -> Formula:
     True
     """
     if z3.is_quantifier(term):
-        chosen, body = opened(term)
+        chosen, body = open_quantifier(term)
         sign = FOR_ALL if term.is_forall() else EXISTS
-        return Binder(sign, declared((str(one), str(one.sort())) for one in chosen), formula(body))
+        return Binder(
+            sign,
+            format_variables((str(variable), str(variable.sort())) for variable in chosen),
+            formula(body),
+        )
     kind = term.decl().kind()
     parts = tuple(formula(part) for part in term.children())
     if kind in _RELATIONS:
@@ -110,10 +114,10 @@ def formula(term: Term) -> Formula:
     return application(term, parts)
 
 
-def declared(variables: Iterable[tuple[str, str]]) -> str:
+def format_variables(variables: Iterable[tuple[str, str]]) -> str:
     """Format variable declarations, grouping consecutive variables of the same sort.
 
-    >>> declared([("r", "Resource"), ("p", "Key"), ("k", "Key")])
+    >>> format_variables([("r", "Resource"), ("p", "Key"), ("k", "Key")])
     'r : Resource, p, k : Key'
     """
     groups: list[tuple[str, list[str]]] = []
@@ -155,18 +159,18 @@ def negation(part: Formula) -> Formula:
 
 def cases(condition: Formula, then: Formula, otherwise: Formula) -> Formula:
     """Return an if-then-else as one list of cases, flattening nested ones."""
-    found: list[tuple[Formula, Formula]] = []
+    branches: list[tuple[Formula, Formula]] = []
     if isinstance(then, Cases):
-        found += [(value, junction(AND, (condition, inner))) for value, inner in then.cases]
+        branches += [(value, junction(AND, (condition, inner))) for value, inner in then.cases]
         then = then.otherwise
-    found.append((then, condition))
+    branches.append((then, condition))
     if isinstance(otherwise, Cases):
-        return Cases((*found, *otherwise.cases), otherwise.otherwise)
-    if len(found) == 1 and isinstance(condition, Negation):
+        return Cases((*branches, *otherwise.cases), otherwise.otherwise)
+    if len(branches) == 1 and isinstance(condition, Negation):
         return Cases(((otherwise, condition.part),), then)
-    if len(found) > 1 and _in_case(condition, otherwise) == then:
-        return Cases(tuple(found[:-1]), otherwise)
-    return Cases(tuple(found), otherwise)
+    if len(branches) > 1 and _in_case(condition, otherwise) == then:
+        return Cases(tuple(branches[:-1]), otherwise)
+    return Cases(tuple(branches), otherwise)
 
 
 def _in_case(condition: Formula, value: Formula) -> Formula:
@@ -175,7 +179,7 @@ def _in_case(condition: Formula, value: Formula) -> Formula:
         case Relation("=", left, right), _ if value == left:
             return right
         case _, Atom(name, arguments):
-            return Atom(name, tuple(_in_case(condition, one) for one in arguments))
+            return Atom(name, tuple(_in_case(condition, argument) for argument in arguments))
     return value
 
 

@@ -25,10 +25,10 @@ WIDTH: Final = 90
 """The maximum length of a line."""
 
 _INDENT: Final = 4
-_STRENGTH: Final = {IFF: 1, IMPLIES: 2, EQUAL: 5, UNEQUAL: 5}
-_JUNCTION_STRENGTH: Final = 3
-_NEGATION_STRENGTH: Final = 4
-_ATOM_STRENGTH: Final = 6
+_PRECEDENCE: Final = {IFF: 1, IMPLIES: 2, EQUAL: 5, UNEQUAL: 5}
+_JUNCTION_PRECEDENCE: Final = 3
+_NEGATION_PRECEDENCE: Final = 4
+_ATOM_PRECEDENCE: Final = 6
 
 
 def flat(formula: Formula) -> str:
@@ -42,12 +42,12 @@ def flat(formula: Formula) -> str:
         case Atom(name, arguments):
             return f"{name}({', '.join(map(flat, arguments))})" if arguments else name
         case Negation(part):
-            return NOT + _flat_within(part, _NEGATION_STRENGTH)
+            return NOT + _flat_operand(part, _NEGATION_PRECEDENCE)
         case Junction(sign, parts):
-            return f" {sign} ".join(_flat_within(part, _JUNCTION_STRENGTH + 1) for part in parts)
+            return f" {sign} ".join(_flat_operand(part, _JUNCTION_PRECEDENCE + 1) for part in parts)
         case Relation(sign, left, right):
-            strength = _STRENGTH[sign] + 1
-            return f"{_flat_within(left, strength)} {sign} {_flat_within(right, strength)}"
+            precedence = _PRECEDENCE[sign] + 1
+            return f"{_flat_operand(left, precedence)} {sign} {_flat_operand(right, precedence)}"
         case Binder(sign, variables, body):
             return f"{sign} {variables}. {flat(body)}"
         case Cases(cases, otherwise):
@@ -60,7 +60,7 @@ def lines(formula: Formula, width: int = WIDTH) -> list[str]:
     if isinstance(formula, Cases):
         return _cases(formula, width)
     whole = flat(formula)
-    return [whole] if len(whole) <= width else _broken(formula, width)
+    return [whole] if len(whole) <= width else _wrap(formula, width)
 
 
 def equation(left: str, sign: str, right: Formula, width: int = WIDTH) -> list[str]:
@@ -75,73 +75,73 @@ def indented(texts: list[str], by: int = _INDENT) -> list[str]:
     return [" " * by + text for text in texts]
 
 
-def _broken(formula: Formula, width: int) -> list[str]:
+def _wrap(formula: Formula, width: int) -> list[str]:
     """Break a formula that is too long for one line. Atoms are never broken."""
     match formula:
         case Junction(sign, parts):
-            operands = [_within(part, _JUNCTION_STRENGTH + 1, width - 2) for part in parts]
-            return _filled(sign, operands, width)
+            operands = [_operand_lines(part, _JUNCTION_PRECEDENCE + 1, width - 2) for part in parts]
+            return _fill(sign, operands, width)
         case Relation(sign, left, right):
-            strength = _STRENGTH[sign] + 1
-            beside = _within(right, strength, width - 2)
-            return [*_within(left, strength, width), *_marked(f"{sign} ", beside)]
+            precedence = _PRECEDENCE[sign] + 1
+            beside = _operand_lines(right, precedence, width - 2)
+            return [*_operand_lines(left, precedence, width), *_prefixed(f"{sign} ", beside)]
         case Negation(part):
-            return _marked(NOT, _within(part, _NEGATION_STRENGTH, width - 1))
+            return _prefixed(NOT, _operand_lines(part, _NEGATION_PRECEDENCE, width - 1))
         case Binder(sign, variables, body):
             return [f"{sign} {variables}.", *indented(lines(body, width - _INDENT))]
     return [flat(formula)]
 
 
-def _strength(formula: Formula) -> int:
+def _precedence(formula: Formula) -> int:
     match formula:
         case Atom():
-            return _ATOM_STRENGTH
+            return _ATOM_PRECEDENCE
         case Negation():
-            return _NEGATION_STRENGTH + 1
+            return _NEGATION_PRECEDENCE + 1
         case Junction():
-            return _JUNCTION_STRENGTH
+            return _JUNCTION_PRECEDENCE
         case Relation(sign):
-            return _STRENGTH[sign]
+            return _PRECEDENCE[sign]
         case Binder() | Cases():
             return 0
 
 
-def _flat_within(formula: Formula, strength: int) -> str:
-    return flat(formula) if _strength(formula) >= strength else f"({flat(formula)})"
+def _flat_operand(formula: Formula, precedence: int) -> str:
+    return flat(formula) if _precedence(formula) >= precedence else f"({flat(formula)})"
 
 
-def _within(formula: Formula, strength: int, width: int) -> list[str]:
+def _operand_lines(formula: Formula, precedence: int, width: int) -> list[str]:
     """Format an operand, in parentheses if its precedence is too low."""
-    if _strength(formula) >= strength:
+    if _precedence(formula) >= precedence:
         return lines(formula, width)
-    return _marked("(", [*lines(formula, width - 2)], close=")")
+    return _prefixed("(", [*lines(formula, width - 2)], close=")")
 
 
-def _marked(mark: str, texts: list[str], close: str = "") -> list[str]:
+def _prefixed(mark: str, texts: list[str], close: str = "") -> list[str]:
     first, *others = texts
     marked = [mark + first, *indented(others, len(mark))]
     return [*marked[:-1], marked[-1] + close]
 
 
-def _filled(sign: str, parts: list[list[str]], width: int) -> list[str]:
+def _fill(sign: str, parts: list[list[str]], width: int) -> list[str]:
     """Join operands, as many per line as fit. A multi-line operand gets its own lines."""
-    found = list(parts[0])
-    room = len(parts[0]) == 1
+    result = list(parts[0])
+    can_append = len(parts[0]) == 1
     for part in parts[1:]:
-        if room and len(part) == 1 and len(f"{found[-1]} {sign} {part[0]}") <= width:
-            found[-1] = f"{found[-1]} {sign} {part[0]}"
+        if can_append and len(part) == 1 and len(f"{result[-1]} {sign} {part[0]}") <= width:
+            result[-1] = f"{result[-1]} {sign} {part[0]}"
         else:
-            found += _marked(f"{sign} ", part)
-            room = len(part) == 1
-    return found
+            result += _prefixed(f"{sign} ", part)
+            can_append = len(part) == 1
+    return result
 
 
 def _cases(formula: Cases, width: int) -> list[str]:
     """Format one case per line, with the conditions aligned."""
     values = [flat(value) for value, _ in formula.cases]
     column = max(map(len, [*values, flat(formula.otherwise)])) + 2
-    found = []
+    result = []
     for value, (_, condition) in zip(values, formula.cases, strict=True):
         beside = lines(condition, width - column - 3)
-        found += _marked(f"{value:<{column}}if ", beside)
-    return [*found, f"{flat(formula.otherwise):<{column}}otherwise"]
+        result += _prefixed(f"{value:<{column}}if ", beside)
+    return [*result, f"{flat(formula.otherwise):<{column}}otherwise"]

@@ -11,7 +11,7 @@ from enum import StrEnum
 from types import MappingProxyType
 from typing import Final
 
-from clusckpt_spec.prose.markdown import filled
+from clusckpt_spec.prose.markdown import render_template
 from clusckpt_spec.readings import (
     KB174070,
     MS_CMRP,
@@ -73,14 +73,13 @@ class Arrow:
     @property
     def description(self) -> str:
         """A text alternative for the arrow, for screen readers."""
-        said = f": {self.effect}" if self.effect else ""
+        effect = f": {self.effect}" if self.effect else ""
         under = f", under {', '.join(self.only)}" if self.only else ""
-        """Return whether a reading has the arrow."""
         path = f"from {', '.join(self.sources)} to {self.target}"
-        return f"{', '.join(self.actions)}, {path}{under}{said}"
+        return f"{', '.join(self.actions)}, {path}{under}{effect}"
 
     def under(self, reading: Reading) -> bool:
-        """Whether a reading has the arrow."""
+        """Return whether a reading has the arrow."""
         return not self.only or reading.name in self.only
 
 
@@ -167,7 +166,7 @@ _TO_DATABASE: Final = (
 )
 
 
-def _always(states: tuple[str, ...]) -> tuple[Arrow, ...]:
+def _common_arrows(states: tuple[str, ...]) -> tuple[Arrow, ...]:
     """Return the arrows that both checkpoint diagrams share."""
     listed = states[1:]
     return (
@@ -198,7 +197,7 @@ AT_ONCE: Final = Lane(
         Box("restored on the owner", (RESTORED, FOLLOWED)),
     ),
     arrows=(
-        *_always(_AT_ONCE),
+        *_common_arrows(_AT_ONCE),
         Arrow("undo", _CHANGES, (RESTORED,), STORED, "for another resource"),
         Arrow("stop", ("begin_offline",), (FOLLOWED,), STORED, only=(MSCS_PAGE.name,)),
         Arrow(
@@ -230,7 +229,7 @@ LATER: Final = Lane(
         Box("tracked", (FOLLOWED, CHANGED)),
     ),
     arrows=(
-        *_always(_LATER),
+        *_common_arrows(_LATER),
         Arrow("survive", ("fail_restore",), (STORED,), RESTORED, "tree unchanged", only=_OBSERVED),
         Arrow("change-pending", _CHANGES, (RESTORED,), CHANGED, "for another resource"),
         Arrow("again", ("restore",), (CHANGED,), RESTORED, effect=Effect.RESTORED),
@@ -276,4 +275,4 @@ _MEANINGS: Final = MappingProxyType(
 def picture() -> str:
     """Return the diagrams as SVG."""
     legend = [(kind(effect), str(effect), meaning) for effect, meaning in _MEANINGS.items()]
-    return filled("lifecycle.svg.j2", lanes=LANES, legend=legend)
+    return render_template("lifecycle.svg.j2", lanes=LANES, legend=legend)

@@ -27,7 +27,7 @@ def escaped(text: str) -> str:
     >>> print(escaped(r"1\\AcmeKeys under Software\Acme_X, a*b"))
     1\\\AcmeKeys under Software\Acme_X, a\*b
     """
-    return _SPECIAL.sub(lambda found: "\\" + found[0], text)
+    return _SPECIAL.sub(lambda match: "\\" + match[0], text)
 
 
 def linked(text: str) -> str:
@@ -36,7 +36,7 @@ def linked(text: str) -> str:
     >>> linked("How soon is A1.")
     'How soon is [A1](#a1).'
     """
-    return _AMBIGUITY.sub(lambda found: f"[{found[0]}](#{anchor(found[0])})", text)
+    return _AMBIGUITY.sub(lambda match: f"[{match[0]}](#{anchor(match[0])})", text)
 
 
 def anchor(heading: str) -> str:
@@ -48,7 +48,7 @@ def anchor(heading: str) -> str:
     return _NOT_IN_ANCHOR.sub("", heading.lower()).replace(" ", "-")
 
 
-def filled(template: str, **content: Any) -> str:  # noqa: ANN401 - whatever a template takes
+def render_template(template: str, **content: Any) -> str:  # noqa: ANN401 - whatever a template takes
     """Render the named template. An undefined variable is an error."""
     environment = jinja2.Environment(
         loader=jinja2.FileSystemLoader(_TEMPLATES),

@@ -13,9 +13,15 @@ from typing import Final
 import z3
 
 from clusckpt_spec.prose.folding import Definition
-from clusckpt_spec.prose.formula import EQUAL, IFF, Formula, declared, formula
+from clusckpt_spec.prose.formula import EQUAL, IFF, Formula, format_variables, formula
 from clusckpt_spec.prose.layout import WIDTH, equation, flat, indented, lines
-from clusckpt_spec.prose.predicates import PRIME, changes, changes_in_words, in_words, words
+from clusckpt_spec.prose.predicates import (
+    PRIME,
+    changes,
+    fold_predicates,
+    fold_updates,
+    predicate_definitions,
+)
 from clusckpt_spec.readings import MSCS_PAGE, Reading
 from clusckpt_spec.system.clause import Action, ActionTheorem, Claim, Invariant, StepTheorem
 from clusckpt_spec.system.history import with_history
@@ -58,38 +64,40 @@ def entries_of(
     """Return the entries of a clause under a reading."""
     match clause:
         case Action():
-            return tuple(_of_action(clause, state_type, reading))
+            return tuple(_action_entries(clause, state_type, reading))
         case Invariant():
             claim = clause.claim(declare(state_type, unbounded(), reading))
-            return tuple(_of_claim(clause.variables, claim, state_type))
+            return tuple(_claim_entries(clause.variables, claim, state_type))
         case _:
-            before, after = (declare(state_type, unbounded(), reading, by) for by in ("", PRIME))
+            before, after = (
+                declare(state_type, unbounded(), reading, suffix) for suffix in ("", PRIME)
+            )
             actions = tuple(wrap(_actions(clause), WIDTH - _CLAIM_MARGIN))
             claim = clause.claim(before, after)
-            return (Entry("after", actions), *_of_claim(clause.variables, claim, state_type))
+            return (Entry("after", actions), *_claim_entries(clause.variables, claim, state_type))
 
 
-def written(having: Mapping[str, Sequence[Entry]], readings: int) -> str:
+def format_entries(by_reading: Mapping[str, Sequence[Entry]], readings: int) -> str:
     """Format a clause, given its entries under each reading that has it.
 
     Under each heading, the shared entries come first, then the others with the names of their
     readings. If fewer than `readings` readings have the clause, the text starts with their names.
     """
-    found: dict[Entry, tuple[str, ...]] = {}
-    for name, entries in having.items():
+    readings_by_entry: dict[Entry, tuple[str, ...]] = {}
+    for name, entries in by_reading.items():
         for entry in entries:
-            found[entry] = (*found.get(entry, ()), name)
-    is_action = any(entry.heading == "when" for entry in found)
+            readings_by_entry[entry] = (*readings_by_entry.get(entry, ()), name)
+    is_action = any(entry.heading == "when" for entry in readings_by_entry)
     margin = _ACTION_MARGIN if is_action else _CLAIM_MARGIN
-    column = max((len(entry.lines[0]) for entry in found if entry.name), default=0) + 3
-    parts = [] if len(having) == readings else [[f"{'readings':<10}{', '.join(having)}"]]
+    column = max((len(entry.lines[0]) for entry in readings_by_entry if entry.name), default=0) + 3
+    parts = [] if len(by_reading) == readings else [[f"{'readings':<10}{', '.join(by_reading)}"]]
     for heading in _HEADINGS:
-        groups: dict[tuple[str, ...], list[str]] = {tuple(having): []}
-        for entry, names in found.items():
+        groups: dict[tuple[str, ...], list[str]] = {tuple(by_reading): []}
+        for entry, names in readings_by_entry.items():
             if entry.heading == heading:
                 named = [f"{entry.lines[0]:<{column}}({entry.name})"]
                 groups.setdefault(names, []).extend(named if entry.name else entry.lines)
-        shared = groups.pop(tuple(having))
+        shared = groups.pop(tuple(by_reading))
         if shared or groups:
             part = _headed(heading, shared, margin)
             for names, texts in groups.items():
@@ -113,11 +121,11 @@ def clause_of_terms(terms: Mapping[str, Term], state_type: type[Symbols]) -> str
     )
 
 
-def words_of(state_type: type[Symbols]) -> tuple[tuple[str, str, str], ...]:
+def predicate_rows(state_type: type[Symbols]) -> tuple[tuple[str, str, str], ...]:
     """Return the head, description and formula of each helper predicate."""
     return tuple(
-        (flat(formula(word.head)), word.purpose, flat(formula(word.body)))
-        for word in words(state_type)
+        (flat(formula(predicate.head)), predicate.purpose, flat(formula(predicate.body)))
+        for predicate in predicate_definitions(state_type)
     )
 
 
@@ -129,54 +137,54 @@ def usual_history() -> Mapping[str, Definition]:
     """
     before = declare(State, unbounded(), MSCS_PAGE)
     after = declare(State, unbounded(), MSCS_PAGE, PRIME)
-    return _recorded(before, after)
+    return _default_history(before, after)
 
 
-def unusual(before: Symbols, after: Symbols) -> tuple[str, ...]:
+def overridden_history(before: Symbols, after: Symbols) -> tuple[str, ...]:
     """Return the history variables that an action does not update in the default way.
 
     That includes a variable that the action leaves unchanged although the default would change it.
     """
     usual: Mapping[str, Definition] = {}
     if isinstance(before, State) and isinstance(after, State):
-        usual = _recorded(before, after)
-    found = changes(before, after, usual)
+        usual = _default_history(before, after)
+    updates = changes(before, after, usual)
     return tuple(
         entry.name
         for entry in mutable_symbols(type(before))
         if entry.role is Role.HISTORY
-        and entry.name in found
-        and not (entry.name in usual and usual[entry.name].body.eq(found[entry.name].body))
+        and entry.name in updates
+        and not (entry.name in usual and usual[entry.name].body.eq(updates[entry.name].body))
     )
 
 
-def _recorded(before: State, after: State) -> Mapping[str, Definition]:
+def _default_history(before: State, after: State) -> Mapping[str, Definition]:
     """Return the default history updates of a step, ignoring its actual ones."""
     names = [entry.name for entry in mutable_symbols(State) if entry.role is Role.HISTORY]
     plain = replace(after, **{name: getattr(before, name) for name in names})
     history = with_history(before, plain)
-    return {name: one for name, one in changes(before, history).items() if name in names}
+    return {name: update for name, update in changes(before, history).items() if name in names}
 
 
-def _of_action(action: Action, state_type: type[Symbols], reading: Reading) -> Iterator[Entry]:
+def _action_entries(action: Action, state_type: type[Symbols], reading: Reading) -> Iterator[Entry]:
     before = declare(state_type, unbounded(), reading)
     step = action.clause(before, *action.arguments(unbounded()))
-    differing = unusual(before, step.after)
+    differing = overridden_history(before, step.after)
     changed = changes(before, step.after, differing)
-    history = {one.name for one in declarations(state_type) if one.role is Role.HISTORY}
+    history = {entry.name for entry in declarations(state_type) if entry.role is Role.HISTORY}
     equations = _equations(changed, state_type)
     proper = [equations[name] for name in changed if name not in history]
     guard = lines(_formula_of(step.guard, state_type), WIDTH - _ACTION_MARGIN)
     yield Entry("", (_signature(action),))
     yield Entry("when", tuple(guard))
-    yield from (Entry("then", one) for one in proper or [("nothing changes",)])
+    yield from (Entry("then", effect) for effect in proper or [("nothing changes",)])
     yield from (Entry("history", equations[name]) for name in differing)
 
 
-def _of_claim(
+def _claim_entries(
     variables: Iterable[tuple[str, str]], claim: Claim, state_type: type[Symbols]
 ) -> Iterator[Entry]:
-    named = declared((name, sort.capitalize()) for name, sort in variables)
+    named = format_variables((name, sort.capitalize()) for name, sort in variables)
     if named:
         yield Entry("for all", (named,))
     for name, term in claim.premises.items():
@@ -193,23 +201,23 @@ def _actions(theorem: ActionTheorem | StepTheorem) -> str:
 
 
 def _signature(action: Action) -> str:
-    parameters = declared((name, sort.capitalize()) for name, sort in action.parameters)
+    parameters = format_variables((name, sort.capitalize()) for name, sort in action.parameters)
     return f"{action.name}({parameters})"
 
 
 def _formula_of(term: Term, state_type: type[Symbols]) -> Formula:
-    return formula(in_words(term, state_type))
+    return formula(fold_predicates(term, state_type))
 
 
 def _equations(
     changed: Mapping[str, Definition], state_type: type[Symbols]
 ) -> Mapping[str, tuple[str, ...]]:
-    found = {}
-    for name, term in changes_in_words(changed, state_type).items():
+    equations = {}
+    for name, term in fold_updates(changed, state_type).items():
         head = flat(formula(changed[name].head))
         sign = IFF if z3.is_bool(term) else EQUAL
-        found[name] = tuple(equation(head, sign, formula(term), WIDTH - _ACTION_MARGIN))
-    return found
+        equations[name] = tuple(equation(head, sign, formula(term), WIDTH - _ACTION_MARGIN))
+    return equations
 
 
 def _headed(heading: str, texts: Sequence[str], margin: int) -> list[str]:

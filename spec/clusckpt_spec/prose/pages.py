@@ -18,13 +18,13 @@ from clusckpt_spec.prose.clauses import (
     clause_text,
     clause_under,
     clauses_for,
-    decisive,
+    decisive_ambiguities,
     every_clause,
     kind_of,
 )
 from clusckpt_spec.prose.lifecycle import picture
-from clusckpt_spec.prose.markdown import anchor, filled
-from clusckpt_spec.prose.notation import clause_of_terms, clause_of_usual_history, words_of
+from clusckpt_spec.prose.markdown import anchor, render_template
+from clusckpt_spec.prose.notation import clause_of_terms, clause_of_usual_history, predicate_rows
 from clusckpt_spec.prose.predicates import PRIME
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED
 from clusckpt_spec.register import RULES, Grade, Origin, Rule, RuleID
@@ -140,33 +140,33 @@ def files() -> Mapping[str, str]:
             (heading, [rule for rule in RULES.values() if rule.origin is origin])
             for origin, heading in ORIGINS.items()
         ],
-        "clauses": {rule: [_heading(one) for one in clauses_for(rule)] for rule in RULES},
+        "clauses": {rule: [_heading(clause) for clause in clauses_for(rule)] for rule in RULES},
         "ambiguities": list(AMBIGUITIES.values()),
         "readings": list(READINGS.values()),
         "grades": GRADES,
-        "decisive": list(map(str, decisive())),
+        "decisive": list(map(str, decisive_ambiguities())),
         "page_place": _PAGE_PLACE.removesuffix(")"),
     }
     pages = {
-        OVERVIEW: _filled("README.md.j2", **content, **_overview(systems)),
-        "reference/README.md": _filled("reference.md.j2", **content),
-        "reference/rules.md": _filled("rules.md.j2", **content, source=_source),
-        "reference/state.md": _filled(
+        OVERVIEW: _render("README.md.j2", **content, **_overview(systems)),
+        "reference/README.md": _render("reference.md.j2", **content),
+        "reference/rules.md": _render("rules.md.j2", **content, source=_source),
+        "reference/state.md": _render(
             "state.md.j2", **content, usual_history=clause_of_usual_history()
         ),
-        "reference/actions.md": _filled("actions.md.j2", **content),
-        "reference/claims.md": _filled("claims.md.j2", **content),
-        "reference/ambiguities.md": _filled(
+        "reference/actions.md": _render("actions.md.j2", **content),
+        "reference/claims.md": _render("claims.md.j2", **content),
+        "reference/ambiguities.md": _render(
             "ambiguities.md.j2",
             **content,
-            choosing=_choosing,
+            choosing=_readings_choosing,
             reasons=_reasons,
             evidence=_evidence,
             out_of_alphabet=OUT_OF_ALPHABET,
             incidents=list(INCIDENTS.values()),
         ),
     }
-    return {**_linked(pages), "lifecycle.svg": picture()}
+    return {**_resolve_links(pages), "lifecycle.svg": picture()}
 
 
 def headings(page: str) -> Iterator[str]:
@@ -174,11 +174,11 @@ def headings(page: str) -> Iterator[str]:
     yield from _HEADING.findall(_CODE.sub("", page))
 
 
-def _filled(template: str, **content: Any) -> str:  # noqa: ANN401 - whatever a template takes
-    return _EMPTY_LINES.sub("\n\n", filled(template, **content))
+def _render(template: str, **content: Any) -> str:  # noqa: ANN401 - whatever a template takes
+    return _EMPTY_LINES.sub("\n\n", render_template(template, **content))
 
 
-def _linked(pages: Mapping[str, str]) -> Mapping[str, str]:
+def _resolve_links(pages: Mapping[str, str]) -> Mapping[str, str]:
     """Point each link to a heading on another page at that page."""
     places = {
         anchor(heading): name
@@ -190,11 +190,11 @@ def _linked(pages: Mapping[str, str]) -> Mapping[str, str]:
     def linked(name: str, page: str) -> str:
         own = set(map(anchor, headings(page)))
 
-        def link(found: re.Match[str]) -> str:
-            place = places.get(found[1])
-            if found[1] in own or place is None:
-                return found[0]
-            return f"]({place if name == OVERVIEW else place.rpartition('/')[2]}#{found[1]})"
+        def link(match: re.Match[str]) -> str:
+            place = places.get(match[1])
+            if match[1] in own or place is None:
+                return match[0]
+            return f"]({place if name == OVERVIEW else place.rpartition('/')[2]}#{match[1]})"
 
         return _LINK.sub(link, page)
 
@@ -203,7 +203,7 @@ def _linked(pages: Mapping[str, str]) -> Mapping[str, str]:
 
 def _overview(systems: tuple[SystemSection, ...]) -> Mapping[str, Any]:
     """Return the overview's formulas under `windows-observed`, and the symbols that they use."""
-    clauses = {one.name: one for each in SPECIFICATIONS for one in every_clause(each)}
+    clauses = {item.name: item for system in SPECIFICATIONS for item in every_clause(system)}
     formulas = {
         rule: clause_under(clauses[name], WINDOWS_OBSERVED) for rule, name in FORMULAS.items()
     }
@@ -213,20 +213,24 @@ def _overview(systems: tuple[SystemSection, ...]) -> Mapping[str, Any]:
     ]
     shown = " ".join([*formulas.values(), *(text for _, text in actions)])
     words: dict[str, tuple[str, str, str]] = {}
-    for word in (word for each in systems for word in each.words):
+    for word in (word for system in systems for word in system.words):
         words.setdefault(word[0], word)  # shared predicates mean the same in each system
     return {
         "formulas": formulas,
         "actions": actions,
-        "symbols": [one for each in systems for one in each.symbols if _names(shown, one.head)],
-        "words": [word for head, word in words.items() if _names(shown, head)],
+        "symbols": [
+            item for system in systems for item in system.symbols if _mentions(shown, item.head)
+        ],
+        "words": [word for head, word in words.items() if _mentions(shown, head)],
         "differing": [
-            one for one in AMBIGUITIES if len({reading[one] for reading in READINGS.values()}) > 1
+            item
+            for item in AMBIGUITIES
+            if len({reading[item] for reading in READINGS.values()}) > 1
         ],
     }
 
 
-def _names(text: str, head: str) -> bool:
+def _mentions(text: str, head: str) -> bool:
     """Return whether a text uses the symbol or predicate of `head`, primed or not."""
     name, applied, _ = head.partition("(")
     end = rf"{PRIME}?\(" if applied else r"\b"
@@ -237,16 +241,17 @@ def _system(specification: Specification) -> SystemSection:
     state_type = specification.state_type
     state = declare(state_type, unbounded(), MSCS_PAGE)
     sections = [
-        ClauseSection(_heading(one), one, clause_text(one)) for one in every_clause(specification)
+        ClauseSection(_heading(item), item, clause_text(item))
+        for item in every_clause(specification)
     ]
     return SystemSection(
         title=_SYSTEMS[specification.name],
         symbols=tuple(map(_row, declarations(state_type))),
-        words=words_of(state_type),
+        words=predicate_rows(state_type),
         axioms=clause_of_terms(specification.axioms(state), state_type),
         initial=clause_of_terms(specification.initial(state), state_type),
-        actions=tuple(one for one in sections if isinstance(one.clause, Action)),
-        claims=tuple(one for one in sections if not isinstance(one.clause, Action)),
+        actions=tuple(item for item in sections if isinstance(item.clause, Action)),
+        claims=tuple(item for item in sections if not isinstance(item.clause, Action)),
     )
 
 
@@ -255,14 +260,14 @@ def _heading(clause: Clause) -> str:
 
 
 def _row(entry: Declaration) -> SymbolRow:
-    names = ", ".join(str(one) for one in variables(unbounded(), entry))
+    names = ", ".join(str(variable) for variable in variables(unbounded(), entry))
     head = f"{entry.name}({names})" if names else entry.name
     target = {"bool": "Bool"}.get(entry.range, entry.range.capitalize())
     domain = ", ".join(sort.capitalize() for sort in entry.domain)
     sorts = f"{domain} \N{RIGHTWARDS ARROW} {target}" if domain else target
-    said, _, rest = entry.meaning.partition(": ")
-    if said.startswith(f"{entry.name}("):
-        return SymbolRow(entry.name, entry.role, said, sorts, rest)
+    prefix, _, rest = entry.meaning.partition(": ")
+    if prefix.startswith(f"{entry.name}("):
+        return SymbolRow(entry.name, entry.role, prefix, sorts, rest)
     return SymbolRow(entry.name, entry.role, head, sorts, entry.meaning)
 
 
@@ -271,7 +276,7 @@ def _source(rule: Rule) -> str:
     return rule.source.replace(PAGE_SOURCE, _PAGE_NAME)
 
 
-def _choosing(ambiguity: AmbiguityID, choice: str) -> list[str]:
+def _readings_choosing(ambiguity: AmbiguityID, choice: str) -> list[str]:
     """Return the readings that make a choice."""
     return [name for name, reading in READINGS.items() if reading[ambiguity] == choice]
 

@@ -12,7 +12,7 @@ from typing import Final
 
 import z3
 
-from clusckpt_spec.prose.folding import Definition, Folding, folded
+from clusckpt_spec.prose.folding import Definition, Folding, fold_definitions
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system import state as predicates
 from clusckpt_spec.system.calls import CallState, answerable
@@ -67,18 +67,18 @@ _SORTS: Final = MappingProxyType(
 """The sort of each parameter of a predicate, by the parameter's name."""
 
 
-def words(state_type: type[Symbols]) -> tuple[Definition, ...]:
+def predicate_definitions(state_type: type[Symbols]) -> tuple[Definition, ...]:
     """Return the definitions of the helper predicates over a single state or a pre-state.
 
-    >>> [word.name for word in words(CallState)]
+    >>> [word.name for word in predicate_definitions(CallState)]
     ['answerable']
     """
-    return _WORDS[state_type]
+    return _DEFINITIONS[state_type]
 
 
-def words_after(state_type: type[Symbols]) -> tuple[Definition, ...]:
+def primed_definitions(state_type: type[Symbols]) -> tuple[Definition, ...]:
     """Return the primed definitions of the helper predicates that an action can change."""
-    return _WORDS_AFTER[state_type]
+    return _PRIMED_DEFINITIONS[state_type]
 
 
 def changes(
@@ -89,41 +89,41 @@ def changes(
     The symbols in `also` are included even if they do not change.
     """
     primed = declare(type(before), before.sorts, before.reading, PRIME)
-    found = {}
+    updates = {}
     for entry in mutable_symbols(type(before)):
         symbol = getattr(after, entry.name)
         if entry.name in also or symbol is not getattr(before, entry.name):
             parameters = variables(before.sorts, entry)
-            found[entry.name] = Definition(
+            updates[entry.name] = Definition(
                 getattr(primed, entry.name), parameters, symbol(*parameters)
             )
-    return found
+    return updates
 
 
-def in_words(term: Term, state_type: type[Symbols]) -> Term:
+def fold_predicates(term: Term, state_type: type[Symbols]) -> Term:
     """Return the term with its helper predicates folded, in both states."""
     return _FOLDINGS[state_type](term)
 
 
-def changes_in_words(
+def fold_updates(
     changed: Mapping[str, Definition], state_type: type[Symbols]
 ) -> Mapping[str, Term]:
     """Return each update with helper predicates and earlier updates folded."""
     known: list[Definition] = []
-    found = {}
-    for name, one in changed.items():
-        found[name] = in_words(folded(one.body, known), state_type)
-        if one.recognisable:
-            known.append(one)
-    return found
+    terms = {}
+    for name, update in changed.items():
+        terms[name] = fold_predicates(fold_definitions(update.body, known), state_type)
+        if update.recognisable:
+            known.append(update)
+    return terms
 
 
-def _words(state_type: type[Symbols], suffix: str) -> tuple[Definition, ...]:
+def _define_all(state_type: type[Symbols], suffix: str) -> tuple[Definition, ...]:
     state = declare(state_type, unbounded(), MSCS_PAGE, suffix)
-    return tuple(_word(state, predicate, suffix) for predicate in _PREDICATES[state_type])
+    return tuple(_define(state, predicate, suffix) for predicate in _PREDICATES[state_type])
 
 
-def _word(state: Symbols, predicate: Callable[..., Term], suffix: str) -> Definition:
+def _define(state: Symbols, predicate: Callable[..., Term], suffix: str) -> Definition:
     names = list(inspect.signature(predicate).parameters)[1:]
     sorts = [state.sorts.named(_SORTS[name]) for name in names]
     parameters = tuple(z3.Const(name, sort) for name, sort in zip(names, sorts, strict=True))
@@ -135,21 +135,24 @@ def _word(state: Symbols, predicate: Callable[..., Term], suffix: str) -> Defini
     )
 
 
-_WORDS: Final[Mapping[type[Symbols], tuple[Definition, ...]]] = MappingProxyType(
-    {state_type: _words(state_type, "") for state_type in _PREDICATES}
+_DEFINITIONS: Final[Mapping[type[Symbols], tuple[Definition, ...]]] = MappingProxyType(
+    {state_type: _define_all(state_type, "") for state_type in _PREDICATES}
 )
 """The predicate definitions of each state type."""
 
-_WORDS_AFTER: Final[Mapping[type[Symbols], tuple[Definition, ...]]] = MappingProxyType(
+_PRIMED_DEFINITIONS: Final[Mapping[type[Symbols], tuple[Definition, ...]]] = MappingProxyType(
     {
         state_type: tuple(
             after
-            for before, after in zip(before_action, _words(state_type, PRIME), strict=True)
+            for before, after in zip(before_action, _define_all(state_type, PRIME), strict=True)
             if not before.body.eq(after.body)
         )
-        for state_type, before_action in _WORDS.items()
+        for state_type, before_action in _DEFINITIONS.items()
     }
 )
 """The primed definitions that differ from their unprimed forms."""
 
-_FOLDINGS: Final = {one: Folding((*words(one), *words_after(one))) for one in _WORDS}
+_FOLDINGS: Final = {
+    state_type: Folding((*predicate_definitions(state_type), *primed_definitions(state_type)))
+    for state_type in _DEFINITIONS
+}

@@ -37,7 +37,7 @@ __all__ = [
     "reading",
 ]
 
-_LONGEST_SHOWN: Final = 60
+_MAX_QUOTED_LENGTH: Final = 60
 """The number of characters of an unknown name to quote, since it may be untrusted input."""
 
 
@@ -52,8 +52,8 @@ class UnknownReading(LookupError):
     def __str__(self) -> str:
         """Return a message with the requested name and the valid names."""
         name = str(self.name)  # a caller may pass another type, such as a Reading
-        shown = repr(name[:_LONGEST_SHOWN])
-        if len(name) > _LONGEST_SHOWN:
+        shown = repr(name[:_MAX_QUOTED_LENGTH])
+        if len(name) > _MAX_QUOTED_LENGTH:
             shown += "..."
         return f"unknown reading {shown}; expected one of: {', '.join(READINGS)}"
 

@@ -124,11 +124,11 @@ def noted(
     >>> noted(lambda reading: reading[AmbiguityID.A1], MSCS_PAGE)[1]
     {<AmbiguityID.A1: 'A1'>: 'immediate'}
     """
-    noting = _Noting({**LATER_QUESTIONS, **reading.choices})
-    return function(replace(reading, choices=noting)), noting.asked
+    tracker = _TrackedChoices({**LATER_QUESTIONS, **reading.choices})
+    return function(replace(reading, choices=tracker)), tracker.asked
 
 
-class _Noting(dict[AmbiguityID, str]):
+class _TrackedChoices(dict[AmbiguityID, str]):
     """A mapping of choices that records which ones are looked up."""
 
     def __init__(self, choices: Mapping[AmbiguityID, str]) -> None:

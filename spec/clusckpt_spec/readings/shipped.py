@@ -10,9 +10,9 @@ from clusckpt_spec.readings.vendors import LIVE_PAIR, VCS_REGREP
 
 __all__ = ["READINGS"]
 
-_SHIPPED: Final = (MSCS_PAGE, KB174070, MS_CMRP, WINDOWS_OBSERVED, VCS_REGREP, LIVE_PAIR)
+_BUILT_IN: Final = (MSCS_PAGE, KB174070, MS_CMRP, WINDOWS_OBSERVED, VCS_REGREP, LIVE_PAIR)
 
 READINGS: Final[Mapping[str, Reading]] = MappingProxyType(
-    {reading.name: reading for reading in _SHIPPED}
+    {reading.name: reading for reading in _BUILT_IN}
 )
 """Every built-in reading, by name."""

@@ -37,7 +37,7 @@ RULES: Final[Mapping[RuleID, Rule]] = MappingProxyType(
 _PREFIX: Final = "CKPT-"
 """The prefix of every ID, which is ignored when looking for similar IDs."""
 
-_LONGEST_SHOWN: Final = 60
+_MAX_QUOTED_LENGTH: Final = 60
 """The number of characters of an unknown ID to quote and compare, since it may be untrusted."""
 
 
@@ -52,15 +52,15 @@ class UnknownRule(LookupError):
         super().__init__(identifier)
         self.identifier = identifier
         by_ending = {member.removeprefix(_PREFIX): member for member in RuleID}
-        ending = identifier[:_LONGEST_SHOWN].upper().removeprefix(_PREFIX)
+        ending = identifier[:_MAX_QUOTED_LENGTH].upper().removeprefix(_PREFIX)
         self.nearest: tuple[RuleID, ...] = tuple(
             by_ending[name] for name in difflib.get_close_matches(ending, by_ending)
         )
 
     def __str__(self) -> str:
         """Return a message with the requested ID and suggestions."""
-        shown = repr(self.identifier[:_LONGEST_SHOWN])
-        if len(self.identifier) > _LONGEST_SHOWN:
+        shown = repr(self.identifier[:_MAX_QUOTED_LENGTH])
+        if len(self.identifier) > _MAX_QUOTED_LENGTH:
             shown += "..."
         if self.nearest:
             return f"unknown rule ID {shown}; did you mean {' or '.join(self.nearest)}?"

@@ -13,7 +13,7 @@ from dataclasses import dataclass
 from z3 import And, BoolVal, ForAll, Implies, Not, Or
 
 from clusckpt_spec.register.record import RuleID
-from clusckpt_spec.system.clause import Claim, Step, action, invariant
+from clusckpt_spec.system.clause import Claim, Transition, action, invariant
 from clusckpt_spec.system.symbols import Role, Symbol, Symbols, bound, symbol
 from clusckpt_spec.system.system import Specification
 from clusckpt_spec.system.terms import Term
@@ -42,35 +42,35 @@ class CallState(Symbols):
 
 
 @action(RuleID.NOT_PASSED_TO_DLL, resource="resource")
-def call_entry_point(s: CallState, resource: Term) -> Step:
+def call_entry_point(s: CallState, resource: Term) -> Transition:
     """The Cluster service calls an entry point of a resource DLL, such as Online, and waits."""
     after = s.updated(runs=lambda r: Or(s.runs(r), r == resource))
-    return Step(guard=Not(s.runs(resource)), after=after)
+    return Transition(guard=Not(s.runs(resource)), after=after)
 
 
 @action(RuleID.NOT_PASSED_TO_DLL, resource="resource", target="resource")
-def issue_checkpoint_code(s: CallState, resource: Term, target: Term) -> Step:
+def issue_checkpoint_code(s: CallState, resource: Term, target: Term) -> Transition:
     """A resource DLL issues a checkpoint code from inside an entry point, and waits."""
     return _issue_code(s, resource, target, about_checkpoints=True)
 
 
 @action(RuleID.NOT_PASSED_TO_DLL, resource="resource", target="resource")
-def issue_other_code(s: CallState, resource: Term, target: Term) -> Step:
+def issue_other_code(s: CallState, resource: Term, target: Term) -> Transition:
     """A resource DLL issues any other control code from inside an entry point, and waits."""
     return _issue_code(s, resource, target, about_checkpoints=False)
 
 
 @action(RuleID.NOT_PASSED_TO_DLL, resource="resource", target="resource")
-def pass_on(s: CallState, resource: Term, target: Term) -> Step:
+def pass_on(s: CallState, resource: Term, target: Term) -> Transition:
     """The Cluster service forwards a non-checkpoint control code to the target's DLL."""
     after = s.updated(passed=lambda r, x: Or(s.passed(r, x), And(r == resource, x == target)))
-    return Step(
+    return Transition(
         guard=And(s.request(resource, target), Not(s.checkpoint_code(resource))), after=after
     )
 
 
 @action(RuleID.NOT_PASSED_TO_DLL, resource="resource", target="resource")
-def answer(s: CallState, resource: Term, target: Term) -> Step:
+def answer(s: CallState, resource: Term, target: Term) -> Transition:
     """A control code returns. A forwarded code needs the target DLL to be outside any call."""
 
     def others(r: Term, x: Term) -> Term:
@@ -80,15 +80,17 @@ def answer(s: CallState, resource: Term, target: Term) -> Step:
         request=lambda r, x: And(s.request(r, x), others(r, x)),
         passed=lambda r, x: And(s.passed(r, x), others(r, x)),
     )
-    return Step(guard=answerable(s, resource, target), after=after)
+    return Transition(guard=answerable(s, resource, target), after=after)
 
 
 @action(RuleID.NOT_PASSED_TO_DLL, resource="resource")
-def return_from_entry_point(s: CallState, resource: Term) -> Step:
+def return_from_entry_point(s: CallState, resource: Term) -> Transition:
     """An entry point returns, after every control code that it issued has returned."""
     (x,) = bound(s, "resource", "x")
     after = s.updated(runs=lambda r: And(s.runs(r), r != resource))
-    return Step(guard=And(s.runs(resource), ForAll([x], Not(s.request(resource, x)))), after=after)
+    return Transition(
+        guard=And(s.runs(resource), ForAll([x], Not(s.request(resource, x)))), after=after
+    )
 
 
 def answerable(s: CallState, resource: Term, target: Term) -> Term:
@@ -97,7 +99,9 @@ def answerable(s: CallState, resource: Term, target: Term) -> Term:
     return And(s.request(resource, target), free)
 
 
-def _issue_code(s: CallState, resource: Term, target: Term, *, about_checkpoints: bool) -> Step:
+def _issue_code(
+    s: CallState, resource: Term, target: Term, *, about_checkpoints: bool
+) -> Transition:
     (x,) = bound(s, "resource", "x")
     chosen = BoolVal(about_checkpoints)
     after = s.updated(
@@ -107,7 +111,7 @@ def _issue_code(s: CallState, resource: Term, target: Term, *, about_checkpoints
         ),
     )
     idle = ForAll([x], Not(s.request(resource, x)))
-    return Step(guard=And(s.runs(resource), idle), after=after)
+    return Transition(guard=And(s.runs(resource), idle), after=after)
 
 
 @invariant(RuleID.NOT_PASSED_TO_DLL, r="resource", x="resource")

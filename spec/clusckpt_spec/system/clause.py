@@ -1,9 +1,9 @@
 """Clauses: actions (the transitions) and claims (invariants and theorems).
 
-An action is a function of a state and its parameters. It returns a `Step`: a guard and the
+An action is a function of a state and its parameters. It returns a `Transition`: a guard and the
 post-state, in which every symbol that the action does not update is unchanged. Both the transition
-relation used in proofs and the executable program for a finite scope are derived from the `Step`,
-so a frame condition cannot be omitted.
+relation used in proofs and the executable program for a finite scope are derived from it, so a
+frame condition cannot be omitted.
 
 A claim keeps its premises separate from its conclusion. Each premise can then be shown to be
 satisfiable (by a witness) and necessary (dropping it yields a counterexample).
@@ -22,7 +22,7 @@ from clusckpt_spec.system.terms import Term, memoized
 
 
 @dataclass(frozen=True)
-class Step:
+class Transition:
     """The guard of an action and its effect, given as the post-state."""
 
     guard: Term
@@ -36,7 +36,7 @@ class Action:
     name: str
     parameters: tuple[tuple[str, str], ...]
     rules: tuple[RuleID, ...]
-    clause: Callable[..., Step]
+    clause: Callable[..., Transition]
     when: Callable[[Reading], bool]
     """Whether the action exists under a reading."""
 
@@ -77,10 +77,10 @@ def always(_: Reading) -> bool:
 
 def action(
     *rules: RuleID, when: Callable[[Reading], bool] = always, **parameters: str
-) -> Callable[[Callable[..., Step]], Action]:
+) -> Callable[[Callable[..., Transition]], Action]:
     """Decorate a clause as an action. `parameters` gives the sort of each parameter."""
 
-    def make(clause: Callable[..., Step]) -> Action:
+    def make(clause: Callable[..., Transition]) -> Action:
         return Action(clause.__name__, tuple(parameters.items()), rules, clause, when)
 
     return make

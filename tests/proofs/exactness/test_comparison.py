@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 
-from clusckpt_proofs.exactness import EXACT_READINGS, Design, Naming, compared, designs
+from clusckpt_proofs.exactness import EXACT_READINGS, Design, Naming, compare_design, designs
 from clusckpt_proofs.exactness.__main__ import main
-from clusckpt_proofs.exactness.batches import all_portions, portion
+from clusckpt_proofs.exactness.batches import compare_batch, plan_batches
 from clusckpt_proofs.exactness.comparison import executed
 from clusckpt_proofs.exactness.designs import Forest
 from clusckpt_spec.readings import KB174070, MSCS_PAGE, WINDOWS_OBSERVED, Reading
@@ -33,7 +33,9 @@ def test_other_readings_agree_on_native_names(reading: Reading) -> None:
     """Delay, saves and survived failures change neither who can lose data nor who does."""
     chosen = [one for one in designs() if one.forest is Forest.NESTED][::5]
 
-    assert [one for one in (compared(each, reading) for each in chosen) if not one.agrees] == []
+    assert [
+        one for one in (compare_design(each, reading) for each in chosen) if not one.agrees
+    ] == []
 
 
 def test_the_scope_is_every_design() -> None:
@@ -47,7 +49,7 @@ def test_the_scope_is_every_design() -> None:
 @pytest.mark.parametrize("reading", EXACT_READINGS, ids=lambda one: one.name)
 def test_a_conflict_is_lost_by_every_account(reading: Reading) -> None:
     """Two resources that share a key and a node lose data to each other, in all three accounts."""
-    found = compared(SHARED, reading)
+    found = compare_design(SHARED, reading)
 
     assert found.flagged == found.lost == found.executed == {"A", "B"}
     assert found.agrees
@@ -56,7 +58,7 @@ def test_a_conflict_is_lost_by_every_account(reading: Reading) -> None:
 @pytest.mark.rule("CKPT-INSTANCES")
 def test_an_account_of_its_own_is_a_disagreement() -> None:
     """If one of the accounts misses a resource, the three do not agree."""
-    found = compared(SHARED, MSCS_PAGE)
+    found = compare_design(SHARED, MSCS_PAGE)
 
     assert not replace(found, flagged=frozenset({"A"})).agrees
     assert not replace(found, lost=frozenset({"A"})).agrees
@@ -73,8 +75,8 @@ def test_nothing_is_executed_without_a_conflict() -> None:
 
 def test_processes_are_sent_names() -> None:
     """A portion that another process compares is the one that this process would."""
-    chosen = all_portions(["mscs-page"])[:2]
+    chosen = plan_batches(["mscs-page"])[:2]
 
-    assert dict(in_parallel(portion, chosen, 2)) == {
-        at: portion(one) for at, one in enumerate(chosen)
+    assert dict(in_parallel(compare_batch, chosen, 2)) == {
+        at: compare_batch(one) for at, one in enumerate(chosen)
     }

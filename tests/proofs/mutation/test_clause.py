@@ -3,7 +3,7 @@
 import pytest
 import z3
 
-from clusckpt_proofs.mutation.clause import Clause, function_names, straight
+from clusckpt_proofs.mutation.clause import Clause, function_names, straight_line
 from clusckpt_proofs.mutation.equivalence import expanded
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
@@ -35,7 +35,7 @@ def _differ(one: Term, other: Term) -> bool:
 def test_written_out_it_is_the_clause(name: str) -> None:
     """With every update written out, each symbol becomes what the clause says."""
     action = ACTIONS[name]
-    clause = straight(SYSTEM, action)
+    clause = straight_line(SYSTEM, action)
     step = action.clause(SYSTEM.before, *action.arguments(SYSTEM.sorts))
     wrong = [
         entry.name
@@ -52,7 +52,7 @@ def test_written_out_it_is_the_clause(name: str) -> None:
 
 def test_a_wrong_update_is_told_apart() -> None:
     """The comparison above finds an update that was changed."""
-    clause = straight(SYSTEM, ACTIONS["join"])
+    clause = straight_line(SYSTEM, ACTIONS["join"])
     entry = clause.by_name["up.1"]
     changed = clause.redefined(entry, z3.Not(entry.body))
 
@@ -61,7 +61,7 @@ def test_a_wrong_update_is_told_apart() -> None:
 
 def test_layers_keep_their_names() -> None:
     """A later update reads an earlier one by its name, and the last one is the state after."""
-    clause = straight(SYSTEM, ACTIONS["write"])
+    clause = straight_line(SYSTEM, ACTIONS["write"])
 
     assert "registry.1" in clause.by_name["copy.1"].reads
     assert clause.final["copy"] == "copy.1"
@@ -70,7 +70,7 @@ def test_layers_keep_their_names() -> None:
 
 def test_what_is_overwritten_is_not_live() -> None:
     """An update that nothing depends on is no part of what the action says."""
-    clause = straight(SYSTEM, ACTIONS["restore_database"])
+    clause = straight_line(SYSTEM, ACTIONS["restore_database"])
     dead = {entry.name for entry in clause.definitions} - clause.live
 
     assert "inconsistent.1" in dead
@@ -79,7 +79,7 @@ def test_what_is_overwritten_is_not_live() -> None:
 
 def test_dependencies_go_through_other_updates() -> None:
     """What an update depends on includes what the updates depend on that it reads."""
-    clause = straight(SYSTEM, ACTIONS["write"])
+    clause = straight_line(SYSTEM, ACTIONS["write"])
     entry = clause.by_name["unchanged.1"]
 
     assert "status" not in function_names(entry.body)

@@ -3,8 +3,8 @@
 import pytest
 
 from clusckpt_proofs.agreement import CARRIERS
-from clusckpt_proofs.mutation.clause import Clause, straight
-from clusckpt_proofs.mutation.disagreement import Ground, Grounds
+from clusckpt_proofs.mutation.clause import Clause, straight_line
+from clusckpt_proofs.mutation.disagreement import AgreementCheck, ScopeCheck
 from clusckpt_proofs.mutation.mutants import Mutant, mutants
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system.actions.lifecycle import delete
@@ -19,13 +19,13 @@ SYSTEM = TransitionSystem(CHECKPOINTS, MSCS_PAGE, unbounded())
 @pytest.fixture(scope="module")
 def clause() -> Clause:
     """The clause of a deletion."""
-    return straight(SYSTEM, delete)
+    return straight_line(SYSTEM, delete)
 
 
 @pytest.fixture(scope="module")
-def ground(clause: Clause) -> Ground:
+def ground(clause: Clause) -> ScopeCheck:
     """The deletion on the smallest carrier."""
-    return Ground(next(one for one in CARRIERS if one.name == "nested roots"), clause)
+    return ScopeCheck(next(one for one in CARRIERS if one.name == "nested roots"), clause)
 
 
 @pytest.fixture(scope="module")
@@ -44,12 +44,12 @@ def slips(clause: Clause) -> dict[str, Mutant]:
         "registry/skip-frame/0",  # It may come to another state.
     ],
 )
-def test_a_slip_is_noticed(ground: Ground, slips: dict[str, Mutant], name: str) -> None:
+def test_a_slip_is_noticed(ground: ScopeCheck, slips: dict[str, Mutant], name: str) -> None:
     """A deletion that happens otherwise, or does otherwise, is none of the model's."""
     assert ground.disagrees(slips[name].clause)
 
 
-def test_the_clause_itself_agrees(ground: Ground, clause: Clause) -> None:
+def test_the_clause_itself_agrees(ground: ScopeCheck, clause: Clause) -> None:
     """Nothing is noticed where nothing was changed."""
     assert not ground.disagrees(clause)
 
@@ -57,7 +57,9 @@ def test_the_clause_itself_agrees(ground: Ground, clause: Clause) -> None:
 def test_history_is_not_judged(clause: Clause, slips: dict[str, Mutant]) -> None:
     """The model has no history, so it is not asked about a slip in one, nor of other systems."""
     calls = TransitionSystem(CALLS, MSCS_PAGE, unbounded())
-    answer = straight(calls, next(one for one in CALLS.actions if one.name == "answer"))
+    answer = straight_line(calls, next(one for one in CALLS.actions if one.name == "answer"))
 
-    assert Grounds(clause).disagreement(slips["inconsistent.1/drop-update/0"].clause) is None
-    assert {Grounds(answer).disagreement(one.clause) for one in mutants(calls, answer)} == {None}
+    assert AgreementCheck(clause).disagreement(slips["inconsistent.1/drop-update/0"].clause) is None
+    assert {AgreementCheck(answer).disagreement(one.clause) for one in mutants(calls, answer)} == {
+        None
+    }

@@ -3,7 +3,7 @@
 import pytest
 import z3
 
-from clusckpt_proofs.mutation.clause import straight
+from clusckpt_proofs.mutation.clause import straight_line
 from clusckpt_proofs.mutation.equivalence import equivalent, relation
 from clusckpt_proofs.mutation.mutants import mutants
 from clusckpt_spec.readings import MSCS_PAGE
@@ -24,7 +24,7 @@ def _same(one: Term, other: Term) -> bool:
 
 def test_only_what_the_invariants_imply() -> None:
     """Of the mutants of putting out a lamp, one alone is proved to be no change."""
-    clause = straight(SYSTEM, LAMPS.actions[1])
+    clause = straight_line(SYSTEM, LAMPS.actions[1])
     proved = [one.name for one in mutants(SYSTEM, clause) if equivalent(SYSTEM, clause, one, 5_000)]
 
     assert proved == ["dim/guard/drop-guard/1"]
@@ -34,14 +34,14 @@ def test_only_what_the_invariants_imply() -> None:
 def test_the_relation_of_a_clause_is_that_of_its_action(name: str) -> None:
     """What is proved of an unchanged clause is what is proved of the action itself."""
     action = next(entry for entry in CALLS.actions if entry.name == name)
-    clause = straight(CALL_SYSTEM, action)
+    clause = straight_line(CALL_SYSTEM, action)
 
     assert _same(relation(CALL_SYSTEM, clause), CALL_SYSTEM.relations[name])
 
 
 def test_the_relation_of_a_mutant_is_another() -> None:
     """The comparison above finds every mutant of an action."""
-    clause = straight(CALL_SYSTEM, CALLS.actions[0])
+    clause = straight_line(CALL_SYSTEM, CALLS.actions[0])
     every = list(mutants(CALL_SYSTEM, clause))
 
     assert every

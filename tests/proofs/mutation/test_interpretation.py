@@ -6,9 +6,9 @@ import pytest
 import z3
 
 from clusckpt_proofs.mutation.evaluation import Reader
-from clusckpt_proofs.mutation.finite import places
+from clusckpt_proofs.mutation.finite import argument_tuples
 from clusckpt_proofs.mutation.interpretation import Interpretation
-from clusckpt_proofs.mutation.tasks import Task, judge_of, planned
+from clusckpt_proofs.mutation.tasks import Task, classifier_for, plan_tasks
 from clusckpt_proofs.witness_run import SCOPE, checkpoint_program, checkpoint_witness_run, run
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.system.calls import CALLS
@@ -38,16 +38,16 @@ def test_clauses_do_what_the_witness_run_did(name: str) -> None:
     schedule = checkpoint_witness_run(reading)
     states = run(program, start, schedule)
     wrong, checked = [], 0
-    for task in planned([reading]):
+    for task in plan_tasks([reading]):
         if task.specification == CALLS.name:
             continue
-        bench = judge_of(task).bench
+        bench = classifier_for(task).bench
         if bench.rows.formula(bench.clause.guard) is not True:
             wrong.append((task.action, "may not happen"))
         moments = [at for at, instance in enumerate(schedule) if instance[0] == task.action]
         for moment, at in enumerate(moments):
             for entry, table in zip(program.symbols, states[at + 1], strict=True):
-                for place in places(entry.domain, SCOPE):
+                for place in argument_tuples(entry.domain, SCOPE):
                     value = table
                     for element in place:
                         value = value[element]
@@ -62,7 +62,7 @@ def test_clauses_do_what_the_witness_run_did(name: str) -> None:
 @pytest.mark.parametrize("action", ["delete", "move", "remove_checkpoint"])
 def test_originals_break_nothing(action: str) -> None:
     """In no lawful state of the small instance does an action of the rules break a claim."""
-    bench = judge_of(Task(("mscs-page",), "checkpoints", action)).bench
+    bench = classifier_for(Task(("mscs-page",), "checkpoints", action)).bench
     # A guard of its own has every claim evaluated, as for a mutant.
     clause = bench.clause.__class__(
         bench.action, z3.And(bench.clause.guard), bench.clause.definitions, bench.clause.final
@@ -75,7 +75,7 @@ def test_originals_break_nothing(action: str) -> None:
 
 def test_a_found_case_is_lawful() -> None:
     """A state that the solver finds satisfies the axioms and invariants when it is evaluated."""
-    bench = judge_of(Task(("mscs-page",), "checkpoints", "delete")).bench
+    bench = classifier_for(Task(("mscs-page",), "checkpoints", "delete")).bench
     system = bench.instance.system
     before: Any = system.before
     entry = bench.clause.by_name["checkpoint.1"]

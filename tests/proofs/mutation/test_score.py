@@ -5,12 +5,18 @@ from dataclasses import replace
 import pytest
 import z3
 
-from clusckpt_proofs.mutation.classification import Fate, Judge
+from clusckpt_proofs.mutation.classification import Classifier, Fate
 from clusckpt_proofs.mutation.equivalence import relation
-from clusckpt_proofs.mutation.findings import Finding, judged
+from clusckpt_proofs.mutation.findings import Finding, run_task
 from clusckpt_proofs.mutation.mutants import mutants
-from clusckpt_proofs.mutation.score import Score, scored
-from clusckpt_proofs.mutation.tasks import Task, drawn, fingerprint, judge_of, planned
+from clusckpt_proofs.mutation.score import Score, run_mutation_tests
+from clusckpt_proofs.mutation.tasks import (
+    Task,
+    classifier_for,
+    fingerprint,
+    plan_tasks,
+    select_mutants,
+)
 from clusckpt_proofs.recheck.expectation import SPECIFICATIONS
 from clusckpt_spec.readings import KB174070, MSCS_PAGE, READINGS
 
@@ -20,7 +26,7 @@ CALL_ACTIONS = ("pass_on", "answer", "return_from_entry_point")
 @pytest.fixture(scope="module")
 def calls() -> Score:
     """The score of half of the small system, under two readings."""
-    return scored(planned([MSCS_PAGE, KB174070], CALL_ACTIONS))
+    return run_mutation_tests(plan_tasks([MSCS_PAGE, KB174070], CALL_ACTIONS))
 
 
 def _finding(fate: Fate, *killers: str) -> Finding:
@@ -55,12 +61,12 @@ def test_passing_on_a_checkpoint_code_is_caught(calls: Score) -> None:
 )
 def test_a_rule_catches_its_slip(name: str, killer: str) -> None:
     """A slip that breaks one rule of the page is caught by the claim that says the rule."""
-    judge = judge_of(Task(("mscs-page",), "checkpoints", name.partition("/")[0]))
+    judge = classifier_for(Task(("mscs-page",), "checkpoints", name.partition("/")[0]))
     every = mutants(judge.bench.instance.system, judge.bench.clause)
     mutant = next(one for one in every if one.name == name)
     broken = judge.bench.broken(judge.bench.terms, mutant.clause)
 
-    assert judge.judgement(mutant).fate("mscs-page") is Fate.PROOF
+    assert judge.classify(mutant).fate("mscs-page") is Fate.PROOF
     assert judge.bench.example({killer: broken[killer]}) is not None
 
 
@@ -70,7 +76,7 @@ def test_what_is_the_same_is_judged_once(calls: Score) -> None:
         [replace(found, reading="") for found in calls.findings if found.reading == reading.name]
         for reading in (MSCS_PAGE, KB174070)
     )
-    prints = {fingerprint(task) for task in planned([MSCS_PAGE, KB174070], ["answer"])}
+    prints = {fingerprint(task) for task in plan_tasks([MSCS_PAGE, KB174070], ["answer"])}
 
     assert one == other
     assert len(prints) == 1
@@ -82,10 +88,10 @@ def test_every_small_system_can_be_mutated(specification: str) -> None:
     """Of every action of every small system, a few mutants are judged without a fault."""
     chosen = [
         replace(task, sample=2, quick=True)
-        for task in planned([MSCS_PAGE])
+        for task in plan_tasks([MSCS_PAGE])
         if task.specification == specification
     ]
-    found = [finding for task in chosen for finding in judged(task)]
+    found = [finding for task in chosen for finding in run_task(task)]
 
     assert {one.action for one in found} == {task.action for task in chosen}
     assert len(found) == 2 * len(chosen)
@@ -95,7 +101,7 @@ def test_quick_leaves_out_proofs_only() -> None:
     """The same is killed where the solver is not asked about what the witness run catches."""
     task = Task(("mscs-page",), "calls", "answer")
     every, fewer = (
-        {one.name: one.fate for one in judged(replace(task, quick=quick))}
+        {one.name: one.fate for one in run_task(replace(task, quick=quick))}
         for quick in (False, True)
     )
     killed = {Fate.PROOF, Fate.WITNESS}
@@ -107,10 +113,10 @@ def test_quick_leaves_out_proofs_only() -> None:
 
 def test_each_reading_has_its_own_witness_run() -> None:
     """A witness run without the action does not catch what that of another reading does."""
-    bench = judge_of(Task(("mscs-page",), "calls", "answer")).bench
+    bench = classifier_for(Task(("mscs-page",), "calls", "answer")).bench
     two = replace(bench, witness_runs={**bench.witness_runs, "idle": ()})
-    judge = Judge(two)
-    every = [judge.judgement(one) for one in mutants(two.instance.system, two.clause)]
+    judge = Classifier(two)
+    every = [judge.classify(one) for one in mutants(two.instance.system, two.clause)]
     caught = [one for one in every if one.fate("mscs-page") is Fate.WITNESS]
 
     assert caught
@@ -119,7 +125,7 @@ def test_each_reading_has_its_own_witness_run() -> None:
 
 def test_no_kill_is_provable() -> None:
     """Where a claim fails in a case, no solver proves it of the mutant, for any number."""
-    bench = judge_of(Task(("mscs-page",), "calls", "pass_on")).bench
+    bench = classifier_for(Task(("mscs-page",), "calls", "pass_on")).bench
     system = bench.instance.system
     checked = 0
     for mutant in mutants(system, bench.clause):
@@ -137,11 +143,11 @@ def test_no_kill_is_provable() -> None:
 
 def test_samples_are_drawn_with_a_seed() -> None:
     """The same seed draws the same mutants, and another seed others."""
-    bench = judge_of(Task(("mscs-page",), "calls", "answer")).bench
+    bench = classifier_for(Task(("mscs-page",), "calls", "answer")).bench
 
     def names(seed: int) -> list[str]:
         task = Task(("mscs-page",), "calls", "answer", sample=5, seed=seed)
-        return [mutant.name for mutant in drawn(task, bench)]
+        return [mutant.name for mutant in select_mutants(task, bench)]
 
     assert len(names(1)) == 5
     assert names(1) == names(1)
@@ -150,7 +156,9 @@ def test_samples_are_drawn_with_a_seed() -> None:
 
 def test_every_action_is_planned() -> None:
     """No action of any reading is left out."""
-    planned_actions = {(task.readings[0], task.action) for task in planned(list(READINGS.values()))}
+    planned_actions = {
+        (task.readings[0], task.action) for task in plan_tasks(list(READINGS.values()))
+    }
 
     assert {reading for reading, _ in planned_actions} == set(READINGS)
     assert ("live-pair", "replicate") in planned_actions

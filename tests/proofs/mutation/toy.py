@@ -5,12 +5,12 @@ from dataclasses import dataclass
 
 from z3 import And, ForAll, Not, Or
 
-from clusckpt_proofs.mutation.classification import Judge, Judgement
-from clusckpt_proofs.mutation.finite import Case, Instance
-from clusckpt_proofs.mutation.harness import Bench
+from clusckpt_proofs.mutation.classification import Classification, Classifier
+from clusckpt_proofs.mutation.finite import Case, FiniteInstance
+from clusckpt_proofs.mutation.harness import Harness
 from clusckpt_proofs.mutation.mutants import mutants
 from clusckpt_spec.readings import MSCS_PAGE
-from clusckpt_spec.system.clause import Claim, Step, action, invariant
+from clusckpt_spec.system.clause import Claim, Transition, action, invariant
 from clusckpt_spec.system.symbols import Role, Scope, Symbol, Symbols, bound, symbol, unbounded
 from clusckpt_spec.system.system import Specification, TransitionSystem
 from clusckpt_spec.system.terms import Term
@@ -34,17 +34,17 @@ class Lamps(Symbols):
 
 
 @action(resource="resource")
-def light(s: Lamps, resource: Term) -> Step:
+def light(s: Lamps, resource: Term) -> Transition:
     """A lamp is lit, and that is recorded."""
     lit = s.updated(lit=lambda r: Or(s.lit(r), r == resource))
-    return Step(Not(s.lit(resource)), lit.updated(known=lambda r: Or(s.known(r), lit.lit(r))))
+    return Transition(Not(s.lit(resource)), lit.updated(known=lambda r: Or(s.known(r), lit.lit(r))))
 
 
 @action(resource="resource")
-def dim(s: Lamps, resource: Term) -> Step:
+def dim(s: Lamps, resource: Term) -> Transition:
     """A lamp is put out, which was lit and is known."""
     after = s.updated(lit=lambda r: And(s.lit(r), r != resource))
-    return Step(And(s.lit(resource), s.known(resource)), after)
+    return Transition(And(s.lit(resource), s.known(resource)), after)
 
 
 @invariant(r="resource")
@@ -70,15 +70,15 @@ WITNESS_RUN = {
 """The first lamp is lit and put out again."""
 
 
-def bench(name: str, *, toured: bool = True) -> Bench:
+def bench(name: str, *, toured: bool = True) -> Harness:
     """The bench of one of the two actions, with its moments of the witness run or without."""
     chosen = next(entry for entry in LAMPS.actions if entry.name == name)
-    return Bench(
-        Instance(SYSTEM, SCOPE), chosen, {MSCS_PAGE.name: WITNESS_RUN[name]} if toured else {}
+    return Harness(
+        FiniteInstance(SYSTEM, SCOPE), chosen, {MSCS_PAGE.name: WITNESS_RUN[name]} if toured else {}
     )
 
 
-def fates(name: str, *, toured: bool = True) -> dict[str, Judgement]:
+def fates(name: str, *, toured: bool = True) -> dict[str, Classification]:
     """The judgement of every mutant of one of the two actions, by the mutant's name."""
-    judge = Judge(bench(name, toured=toured))
-    return {mutant.name: judge.judgement(mutant) for mutant in mutants(SYSTEM, judge.bench.clause)}
+    judge = Classifier(bench(name, toured=toured))
+    return {mutant.name: judge.classify(mutant) for mutant in mutants(SYSTEM, judge.bench.clause)}

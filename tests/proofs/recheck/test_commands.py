@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt_proofs.recheck.solvers import SOLVERS, asserting, declares, refusal
+from clusckpt_proofs.recheck.solvers import SOLVERS, declares, unsafe_reason, with_assertions
 
 GOOD = """; clusckpt: the answer is unsat
 (set-logic ALL)
@@ -15,7 +15,7 @@ LINE = "line {} is not a declaration, an assertion or the final (check-sat)"
 
 def test_a_text_of_allowed_commands_is_let_through() -> None:
     """Declarations, assertions and one question are what a file may have."""
-    assert refusal(GOOD) is None
+    assert unsafe_reason(GOOD) is None
 
 
 @pytest.mark.parametrize(
@@ -39,12 +39,12 @@ def test_a_text_of_allowed_commands_is_let_through() -> None:
 )
 def test_anything_else_is_refused(old: str, new: str, message: str) -> None:
     """Any other command, a second one on a line, and text in quotes are refused."""
-    assert refusal(GOOD.replace(old, new)) == message
+    assert unsafe_reason(GOOD.replace(old, new)) == message
 
 
 def test_an_empty_text_is_refused() -> None:
     """A file that asks nothing is refused."""
-    assert refusal("") == "the file must have exactly one (check-sat), on its last line"
+    assert unsafe_reason("") == "the file must have exactly one (check-sat), on its last line"
 
 
 def test_assertions_are_added_before_the_question() -> None:
@@ -53,7 +53,7 @@ def test_assertions_are_added_before_the_question() -> None:
 
     for answer_of in SOLVERS.values():
         assert answer_of(open_question, 20_000) == "sat"
-        assert answer_of(asserting(open_question, ["(not a)"]), 20_000) == "unsat"
+        assert answer_of(with_assertions(open_question, ["(not a)"]), 20_000) == "unsat"
 
 
 def test_only_whole_names_are_declared() -> None:

@@ -3,7 +3,7 @@
 import pytest
 
 from clusckpt_proofs import obligations
-from clusckpt_proofs.recheck.expectation import called_for
+from clusckpt_proofs.recheck.expectation import required_obligations
 from clusckpt_spec.readings import READINGS
 
 
@@ -12,8 +12,10 @@ def test_all_but_one_obligation_is_called_for(name: str) -> None:
     """Everything that the engine shows follows from the specification; the deadlock is extra."""
     shown = {one.name for one in obligations([READINGS[name]])}
 
-    assert shown - called_for(name).keys() == {f"{name}/calls/witness/ordinary_code_closes_a_cycle"}
-    assert called_for(name).keys() - shown == set()
+    assert shown - required_obligations(name).keys() == {
+        f"{name}/calls/witness/ordinary_code_closes_a_cycle"
+    }
+    assert required_obligations(name).keys() - shown == set()
 
 
 @pytest.mark.parametrize("name", ["mscs-page", "live-pair"])
@@ -27,7 +29,7 @@ def test_the_terms_are_the_same(name: str) -> None:
     ]
     differing = []
     for one in chosen:
-        wanted = called_for(name)[one.name].refutation
+        wanted = required_obligations(name)[one.name].refutation
         assert wanted is not None
         assert one.refutation is not None
         pairs = list(zip(wanted(), one.refutation(), strict=True))

@@ -11,7 +11,7 @@ import pytest
 from clusckpt_proofs.certificates import encode_manifest
 from clusckpt_proofs.recheck.__main__ import main
 from clusckpt_proofs.recheck.directory import load
-from clusckpt_proofs.recheck.older_versions import own_faults
+from clusckpt_proofs.recheck.older_versions import induction_faults
 from clusckpt_proofs.recheck.records import MANIFEST, Manifest
 
 WRITTEN = Path(__file__).parents[2] / "data" / "earlier" / "certificates"
@@ -25,7 +25,7 @@ def copy(tmp_path: Path) -> Path:
 
 
 def _faults(directory: Path, manifest: Manifest) -> list[str]:
-    return [str(one) for one in own_faults(directory, manifest)]
+    return [str(one) for one in induction_faults(directory, manifest)]
 
 
 def _without(manifest: Manifest, part: str) -> Manifest:

@@ -8,7 +8,7 @@ from jsonschema import Draft202012Validator, ValidationError
 
 from clusckpt_proofs.certificates import encode_manifest
 from clusckpt_proofs.recheck.records import File, Manifest, Solver
-from clusckpt_proofs.recheck.schema import SCHEMA_FILE, schema, written
+from clusckpt_proofs.recheck.schema import SCHEMA_FILE, schema, schema_text
 from clusckpt_proofs.witnesses import witness_obligations
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system.calls import CALLS
@@ -25,7 +25,7 @@ MANIFEST = Manifest(
 
 def test_the_schema_is_up_to_date() -> None:
     """The committed schema is what `python -m clusckpt_proofs.recheck.schema` writes."""
-    assert SCHEMA_FILE.read_text(encoding="utf-8") == written()
+    assert SCHEMA_FILE.read_text(encoding="utf-8") == schema_text()
 
 
 def test_manifests_and_runs_are_valid() -> None:

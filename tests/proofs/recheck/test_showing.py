@@ -8,7 +8,7 @@ from msgspec.structs import replace
 
 from clusckpt_proofs.premises import needed_obligations
 from clusckpt_proofs.recheck.execution import execution_fault
-from clusckpt_proofs.recheck.records import Applies, Breaks, Happens, Met, Run, Step, Stuck
+from clusckpt_proofs.recheck.records import Applies, Breaks, Happens, Met, Run, RunStep, Stuck
 from clusckpt_proofs.witnesses import witness_obligations
 from clusckpt_spec.readings import MSCS_PAGE
 from clusckpt_spec.system.calls import CALLS
@@ -47,15 +47,15 @@ def _reading(run: Run) -> Run:
 
 
 def _step(run: Run) -> Run:
-    return replace(run, steps=(Step(action="answer", elements=(0, 0)), *run.steps))
+    return replace(run, steps=(RunStep(action="answer", elements=(0, 0)), *run.steps))
 
 
 def _action(run: Run) -> Run:
-    return replace(run, steps=(Step(action="write", elements=(0,)),))
+    return replace(run, steps=(RunStep(action="write", elements=(0,)),))
 
 
 def _elements(run: Run) -> Run:
-    return replace(run, steps=(Step(action="answer", elements=(0, 2)),))
+    return replace(run, steps=(RunStep(action="answer", elements=(0, 2)),))
 
 
 def _missing_table(run: Run) -> Run:

@@ -16,7 +16,7 @@ from clusckpt_proofs import Result
 from clusckpt_proofs.certificates import certify, encode_manifest
 from clusckpt_proofs.recheck import coverage
 from clusckpt_proofs.recheck.__main__ import main
-from clusckpt_proofs.recheck.checking import checked
+from clusckpt_proofs.recheck.checking import check_files
 from clusckpt_proofs.recheck.directory import file_faults, load
 from clusckpt_proofs.recheck.findings import Finding, Status, overall
 from clusckpt_proofs.recheck.records import MANIFEST, Certificate, Manifest
@@ -57,7 +57,7 @@ def _first(manifest: Manifest, kind: str) -> Certificate:
 def _asked(directory: Path, manifest: Manifest, path: str, limit: int = PLENTY) -> list[Finding]:
     """What both solvers, or the execution, find about one file."""
     every = coverage.tasks(directory, manifest, limit)
-    return checked([task for some in every for task in some if task.file.path == path])
+    return check_files([task for some in every for task in some if task.file.path == path])
 
 
 def _replaced(directory: Path, path: str, change: Callable[[str], str]) -> Manifest:
@@ -81,7 +81,7 @@ def test_files_of_every_kind_agree(written: Path) -> None:
     every = coverage.tasks(written, manifest, PLENTY)
 
     assert {file.expected for file in chosen} == {"unsat", "sat", "executes"}
-    assert checked([task for some in every for task in some if task.file in chosen]) == []
+    assert check_files([task for some in every for task in some if task.file in chosen]) == []
     assert list(coverage.obligation_faults(manifest)) == list(file_faults(written, manifest)) == []
 
 

@@ -9,8 +9,8 @@ from clusckpt_spec.api.control_codes import (
     CodeLayout,
     ControlObject,
     InvalidControlCode,
-    composed,
-    decoded,
+    decode_layout,
+    encode_layout,
 )
 
 layouts = st.builds(
@@ -33,13 +33,13 @@ numbers = st.builds(
 @given(layouts)
 def test_a_composed_layout_is_decoded(layout: CodeLayout) -> None:
     """Decoding gives back every part that a number was composed of."""
-    assert decoded(composed(layout)) == layout
+    assert decode_layout(encode_layout(layout)) == layout
 
 
 @given(numbers)
 def test_a_decoded_number_is_composed(number: int) -> None:
     """Composing gives back every bit of a number that was decoded."""
-    assert composed(decoded(number)) == number
+    assert encode_layout(decode_layout(number)) == number
 
 
 @pytest.mark.parametrize(
@@ -47,7 +47,7 @@ def test_a_decoded_number_is_composed(number: int) -> None:
 )
 def test_each_flag_is_one_published_bit(bit: int, flag: str) -> None:
     """Each flag of the layout is the bit that the architecture page gives it."""
-    layout = decoded(ControlObject.RESOURCE << 24 | 1 << bit)
+    layout = decode_layout(ControlObject.RESOURCE << 24 | 1 << bit)
     flags = ("for_all", "modify", "user", "internal")
 
     assert [name for name in flags if getattr(layout, name)] == [flag]
@@ -59,14 +59,14 @@ def test_the_operation_code_holds_function_and_access() -> None:
     layout = CodeLayout(ControlObject.CLUSTER, 3, Access.READ | Access.WRITE, modify=True)
 
     assert layout.operation == 0b1111
-    assert composed(layout) & 0xFFFFF == layout.operation
+    assert encode_layout(layout) & 0xFFFFF == layout.operation
 
 
 @pytest.mark.parametrize("number", [-1, 0, 0x03000001, 2**32])
 def test_a_number_without_a_published_object_is_refused(number: int) -> None:
     """A number of another width or object is no control code, and the objects are named."""
     with pytest.raises(InvalidControlCode) as raised:
-        decoded(number)
+        decode_layout(number)
 
     assert str(raised.value) == (
         f"{number} is not a control code: bits 31 to 24 name the object, one of 0x01 RESOURCE, "
@@ -79,6 +79,6 @@ def test_a_number_without_a_published_object_is_refused(number: int) -> None:
 def test_a_function_that_does_not_fit_is_refused(function: int) -> None:
     """A function needs its 18 bits; a larger or negative one is not cut."""
     with pytest.raises(InvalidControlCode) as raised:
-        composed(CodeLayout(ControlObject.RESOURCE, function, Access.ANY))
+        encode_layout(CodeLayout(ControlObject.RESOURCE, function, Access.ANY))
 
     assert str(raised.value) == f"function {function} is outside the range 0 to 262143"

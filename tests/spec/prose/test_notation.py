@@ -19,7 +19,7 @@ from clusckpt_spec.prose.clauses import (
     clause_under,
     clauses_for,
     clauses_text,
-    decisive,
+    decisive_ambiguities,
     entries_by_reading,
     state_type_of,
 )
@@ -45,15 +45,15 @@ from clusckpt_spec.prose.notation import (
     clause_of_terms,
     clause_of_usual_history,
     entries_of,
-    unusual,
+    overridden_history,
 )
 from clusckpt_spec.prose.predicates import (
     PRIME,
     changes,
-    changes_in_words,
-    in_words,
-    words,
-    words_after,
+    fold_predicates,
+    fold_updates,
+    predicate_definitions,
+    primed_definitions,
 )
 from clusckpt_spec.readings import (
     KB174070,
@@ -66,7 +66,14 @@ from clusckpt_spec.readings import (
 from clusckpt_spec.readings.record import noted
 from clusckpt_spec.register import RuleID
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
-from clusckpt_spec.system.clause import Action, ActionTheorem, Invariant, Step, StepTheorem, always
+from clusckpt_spec.system.clause import (
+    Action,
+    ActionTheorem,
+    Invariant,
+    StepTheorem,
+    Transition,
+    always,
+)
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import OFFLINE, Symbols, declare, unbounded
 from tests.spec.prose.printed import (
@@ -139,8 +146,8 @@ def _of_action(action: Action, reading: Reading) -> Iterator[Printed]:
     yield _printed(f"guard of {action.name}", step.guard, state_type)
     changed = changes(before, step.after)
     known: tuple[Definition, ...] = ()
-    for name, term in changes_in_words(changed, state_type).items():
-        definitions = (*words_after(state_type), *words(state_type), *known)
+    for name, term in fold_updates(changed, state_type).items():
+        definitions = (*primed_definitions(state_type), *predicate_definitions(state_type), *known)
         yield Printed(f"{name} in {action.name}", changed[name].body, term, definitions)
         known = (changed[name], *known)
 
@@ -154,8 +161,8 @@ def _of_claim(entry: Invariant | Theorem, reading: Reading) -> Iterator[Printed]
 
 
 def _printed(name: str, term: Term, state_type: type[Symbols]) -> Printed:
-    definitions = (*words_after(state_type), *words(state_type))
-    return Printed(name, term, in_words(term, state_type), definitions)
+    definitions = (*primed_definitions(state_type), *predicate_definitions(state_type))
+    return Printed(name, term, fold_predicates(term, state_type), definitions)
 
 
 def unfolded(term: Term, definitions: tuple[Definition, ...]) -> Term:
@@ -291,7 +298,7 @@ def test_a_step_that_changes_nothing_says_so() -> None:
 
 def test_clauses_depend_on_what_they_ask() -> None:
     """Exactly the ambiguities that a clause asks for are said to be decisive."""
-    named = {str(ambiguity) for ambiguity in decisive()}
+    named = {str(ambiguity) for ambiguity in decisive_ambiguities()}
 
     assert {"A1", "A2", "A3", "A24", "A25", "A27"} <= named
     assert not named & set(OUT_OF_ALPHABET)
@@ -406,7 +413,7 @@ def test_forgotten_history_is_unusual() -> None:
     before = declare(State, unbounded(), MSCS_PAGE)
     after = before.updated(status=lambda _: OFFLINE)
 
-    assert unusual(before, after) == ("inconsistent", "seen", "diverged", "unchanged")
+    assert overridden_history(before, after) == ("inconsistent", "seen", "diverged", "unchanged")
 
 
 @pytest.mark.parametrize(
@@ -499,7 +506,7 @@ def test_rule_finds_its_clauses() -> None:
 
 def test_clause_of_no_specification_is_refused() -> None:
     """A clause that is in no specification has no kind of state to be printed over."""
-    stray = Action("stray", (), (), lambda s: Step(z3.BoolVal(val=True), s), always)
+    stray = Action("stray", (), (), lambda s: Transition(z3.BoolVal(val=True), s), always)
     with pytest.raises(ValueError, match="is in no specification") as raised:
         clause_under(stray, MSCS_PAGE)
 

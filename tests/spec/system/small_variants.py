@@ -7,7 +7,7 @@ from clusckpt_proofs.obligation import Kind, Obligation, Result
 from clusckpt_proofs.unbounded import step_theorem_obligations, unbounded_obligations
 from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.readings import MS_CMRP, MSCS_PAGE, WINDOWS_OBSERVED, Reading
-from clusckpt_spec.system.clause import Action, Step
+from clusckpt_spec.system.clause import Action, Transition
 from clusckpt_spec.system.system import Specification
 
 
@@ -39,7 +39,7 @@ def proofs(specification: Specification, reading: Reading) -> list[Obligation]:
 def refuted(
     specification: Specification,
     name: str,
-    clause: Callable[..., Step],
+    clause: Callable[..., Transition],
     reading: Reading = MSCS_PAGE,
 ) -> set[str]:
     """The claims that are not proved any more once an action has another clause.

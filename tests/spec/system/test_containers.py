@@ -9,7 +9,7 @@ from clusckpt_proofs.witness_run import N1, N2, R1, R2, Schedule, run
 from clusckpt_spec.prose.formula import formula
 from clusckpt_spec.prose.layout import flat
 from clusckpt_spec.readings import KB174070, LIVE_PAIR, MSCS_PAGE, WINDOWS_OBSERVED, Reading
-from clusckpt_spec.system.clause import Step
+from clusckpt_spec.system.clause import Transition
 from clusckpt_spec.system.compiler import Concrete, Program, Table
 from clusckpt_spec.system.containers import CONTAINERS
 from clusckpt_spec.system.containers.state import ContainerState
@@ -176,14 +176,14 @@ def test_clauses_read_like_a_paper() -> None:
 def test_a_watched_container_is_refuted() -> None:
     """If new keys reached the copies of online resources, one theorem would not hold."""
 
-    def generate(s: ContainerState, node: Term, container: Term, data: Term) -> Step:
+    def generate(s: ContainerState, node: Term, container: Term, data: Term) -> Transition:
         step = ACTIONS["generate_keys"].clause(s, node, container, data)
 
         def copy(r: Term, p: Term) -> Term:
             watched = And(s.phase(r) == ONLINE, s.host(r) == node, p == container)
             return If(watched, data, s.crypto_copy(r, p))
 
-        return Step(step.guard, step.after.updated(crypto_copy=copy))
+        return Transition(step.guard, step.after.updated(crypto_copy=copy))
 
     found = refuted(CONTAINERS, "generate_keys", generate)
 
@@ -195,11 +195,11 @@ def test_a_watched_container_is_refuted() -> None:
 def test_an_add_of_fixed_keys_is_refuted() -> None:
     """If an add took what cannot be exported, such keys would be in a copy."""
 
-    def add(s: ContainerState, resource: Term, container: Term) -> Step:
+    def add(s: ContainerState, resource: Term, container: Term) -> Transition:
         step = ACTIONS["add_crypto_checkpoint"].clause(s, resource, container)
         there = s.has_container(s.host(resource), container)
         fresh = Not(s.crypto_checkpoint(resource, container))
-        return Step(And(s.phase(resource) != DELETED, there, fresh), step.after)
+        return Transition(And(s.phase(resource) != DELETED, there, fresh), step.after)
 
     found = refuted(CONTAINERS, "add_crypto_checkpoint", add)
 
@@ -211,8 +211,8 @@ def test_an_add_of_fixed_keys_is_refuted() -> None:
 def test_an_online_that_waits_for_nothing_is_refuted() -> None:
     """If the online did not wait, a stored container might not have been restored."""
 
-    def online(s: ContainerState, resource: Term) -> Step:
+    def online(s: ContainerState, resource: Term) -> Transition:
         step = ACTIONS["run_online"].clause(s, resource)
-        return Step(Or(step.guard, BoolVal(val=True)), step.after)
+        return Transition(Or(step.guard, BoolVal(val=True)), step.after)
 
     assert "containers_restored_before_online" in refuted(CONTAINERS, "run_online", online)

@@ -7,7 +7,7 @@ from clusckpt_proofs.witness_run import R1, R2, Schedule, run
 from clusckpt_spec.prose.formula import formula
 from clusckpt_spec.prose.layout import flat
 from clusckpt_spec.readings import MS_CMRP, MSCS_PAGE, Reading
-from clusckpt_spec.system.clause import Step
+from clusckpt_spec.system.clause import Transition
 from clusckpt_spec.system.compiler import Concrete, Program, Table
 from clusckpt_spec.system.lists import LISTS
 from clusckpt_spec.system.lists.state import ListState
@@ -146,9 +146,9 @@ def test_clauses_read_like_a_paper() -> None:
 def test_an_add_that_minds_case_is_refuted() -> None:
     """If only the very same spelling were refused, a path could be listed twice."""
 
-    def add(s: ListState, resource: Term, path: Term) -> Step:
+    def add(s: ListState, resource: Term, path: Term) -> Transition:
         step = ACTIONS["list_root"].clause(s, resource, path)
-        return Step(s.present(resource), step.after)
+        return Transition(s.present(resource), step.after)
 
     found = refuted(LISTS, "list_root", add)
 
@@ -159,11 +159,11 @@ def test_an_add_that_minds_case_is_refuted() -> None:
 def test_a_32bit_add_of_the_native_key_is_refuted() -> None:
     """If the 32-bit code took the key that the path names natively, the alias would not be it."""
 
-    def add(s: ListState, resource: Term, path: Term) -> Step:
+    def add(s: ListState, resource: Term, path: Term) -> Transition:
         step = ACTIONS["list_root_32bit"].clause(s, resource, path)
         native = ACTIONS["list_root"].clause(s, resource, path)
         assert isinstance(native.after, ListState)
-        return Step(step.guard, step.after.updated(root_of=native.after.root_of))
+        return Transition(step.guard, step.after.updated(root_of=native.after.root_of))
 
     assert refuted(LISTS, "list_root_32bit", add) == {
         "alias_and_path_are_for_one_key",
@@ -175,9 +175,9 @@ def test_a_32bit_add_of_the_native_key_is_refuted() -> None:
 def test_an_answer_that_leaves_an_entry_out_is_refuted() -> None:
     """If the list code left out what the 32-bit code added, its answer would not be the list."""
 
-    def list_roots(s: ListState, resource: Term) -> Step:
+    def list_roots(s: ListState, resource: Term) -> Transition:
         step = ACTIONS["list_roots"].clause(s, resource)
-        return Step(step.guard, s.updated(answered=s.entry_plain))
+        return Transition(step.guard, s.updated(answered=s.entry_plain))
 
     assert refuted(LISTS, "list_roots", list_roots) == {"answer_is_what_stands"}
 
@@ -186,7 +186,7 @@ def test_an_answer_that_leaves_an_entry_out_is_refuted() -> None:
 def test_codes_that_reach_the_other_list_are_refuted() -> None:
     """If the extended crypto code listed a root, its theorem would not hold."""
 
-    def send(s: ListState, resource: Term, name: Term) -> Step:
+    def send(s: ListState, resource: Term, name: Term) -> Transition:
         return ACTIONS["list_root"].clause(s, resource, name)
 
     assert refuted(LISTS, "send_extended_crypto_code", send) == {"extended_code_lists_nothing"}

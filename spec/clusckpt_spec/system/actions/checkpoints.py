@@ -11,7 +11,7 @@ from clusckpt_spec.system.capture import (
     with_new_copies,
     without_snapshots,
 )
-from clusckpt_spec.system.clause import Step, action
+from clusckpt_spec.system.clause import Transition, action
 from clusckpt_spec.system.history import with_history
 from clusckpt_spec.system.state import State, exists, in_flight, online, pending
 from clusckpt_spec.system.symbols import DELETED, bound
@@ -19,7 +19,7 @@ from clusckpt_spec.system.terms import Term
 
 
 @action(RuleID.ADD_REGISTRY, RuleID.KB_CAPTURE_AT_ADD, resource="resource", root="key")
-def add_checkpoint(s: State, resource: Term, root: Term) -> Step:
+def add_checkpoint(s: State, resource: Term, root: Term) -> Transition:
     """A root is added to the checkpoint list; the owner's tree is its first copy (A4, A5).
 
     The design must allow the root for this resource. The root must exist on the owner, unless the
@@ -51,11 +51,11 @@ def add_checkpoint(s: State, resource: Term, root: Term) -> Step:
     )
     if s.reading.add_requires_existing_key:
         guard = And(guard, exists(s, node, root))
-    return Step(guard=guard, after=with_history(s, after))
+    return Transition(guard=guard, after=with_history(s, after))
 
 
 @action(RuleID.DELETE_REGISTRY, resource="resource", root="key")
-def remove_checkpoint(s: State, resource: Term, root: Term) -> Step:
+def remove_checkpoint(s: State, resource: Term, root: Term) -> Transition:
     """A root and its stored copy are removed, in any state of the resource (A33)."""
 
     def kept(r: Term, p: Term) -> Term:
@@ -70,7 +70,7 @@ def remove_checkpoint(s: State, resource: Term, root: Term) -> Step:
         dirty=lambda r, p: And(s.dirty(r, p), kept(r, p)),
         severed=lambda r, p: And(s.severed(r, p), kept(r, p)),
     )
-    return Step(
+    return Transition(
         guard=And(
             s.status(resource) != DELETED,
             s.up(s.owner(resource)),
@@ -88,7 +88,7 @@ def remove_checkpoint(s: State, resource: Term, root: Term) -> Step:
     resource="resource",
     root="key",
 )
-def capture(s: State, resource: Term, root: Term) -> Step:
+def capture(s: State, resource: Term, root: Term) -> Transition:
     """A changed tree is copied in one step, which covers all changes so far (A1).
 
     Ambiguity A45 decides whether a root that was deleted and recreated is captured.
@@ -96,11 +96,11 @@ def capture(s: State, resource: Term, root: Term) -> Step:
     node = s.owner(resource)
     after = with_new_copies(s, lambda r, p: And(r == resource, p == root))
     guard = And(capturable(s, resource, root), exists(s, node, root))
-    return Step(guard=guard, after=with_history(s, after))
+    return Transition(guard=guard, after=with_history(s, after))
 
 
 @action(RuleID.CAPTURE_ONLINE, when=delays_capture, resource="resource", root="key")
-def take_snapshot(s: State, resource: Term, root: Term) -> Step:
+def take_snapshot(s: State, resource: Term, root: Term) -> Transition:
     """A capture reads a changed tree to store it later. A root has at most one snapshot (A1)."""
     node = s.owner(resource)
 
@@ -120,11 +120,11 @@ def take_snapshot(s: State, resource: Term, root: Term) -> Step:
         _past_restore(s, resource, root),
         Not(in_flight(s, resource, root)),
     )
-    return Step(guard=guard, after=with_history(s, after))
+    return Transition(guard=guard, after=with_history(s, after))
 
 
 @action(RuleID.CAPTURE_ONLINE, when=delays_capture, resource="resource", root="key")
-def store_snapshot(s: State, resource: Term, root: Term) -> Step:
+def store_snapshot(s: State, resource: Term, root: Term) -> Transition:
     """The snapshot becomes the stored copy. The root stays dirty if its tree now differs."""
     current = snapshot_is_current(s, resource, root)
 
@@ -141,7 +141,7 @@ def store_snapshot(s: State, resource: Term, root: Term) -> Step:
             own(r, p), s.snapshot_origin(r, p, k, x), s.copy_origin(r, p, k, x)
         ),
     )
-    return Step(
+    return Transition(
         guard=And(in_flight(s, resource, root), _past_restore(s, resource, root)),
         after=with_history(s, after),
     )
@@ -158,7 +158,7 @@ def snapshot_is_current(s: State, r: Term, p: Term) -> Term:
 
 
 @action(RuleID.RESTORE_BEFORE_ONLINE, resource="resource", root="key")
-def lose_copy(s: State, resource: Term, root: Term) -> Step:
+def lose_copy(s: State, resource: Term, root: Term) -> Transition:
     """The file of a stored copy is lost from the quorum. The checkpoint stays in the list."""
 
     def kept(r: Term, p: Term) -> Term:
@@ -170,11 +170,11 @@ def lose_copy(s: State, resource: Term, root: Term) -> Step:
         restored=lambda r, p: And(s.restored(r, p), kept(r, p)),
         saved=lambda r, p: And(s.saved(r, p), kept(r, p)),
     )
-    return Step(guard=s.stored(resource, root), after=with_history(s, after))
+    return Transition(guard=s.stored(resource, root), after=with_history(s, after))
 
 
 @action(RuleID.KB_CAPTURE_AT_ADD, resource="resource")
-def recreate(s: State, resource: Term) -> Step:
+def recreate(s: State, resource: Term) -> Transition:
     """The recovery tool recreates the copies from the owner's trees, in any resource state."""
     node = s.owner(resource)
 
@@ -190,4 +190,4 @@ def recreate(s: State, resource: Term) -> Step:
         copy_origin=lambda r, p, k, x: And(s.copy_origin(r, p, k, x), Not(remade(r, p))),
     )
     guard = And(s.status(resource) != DELETED, s.up(node))
-    return Step(guard=guard, after=with_history(s, after))
+    return Transition(guard=guard, after=with_history(s, after))

@@ -4,7 +4,7 @@ from z3 import And, BoolVal, Exists, ForAll, If, Implies
 
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.capture import without_snapshots
-from clusckpt_spec.system.clause import Step, action
+from clusckpt_spec.system.clause import Transition, action
 from clusckpt_spec.system.history import with_history
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import DELETED, OFFLINE, bound
@@ -12,7 +12,7 @@ from clusckpt_spec.system.terms import Term
 
 
 @action(RuleID.IN_BACKUP)
-def backup(s: State) -> Step:
+def backup(s: State) -> Transition:
     """The database is backed up with all checkpoints and copies, replacing any older backup."""
     (n,) = bound(s, "node", "n")
     after = with_history(s, s).updated(
@@ -27,11 +27,11 @@ def backup(s: State) -> Step:
         backup_mine=s.mine,
         backup_copy_origin=s.copy_origin,
     )
-    return Step(guard=Exists([n], s.up(n)), after=after)
+    return Transition(guard=Exists([n], s.up(n)), after=after)
 
 
 @action(RuleID.RESTORE_DATABASE, RuleID.IN_BACKUP, node="node")
-def restore_database(s: State, node: Term) -> Step:
+def restore_database(s: State, node: Term) -> Transition:
     """The database is restored from the backup on the only active node.
 
     The Cluster service restarts, so every resource in the backup is offline. No registry changes
@@ -63,4 +63,4 @@ def restore_database(s: State, node: Term) -> Step:
         unchanged=lambda r, p, _: s.backup_checkpoint(r, p),
     )
     only_active = And(s.up(node), ForAll([n], Implies(s.up(n), n == node)))
-    return Step(guard=And(s.backed_up(), only_active), after=after)
+    return Transition(guard=And(s.backed_up(), only_active), after=after)

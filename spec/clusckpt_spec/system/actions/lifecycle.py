@@ -13,7 +13,7 @@ from clusckpt_spec.system.capture import (
     with_new_copies,
     without_snapshots,
 )
-from clusckpt_spec.system.clause import Step, action
+from clusckpt_spec.system.clause import Transition, action
 from clusckpt_spec.system.history import with_history
 from clusckpt_spec.system.state import State, exists, online, resting, running, stopping
 from clusckpt_spec.system.symbols import (
@@ -28,10 +28,10 @@ from clusckpt_spec.system.terms import Term
 
 
 @action(RuleID.ONLINE_STATES, resource="resource")
-def begin_online(s: State, resource: Term) -> Step:
+def begin_online(s: State, resource: Term) -> Transition:
     """A resource becomes online pending on its owner. Nothing has been restored yet."""
     n = s.owner(resource)
-    return Step(
+    return Transition(
         guard=And(resting(s, resource), s.up(n), s.possible(resource, n)),
         after=with_history(s, with_status(s, resource, ONLINE_PENDING)),
     )
@@ -43,7 +43,7 @@ def saves_at_offline(reading: Reading) -> bool:
 
 
 @action(RuleID.OFFLINE_STATES, RuleID.KB_SAVE_AT_OFFLINE, resource="resource")
-def begin_offline(s: State, resource: Term) -> Step:
+def begin_offline(s: State, resource: Term) -> Transition:
     """An online resource becomes offline pending.
 
     If the reading saves at offline (A2) and ignores later changes (A3), all trees are saved in this
@@ -58,7 +58,7 @@ def begin_offline(s: State, resource: Term) -> Step:
     after = with_status(before, resource, OFFLINE_PENDING)
     if may_capture_while_pending(s.reading):
         after = after.updated(dirty=s.dirty, severed=s.severed, snapshot=s.snapshot)
-    return Step(guard=online(s, resource), after=with_history(s, after))
+    return Transition(guard=online(s, resource), after=with_history(s, after))
 
 
 def can_be_saved(s: State, r: Term, p: Term) -> Term:
@@ -77,7 +77,7 @@ def saves_while_pending(reading: Reading) -> bool:
 
 
 @action(RuleID.KB_SAVE_AT_OFFLINE, when=saves_while_pending, resource="resource", root="key")
-def save(s: State, resource: Term, root: Term) -> Step:
+def save(s: State, resource: Term, root: Term) -> Transition:
     """The current tree of one checkpoint is saved while its resource is offline pending."""
 
     def taken(r: Term, p: Term) -> Term:
@@ -86,36 +86,38 @@ def save(s: State, resource: Term, root: Term) -> Step:
     after = with_new_copies(s, taken).updated(saved=lambda r, p: Or(s.saved(r, p), taken(r, p)))
     savable = can_be_saved(s, resource, root)
     guard = And(stopping(s, resource), savable, Not(s.saved(resource, root)))
-    return Step(guard=guard, after=with_history(s, after))
+    return Transition(guard=guard, after=with_history(s, after))
 
 
 @action(RuleID.OFFLINE_STATES, RuleID.KB_SAVE_AT_OFFLINE, resource="resource")
-def complete_offline(s: State, resource: Term) -> Step:
+def complete_offline(s: State, resource: Term) -> Transition:
     """The resource DLL's Offline completes, after every save that the reading requires (A2)."""
     (p,) = bound(s, "key", "p")
     guard = stopping(s, resource)
     if saves_while_pending(s.reading):
         savable = can_be_saved(s, resource, p)
         guard = And(guard, ForAll([p], Implies(savable, s.saved(resource, p))))
-    return Step(guard=guard, after=with_history(s, with_status(s, resource, OFFLINE)))
+    return Transition(guard=guard, after=with_history(s, with_status(s, resource, OFFLINE)))
 
 
 @action(RuleID.OFFLINE_STATES, resource="resource")
-def terminate(s: State, resource: Term) -> Step:
+def terminate(s: State, resource: Term) -> Transition:
     """The resource DLL's Terminate runs instead of Offline. Nothing more is saved (A2)."""
-    return Step(
+    return Transition(
         guard=stopping(s, resource), after=with_history(s, with_status(s, resource, OFFLINE))
     )
 
 
 @action(RuleID.ONLINE_STATES, RuleID.OFFLINE_STATES, resource="resource")
-def fail(s: State, resource: Term) -> Step:
+def fail(s: State, resource: Term) -> Transition:
     """A resource that is online, online pending or offline pending fails. Nothing is saved."""
-    return Step(guard=running(s, resource), after=with_history(s, with_status(s, resource, FAILED)))
+    return Transition(
+        guard=running(s, resource), after=with_history(s, with_status(s, resource, FAILED))
+    )
 
 
 @action(RuleID.DELETED_WITH_RESOURCE, RuleID.DELETE_STATES, resource="resource")
-def delete(s: State, resource: Term) -> Step:
+def delete(s: State, resource: Term) -> Transition:
     """An offline or failed resource is deleted, with its checkpoints and stored copies.
 
     At least one node must be active to handle the request.
@@ -127,14 +129,14 @@ def delete(s: State, resource: Term) -> Step:
         copy=lambda r, p, k: If(r == resource, s.absent(), s.copy(r, p, k)),
     )
     guard = And(resting(s, resource), Exists([n], s.up(n)))
-    return Step(guard=guard, after=with_history(s, after))
+    return Transition(guard=guard, after=with_history(s, after))
 
 
 @action(RuleID.DELETED_WITH_RESOURCE, resource="resource")
-def create(s: State, resource: Term) -> Step:
+def create(s: State, resource: Term) -> Transition:
     """A deleted resource is created again, offline and without checkpoints."""
     guard = And(s.status(resource) == DELETED, s.up(s.owner(resource)))
-    return Step(guard=guard, after=with_history(s, with_status(s, resource, OFFLINE)))
+    return Transition(guard=guard, after=with_history(s, with_status(s, resource, OFFLINE)))
 
 
 def with_status(s: State, resource: Term, status: Term) -> State:

@@ -9,7 +9,7 @@ from clusckpt_spec.system.capture import (
     with_captures,
     with_pending_state_change,
 )
-from clusckpt_spec.system.clause import Step, action
+from clusckpt_spec.system.clause import Transition, action
 from clusckpt_spec.system.history import Keys, with_history, with_own_data
 from clusckpt_spec.system.state import State, above, exists, online, overlap
 from clusckpt_spec.system.symbols import Symbol, bound
@@ -24,11 +24,11 @@ from clusckpt_spec.system.terms import Term
     key="key",
     data="data",
 )
-def write(s: State, node: Term, key: Term, data: Term) -> Step:
+def write(s: State, node: Term, key: Term, data: Term) -> Transition:
     """A key is created on a node, or its data is changed."""
     (j,) = bound(s, "key", "j")
     changes = And(data != s.absent(), data != s.registry(node, key))
-    return Step(
+    return Transition(
         guard=And(changes, ForAll([j], Implies(above(s, j, key), exists(s, node, j)))),
         after=_with_registry_change(
             s,
@@ -47,7 +47,7 @@ def write(s: State, node: Term, key: Term, data: Term) -> Step:
     node="node",
     key="key",
 )
-def delete_tree(s: State, node: Term, key: Term) -> Step:
+def delete_tree(s: State, node: Term, key: Term) -> Transition:
     """A key and all its subkeys are deleted on a node.
 
     If the deleted tree contains a root of an online resource, a key recreated at that path is a new
@@ -68,22 +68,22 @@ def delete_tree(s: State, node: Term, key: Term) -> Step:
     )
     if may_stop_monitoring(s.reading):
         after = after.updated(severed=lambda r, p: Or(s.severed(r, p), lost(r, p)))
-    return Step(guard=exists(s, node, key), after=after)
+    return Transition(guard=exists(s, node, key), after=after)
 
 
 @action(RuleID.RESTORE_BEFORE_ONLINE, node="node", key="key")
-def block(s: State, node: Term, key: Term) -> Step:
+def block(s: State, node: Term, key: Term) -> Transition:
     """A process opens a key, or its permissions are removed, so it cannot be replaced."""
     after = s.updated(blocked=lambda n, k: Or(s.blocked(n, k), And(n == node, k == key)))
     guard = And(exists(s, node, key), Not(s.blocked(node, key)))
-    return Step(guard=guard, after=with_history(s, after))
+    return Transition(guard=guard, after=with_history(s, after))
 
 
 @action(RuleID.RESTORE_BEFORE_ONLINE, node="node", key="key")
-def unblock(s: State, node: Term, key: Term) -> Step:
+def unblock(s: State, node: Term, key: Term) -> Transition:
     """A blocked key on a node becomes replaceable again."""
     after = s.updated(blocked=lambda n, k: And(s.blocked(n, k), Not(And(n == node, k == key))))
-    return Step(guard=s.blocked(node, key), after=with_history(s, after))
+    return Transition(guard=s.blocked(node, key), after=with_history(s, after))
 
 
 def _with_registry_change(

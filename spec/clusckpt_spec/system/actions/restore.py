@@ -12,7 +12,7 @@ from clusckpt_spec.system.capture import (
     with_restore_side_effects,
     without_snapshots,
 )
-from clusckpt_spec.system.clause import Step, action
+from clusckpt_spec.system.clause import Transition, action
 from clusckpt_spec.system.history import with_history
 from clusckpt_spec.system.state import State, above, exists, overlap, pending
 from clusckpt_spec.system.symbols import DELETED, FAILED, ONLINE, Symbol, bound
@@ -34,7 +34,7 @@ def restores(reading: Reading) -> bool:
     resource="resource",
     root="key",
 )
-def restore(s: State, resource: Term, root: Term) -> Step:
+def restore(s: State, resource: Term, root: Term) -> Transition:
     """One stored copy of an online pending resource replaces the tree on its owner.
 
     Missing ancestors of the root are created empty. If the copies of nested roots of one resource
@@ -64,7 +64,9 @@ def restore(s: State, resource: Term, root: Term) -> Step:
         s, with_pending_state_change(s, after, node, changed), node, changed
     )
     free = ForAll([k], Implies(s.under(root, k), Not(s.blocked(node, k))))
-    return Step(guard=And(_awaits_restore(s, resource, root), free), after=with_history(s, after))
+    return Transition(
+        guard=And(_awaits_restore(s, resource, root), free), after=with_history(s, after)
+    )
 
 
 def with_copy(s: State, resource: Term, root: Term, node: Term, k: Term) -> Term:
@@ -92,7 +94,7 @@ def origin_after_restore(s: State, resource: Term, root: Term, node: Term) -> Sy
 
 
 @action(RuleID.RESTORE_BEFORE_ONLINE, when=restores, resource="resource", root="key", key="key")
-def fail_restore(s: State, resource: Term, root: Term, key: Term) -> Step:
+def fail_restore(s: State, resource: Term, root: Term, key: Term) -> Transition:
     """A restore fails on a blocked key. The resource fails or continues to come online (A25)."""
 
     def own(r: Term, p: Term) -> Term:
@@ -105,7 +107,9 @@ def fail_restore(s: State, resource: Term, root: Term, key: Term) -> Step:
     if s.reading.failed_restore_is_fatal:
         after = with_status(s, resource, FAILED)
     cause = And(s.under(root, key), s.blocked(s.owner(resource), key))
-    return Step(guard=And(_awaits_restore(s, resource, root), cause), after=with_history(s, after))
+    return Transition(
+        guard=And(_awaits_restore(s, resource, root), cause), after=with_history(s, after)
+    )
 
 
 def missing_is_fatal(reading: Reading) -> bool:
@@ -114,17 +118,17 @@ def missing_is_fatal(reading: Reading) -> bool:
 
 
 @action(RuleID.RESTORE_BEFORE_ONLINE, when=missing_is_fatal, resource="resource", root="key")
-def miss_copy(s: State, resource: Term, root: Term) -> Step:
+def miss_copy(s: State, resource: Term, root: Term) -> Transition:
     """A listed checkpoint has no stored copy, so the resource fails to come online (A27)."""
     listed = And(s.checkpoint(resource, root), Not(s.stored(resource, root)))
-    return Step(
+    return Transition(
         guard=And(pending(s, resource), listed),
         after=with_history(s, with_status(s, resource, FAILED)),
     )
 
 
 @action(RuleID.RESTORE_BEFORE_ONLINE, RuleID.OFFLINE_OVERWRITTEN, resource="resource")
-def complete_online(s: State, resource: Term) -> Step:
+def complete_online(s: State, resource: Term) -> Transition:
     """The resource DLL's Online runs, after every restore that the reading requires.
 
     If a stored copy is missing, the resource adopts the tree that is on its owner (A27).
@@ -143,7 +147,7 @@ def complete_online(s: State, resource: Term) -> Step:
         guard = And(guard, done)
     else:
         after = after.updated(diverged=lambda r, p: Or(s.diverged(r, p), r == resource))
-    return Step(guard=guard, after=with_history(s, after))
+    return Transition(guard=guard, after=with_history(s, after))
 
 
 def replicates(reading: Reading) -> bool:
@@ -158,7 +162,7 @@ def replicates(reading: Reading) -> bool:
     root="key",
     node="node",
 )
-def replicate(s: State, resource: Term, root: Term, node: Term) -> Step:
+def replicate(s: State, resource: Term, root: Term, node: Term) -> Transition:
     """A stored copy replaces the tree on an active possible owner other than the owner."""
     other = And(node != s.owner(resource), s.possible(resource, node), s.up(node))
 
@@ -173,7 +177,7 @@ def replicate(s: State, resource: Term, root: Term, node: Term) -> Step:
     )
     after = with_divergence(s, after, node, changed)
     guard = And(s.status(resource) != DELETED, s.stored(resource, root), other)
-    return Step(guard=guard, after=with_history(s, after))
+    return Transition(guard=guard, after=with_history(s, after))
 
 
 def _awaits_restore(s: State, resource: Term, root: Term) -> Term:

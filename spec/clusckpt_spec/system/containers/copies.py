@@ -10,7 +10,7 @@ from z3 import And, If, Not, Or
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.actions.restore import replicates, restores
-from clusckpt_spec.system.clause import Step, action
+from clusckpt_spec.system.clause import Transition, action
 from clusckpt_spec.system.containers.state import (
     ContainerState,
     can_be_stored,
@@ -28,7 +28,7 @@ def overwrites_pending_changes(reading: Reading) -> bool:
 
 
 @action(RuleID.CRYPTO_CONTAINERS, node="node", container="key", data="data")
-def generate_keys(s: ContainerState, node: Term, container: Term, data: Term) -> Step:
+def generate_keys(s: ContainerState, node: Term, container: Term, data: Term) -> Transition:
     """Keys are generated in a container on a node. The container is created if necessary.
 
     The change is not captured (A39). If A3 treats a change while online pending as an offline
@@ -36,11 +36,11 @@ def generate_keys(s: ContainerState, node: Term, container: Term, data: Term) ->
     """
     after = _with_keys(s, node, container, data)
     changes = Or(Not(s.has_container(node, container)), s.keys(node, container) != data)
-    return Step(guard=changes, after=_changed_before_online(s, after, node, container))
+    return Transition(guard=changes, after=_changed_before_online(s, after, node, container))
 
 
 @action(RuleID.ADD_CRYPTO, RuleID.CRYPTO_CONTAINERS, resource="resource", container="key")
-def add_crypto_checkpoint(s: ContainerState, resource: Term, container: Term) -> Step:
+def add_crypto_checkpoint(s: ContainerState, resource: Term, container: Term) -> Transition:
     """A container is added to the list; its keys on the host become the stored copy (A4, A5).
 
     The container must exist and have exportable keys. If the resource is online, the container
@@ -58,11 +58,11 @@ def add_crypto_checkpoint(s: ContainerState, resource: Term, container: Term) ->
         crypto_restored=lambda r, p: Or(s.crypto_restored(r, p), And(here(r, p), online(s, r))),
     )
     guard = And(_accepts_control_codes(s, resource), Not(s.crypto_checkpoint(resource, container)))
-    return Step(guard=And(guard, can_be_stored(s, n, container)), after=after)
+    return Transition(guard=And(guard, can_be_stored(s, n, container)), after=after)
 
 
 @action(RuleID.ADD_CRYPTO, resource="resource", container="key")
-def refuse_crypto_checkpoint(s: ContainerState, resource: Term, container: Term) -> Step:
+def refuse_crypto_checkpoint(s: ContainerState, resource: Term, container: Term) -> Transition:
     """Adding a container fails with NTE_BAD_KEYSET or NTE_BAD_KEY and stores no copy.
 
     Ambiguity A41 decides whether the list stays unchanged.
@@ -76,11 +76,11 @@ def refuse_crypto_checkpoint(s: ContainerState, resource: Term, container: Term)
         )
     guard = And(_accepts_control_codes(s, resource), Not(s.crypto_checkpoint(resource, container)))
     missing = Not(can_be_stored(s, s.host(resource), container))
-    return Step(guard=And(guard, missing), after=after)
+    return Transition(guard=And(guard, missing), after=after)
 
 
 @action(RuleID.DELETE_CRYPTO, resource="resource", container="key")
-def remove_crypto_checkpoint(s: ContainerState, resource: Term, container: Term) -> Step:
+def remove_crypto_checkpoint(s: ContainerState, resource: Term, container: Term) -> Transition:
     """A container's list entry and stored copy are removed, in any resource state (A33)."""
 
     def kept(r: Term, p: Term) -> Term:
@@ -93,7 +93,7 @@ def remove_crypto_checkpoint(s: ContainerState, resource: Term, container: Term)
         crypto_saved=lambda r, p: And(s.crypto_saved(r, p), kept(r, p)),
     )
     guard = And(_accepts_control_codes(s, resource), s.crypto_checkpoint(resource, container))
-    return Step(guard=guard, after=after)
+    return Transition(guard=guard, after=after)
 
 
 @action(
@@ -103,7 +103,7 @@ def remove_crypto_checkpoint(s: ContainerState, resource: Term, container: Term)
     resource="resource",
     container="key",
 )
-def restore_container(s: ContainerState, resource: Term, container: Term) -> Step:
+def restore_container(s: ContainerState, resource: Term, container: Term) -> Transition:
     """One stored copy replaces the keys of the container on the host, or creates it."""
     n = s.host(resource)
     after = _with_keys(s, n, container, s.crypto_copy(resource, container))
@@ -113,7 +113,7 @@ def restore_container(s: ContainerState, resource: Term, container: Term) -> Ste
         return And(r == resource, p == container)
 
     seen = after.crypto_restored
-    return Step(
+    return Transition(
         guard=_awaits_restore(s, resource, container),
         after=after.updated(crypto_restored=lambda r, p: Or(own(r, p), seen(r, p))),
     )
@@ -126,7 +126,7 @@ def restore_container(s: ContainerState, resource: Term, container: Term) -> Ste
     resource="resource",
     container="key",
 )
-def fail_container_restore(s: ContainerState, resource: Term, container: Term) -> Step:
+def fail_container_restore(s: ContainerState, resource: Term, container: Term) -> Transition:
     """A restore fails, for example on a read-only container. The resource may fail (A25)."""
     after = in_phase(s, resource, FAILED)
     if not s.reading.failed_restore_is_fatal:
@@ -135,7 +135,7 @@ def fail_container_restore(s: ContainerState, resource: Term, container: Term) -
                 s.crypto_restored(r, p), And(r == resource, p == container)
             )
         )
-    return Step(guard=_awaits_restore(s, resource, container), after=after)
+    return Transition(guard=_awaits_restore(s, resource, container), after=after)
 
 
 @action(
@@ -145,11 +145,13 @@ def fail_container_restore(s: ContainerState, resource: Term, container: Term) -
     container="key",
     node="node",
 )
-def replicate_container(s: ContainerState, resource: Term, container: Term, node: Term) -> Step:
+def replicate_container(
+    s: ContainerState, resource: Term, container: Term, node: Term
+) -> Transition:
     """A stored copy is replicated to an active node that does not host the resource (A31)."""
     after = _with_keys(s, node, container, s.crypto_copy(resource, container))
     other = And(node != s.host(resource), s.active(node))
-    return Step(guard=And(s.crypto_stored(resource, container), other), after=after)
+    return Transition(guard=And(s.crypto_stored(resource, container), other), after=after)
 
 
 def _accepts_control_codes(s: ContainerState, resource: Term) -> Term:

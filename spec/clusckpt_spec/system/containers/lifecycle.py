@@ -10,7 +10,7 @@ from z3 import And, Exists, ForAll, If, Implies, Not, Or
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.actions.lifecycle import saves_at_request, saves_while_pending
 from clusckpt_spec.system.actions.restore import missing_is_fatal, restores
-from clusckpt_spec.system.clause import Step, action
+from clusckpt_spec.system.clause import Transition, action
 from clusckpt_spec.system.containers.state import (
     ContainerState,
     can_be_stored,
@@ -37,14 +37,14 @@ ContainerPredicate = Callable[[Term, Term], Term]
 
 
 @action(RuleID.CRYPTO_CONTAINERS, RuleID.ONLINE_STATES, resource="resource")
-def accept_online(s: ContainerState, resource: Term) -> Step:
+def accept_online(s: ContainerState, resource: Term) -> Transition:
     """A resource becomes online pending on its host. No container has been restored yet."""
     guard = And(resting(s, resource), s.active(s.host(resource)))
-    return Step(guard=guard, after=in_phase(s, resource, ONLINE_PENDING))
+    return Transition(guard=guard, after=in_phase(s, resource, ONLINE_PENDING))
 
 
 @action(RuleID.CRYPTO_CONTAINERS, RuleID.RESTORE_BEFORE_ONLINE, resource="resource")
-def run_online(s: ContainerState, resource: Term) -> Step:
+def run_online(s: ContainerState, resource: Term) -> Transition:
     """The resource DLL's Online runs, after every restore that the reading requires (A27)."""
     (p,) = bound(s, "key", "p")
     required = s.crypto_checkpoint if missing_is_fatal(s.reading) else s.crypto_stored
@@ -53,11 +53,11 @@ def run_online(s: ContainerState, resource: Term) -> Step:
         done = Implies(required(resource, p), s.crypto_restored(resource, p))
         guard = And(guard, ForAll([p], done))
     after = s.updated(phase=lambda r: If(r == resource, ONLINE, s.phase(r)))
-    return Step(guard=guard, after=after)
+    return Transition(guard=guard, after=after)
 
 
 @action(RuleID.KB_SAVE_AT_OFFLINE, RuleID.CRYPTO_CONTAINERS, resource="resource")
-def accept_offline(s: ContainerState, resource: Term) -> Step:
+def accept_offline(s: ContainerState, resource: Term) -> Transition:
     """An online resource becomes offline pending, and may save its containers (A2, A3)."""
 
     def taken(r: Term, p: Term) -> Term:
@@ -65,7 +65,7 @@ def accept_offline(s: ContainerState, resource: Term) -> Step:
 
     before = _with_new_copies(s, taken) if saves_at_request(s.reading) else s
     guard = online(s, resource)
-    return Step(guard=guard, after=in_phase(before, resource, OFFLINE_PENDING))
+    return Transition(guard=guard, after=in_phase(before, resource, OFFLINE_PENDING))
 
 
 @action(
@@ -75,7 +75,7 @@ def accept_offline(s: ContainerState, resource: Term) -> Step:
     resource="resource",
     container="key",
 )
-def save_container(s: ContainerState, resource: Term, container: Term) -> Step:
+def save_container(s: ContainerState, resource: Term, container: Term) -> Transition:
     """One container of an offline pending resource is saved, if its keys are exportable."""
 
     def taken(r: Term, p: Term) -> Term:
@@ -87,48 +87,50 @@ def save_container(s: ContainerState, resource: Term, container: Term) -> Step:
     unsaved = And(
         _listed_and_present(s, resource, container), Not(s.crypto_saved(resource, container))
     )
-    return Step(guard=And(stopping(s, resource), unsaved), after=after)
+    return Transition(guard=And(stopping(s, resource), unsaved), after=after)
 
 
 @action(RuleID.KB_SAVE_AT_OFFLINE, RuleID.OFFLINE_STATES, resource="resource")
-def run_offline(s: ContainerState, resource: Term) -> Step:
+def run_offline(s: ContainerState, resource: Term) -> Transition:
     """The resource DLL's Offline completes, after every save that the reading requires (A2)."""
     (p,) = bound(s, "key", "p")
     guard = stopping(s, resource)
     if saves_while_pending(s.reading):
         saved = Implies(_listed_and_present(s, resource, p), s.crypto_saved(resource, p))
         guard = And(guard, ForAll([p], saved))
-    return Step(guard=guard, after=in_phase(s, resource, OFFLINE))
+    return Transition(guard=guard, after=in_phase(s, resource, OFFLINE))
 
 
 @action(RuleID.OFFLINE_STATES, RuleID.CRYPTO_CONTAINERS, resource="resource")
-def run_terminate(s: ContainerState, resource: Term) -> Step:
+def run_terminate(s: ContainerState, resource: Term) -> Transition:
     """The resource DLL's Terminate runs instead of Offline. Nothing more is saved (A2)."""
-    return Step(guard=stopping(s, resource), after=in_phase(s, resource, OFFLINE))
+    return Transition(guard=stopping(s, resource), after=in_phase(s, resource, OFFLINE))
 
 
 @action(RuleID.OFFLINE_STATES, RuleID.CRYPTO_CONTAINERS, resource="resource")
-def fail_resource(s: ContainerState, resource: Term) -> Step:
+def fail_resource(s: ContainerState, resource: Term) -> Transition:
     """A resource that is online, online pending or offline pending fails. Nothing is saved."""
-    return Step(guard=running(s, resource), after=in_phase(s, resource, FAILED))
+    return Transition(guard=running(s, resource), after=in_phase(s, resource, FAILED))
 
 
 @action(RuleID.MOVE_GROUP, RuleID.CRYPTO_CONTAINERS, resource="resource", node="node")
-def move_resource(s: ContainerState, resource: Term, node: Term) -> Step:
+def move_resource(s: ContainerState, resource: Term, node: Term) -> Transition:
     """An offline or failed resource moves to another active node. No keys are copied."""
     guard = And(resting(s, resource), s.active(s.host(resource)), s.active(node))
-    return Step(guard=And(guard, s.host(resource) != node), after=_with_host(s, resource, node))
+    return Transition(
+        guard=And(guard, s.host(resource) != node), after=_with_host(s, resource, node)
+    )
 
 
 @action(RuleID.FAILOVER, RuleID.CRYPTO_CONTAINERS, resource="resource", node="node")
-def fail_over(s: ContainerState, resource: Term, node: Term) -> Step:
+def fail_over(s: ContainerState, resource: Term, node: Term) -> Transition:
     """A resource whose host is down moves to an active node."""
     guard = And(resting(s, resource), Not(s.active(s.host(resource))), s.active(node))
-    return Step(guard=guard, after=_with_host(s, resource, node))
+    return Transition(guard=guard, after=_with_host(s, resource, node))
 
 
 @action(RuleID.FAILOVER, RuleID.CRYPTO_CONTAINERS, node="node")
-def stop_node(s: ContainerState, node: Term) -> Step:
+def stop_node(s: ContainerState, node: Term) -> Transition:
     """A node crashes. Its running resources go offline without a save; containers are kept."""
 
     def stopped(r: Term) -> Term:
@@ -140,32 +142,32 @@ def stop_node(s: ContainerState, node: Term) -> Step:
         crypto_restored=lambda r, p: And(s.crypto_restored(r, p), Not(stopped(r))),
         crypto_saved=lambda r, p: And(s.crypto_saved(r, p), Not(stopped(r))),
     )
-    return Step(guard=s.active(node), after=after)
+    return Transition(guard=s.active(node), after=after)
 
 
 @action(RuleID.FAILOVER, node="node")
-def start_node(s: ContainerState, node: Term) -> Step:
+def start_node(s: ContainerState, node: Term) -> Transition:
     """A node that was down rejoins the cluster with its containers unchanged."""
     after = s.updated(active=lambda n: Or(s.active(n), n == node))
-    return Step(guard=Not(s.active(node)), after=after)
+    return Transition(guard=Not(s.active(node)), after=after)
 
 
 @action(RuleID.DELETED_WITH_RESOURCE, RuleID.CRYPTO_CONTAINERS, resource="resource")
-def delete_resource(s: ContainerState, resource: Term) -> Step:
+def delete_resource(s: ContainerState, resource: Term) -> Transition:
     """An offline or failed resource is deleted with its list and copies. Nodes keep their keys."""
     (n,) = bound(s, "node", "n")
     after = in_phase(s, resource, DELETED).updated(
         crypto_checkpoint=lambda r, p: And(s.crypto_checkpoint(r, p), r != resource),
         crypto_stored=lambda r, p: And(s.crypto_stored(r, p), r != resource),
     )
-    return Step(guard=And(resting(s, resource), Exists([n], s.active(n))), after=after)
+    return Transition(guard=And(resting(s, resource), Exists([n], s.active(n))), after=after)
 
 
 @action(RuleID.DELETED_WITH_RESOURCE, resource="resource")
-def create_resource(s: ContainerState, resource: Term) -> Step:
+def create_resource(s: ContainerState, resource: Term) -> Transition:
     """A deleted resource is created again, offline and without checkpoints."""
     guard = And(s.phase(resource) == DELETED, s.active(s.host(resource)))
-    return Step(guard=guard, after=in_phase(s, resource, OFFLINE))
+    return Transition(guard=guard, after=in_phase(s, resource, OFFLINE))
 
 
 def _listed_and_present(s: ContainerState, r: Term, p: Term) -> Term:

@@ -15,7 +15,7 @@ from z3 import And, BoolVal, Exists, If, Not, Or
 
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
-from clusckpt_spec.system.clause import Step, action
+from clusckpt_spec.system.clause import Transition, action
 from clusckpt_spec.system.lists.state import (
     ListState,
     equals_listed_container,
@@ -48,13 +48,13 @@ def deletes_in_every_view(reading: Reading) -> bool:
 
 
 @action(RuleID.ADD_REGISTRY, RuleID.NAMES_CASELESS, resource="resource", path="key")
-def list_root(s: ListState, resource: Term, path: Term) -> Step:
+def list_root(s: ListState, resource: Term, path: Term) -> Transition:
     """The plain add code adds a native-view path that equals no listed path (A13)."""
     named = _native_keys(s, path)
     after = _with_root_keys(s, resource, path, named).updated(
         entry_plain=_with_entry(s.entry_plain, resource, path)
     )
-    return Step(guard=_can_add(s, resource, path, alternate=False), after=after)
+    return Transition(guard=_can_add(s, resource, path, alternate=False), after=after)
 
 
 @action(
@@ -64,13 +64,13 @@ def list_root(s: ListState, resource: Term, path: Term) -> Step:
     resource="resource",
     path="key",
 )
-def list_root_64bit(s: ListState, resource: Term, path: Term) -> Step:
+def list_root_64bit(s: ListState, resource: Term, path: Term) -> Transition:
     """The 64-bit add code adds a native-view path, like the plain add code (A13)."""
     named = _native_keys(s, path)
     after = _with_root_keys(s, resource, path, named).updated(
         entry_64bit=_with_entry(s.entry_64bit, resource, path)
     )
-    return Step(guard=_can_add(s, resource, path, alternate=False), after=after)
+    return Transition(guard=_can_add(s, resource, path, alternate=False), after=after)
 
 
 @action(
@@ -80,7 +80,7 @@ def list_root_64bit(s: ListState, resource: Term, path: Term) -> Step:
     resource="resource",
     path="key",
 )
-def list_root_32bit(s: ListState, resource: Term, path: Term) -> Step:
+def list_root_32bit(s: ListState, resource: Term, path: Term) -> Transition:
     """The 32-bit add code adds a path in the 32-bit view.
 
     If the host has no such view, the call acts as the plain add code or is refused (A14).
@@ -100,17 +100,19 @@ def list_root_32bit(s: ListState, resource: Term, path: Term) -> Step:
     guard = _can_add(s, resource, path, alternate=True)
     if s.reading.refuses_32bit_code_on_x86:
         guard = And(guard, two)
-    return Step(guard=guard, after=after)
+    return Transition(guard=guard, after=after)
 
 
 @action(RuleID.ADD_REGISTRY, RuleID.NAMES_CASELESS, resource="resource", path="key")
-def refuse_listed_root(s: ListState, resource: Term, path: Term) -> Step:
+def refuse_listed_root(s: ListState, resource: Term, path: Term) -> Transition:
     """Adding a listed path returns ERROR_ALREADY_EXISTS (183) and changes nothing."""
-    return Step(guard=And(s.present(resource), equals_listed_root(s, resource, path)), after=s)
+    return Transition(
+        guard=And(s.present(resource), equals_listed_root(s, resource, path)), after=s
+    )
 
 
 @action(RuleID.DELETE_REGISTRY, RuleID.NAMES_CASELESS, resource="resource", path="key")
-def unlist_root(s: ListState, resource: Term, path: Term) -> Step:
+def unlist_root(s: ListState, resource: Term, path: Term) -> Transition:
     """The delete code removes the matching entries of the kinds that it covers (A11).
 
     If a path can be listed once per registry view (A10), both entries are removed.
@@ -132,18 +134,18 @@ def unlist_root(s: ListState, resource: Term, path: Term) -> Step:
     else:
         covered = s.entry_plain(resource, q)
     equal = Exists([q], And(covered, same_path(s, q, path)))
-    return Step(guard=And(s.present(resource), equal), after=after)
+    return Transition(guard=And(s.present(resource), equal), after=after)
 
 
 @action(RuleID.DELETE_REGISTRY, RuleID.NAMES_CASELESS, resource="resource", path="key")
-def refuse_unlisted_root(s: ListState, resource: Term, path: Term) -> Step:
+def refuse_unlisted_root(s: ListState, resource: Term, path: Term) -> Transition:
     """Deleting an unlisted path returns ERROR_FILE_NOT_FOUND (2) and changes nothing."""
     absent = Not(equals_listed_root(s, resource, path))
-    return Step(guard=And(s.present(resource), absent), after=s)
+    return Transition(guard=And(s.present(resource), absent), after=s)
 
 
 @action(RuleID.GET_REGISTRY, resource="resource")
-def list_roots(s: ListState, resource: Term) -> Step:
+def list_roots(s: ListState, resource: Term) -> Transition:
     """The list code returns the paths as they were added, for the add codes it covers (A12).
 
     The result is modelled as a set, without its order (A15) or encoding.
@@ -154,14 +156,14 @@ def list_roots(s: ListState, resource: Term) -> Step:
         return registry_entry(s, r, p) if union else s.entry_plain(r, p)
 
     after = s.updated(answered=lambda r, p: If(r == resource, shown(r, p), s.answered(r, p)))
-    return Step(guard=s.present(resource), after=after)
+    return Transition(guard=s.present(resource), after=after)
 
 
 @action(RuleID.TYPE_GET_REGISTRY)
-def list_roots_of_type(s: ListState) -> Step:
+def list_roots_of_type(s: ListState) -> Transition:
     """The resource type code for listing roots is not supported and returns no names."""
     after = s.updated(answered_for_type=lambda _: BoolVal(False))  # noqa: FBT003 - z3's false
-    return Step(guard=BoolVal(True), after=after)  # noqa: FBT003 - the z3 constant true
+    return Transition(guard=BoolVal(True), after=after)  # noqa: FBT003 - the z3 constant true
 
 
 def _native_keys(s: ListState, path: Term) -> KeyPredicate:
@@ -193,68 +195,70 @@ def _with_entry(entry: Symbol, resource: Term, path: Term) -> Symbol:
 
 
 @action(RuleID.ADD_CRYPTO, resource="resource", name="key")
-def list_container(s: ListState, resource: Term, name: Term) -> Step:
+def list_container(s: ListState, resource: Term, name: Term) -> Transition:
     """The crypto add code adds a container name that equals no listed name (A9, A20)."""
     after = s.updated(
         entry_crypto=lambda r, p: Or(s.entry_crypto(r, p), And(r == resource, p == name))
     )
-    return Step(
+    return Transition(
         guard=And(s.present(resource), Not(equals_listed_container(s, resource, name))), after=after
     )
 
 
 @action(RuleID.ADD_CRYPTO, resource="resource", name="key")
-def refuse_listed_container(s: ListState, resource: Term, name: Term) -> Step:
+def refuse_listed_container(s: ListState, resource: Term, name: Term) -> Transition:
     """Adding a listed container fails with an unpublished status code and changes nothing."""
-    return Step(guard=And(s.present(resource), equals_listed_container(s, resource, name)), after=s)
+    return Transition(
+        guard=And(s.present(resource), equals_listed_container(s, resource, name)), after=s
+    )
 
 
 @action(RuleID.ADD_CRYPTO_EX, when=since_2008, resource="resource", name="key")
-def send_extended_crypto_code(s: ListState, resource: Term, name: Term) -> Step:  # noqa: ARG001
+def send_extended_crypto_code(s: ListState, resource: Term, name: Term) -> Transition:  # noqa: ARG001
     """The extended crypto code is documented only as "TBD" and has no known effect."""
-    return Step(guard=s.present(resource), after=s)
+    return Transition(guard=s.present(resource), after=s)
 
 
 @action(RuleID.DELETE_CRYPTO, resource="resource", name="key")
-def unlist_container(s: ListState, resource: Term, name: Term) -> Step:
+def unlist_container(s: ListState, resource: Term, name: Term) -> Transition:
     """The crypto delete code removes the listed container with a matching name."""
 
     def kept(r: Term, p: Term) -> Term:
         return Not(And(r == resource, same_container(s, p, name)))
 
     after = s.updated(entry_crypto=lambda r, p: And(s.entry_crypto(r, p), kept(r, p)))
-    return Step(
+    return Transition(
         guard=And(s.present(resource), equals_listed_container(s, resource, name)), after=after
     )
 
 
 @action(RuleID.DELETE_CRYPTO, resource="resource", name="key")
-def refuse_unlisted_container(s: ListState, resource: Term, name: Term) -> Step:
+def refuse_unlisted_container(s: ListState, resource: Term, name: Term) -> Transition:
     """Deleting an unlisted container changes nothing; the status code is not published (A19)."""
-    return Step(
+    return Transition(
         guard=And(s.present(resource), Not(equals_listed_container(s, resource, name))), after=s
     )
 
 
 @action(RuleID.GET_CRYPTO, resource="resource")
-def list_containers(s: ListState, resource: Term) -> Step:
+def list_containers(s: ListState, resource: Term) -> Transition:
     """The crypto list code returns container names as they were added, in any order (A15)."""
 
     def shown(r: Term, p: Term) -> Term:
         return If(r == resource, s.entry_crypto(r, p), s.answered_crypto(r, p))
 
-    return Step(guard=s.present(resource), after=s.updated(answered_crypto=shown))
+    return Transition(guard=s.present(resource), after=s.updated(answered_crypto=shown))
 
 
 @action(RuleID.TYPE_GET_CRYPTO)
-def list_containers_of_type(s: ListState) -> Step:
+def list_containers_of_type(s: ListState) -> Transition:
     """The resource type code for listing containers is not supported and returns no names."""
     after = s.updated(answered_for_type=lambda _: BoolVal(False))  # noqa: FBT003 - z3's false
-    return Step(guard=BoolVal(True), after=after)  # noqa: FBT003 - the z3 constant true
+    return Transition(guard=BoolVal(True), after=after)  # noqa: FBT003 - the z3 constant true
 
 
 @action(RuleID.DELETED_WITH_RESOURCE, resource="resource")
-def delete_with_lists(s: ListState, resource: Term) -> Step:
+def delete_with_lists(s: ListState, resource: Term) -> Transition:
     """A resource is deleted with both of its checkpoint lists."""
 
     def without(entry: Symbol) -> Symbol:
@@ -268,11 +272,11 @@ def delete_with_lists(s: ListState, resource: Term) -> Step:
         entry_crypto=without(s.entry_crypto),
         standing=without(s.standing),
     )
-    return Step(guard=s.present(resource), after=after)
+    return Transition(guard=s.present(resource), after=after)
 
 
 @action(RuleID.DELETED_WITH_RESOURCE, resource="resource")
-def create_without_entries(s: ListState, resource: Term) -> Step:
+def create_without_entries(s: ListState, resource: Term) -> Transition:
     """A resource is created with empty checkpoint lists."""
     after = s.updated(present=lambda r: Or(s.present(r), r == resource))
-    return Step(guard=Not(s.present(resource)), after=after)
+    return Transition(guard=Not(s.present(resource)), after=after)
