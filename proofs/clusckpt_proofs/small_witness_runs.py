@@ -11,7 +11,6 @@ from clusckpt_spec.system.actions.restore import restores
 from clusckpt_spec.system.compiler import Concrete, Program, Table
 from clusckpt_spec.system.containers import CONTAINERS
 from clusckpt_spec.system.lists import LISTS
-from clusckpt_spec.system.lists.codes import deletes_in_every_view
 from clusckpt_spec.system.system import Specification
 
 PATH, OTHER_CASE, ALIAS = range(3)
@@ -144,7 +143,7 @@ _DELETE_AND_CREATE: Schedule = (
 
 def list_witness_run(reading: Reading) -> Schedule:
     """Return a run that executes every action of the `lists` system under a reading."""
-    every_view = deletes_in_every_view(reading)
+    every_view = reading.deletes_in_every_view
     steps = (*_ROOTS, *(_DELETE_IN_EVERY_VIEW if every_view else ()), *_CONTAINERS)
     return _without_missing_actions(LISTS, steps, reading)
 

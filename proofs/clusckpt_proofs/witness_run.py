@@ -8,7 +8,6 @@ each reading's run is assembled from the segments below.
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.actions.restore import missing_is_fatal, restores
 from clusckpt_spec.system.calls import CALLS
-from clusckpt_spec.system.capture import may_capture_while_pending
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.compiler import Concrete, Instance, Program
 from clusckpt_spec.system.symbols import Scope
@@ -196,7 +195,7 @@ _OFFLINE_WITHOUT_ITS_TREE: Schedule = (
 
 def _final_segments(reading: Reading, *, fatal: bool) -> Schedule:
     """Return the steps for repeated restores (A3), and for offlines without a copy or a tree."""
-    restores_again = may_capture_while_pending(reading) and restores(reading)
+    restores_again = reading.may_capture_pending_changes and restores(reading)
     return (
         *_RECREATED_RESOURCE,
         *(_CHANGED_WHILE_PENDING if restores_again else ()),

@@ -5,6 +5,8 @@ readings describe Microsoft Cluster Service (MSCS) and are named after their sou
 other vendors' products. Start reading at `record`. The names in `__all__` are public.
 """
 
+from collections.abc import Mapping
+from types import MappingProxyType
 from typing import Final
 
 from clusckpt_spec.readings.named import (
@@ -15,7 +17,6 @@ from clusckpt_spec.readings.named import (
     WINDOWS_OBSERVED,
 )
 from clusckpt_spec.readings.record import MSCS, Product, Reading, RestoreWhen, departures, dimension
-from clusckpt_spec.readings.shipped import READINGS
 from clusckpt_spec.readings.vendors import LIVE_PAIR, VCS_REGREP
 
 __all__ = [
@@ -36,6 +37,13 @@ __all__ = [
     "dimension",
     "reading",
 ]
+
+_BUILT_IN: Final = (MSCS_PAGE, KB174070, MS_CMRP, WINDOWS_OBSERVED, VCS_REGREP, LIVE_PAIR)
+
+READINGS: Final[Mapping[str, Reading]] = MappingProxyType(
+    {reading.name: reading for reading in _BUILT_IN}
+)
+"""Every built-in reading, by name."""
 
 _MAX_QUOTED_LENGTH: Final = 60
 """The number of characters of an unknown name to quote, since it may be untrusted input."""

@@ -35,11 +35,6 @@ def without_snapshots(s: State, discarded: RootPredicate) -> State:
     return s.updated(snapshot=lambda r, p, k: If(discarded(r, p), s.absent(), s.snapshot(r, p, k)))
 
 
-def may_capture_while_pending(reading: Reading) -> bool:
-    """Whether capture is optional for a change made in a pending state (A3)."""
-    return reading.may_capture_pending_changes
-
-
 def may_stop_monitoring(reading: Reading) -> bool:
     """Whether a root recreated while its resource is online may be unmonitored (A45)."""
     return not reading.monitors_recreated_root
@@ -144,7 +139,7 @@ def with_pending_state_change(s: State, after: State, n: Term, changed: RootPred
     Under one choice of A3 it is an offline change, so a restored tree must be restored again. Under
     the other, both the capture and a second restore are optional.
     """
-    if may_capture_while_pending(s.reading):
+    if s.reading.may_capture_pending_changes:
         return _with_dirty_roots(
             s, after, n, lambda r, p: And(changed(r, p), in_capture_window(s, r, p))
         )

@@ -8,7 +8,6 @@ from z3 import And, Exists, ForAll, If, Implies, Not, Or
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.capture import (
-    may_capture_while_pending,
     still_monitored,
     with_new_copies,
     without_snapshots,
@@ -37,11 +36,6 @@ def begin_online(s: State, resource: Term) -> Transition:
     )
 
 
-def saves_at_offline(reading: Reading) -> bool:
-    """Whether an orderly offline saves every checkpoint (A2)."""
-    return reading.saves_at_offline
-
-
 @action(RuleID.OFFLINE_STATES, RuleID.KB_SAVE_AT_OFFLINE, resource="resource")
 def begin_offline(s: State, resource: Term) -> Transition:
     """An online resource becomes offline pending.
@@ -56,7 +50,7 @@ def begin_offline(s: State, resource: Term) -> Transition:
 
     before = with_new_copies(s, saved) if saves_at_request(s.reading) else s
     after = with_status(before, resource, OFFLINE_PENDING)
-    if may_capture_while_pending(s.reading):
+    if s.reading.may_capture_pending_changes:
         after = after.updated(dirty=s.dirty, severed=s.severed, snapshot=s.snapshot)
     return Transition(guard=online(s, resource), after=with_history(s, after))
 
@@ -68,12 +62,12 @@ def can_be_saved(s: State, r: Term, p: Term) -> Term:
 
 def saves_at_request(reading: Reading) -> bool:
     """Whether all checkpoints are saved when the offline request is accepted (A2, A3)."""
-    return saves_at_offline(reading) and not may_capture_while_pending(reading)
+    return reading.saves_at_offline and not reading.may_capture_pending_changes
 
 
 def saves_while_pending(reading: Reading) -> bool:
     """Whether checkpoints are saved one by one while the resource is offline pending (A2, A3)."""
-    return saves_at_offline(reading) and may_capture_while_pending(reading)
+    return reading.saves_at_offline and reading.may_capture_pending_changes
 
 
 @action(RuleID.KB_SAVE_AT_OFFLINE, when=saves_while_pending, resource="resource", root="key")

@@ -6,7 +6,6 @@ from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.actions.lifecycle import with_status
 from clusckpt_spec.system.capture import (
-    may_capture_while_pending,
     with_divergence,
     with_pending_state_change,
     with_restore_side_effects,
@@ -183,6 +182,6 @@ def replicate(s: State, resource: Term, root: Term, node: Term) -> Transition:
 def _awaits_restore(s: State, resource: Term, root: Term) -> Term:
     """The copy is not yet restored or, if A3 allows it, the tree changed after its restore."""
     waits = Not(s.restored(resource, root))
-    if may_capture_while_pending(s.reading):
+    if s.reading.may_capture_pending_changes:
         waits = Or(waits, s.dirty(resource, root))
     return And(pending(s, resource), s.stored(resource, root), waits)

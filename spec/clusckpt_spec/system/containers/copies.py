@@ -7,7 +7,6 @@ reading does so (A39).
 
 from z3 import And, If, Not, Or
 
-from clusckpt_spec.readings import Reading
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.actions.restore import replicates, restores
 from clusckpt_spec.system.clause import Transition, action
@@ -20,11 +19,6 @@ from clusckpt_spec.system.containers.state import (
 )
 from clusckpt_spec.system.symbols import DELETED, FAILED
 from clusckpt_spec.system.terms import Term
-
-
-def overwrites_pending_changes(reading: Reading) -> bool:
-    """Whether a change while online pending counts as an offline change (A3)."""
-    return reading.overwrites_pending_changes
 
 
 @action(RuleID.CRYPTO_CONTAINERS, node="node", container="key", data="data")
@@ -177,7 +171,7 @@ def _changed_before_online(
     s: ContainerState, after: ContainerState, node: Term, container: Term
 ) -> ContainerState:
     """Return `after` with the changed container marked as needing another restore (A3)."""
-    if not overwrites_pending_changes(s.reading):
+    if not s.reading.overwrites_pending_changes:
         return after
 
     def again(r: Term, p: Term) -> Term:

@@ -7,7 +7,6 @@ from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.actions.lifecycle import saves_while_pending
 from clusckpt_spec.system.actions.restore import replicates, restores
 from clusckpt_spec.system.clause import Claim, invariant
-from clusckpt_spec.system.containers.copies import overwrites_pending_changes
 from clusckpt_spec.system.containers.state import (
     ContainerState,
     online,
@@ -26,7 +25,7 @@ def keeps_restored_keys(reading: Reading) -> bool:
     overwritten again (A3), and that copies reach a node only by a restore (A31).
     """
     fatal = reading.failed_restore_is_fatal
-    return fatal and overwrites_pending_changes(reading) and not replicates(reading)
+    return fatal and reading.overwrites_pending_changes and not replicates(reading)
 
 
 def failed_add_changes_nothing(reading: Reading) -> bool:

@@ -42,11 +42,6 @@ def since_2008(reading: Reading) -> bool:
     return not reading.is_before_2008
 
 
-def deletes_in_every_view(reading: Reading) -> bool:
-    """Whether the delete code removes entries made by any of the three add codes (A11)."""
-    return reading.deletes_in_every_view
-
-
 @action(RuleID.ADD_REGISTRY, RuleID.NAMES_CASELESS, resource="resource", path="key")
 def list_root(s: ListState, resource: Term, path: Term) -> Transition:
     """The plain add code adds a native-view path that equals no listed path (A13)."""
@@ -127,7 +122,7 @@ def unlist_root(s: ListState, resource: Term, path: Term) -> Transition:
 
     covered = registry_entry(s, resource, q)
     after = s.updated(entry_plain=without(s.entry_plain), standing=without(s.standing))
-    if deletes_in_every_view(s.reading):
+    if s.reading.deletes_in_every_view:
         after = after.updated(
             entry_64bit=without(s.entry_64bit), entry_32bit=without(s.entry_32bit)
         )
