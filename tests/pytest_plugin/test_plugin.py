@@ -168,7 +168,7 @@ def test_a_run_without_traces_says_nothing(pytester: pytest.Pytester) -> None:
     result = pytester.runpytest_subprocess("-p", "no:cacheprovider", "-p", "no:xdist")
 
     result.assert_outcomes(passed=1)
-    assert "followed" not in result.stdout.str()
+    assert " checked: " not in result.stdout.str()
 
 
 def test_the_marker_changes_the_cluster(pytester: pytest.Pytester) -> None:
