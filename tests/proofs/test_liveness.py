@@ -7,7 +7,7 @@ import z3
 
 from clusckpt_proofs.liveness import progress_obligations, wf1_obligations
 from clusckpt_proofs.obligation import Kind, Result
-from clusckpt_proofs.witness_run import BESIDE, N1, OLD, R2, checkpoint_program, run
+from clusckpt_proofs.witness_run import N1, OLD, R2, UNRELATED, checkpoint_program, run
 from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED
 from clusckpt_spec.system.calls import CALLS
@@ -77,19 +77,19 @@ def test_without_fairness_it_may_wait_for_ever() -> None:
     """A run can come back to the same state, with the same change waiting."""
     program, start = checkpoint_program(WINDOWS_OBSERVED)
     online = (
-        ("write", (N1, BESIDE, OLD)),
-        ("add_checkpoint", (R2, BESIDE)),
+        ("write", (N1, UNRELATED, OLD)),
+        ("add_checkpoint", (R2, UNRELATED)),
         ("begin_online", (R2,)),
-        ("restore", (R2, BESIDE)),
+        ("restore", (R2, UNRELATED)),
         ("complete_online", (R2,)),
-        ("write", (N1, BESIDE, NEW)),
+        ("write", (N1, UNRELATED, NEW)),
     )
-    loop = (("block", (N1, BESIDE)), ("unblock", (N1, BESIDE)))
+    loop = (("block", (N1, UNRELATED)), ("unblock", (N1, UNRELATED)))
     states = run(program, start, online + loop)
     waits = program.predicate(
         captured_in_the_end.waiting(program.state, *captured_in_the_end.elements(program.state)),
         *(name for name, _ in captured_in_the_end.variables),
     )
 
-    assert all(waits(state, R2, BESIDE) for state in states[-3:])
+    assert all(waits(state, R2, UNRELATED) for state in states[-3:])
     assert states[-1] == states[-3]

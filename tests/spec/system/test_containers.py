@@ -4,7 +4,13 @@ import pytest
 from z3 import And, BoolVal, If, Not, Or
 
 from clusckpt_proofs import unbounded as engine
-from clusckpt_proofs.small_witness_runs import BOX, FIXED, NEW, OLD, container_program
+from clusckpt_proofs.small_witness_runs import (
+    CONTAINER,
+    NEW,
+    NOT_EXPORTABLE,
+    OLD,
+    container_program,
+)
 from clusckpt_proofs.witness_run import N1, N2, R1, R2, Schedule, run
 from clusckpt_spec.prose.formula import formula
 from clusckpt_spec.prose.layout import flat
@@ -19,16 +25,19 @@ from tests.spec.system.small_variants import choosing, refuted
 
 ACTIONS = {action.name: action for action in CONTAINERS.actions}
 
-ADDED: Schedule = (("generate_keys", (N1, BOX, OLD)), ("add_crypto_checkpoint", (R1, BOX)))
+ADDED: Schedule = (
+    ("generate_keys", (N1, CONTAINER, OLD)),
+    ("add_crypto_checkpoint", (R1, CONTAINER)),
+)
 TO_ONLINE: Schedule = (
     ("accept_online", (R1,)),
-    ("restore_container", (R1, BOX)),
+    ("restore_container", (R1, CONTAINER)),
     ("run_online", (R1,)),
 )
-CHANGED_ONLINE: Schedule = (*ADDED, *TO_ONLINE, ("generate_keys", (N1, BOX, NEW)))
+CHANGED_ONLINE: Schedule = (*ADDED, *TO_ONLINE, ("generate_keys", (N1, CONTAINER, NEW)))
 TO_OFFLINE: Schedule = (
     ("accept_offline", (R1,)),
-    ("save_container", (R1, BOX)),
+    ("save_container", (R1, CONTAINER)),
     ("run_offline", (R1,)),
 )
 
@@ -54,15 +63,18 @@ def _table(program: Program, state: Concrete, name: str) -> Table:
 def _copy(schedule: Schedule, reading: Reading = MSCS_PAGE) -> Table:
     """The keys in the copy after a run."""
     program, state = _ran(schedule, reading)
-    return _table(program, state, "crypto_copy")[R1][BOX]
+    return _table(program, state, "crypto_copy")[R1][CONTAINER]
 
 
 @pytest.mark.rule("CKPT-ADD-CRYPTO")
 def test_only_what_can_be_exported_is_added() -> None:
     """A container that is not there, and one of fixed keys, is refused and nothing changes."""
     program, nothing = _ran(())
-    _, fixed = _ran((("generate_keys", (N1, BOX, FIXED)),))
-    add, refusal = (("add_crypto_checkpoint", (R1, BOX)), ("refuse_crypto_checkpoint", (R1, BOX)))
+    _, fixed = _ran((("generate_keys", (N1, CONTAINER, NOT_EXPORTABLE)),))
+    add, refusal = (
+        ("add_crypto_checkpoint", (R1, CONTAINER)),
+        ("refuse_crypto_checkpoint", (R1, CONTAINER)),
+    )
 
     assert [program.step(state, add) for state in (nothing, fixed)] == [None, None]
     assert [program.step(state, refusal) for state in (nothing, fixed)] == [nothing, fixed]
@@ -72,10 +84,10 @@ def test_only_what_can_be_exported_is_added() -> None:
 def test_a_failed_add_may_list_without_a_copy() -> None:
     """Where a failed add lists its entry (A41), there is an entry without a copy."""
     reading = choosing(MSCS_PAGE, A41="listed-without-copy")
-    program, state = _ran((("refuse_crypto_checkpoint", (R1, BOX)),), reading)
+    program, state = _ran((("refuse_crypto_checkpoint", (R1, CONTAINER)),), reading)
     listed, stored = (_table(program, state, f"crypto_{one}") for one in ("checkpoint", "stored"))
 
-    assert (listed[R1][BOX], stored[R1][BOX]) == (True, False)
+    assert (listed[R1][CONTAINER], stored[R1][CONTAINER]) == (True, False)
 
 
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
@@ -93,7 +105,12 @@ def test_a_change_while_online_is_not_captured() -> None:
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
 def test_keys_that_became_fixed_are_not_saved() -> None:
     """Keys that cannot be exported any more leave the good copy at an offline that saves."""
-    fixed: Schedule = (*ADDED, *TO_ONLINE, ("generate_keys", (N1, BOX, FIXED)), *TO_OFFLINE)
+    fixed: Schedule = (
+        *ADDED,
+        *TO_ONLINE,
+        ("generate_keys", (N1, CONTAINER, NOT_EXPORTABLE)),
+        *TO_OFFLINE,
+    )
 
     assert [_copy(fixed, one) for one in (KB174070, WINDOWS_OBSERVED)] == [OLD, OLD]
 
@@ -103,19 +120,19 @@ def test_the_keys_follow_the_resource() -> None:
     """After a move the new host has the keys of the copy before the resource is online there."""
     move: Schedule = (*ADDED, ("move_resource", (R1, N2)))
     program, state = _ran((*move, ("accept_online", (R1,))))
-    restored = program.step(state, ("restore_container", (R1, BOX)))
+    restored = program.step(state, ("restore_container", (R1, CONTAINER)))
 
     assert program.step(state, ("run_online", (R1,))) is None
     assert restored is not None
-    assert _table(program, restored, "has_container")[N2][BOX]
-    assert _table(program, restored, "keys")[N2][BOX] == OLD
+    assert _table(program, restored, "has_container")[N2][CONTAINER]
+    assert _table(program, restored, "keys")[N2][CONTAINER] == OLD
     assert program.step(restored, ("run_online", (R1,))) is not None
 
 
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
 def test_a_change_before_online_is_overwritten_or_stays() -> None:
     """Keys that change after their restore wait for another where A3 says so, else they stay."""
-    changed: Schedule = (*ADDED, *TO_ONLINE[:2], ("generate_keys", (N1, BOX, NEW)))
+    changed: Schedule = (*ADDED, *TO_ONLINE[:2], ("generate_keys", (N1, CONTAINER, NEW)))
     online = [
         program.step(state, ("run_online", (R1,))) is not None
         for program, state in (_ran(changed, one) for one in (MSCS_PAGE, WINDOWS_OBSERVED))
@@ -127,9 +144,9 @@ def test_a_change_before_online_is_overwritten_or_stays() -> None:
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")
 def test_a_live_pair_has_the_keys_before() -> None:
     """Where replication is continuous there is no restore: the other node has had the keys."""
-    program, state = _ran((*ADDED, ("replicate_container", (R1, BOX, N2))), LIVE_PAIR)
+    program, state = _ran((*ADDED, ("replicate_container", (R1, CONTAINER, N2))), LIVE_PAIR)
 
-    assert _table(program, state, "keys")[N2][BOX] == OLD
+    assert _table(program, state, "keys")[N2][CONTAINER] == OLD
     assert "restore_container" not in {one.name for one in CONTAINERS.actions_under(LIVE_PAIR)}
 
 
@@ -137,24 +154,27 @@ def test_a_live_pair_has_the_keys_before() -> None:
 def test_deletions_leave_containers_and_no_copy() -> None:
     """Deleting a checkpoint or its resource drops the copy; the node keeps its container."""
     deletions: tuple[Schedule, ...] = (
-        (("remove_crypto_checkpoint", (R1, BOX)),),
+        (("remove_crypto_checkpoint", (R1, CONTAINER)),),
         (("delete_resource", (R1,)),),
     )
     for deletion in deletions:
         program, state = _ran((*ADDED, *deletion))
 
-        assert not _table(program, state, "crypto_stored")[R1][BOX]
-        assert _table(program, state, "has_container")[N1][BOX]
-        assert _table(program, state, "keys")[N1][BOX] == OLD
+        assert not _table(program, state, "crypto_stored")[R1][CONTAINER]
+        assert _table(program, state, "has_container")[N1][CONTAINER]
+        assert _table(program, state, "keys")[N1][CONTAINER] == OLD
 
 
 def test_copies_of_two_resources_are_apart() -> None:
     """One container has a copy for each resource that lists it, each of its own moment."""
-    later: Schedule = (("generate_keys", (N1, BOX, NEW)), ("add_crypto_checkpoint", (R2, BOX)))
+    later: Schedule = (
+        ("generate_keys", (N1, CONTAINER, NEW)),
+        ("add_crypto_checkpoint", (R2, CONTAINER)),
+    )
     program, state = _ran((*ADDED, *later))
     copies = _table(program, state, "crypto_copy")
 
-    assert (copies[R1][BOX], copies[R2][BOX]) == (OLD, NEW)
+    assert (copies[R1][CONTAINER], copies[R2][CONTAINER]) == (OLD, NEW)
 
 
 def test_clauses_read_like_a_paper() -> None:
