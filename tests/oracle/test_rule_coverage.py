@@ -5,7 +5,7 @@ import pytest
 from clusckpt.core.rules import KB174070_RULES, MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
 from clusckpt.oracle import search_mode
 from clusckpt.oracle.candidates import TooManyCandidates
-from clusckpt.oracle.rule_coverage import Grounds, UnreadTree, grounds, rules_tested
+from clusckpt.oracle.rule_coverage import Grounds, Unread, grounds, rules_tested
 from clusckpt.testkit.predictions import bundled_trace
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
 from clusckpt_spec.formats.events import (
@@ -77,7 +77,7 @@ def test_what_the_service_wrote_and_nobody_read() -> None:
     """A move without a look at the new node rests on nothing, and the place is named."""
     found = _grounds((ONLINE, None), (WRITE, None), (MOVE, None))
 
-    assert found == Grounds((), (UnreadTree(4, KEY, "N2"),), 3)
+    assert found == Grounds((), (Unread(4, KEY, "N2"),), 3)
 
 
 def test_what_was_read_later_was_looked_at() -> None:

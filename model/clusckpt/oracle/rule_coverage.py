@@ -111,7 +111,7 @@ MOST_LINES: Final = 200
 
 
 @dataclass(frozen=True, slots=True)
-class UnreadTree:
+class Unread:
     """A tree that the Cluster service changed on a node and that the trace did not read later."""
 
     line: int
@@ -128,7 +128,7 @@ class Grounds:
     """
 
     rules: tuple[RuleID, ...]
-    unread: tuple[UnreadTree, ...]
+    unread: tuple[Unread, ...]
     lines: int
     is_whole: bool = True
 
@@ -174,7 +174,7 @@ def _collect_basis(
     """Collect the basis from the first lines, or return None if the follower rejects them."""
     states = number = 0
     decided: set[RuleID] = set()
-    unread: dict[tuple[Folded, FoldedPath], UnreadTree] = {}
+    unread: dict[tuple[Folded, FoldedPath], Unread] = {}
     for window in skew_windows(lines, skew):
         if states > MOST_STATES or (decided and number >= MOST_LINES):
             # Report no unread trees: a later line may still read them.
@@ -228,7 +228,7 @@ def _is_determined_by_rule(candidate: Candidate, place: Mismatch) -> bool:
 
 def _changed_trees(
     before: ClusterState, after: ClusterState, line: int
-) -> Iterator[tuple[tuple[Folded, FoldedPath], UnreadTree]]:
+) -> Iterator[tuple[tuple[Folded, FoldedPath], Unread]]:
     """Yield the checkpointed trees that differ between two states on their resource's owner."""
     for name, resource in after.resources.items():
         node = after.owner_of(name)
@@ -236,13 +236,13 @@ def _changed_trees(
         for checkpoint in resource.checkpoints.values() if then is not now else ():
             root = checkpoint.root
             if root and find(then, root) != find(now, root):
-                tree = UnreadTree(line, checkpoint.given, after.nodes[node].name)
+                tree = Unread(line, checkpoint.given, after.nodes[node].name)
                 yield (node, checkpoint.folded_root), tree
 
 
 def _still_unread(
-    unread: dict[tuple[Folded, FoldedPath], UnreadTree], seen: Observation
-) -> dict[tuple[Folded, FoldedPath], UnreadTree]:
+    unread: dict[tuple[Folded, FoldedPath], Unread], seen: Observation
+) -> dict[tuple[Folded, FoldedPath], Unread]:
     """Drop the trees that overlap an observed key."""
     read = {(fold(node), key_path(key)) for node, tree in seen.registry.items() for key in tree}
     above = {(node, path[:length]) for node, path in read for length in range(len(path) + 1)}
