@@ -1,4 +1,7 @@
-"""`clusckpt.review` and `clusckpt.collision_graph`. Both validate a cluster as a file would be."""
+"""The public functions `clusckpt.review` and `clusckpt.collision_graph`.
+
+Both validate a `Cluster` argument in the same way as a cluster file.
+"""
 
 from collections.abc import Iterable, Mapping, Sequence
 from pathlib import Path

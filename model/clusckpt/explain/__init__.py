@@ -2,5 +2,6 @@
 
 Options, files and answers to closed questions give confirmed `facts`; `free_text` only suggests
 some. `scenarios` runs each of the `causes` on the reference model, `repair` looks for a plan that
-is verified for all that remain possible, and `answer` puts the result together.
+is verified for all that remain possible, and `answer` puts the result together. Start with
+`answer`.
 """

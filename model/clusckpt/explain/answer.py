@@ -1,4 +1,4 @@
-"""The answer: what happened, where the good value is, and what to do."""
+"""Build the answer to an incident: what happened, where the good value is, and what to do."""
 
 from collections.abc import Collection, Iterator
 from dataclasses import dataclass, replace

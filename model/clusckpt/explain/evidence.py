@@ -1,4 +1,4 @@
-"""What exports, logs and stored copies add to an incident."""
+"""Extract evidence about an incident from registry exports, logs and stored copies."""
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace

@@ -1,4 +1,4 @@
-"""Advice finds what its sources tell of, and leaves alone what vendors themselves checkpoint."""
+"""Advice matches the cases in its sources, and not the checkpoints that vendors set up."""
 
 import re
 from importlib import resources

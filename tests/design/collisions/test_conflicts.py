@@ -1,4 +1,4 @@
-"""Conflicts are found by overlap and common hosts, grouped, and never guessed."""
+"""Conflicts follow from overlapping roots and common hosts, and are grouped by cause."""
 
 import msgspec
 import pytest

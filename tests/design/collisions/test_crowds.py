@@ -1,4 +1,4 @@
-"""Of a crowd few pairs are judged, and still every resource is told as it is."""
+"""When many resources share a key, a subset of pairs still classifies each one correctly."""
 
 import pytest
 from hypothesis import example, given

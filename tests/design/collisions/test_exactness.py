@@ -1,7 +1,7 @@
-"""The analysis is exact: it flags a resource if and only if the model can reach the loss.
+"""The analysis flags a resource if and only if the model can reach a state that loses its data.
 
-Every state of small clusters is visited, by every order of online, offline, write and move, and
-each is held against what the sound half of the collision theorem says.
+The tests explore every order of online, offline, write and move on small clusters, and check each
+state against the soundness half of the collision theorem.
 """
 
 from collections.abc import Iterator

@@ -1,4 +1,4 @@
-"""Where groups go when nodes fail, and which conflicts that brings about."""
+"""Simulated node failures move groups and make the expected conflicts live."""
 
 from hypothesis import given, settings
 

@@ -1,4 +1,4 @@
-"""A resource is free only if the design says enough of it and of all that it may meet."""
+"""A resource is free of collisions only if it and its possible neighbours are fully described."""
 
 import pytest
 

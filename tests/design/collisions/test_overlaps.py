@@ -1,4 +1,4 @@
-"""Roots that meet are found by what is above them, and never by trying all pairs."""
+"""Overlapping roots are found by ancestor lookup, without comparing all pairs."""
 
 import pytest
 from hypothesis import given

@@ -1,4 +1,4 @@
-"""What lies above a path is met on the way down to it."""
+"""`PrefixTree` finds the stored prefixes of a path."""
 
 from clusckpt.core.names import FoldedPath, fold_path, parse_path
 from clusckpt.design.collisions.graph import PrefixTree

@@ -1,4 +1,4 @@
-"""On random small clusters the analysis is the plain definition, and what it says can be done."""
+"""On random small clusters, the analysis matches the definition and its results can be executed."""
 
 from collections.abc import Iterator
 from itertools import combinations, product

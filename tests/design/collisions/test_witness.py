@@ -1,4 +1,4 @@
-"""Every conflict has a witness that the model executes to the loss and that can be checked."""
+"""Every conflict has a checkable witness that loses data on the reference model."""
 
 from dataclasses import replace
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""Clusters of a fleet that tests review: files in memory, and what stands in them."""
+"""In-memory cluster files for the fleet tests."""
 
 from pathlib import Path
 

@@ -1,4 +1,4 @@
-"""What is one cluster in a folder of many, and what of its files is read."""
+"""Finding the clusters in a fleet folder and reading their files."""
 
 import os
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""No cluster takes all memory of the machine."""
+"""Worker processes limit their memory."""
 
 import subprocess
 import sys

@@ -1,4 +1,4 @@
-"""The page of a fleet: complete without its script, escaped, and sorted with a click."""
+"""The fleet's HTML report is complete without JavaScript, escaped and sortable."""
 
 from collections.abc import Iterator
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""Clusters on the cores of this machine: each has one answer, whatever it does to its process."""
+"""Each cluster gets exactly one result, even if its worker process crashes or hangs."""
 
 import os
 import time

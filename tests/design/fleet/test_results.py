@@ -1,4 +1,4 @@
-"""The results of a fleet: each cluster once, whatever ends a run, and continued by the next."""
+"""Stored results hold each cluster once, survive an interrupted run, and can be resumed."""
 
 from collections.abc import Iterator
 from pathlib import Path

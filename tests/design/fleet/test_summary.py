@@ -1,4 +1,4 @@
-"""A fleet at a glance: the worst first, what many clusters share, and whatever is open."""
+"""The fleet summary lists the worst clusters, widely shared keys and inconclusive reviews."""
 
 from collections.abc import Iterable
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""The tables of a fleet: the same rows as JSON Lines and as Parquet, and never half of them."""
+"""The JSON Lines and Parquet tables have the same rows and are written atomically."""
 
 from pathlib import Path
 

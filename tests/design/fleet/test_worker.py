@@ -1,4 +1,4 @@
-"""One cluster of a fleet: whatever comes of it is an answer."""
+"""Every outcome of a cluster's review, including an error, becomes a result row."""
 
 import msgspec
 import pytest

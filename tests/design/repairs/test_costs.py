@@ -1,4 +1,4 @@
-"""What a repair costs is told before anybody begins it."""
+"""A repair describes its impact."""
 
 from msgspec.structs import replace
 

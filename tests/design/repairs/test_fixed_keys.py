@@ -1,4 +1,4 @@
-"""Repairs and advice say the same of a key: what advice tells to keep gets no other name."""
+"""Repairs never rename a key that advice says to keep."""
 
 from importlib import resources
 

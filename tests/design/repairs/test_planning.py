@@ -1,4 +1,4 @@
-"""The plan of a repair loses no data and obeys no name, and one that does lose data is refused."""
+"""Repair plans lose no data and quote all names, and a plan that loses data is rejected."""
 
 import pytest
 from msgspec.structs import replace

@@ -1,4 +1,4 @@
-"""Exports as people have them: what a review of each must come to, by its kind."""
+"""Expected review results for each kind of export, as users save them."""
 
 from pathlib import Path
 from typing import NamedTuple

@@ -1,4 +1,4 @@
-"""Accepted findings are accepted until their last day, and an old baseline is tidied up."""
+"""A baseline accepts findings through their expiry date, and stale entries are reported."""
 
 from datetime import date
 from pathlib import Path

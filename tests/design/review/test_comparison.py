@@ -1,4 +1,4 @@
-"""A review beside an older one: nothing that is merely missing in the new files has ended."""
+"""Comparison with an earlier review never treats missing input as a resolved finding."""
 
 import json
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""The bundled designs say what their sources say, and a review finds what the sources tell of."""
+"""The bundled designs match their sources, and reviews find the problems reported there."""
 
 from importlib import resources
 from pathlib import Path

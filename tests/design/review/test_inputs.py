@@ -1,4 +1,4 @@
-"""What is reviewed is read from clusters and tables, brought together, and never guessed."""
+"""Reading and merging cluster files and exports, without guessing what they omit."""
 
 from pathlib import Path
 

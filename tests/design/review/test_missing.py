@@ -1,4 +1,4 @@
-"""Nothing is proved of what the files do not say; what is missing is named with its command."""
+"""Missing input proves nothing, and is reported with the command that collects it."""
 
 from dataclasses import replace
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""Origins: the file of each checkpoint, and its line in any text."""
+"""Finding the file and line of each checkpoint."""
 
 from dataclasses import replace
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""What `clusckpt export` writes is as much proved as what it was written from, and no more."""
+"""An exported design proves exactly as much as the files that it was exported from."""
 
 import json
 from pathlib import Path

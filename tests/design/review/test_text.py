@@ -1,4 +1,4 @@
-"""A review says to people and programs what it found, and hides and obeys nothing of its input."""
+"""Text and JSON reports show all results, and escape text from the input."""
 
 import io
 

@@ -1,4 +1,4 @@
-"""Whether a key of unknown view matters is asked only where it can."""
+"""The second analysis for keys of unknown view is skipped only when it cannot matter."""
 
 import pytest
 from hypothesis import given, settings

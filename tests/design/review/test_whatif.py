@@ -1,4 +1,4 @@
-"""What-if tells each failure that matters, and no more."""
+"""The simulation of node failures lists exactly the failures that matter."""
 
 from clusckpt.design.collisions import find_conflicts
 from clusckpt.design.review.report import find_failures

@@ -1,7 +1,7 @@
-"""Advice from the field: what went wrong elsewhere, held against a design.
+"""Warnings and notes about practices that caused problems in published reports.
 
-It is apart from the collision theorem and proves nothing. Start with `kind`, which says
-what a piece of advice is; `pieces` has them all.
+Unlike collisions, advice does not follow from a proof. `definitions` has the types, `catalog` and
+`coverage` list the advice, and `matching` finds where it applies. Start with `definitions`.
 """
 
 from clusckpt.design.advice.catalog import EVERY_ADVICE

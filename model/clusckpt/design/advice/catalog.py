@@ -1,4 +1,4 @@
-"""All advice there is; a new piece stands here, and in `EVERY_ADVICE`."""
+"""The catalog of advice. To add an entry, define it here and list it in `ALL_ADVICE`."""
 
 import re
 from collections import Counter
@@ -33,7 +33,7 @@ CLUSTER_DATABASE_KEY = Advice(
 
 # A tool stops the service, edits its key and starts it again (incidents RC03 and RC13).
 def _on_generic_services(_cluster: Cluster, found: Sequence[Place]) -> Iterable[Place]:
-    """Later versions of Exchange have resource types of their own, and no such tool."""
+    """Keep Generic Service resources; later Exchange has its own types and no such tool."""
     return [one for one in found if fold(one.resource.type) == "GENERIC SERVICE"]
 
 
@@ -62,7 +62,7 @@ EDITED_WHILE_OFFLINE = Advice(
 )
 
 
-# A root holds which programs are installed, which is a matter of each node.
+# The root lists installed programs, which are specific to each node.
 INSTALLED_PROGRAMS = Advice(
     id="installed-programs",
     title="The key lists the programs that are installed on a node",
@@ -88,9 +88,9 @@ INSTALLED_PROGRAMS = Advice(
 )
 
 
-# The path of a key is longer than the first cluster administration tool could take (KB188652).
+# The key path is too long for the first cluster administration tool (KB188652).
 def _on_old_systems(cluster: Cluster, found: Sequence[Place]) -> Iterable[Place]:
-    """No 64-bit Windows is as old as that."""
+    """Keep the places only on x86, because no 64-bit Windows is that old."""
     return found if cluster.platform == "x86" else ()
 
 
@@ -110,15 +110,15 @@ LONG_PATH = Advice(
 )
 
 
-# An instance of SQL Server checkpoints a key that all instances on a node share (incident RC17).
-# Where several instances checkpoint it, that is a conflict as well. But one that does is enough to
-# replace what the others read.
+# A SQL Server instance checkpoints a key that all instances on a node share (incident RC17). If
+# several instances do, that is also a conflict, but one is enough to overwrite what the others
+# read.
 _INSTANCE = fold("SQL Server")
-"""The resource type of an instance."""
+"""The resource type of a SQL Server instance."""
 
 
 def _beside_another_instance(cluster: Cluster, found: Sequence[Place]) -> Iterable[Place]:
-    """Choose the places on resources that can be on one node with another instance."""
+    """Keep the places whose resource can run on a node that can host several instances."""
     every_node = frozenset(map(fold, cluster.nodes))
     nodes = {
         group: every_node if hosts.at_most is None else hosts.at_most
@@ -160,9 +160,8 @@ MACHINE_WIDE_KEY = Advice(
 )
 
 
-# A root holds performance counter numbers, which mean something on one node only.
-# They are in the subkey Performance of a service. Microsoft's correction for Exchange leaves it out
-# (KB290651).
+# The root holds performance counter numbers, which are valid on one node only. They are in a
+# service's Performance subkey, which Microsoft's fix for Exchange excludes (KB290651).
 NODE_SPECIFIC_KEY = Advice(
     id="node-specific-key",
     title="The key holds performance counter numbers, which differ from node to node",
@@ -264,7 +263,7 @@ SHARED_BRANCH = Advice(
 
 # A resource checkpoints one key under two names: `Software\X` of the 32-bit view is the other.
 def _twins(_cluster: Cluster, found: Sequence[Place]) -> Iterable[Place]:
-    """Choose the places that have the resource and the key of another one."""
+    """Keep the places that have the same resource and canonical root as another place."""
     times = Counter((place.resource.name, place.root) for place in found)
     return [place for place in found if times[place.resource.name, place.root] > 1]
 
@@ -288,14 +287,14 @@ TWO_NAMES = Advice(
 )
 
 
-# An application needs a key that no checkpoint covers (incidents RC05 and RC11).
-# For two applications the needed keys are published, so that a design need not declare them: a
-# checkpoint that Exchange 5.5, or an instance of SQL Server, always has shows that it is there.
+# An application needs a key that no checkpoint covers (incidents RC05 and RC11). The required keys
+# of Exchange 5.5 and SQL Server are published, so a design need not declare them. Each application
+# is recognised by a checkpoint that it always has.
 _BACKUP_RECORD = r"SOFTWARE\Microsoft\Exchange\Backupinformation"
 
 
 def _needed(checkpoint: Place) -> str:
-    """The key that an application with this checkpoint needs as well; empty if there is none."""
+    """Return another key that an application with this checkpoint needs, or an empty string."""
     if checkpoint.root.startswith("SYSTEM"):
         return _BACKUP_RECORD if fold(checkpoint.resource.type) == "GENERIC SERVICE" else ""
     if checkpoint.root.endswith(r"\CLUSTER"):
@@ -304,7 +303,7 @@ def _needed(checkpoint: Place) -> str:
 
 
 def _uncovered(_cluster: Cluster, found: Sequence[Place]) -> Iterable[Place]:
-    """Each needed key that neither is a root nor lies under one, with the resource it is for."""
+    """Return a place for each required key that no root covers."""
     roots = {place.root for place in found}
     missing: dict[tuple[str, str], Place] = {}
     for place in found:
@@ -348,7 +347,7 @@ UNCOVERED_KEY = Advice(
 )
 
 
-# All advice there is: the `ADVICE` of every other module of this package, in order of name.
+# All advice, sorted by ID.
 EVERY_ADVICE: Final = (
     coverage.CHECKPOINT_IN_OTHER_GROUP,
     CLUSTER_DATABASE_KEY,

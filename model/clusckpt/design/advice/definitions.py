@@ -1,4 +1,4 @@
-"""What a piece of advice is, and small designs as examples of what is advised against."""
+"""The types that define advice, and a builder for the small designs used as its examples."""
 
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
@@ -10,9 +10,9 @@ from clusckpt_spec.formats.review import AdviceLevel
 
 @dataclass(frozen=True, slots=True)
 class Place:
-    """Where a design has what is advised against: a checkpoint of a resource.
+    """A checkpoint of a resource to which some advice applies.
 
-    `root` is its canonical root in capitals: the key, or a backslash and the container.
+    `root` is the canonical root in upper case: a key path, or a backslash and a container name.
     """
 
     resource: Resource
@@ -21,7 +21,7 @@ class Place:
 
     @property
     def checkpoint(self) -> str:
-        """The key or the container as the design has it."""
+        """The key or container as written in the design."""
         return self.entry if isinstance(self.entry, str) else self.entry.key
 
     def __str__(self) -> str:
@@ -48,19 +48,18 @@ class AdviceText:
 
 @dataclass(frozen=True, slots=True)
 class Advice(AdviceText):
-    r"""Something that a published report or document advises against.
+    r"""A practice that a published report or document advises against.
 
-    `id` stays for ever. `reason` says what goes wrong and `advice` what to do instead, each in a
-    sentence or two; `source` is where that is published. `example` is a design that has it.
+    `id` is permanent. `reason` says what goes wrong, `advice` what to do instead, and `source`
+    where that is published. `example` is a design that triggers the advice.
 
-    `roots` is a regular expression for whole canonical roots in capitals, such as
-    `SYSTEM\\CURRENTCONTROLSET\\SERVICES\\[^\\]++`. It is held against every checkpoint of a design,
-    of which there may be a million, so it must be quick. `among` then chooses from all that it
-    found, if the rest of the design matters too. Advice about coverage has no `roots`.
+    `roots` is a regular expression that must match a whole canonical root in upper case, such as
+    `SYSTEM\\CURRENTCONTROLSET\\SERVICES\\[^\\]++`. It runs on up to a million checkpoints, so it
+    must be fast. `among` filters the matches when the rest of the design matters. Advice about
+    coverage has no `roots`.
 
-    A `warning` says that the design could be better. A `note` is about a design that may be right
-    as it is, and says when it goes wrong all the same. Advice `on_absence` is about a checkpoint
-    that is not there, and is given only if the whole design could be read.
+    A `warning` marks a weakness. A `note` marks a risk in a design that may be correct. Advice with
+    `on_absence` is about a missing checkpoint, and applies only if the whole design was read.
     """
 
     example: Cluster
@@ -76,9 +75,9 @@ def design(
     instances: tuple[str, ...] = ("Service",),
     platform: Platform = "x64",
 ) -> Cluster:
-    """A cluster of two nodes that can both host each instance of an application.
+    """Return a cluster with two nodes, each of which can host every instance.
 
-    Every instance is a resource in a group of its own, and checkpoints all the keys and containers.
+    Each instance is a resource in its own group and checkpoints all the keys and containers.
     """
     resources = tuple(
         Resource(

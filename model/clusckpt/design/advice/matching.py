@@ -1,4 +1,4 @@
-"""Where a design has what is advised against, found in one pass over its checkpoints."""
+"""Find where each piece of advice applies, in one pass over the checkpoints of a design."""
 
 import re
 from collections.abc import Iterable, Mapping
@@ -15,13 +15,13 @@ from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint
 def places_of_advice(
     cluster: Cluster, every: Iterable[Advice] = EVERY_ADVICE, *, whole: bool = True
 ) -> Mapping[str, tuple[Place, ...]]:
-    r"""The places of each piece of advice that a design has any of, by its ID.
+    r"""Map the ID of each applicable piece of advice to the places where it applies.
 
     Args:
         cluster: the design.
         every: the advice to look for.
-        whole: whether the design has every checkpoint that the cluster has. The coverage
-            check ignores it and reads `not_known`, which says this for each group.
+        whole: whether the design lists every checkpoint of the cluster. The coverage check uses
+            `not_known` instead, which gives this per group.
 
     >>> from clusckpt.design.advice.definitions import design
     >>> service = r"System\CurrentControlSet\Services\Acme"

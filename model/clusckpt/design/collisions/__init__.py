@@ -1,10 +1,11 @@
-"""Collisions of checkpoints in a design (CKPT-INSTANCES): found and demonstrated.
+"""Find checkpoint collisions in a design and demonstrate them (CKPT-INSTANCES).
 
-The collision theorem of the design says when two resources can lose data to each other: they
-conflict over a key if both have a root at or above it and some node can host both. Without a
-conflict, what a resource left under its roots stays there while it is online; for every conflict
-a schedule of at most eight events ends in the loss. `find_conflicts` decides this for a design,
-and `find_witness` executes such a schedule on the reference model. Start by reading `definition`.
+Two resources conflict over a key if both have a root at or above it and some node can host both. By
+the collision theorem, a resource without a conflict keeps the data under its roots while it is
+online, and every conflict has a schedule of at most eight events that loses data.
+
+`find_conflicts` analyses a design, and `find_witness` runs such a schedule on the reference model.
+Start with `conflicts`.
 """
 
 from clusckpt.design.collisions.conflicts import Analysis, Cause, TooManyOverlaps, find_conflicts

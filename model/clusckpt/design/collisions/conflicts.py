@@ -1,8 +1,8 @@
-"""The analysis of a design: what is in conflict, what cannot be, what the design does not say.
+"""Classify every resource of a design as in conflict, free of conflicts, or unknown.
 
-It is exact: every conflict has a witness that the reference model executes, and a resource
-without one keeps its data in every state that the cluster can reach (the collision theorem), if
-the design says enough of it and of all that it may meet.
+The analysis is exact if the design fully describes a resource and those that can share a node with
+it. Every conflict has a witness on the reference model, and a resource without a conflict keeps its
+data in every reachable state (the collision theorem).
 """
 
 from collections.abc import Iterable, Iterator, Mapping
@@ -30,10 +30,10 @@ _LISTS = {"registry_checkpoints", "crypto_checkpoints"}
 
 
 def not_known(cluster: Cluster) -> frozenset[str]:
-    r"""The resources that may share a key of which the design does not tell.
+    r"""Return the resources for which missing checkpoint lists could hide a collision.
 
-    A resource without checkpoints has nothing to lose. Of any other one its own list has to be
-    whole, and that of every resource that some node may host beside it.
+    These are the resources whose own lists may be incomplete, and the resources with checkpoints
+    that can share a node with one of those. A resource without checkpoints has nothing to lose.
 
     >>> from clusckpt_spec.formats.cluster import Group, RegistryCheckpoint
     >>> keys = (RegistryCheckpoint("Software\\X"),)
@@ -58,31 +58,31 @@ def not_known(cluster: Cluster) -> frozenset[str]:
 
 
 def has_whole_lists(resource: Resource) -> bool:
-    """Whether a resource has no other checkpoints than those that the design lists."""
+    """Return whether the design lists every checkpoint of a resource."""
     return _LISTS.isdisjoint(resource.not_known)
 
 
 def _together(hosts: Mapping[Folded, Hosts], some: Iterable[Resource]) -> frozenset[Folded] | None:
-    """The nodes on which any of some resources may be; None if that may be any node."""
+    """Return the nodes that may host any of the resources, or None if that could be any node."""
     bounds = [hosts[fold(one.name)].at_most for one in some]
     known = [one for one in bounds if one is not None]
     return reduce(frozenset.union, known, NO_NODES) if len(known) == len(bounds) else None
 
 
 MOST_OVERLAPS = 2_000_000
-"""The most pairs of overlapping roots that are judged; each may be a conflict of its own."""
+"""Limit on the pairs of overlapping roots to classify; each pair can be a separate conflict."""
 
 
 class TooManyOverlaps(Exception):
-    """A design has more pairs of overlapping roots than are judged."""
+    """A design has more than `MAX_OVERLAPS` pairs of overlapping roots."""
 
 
 @dataclass(frozen=True, slots=True)
 class Cause:
-    """Roots that overlap, with the resources that meet over them: one thing to repair.
+    """A connected set of overlapping roots and their resources, repaired as a unit.
 
-    `apart` are pairs over the same roots that only their possible owners keep from a conflict. If
-    there is no conflict at all, these are all there is.
+    `apart` holds the pairs on these roots that are kept from conflicting only by their possible
+    owners. A cause without `conflicts` has only such pairs.
     """
 
     resources: tuple[str, ...]
@@ -92,12 +92,12 @@ class Cause:
 
 @dataclass(frozen=True, slots=True)
 class Analysis:
-    """Every conflict of a design by its cause, what is not decided, and who has neither.
+    """The result of `find_conflicts`.
 
-    `latent` are causes without a conflict as long as possible owners stay as they are. Resources
-    are `not_known` if the design does not say enough to call them free. Of a root that more than a
-    hundred resources share, not all pairs are listed, but every resource in conflict is in one of
-    them.
+    `causes` group the conflicts. `latent` causes have no conflict unless possible owners change.
+    `free` resources have no conflict, and `not_known` resources lack the information to show that.
+    If more than 100 resources share a root, not every pair is listed, but every resource in
+    conflict appears in at least one pair.
     """
 
     causes: tuple[Cause, ...]
@@ -108,16 +108,16 @@ class Analysis:
 
     @property
     def conflicts(self) -> tuple[Conflict, ...]:
-        """Every conflict, cause by cause."""
+        """The conflicts of all causes."""
         return tuple(conflict for cause in self.causes for conflict in cause.conflicts)
 
 
 def find_conflicts(cluster: Cluster) -> Analysis:
-    r"""Find every conflict of a design (CKPT-INSTANCES).
+    r"""Find every conflict in a design (CKPT-INSTANCES).
 
     Raises:
-        TooManyOverlaps: there are more pairs of overlapping roots than MOST_OVERLAPS.
-        InvalidPath: a checkpoint of a cluster that no reader has checked is no path.
+        TooManyOverlaps: more than `MAX_OVERLAPS` pairs of roots overlap.
+        InvalidPath: the cluster was not validated, and a checkpoint has an invalid key path.
 
     >>> from clusckpt_spec.formats.cluster import Group, RegistryCheckpoint, Resource
     >>> root = (RegistryCheckpoint("Software\\X"),)
@@ -149,7 +149,7 @@ def find_conflicts(cluster: Cluster) -> Analysis:
 
 
 def _overlaps(cluster: Cluster, judge: Judge) -> Iterator[Overlap]:
-    """The pairs of overlapping roots that suffice to judge every resource."""
+    """Yield enough pairs of overlapping roots to classify every resource."""
     nodes = [fold(node) for node in cluster.nodes]
     for meeting in meetings(cluster):
         yield from pairs_to_judge(meeting, nodes, judge.rank, judge.owner)
@@ -163,9 +163,10 @@ def _bounded(pairs: Iterator[Overlap]) -> Iterator[Overlap]:
 
 
 def _causes(judged: Iterable[Pair]) -> list[Cause]:
-    """The pairs by roots that conflicts link, in the order of the first of each.
+    """Group pairs by the connected components of their roots, in order of first appearance.
 
-    A pair that is kept apart links nothing that is in conflict: it joins what its roots belong to.
+    A separated pair never merges components that have conflicts. It joins the component of one of
+    its roots.
     """
     conflicts = [one for one in judged if isinstance(one, Conflict)]
     apart = [one for one in judged if isinstance(one, Apart)]

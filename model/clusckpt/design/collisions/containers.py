@@ -1,8 +1,9 @@
-r"""Key containers that may be one and the same although they are written differently.
+r"""Find key container names that differ but may refer to the same container.
 
-`1\\MyKey` names no provider and stands for the default provider of its type. The documented one is
-taken, so that `1\\MyKey` and the same with that provider named are one container. But a machine can
-be given another default, so it may or may not be the one in `1\Some Provider\MyKey` (A20).
+`1\\MyKey` omits the provider, so it uses the default provider of its type. The analysis assumes the
+documented default, and treats the names with and without that provider as one container. A machine
+can be configured with another default, so it is unknown whether `1\Some Provider\MyKey` is the same
+container (A20).
 """
 
 from collections.abc import Iterator
@@ -16,7 +17,7 @@ Entries = list[CheckpointedRoot]
 
 
 def perhaps_one_container(cluster: Cluster) -> Iterator[Overlap]:
-    """Every pair of containers of two resources that differ only in that one has no provider."""
+    """Yield pairs of containers of two resources that differ only in an omitted provider."""
     for without, named in _alike(cluster):
         for one in without:
             for other in named:
@@ -25,7 +26,7 @@ def perhaps_one_container(cluster: Cluster) -> Iterator[Overlap]:
 
 
 def container_parts(root: Root) -> tuple[str, str, str]:
-    r"""The type, the provider and the key in the folded name of a container (A21).
+    r"""Split a folded container name into provider type, provider and key name (A21).
 
     >>> from clusckpt.core.names import fold
     >>> from clusckpt.core.state import CheckpointKind
@@ -38,7 +39,7 @@ def container_parts(root: Root) -> tuple[str, str, str]:
 
 
 def _alike(cluster: Cluster) -> Iterator[tuple[Entries, Entries]]:
-    """The containers of one type and key: those without a provider, and those with one."""
+    """Yield the containers of each type and key name, as (without provider, with provider)."""
     alike: dict[tuple[str, str], tuple[Entries, Entries]] = {}
     for resource in cluster.resources:
         for entry, names_provider in _each_once(resource):
@@ -49,7 +50,7 @@ def _alike(cluster: Cluster) -> Iterator[tuple[Entries, Entries]]:
 
 
 def _each_once(resource: Resource) -> Iterator[tuple[CheckpointedRoot, bool]]:
-    """Each container of a resource, and whether its provider is named; in both ways if it is."""
+    """Yield each distinct pair of a container and whether its name includes the provider."""
     seen: set[tuple[Root, bool]] = set()
     for given in resource.crypto_checkpoints:
         entry = checkpointed_root(resource, given)

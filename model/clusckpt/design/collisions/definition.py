@@ -1,4 +1,4 @@
-"""The definition of a conflict, word for word; `find_conflicts` finds the same without trying all.
+"""The definition of a conflict, written directly. `find_conflicts` is tested against it.
 
 `covers(r, k)`: key k lies under one of r's roots. `conflict(r, q, k, n)`: r and q are different,
 both cover k, and both can be hosted by n. The collision theorem is about this relation.
@@ -11,15 +11,14 @@ from clusckpt_spec.formats.cluster import Cluster, Platform, Resource
 
 
 def covers(resource: Resource, key: Root, platform: Platform = "x64") -> bool:
-    """Whether a key (or container) lies under one of the roots of a resource."""
+    """Return whether a key or container is at or under a root of the resource."""
     return any(entry.root.covers(key) for entry in roots_of(resource, platform))
 
 
 def can_be_hosted(cluster: Cluster, resource: Resource, node: str) -> bool:
-    """Whether a node is known to be a possible owner of every resource of the same group.
+    """Return whether a node is known to be a possible owner of every resource in the group.
 
-    Where the group is now, it suffices that the node is a possible owner of the resource itself
-    and of everything that it depends on.
+    The group's current owner only has to be a possible owner of the resource and its dependencies.
     """
     group = fold(resource.group)
     owned = any(fold(one.name) == group and _is(one.owner, node) for one in cluster.groups)
@@ -30,7 +29,7 @@ def can_be_hosted(cluster: Cluster, resource: Resource, node: str) -> bool:
 
 
 def conflict(cluster: Cluster, r: Resource, q: Resource, key: Root, node: str) -> bool:
-    """Whether two resources conflict over a key on a node (CKPT-INSTANCES)."""
+    """Return whether two resources conflict over a key on a node (CKPT-INSTANCES)."""
     return (
         fold(r.name) != fold(q.name)
         and covers(r, key, cluster.platform)

@@ -1,8 +1,9 @@
-"""What has to fail until a conflict is live, and where groups go when nodes fail.
+"""Simulate node failures: where groups move, and which conflicts become live.
 
-A group goes to the first of its preferred owners that is up and can host all of it; the service
-selects "based on preferences and limitations on where the resources in the group can be owned"
-([MS-CMRP] 3.1.4.1.52). Where no preference decides, it may go to any node that can host it.
+A conflict is live when both of its resources are on the same node. A group moves to its first
+preferred owner that is up and can host the whole group; the service selects "based on preferences
+and limitations on where the resources in the group can be owned" ([MS-CMRP] 3.1.4.1.52). Without
+such an owner, it may move to any node that can host it.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
@@ -15,11 +16,11 @@ from clusckpt_spec.formats.cluster import Cluster, Group
 
 
 def failures_until_live(conflict: Conflict, owners: Mapping[Folded, Folded]) -> int:
-    """How many nodes have to fail until both resources can be online on one node: 0, 1 or 2.
+    """Return how many nodes (0, 1 or 2) must fail before both resources can be on one node.
 
     Args:
         conflict: the conflict.
-        owners: the node that owns each group now; a group that is left out may be anywhere.
+        owners: the current owner of each group; an omitted group may be on any node.
     """
     groups = [fold(entry.group) for entry in (conflict.first, conflict.second)]
     there = {owners[group] for group in groups if group in owners}
@@ -28,7 +29,7 @@ def failures_until_live(conflict: Conflict, owners: Mapping[Folded, Folded]) -> 
 
 @dataclass(frozen=True, slots=True)
 class Failover:
-    """Where a group goes from a node that fails: to one of these nodes, or nowhere."""
+    """A group whose owner failed, and the nodes that it may move to (possibly none)."""
 
     group: str
     owner: str
@@ -37,7 +38,7 @@ class Failover:
 
 @dataclass(frozen=True, slots=True)
 class LiveConflict:
-    """A conflict whose resources are on one node after a failure, or may be (`certain` false)."""
+    """A conflict whose resources share a node after a failure, or may do so if not `certain`."""
 
     conflict: Conflict
     nodes: tuple[str, ...]
@@ -46,7 +47,7 @@ class LiveConflict:
 
 @dataclass(frozen=True, slots=True)
 class Failure:
-    """What comes of the failure of some nodes at once."""
+    """The result of a simultaneous failure of some nodes."""
 
     failed: tuple[str, ...]
     moved: tuple[Failover, ...]
@@ -54,10 +55,10 @@ class Failure:
 
 
 class Failures:
-    """Says of any nodes what comes of their failure, as far as some conflicts are concerned."""
+    """Computes the effect of node failures on a given set of conflicts."""
 
     def __init__(self, cluster: Cluster, conflicts: Iterable[Conflict]) -> None:
-        """Take the conflicts, and what the design says of their groups."""
+        """Index the groups involved in the conflicts."""
         self._conflicts = list(conflicts)
         concerned = {
             fold(entry.group) for one in self._conflicts for entry in (one.first, one.second)
@@ -71,7 +72,7 @@ class Failures:
         ]
 
     def after(self, failed: Iterable[str]) -> Failure:
-        """What comes of the failure of some nodes, which may be spelled in any case."""
+        """Return the result of a failure of these nodes. Names are case-insensitive."""
         down = {fold(node) for node in failed}
         places = {fold(group.name): self._places(group, down) for group in self._groups}
         return Failure(
@@ -85,7 +86,7 @@ class Failures:
         )
 
     def _places(self, group: Group, down: set[Folded]) -> tuple[str, ...]:
-        """Where a group is after a failure: where it was, or where it may have gone."""
+        """Return the current owner of a group if it is up, otherwise the possible targets."""
         owner = fold(group.owner or "")
         if owner not in down:
             return (self._nodes[owner],)

@@ -1,8 +1,8 @@
-"""The graph of a design: which resource may run where, and which roots it checkpoints.
+"""Build the graph of a design: which resource can run where, and which roots it checkpoints.
 
-There are three kinds of vertices (cluster nodes, resources, roots) and three relations. Two roots
-overlap exactly if one is reachable from the other along `lies under`. A review searches the
-subgraph of resources and roots that may be shared, because a design can have a million roots.
+Vertices are cluster nodes, resources and roots; `Relation` lists the kinds of edge. Two roots
+overlap if and only if one is reachable from the other along `lies under`. A design can have a
+million roots, so a review builds only the subgraph of roots that may be shared.
 """
 
 from collections.abc import Iterable, Iterator
@@ -23,10 +23,10 @@ _TOP = 0
 
 
 class PrefixTree:
-    """A set of folded paths."""
+    """A trie of case-folded key paths."""
 
     def __init__(self, paths: Iterable[FoldedPath] = ()) -> None:
-        """Take the paths; each place in the tree is a number, the top is 0."""
+        """Insert the paths. Trie nodes are numbered, and 0 is the top."""
         self._below: dict[tuple[int, Folded], int] = {}
         self._ends: set[int] = set()
         for path in paths:
@@ -40,7 +40,7 @@ class PrefixTree:
         self._ends.add(place)
 
     def above(self, path: FoldedPath) -> Iterator[FoldedPath]:
-        """Give the added paths that a path lies under, from the top; itself last, if added.
+        """Yield the stored prefixes of a path, shortest first, including the path if stored.
 
         >>> from clusckpt.core.names import fold_path
         >>> tree = PrefixTree([fold_path(("A",)), fold_path(("A", "B")), fold_path(("C",))])
@@ -58,7 +58,7 @@ class PrefixTree:
 
 
 class Relation(StrEnum):
-    """What an edge says, read from its start to its end."""
+    """The kind of an edge, read from source to target."""
 
     MAY_RUN_ON = "may run on"
     """From a resource to a node that is known to be able to host it."""
@@ -70,14 +70,14 @@ class Relation(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class NodeVertex:
-    """A cluster node."""
+    """The vertex of a cluster node."""
 
     name: Folded
 
 
 @dataclass(frozen=True, slots=True)
 class ResourceVertex:
-    """A resource."""
+    """The vertex of a resource."""
 
     name: Folded
 
@@ -130,7 +130,7 @@ def checkpoint_graph(entries: Iterable[CheckpointedRoot]) -> CollisionGraph:
 
 
 def _nearest_above(roots: Iterable[Root]) -> Iterator[tuple[Root, Root]]:
-    """Each registry root with the nearest one above it; containers are flat."""
+    """Yield each registry root with its nearest ancestor root. Containers do not nest."""
     keys = [root for root in roots if root.kind is CheckpointKind.REGISTRY]
     tree = PrefixTree(root.folded for root in keys)
     for root in keys:

@@ -1,11 +1,12 @@
-"""Which nodes can host a resource, and what it needs online there.
+"""Compute which nodes can host each resource and group.
 
-A group moves as one (MsCS/groups), so it can move only to a possible owner of every resource in
-it. Besides, a resource can be online where its group is now, if that node is a possible owner of
-the resource itself and of everything that it depends on. Where possible owners are not known,
-they may be any nodes; what is known of the rest of the group still bounds the answer. A group
-whose owner the design leaves out is taken to be where it could move to; if it could move nowhere,
-nobody knows where it is.
+A group moves as a unit (MsCS/groups), so it can only move to a node that is a possible owner of all
+its resources. A resource can also be online on its group's current owner, if that node is a
+possible owner of the resource and all its dependencies.
+
+Unknown possible owners may be any nodes, but the other resources of the group still bound the
+result. A group without a known owner is assumed to be on a node that it could move to. If there is
+no such node, its location is unknown.
 """
 
 from collections.abc import Iterable, Mapping
@@ -18,7 +19,7 @@ from clusckpt_spec.formats.cluster import Cluster
 
 
 def needs_of_resources(cluster: Cluster) -> Mapping[Folded, frozenset[Folded]]:
-    """For each resource, itself and everything that it depends on (MsCS/resource-dependencies)."""
+    """Map each resource to itself and its transitive dependencies (MsCS/resource-dependencies)."""
     said = {fold(one.name): [*map(fold, one.dependencies)] for one in cluster.resources}
 
     def needed(name: Folded) -> frozenset[Folded]:
@@ -37,9 +38,9 @@ NO_NODES: frozenset[Folded] = frozenset()
 
 @dataclass(frozen=True, slots=True)
 class Hosts:
-    """The nodes that can host something: `at_least` those, and no others than `at_most`.
+    """Lower and upper bounds on the set of nodes that can host a resource or group.
 
-    Where `at_most` is None there is no bound: any node might.
+    `at_most` is None if there is no upper bound.
     """
 
     at_least: frozenset[Folded]
@@ -47,21 +48,21 @@ class Hosts:
 
     @property
     def known(self) -> bool:
-        """Whether nothing about them is unknown."""
+        """Whether the set is known exactly."""
         return self.at_least == self.at_most
 
     @property
     def nowhere(self) -> bool:
-        """Whether no node can, whatever is not known."""
+        """Whether the set is certainly empty."""
         return self.at_most is not None and not self.at_most
 
     def may_include(self, node: Folded) -> bool:
-        """Whether a node can, or might."""
+        """Return whether the node can be in the set."""
         return self.at_most is None or node in self.at_most
 
 
 def both(one: Hosts, other: Hosts) -> Hosts:
-    """The nodes that can host one thing and the other.
+    """Return the intersection of two sets of hosts.
 
     >>> n1, n2 = (Hosts(nodes, nodes) for nodes in (frozenset({"N1"}), frozenset({"N2"})))
     >>> both(n1, n2).nowhere, both(n1, Hosts(NO_NODES, None)).nowhere
@@ -73,7 +74,7 @@ def both(one: Hosts, other: Hosts) -> Hosts:
 
 
 def possible_owners(resource: written.Resource) -> Hosts:
-    """The nodes that the design lets host a resource by itself."""
+    """Return the possible owners of a resource, ignoring the rest of its group."""
     if resource.possible_owners is None:
         return Hosts(NO_NODES, None)
     owners = frozenset(map(fold, resource.possible_owners))
@@ -81,12 +82,12 @@ def possible_owners(resource: written.Resource) -> Hosts:
 
 
 def hosts_of_groups(cluster: written.Cluster) -> Mapping[Folded, Hosts]:
-    """The nodes to which each group that has a resource can move."""
+    """Map each non-empty group to the nodes that it can move to."""
     return _hosts_of_groups((fold(one.group), possible_owners(one)) for one in cluster.resources)
 
 
 def hosts_of_resources(cluster: written.Cluster) -> Mapping[Folded, Hosts]:
-    """The nodes that can host each resource."""
+    """Map each resource to the nodes that can host it."""
     alone = {fold(one.name): possible_owners(one) for one in cluster.resources}
     needs = needs_of_resources(cluster)
     groups, owners = hosts_of_groups(cluster), owners_of_groups(cluster)
@@ -108,7 +109,7 @@ def _hosts_of_groups(members: Iterable[tuple[Folded, Hosts]]) -> dict[Folded, Ho
 
 
 def _hosts(group: Hosts, owner: Folded | None, own: Hosts) -> Hosts:
-    """The hosts of a resource, from those of its group, the owner of that, and what it needs."""
+    """Combine the hosts of a group with its current owner, if `own` allows that node."""
     if owner is None:
         return Hosts(NO_NODES, own.at_most) if group.nowhere else group
     here = frozenset({owner})
@@ -119,7 +120,7 @@ def _hosts(group: Hosts, owner: Folded | None, own: Hosts) -> Hosts:
 
 
 def owners_of_groups(cluster: written.Cluster) -> Mapping[Folded, Folded]:
-    """The node that owns each group now, where the design says so."""
+    """Map each group with a known owner to that node."""
     return {
         fold(group.name): fold(group.owner) for group in cluster.groups if group.owner is not None
     }

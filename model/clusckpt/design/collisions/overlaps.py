@@ -1,11 +1,12 @@
-"""Roots that meet, looked up and never tried in pairs, also where very many resources share one.
+"""Find overlapping roots by lookup, without comparing all pairs.
 
-Every root is looked up by its text, and so is everything above it. No root is compared with one
-that it does not meet, so a million checkpoints cost what reading them costs.
+Each root and its ancestors are looked up by their canonical text, so the analysis of a million
+checkpoints takes about as long as reading them.
 
-A machine-wide key on 5,000 instances makes 12 million pairs. What matters is which resources are in
-conflict, and where. For that it suffices, on each node, to pair every resource that may run there
-with one other: a resource that is in any conflict is then in a conflict that is found.
+A machine-wide key on 5,000 instances gives 12 million pairs, but a review only needs to know which
+resources are in conflict, and where. For such large sets, each resource that can run on a node is
+paired with one other resource there. Every resource in conflict then appears in at least one
+reported conflict.
 """
 
 from collections.abc import Callable, Collection, Iterable, Iterator
@@ -27,38 +28,38 @@ from clusckpt.design.collisions.roots import (
 from clusckpt_spec.formats.cluster import Cluster, Platform
 
 Overlap = tuple[CheckpointedRoot, CheckpointedRoot]
-"""Two roots of two resources, of which the first is the second or lies above it."""
+"""Roots of two different resources; the first equals the second or is its ancestor."""
 
 _ROOT_WITH_NAMES = fold("System\\ControlSet")
-"""Beside the 32-bit view, only keys below this one have a second name (registry.canonical)."""
+"""Outside the 32-bit view, only keys with this prefix have an alias (see `registry.canonical`)."""
 
 
 @dataclass(frozen=True, slots=True)
 class Meeting:
-    """A root with all who have it, and itself or one root above it with all who have that."""
+    """The checkpoints of one root (`lowers`) and of the same root or one ancestor (`uppers`)."""
 
     uppers: tuple[CheckpointedRoot, ...]
     lowers: tuple[CheckpointedRoot, ...]
 
     @property
     def one_root(self) -> bool:
-        """Whether all have the same root."""
+        """Whether both sides are the same root."""
         return self.uppers is self.lowers
 
     @property
     def size(self) -> int:
-        """How many pairs there are, at most."""
+        """An upper bound on the number of pairs."""
         many = len(self.lowers)
         return many * (many - 1) // 2 if self.one_root else many * len(self.uppers)
 
     def overlaps(self) -> Iterator[Overlap]:
-        """Every pair of overlapping roots of two resources, the upper one first."""
+        """Yield every (upper, lower) pair that belongs to two different resources."""
         pairs = combinations(self.lowers, 2) if self.one_root else product(self.uppers, self.lowers)
         return ((upper, lower) for upper, lower in pairs if upper.resource != lower.resource)
 
 
 def meetings(cluster: Cluster) -> Iterator[Meeting]:
-    """Every two roots of a design that meet, each root with all who have it."""
+    """Yield an `OverlapSet` for each shared root and for each pair of nested roots."""
     crowded = _crowded(cluster)
     if not crowded:
         return
@@ -86,10 +87,10 @@ def meetings(cluster: Cluster) -> Iterator[Meeting]:
 
 
 def compared_root(entry: Entry, platform: Platform = "x64") -> str:
-    r"""A text that two checkpoints share if and only if they have the same canonical root.
+    r"""Return a string that is equal for two checkpoints exactly if their canonical roots are.
 
     Raises:
-        InvalidPath: the key is no path.
+        InvalidPath: the key path is invalid.
 
     >>> from clusckpt_spec.formats.cluster import RegistryCheckpoint
     >>> compared_root(RegistryCheckpoint(r"software\x", view="32"))
@@ -106,7 +107,7 @@ def compared_root(entry: Entry, platform: Platform = "x64") -> str:
 
 
 def _crowded(cluster: Cluster) -> dict[str, set[int]]:
-    """The roots that meet one of another resource, and perhaps a few more, with who has them."""
+    """Map each root that may overlap another resource's root to the indexes of its resources."""
     first: dict[str, int] = {}
     crowded: dict[str, set[int]] = {}
     for place, resource in enumerate(cluster.resources):
@@ -123,10 +124,10 @@ def _crowded(cluster: Cluster) -> dict[str, set[int]]:
 
 
 def _nested(roots: Collection[str]) -> Iterator[tuple[str, str]]:
-    """Each root with every root above it; containers, which are flat, have none.
+    """Yield (root, ancestor root) pairs. Containers do not nest.
 
-    A key is cut only at depths at which there are roots, and all of one depth in one go: this is
-    done for every checkpoint of a design.
+    This runs for every checkpoint of a design, so roots are processed by depth and truncated only
+    to depths at which other roots exist.
     """
     by_depth: dict[int, list[str]] = {}
     for root in roots:
@@ -142,29 +143,29 @@ def _nested(roots: Collection[str]) -> Iterator[tuple[str, str]]:
 
 
 MOST_PAIRS = 5_000
-"""The most pairs of one meeting that are all judged: those of 100 resources with one root."""
+"""The largest overlap set whose pairs are all classified: about 100 resources on one root."""
 
 SOMEWHERE_ELSE = Folded("")
-"""A node that the design does not name: there may be such a one for resources of unknown owners."""
+"""A node missing from the design, which could host resources whose possible owners are unknown."""
 
 Rank = Callable[[CheckpointedRoot, Folded], int | None]
-"""How far a resource is from being online on a node; None if it never can be."""
+"""Returns how far a resource is from being online on a node, or None if it never can be."""
 
 Owner = Callable[[CheckpointedRoot], Folded | None]
-"""The node on which a resource is now, if that is known."""
+"""Returns the current owner of a resource, if known."""
 
 
 def pairs_to_judge(
     meeting: Meeting, nodes: Iterable[Folded], rank: Rank, owner: Owner
 ) -> Iterator[Overlap]:
-    """All pairs of a meeting; of a crowd, for each node those that suffice."""
+    """Yield all pairs of a small overlap set, or a sufficient subset per node of a large one."""
     if meeting.size <= MOST_PAIRS:
         yield from meeting.overlaps()
         return
     given: set[tuple[str, str]] = set()
     by_owner = list(_by_owner(meeting, owner))
     for node in (*nodes, SOMEWHERE_ELSE):
-        # One failure brings two that have the same owner, where others need two failures.
+        # Two resources with the same owner can meet after one failure; others may need two.
         together = (islice(_each_with_one(part, node, rank), 1) for part in by_owner)
         for upper, lower in chain(_each_with_one(meeting, node, rank), *together):
             pair = upper.resource, lower.resource
@@ -174,7 +175,7 @@ def pairs_to_judge(
 
 
 def _by_owner(meeting: Meeting, owner: Owner) -> Iterator[Meeting]:
-    """For each node, the part of a meeting that is known to be there now."""
+    """Yield, for each node, the part of an overlap set that the node currently owns."""
     for node in dict.fromkeys(filter(None, map(owner, meeting.lowers))):
         uppers, lowers = (
             tuple(one for one in side if owner(one) == node)
@@ -184,7 +185,7 @@ def _by_owner(meeting: Meeting, owner: Owner) -> Iterator[Meeting]:
 
 
 def _each_with_one(meeting: Meeting, node: Folded, rank: Rank) -> Iterator[Overlap]:
-    """Each resource that may run on a node with the nearest other one."""
+    """Pair each resource that can run on a node with the best-ranked other resource."""
     uppers, lowers = (_by_rank(side, node, rank) for side in (meeting.uppers, meeting.lowers))
     for lower in lowers:
         yield from ((upper, lower) for upper in _another(uppers, lower))
@@ -200,5 +201,5 @@ def _by_rank(
 
 
 def _another(entries: list[CheckpointedRoot], one: CheckpointedRoot) -> list[CheckpointedRoot]:
-    """The first entry of another resource, if there is one; each resource is there once."""
+    """Return the first entry of a different resource, if any. No resource appears twice."""
     return [entry for entry in entries[:2] if entry.resource != one.resource][:1]

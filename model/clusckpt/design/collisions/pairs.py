@@ -1,7 +1,7 @@
-"""The judgement on two resources with overlapping roots, by the nodes that can host both.
+"""Classify a pair of resources with overlapping roots by the nodes that can host both.
 
-It is a conflict if some nodes are known to host both, nothing to fear as long as no node can, and
-undecided if that hangs on possible owners that are not known.
+The pair is a conflict if some node is known to host both, separated if no node can, and undecided
+if the result depends on unknown possible owners.
 """
 
 from collections.abc import Iterable, Iterator
@@ -25,35 +25,35 @@ from clusckpt_spec.formats.cluster import Cluster
 
 @dataclass(frozen=True, slots=True)
 class Pair:
-    """Two resources with overlapping roots, in order of name."""
+    """Overlapping roots of two resources, ordered by resource name."""
 
     first: CheckpointedRoot
     second: CheckpointedRoot
 
     @property
     def key(self) -> CheckpointedRoot:
-        """The root whose every key both cover: the deeper of the two."""
+        """The deeper of the two roots, which both resources cover completely."""
         deeper = len(self.second.root.folded) > len(self.first.root.folded)
         return self.second if deeper else self.first
 
     @property
     def resources(self) -> tuple[str, str]:
-        """The two resources, in order of name."""
+        """The names of the two resources."""
         return self.first.resource, self.second.resource
 
     @property
     def place(self) -> tuple[Folded, Folded, Root, Root]:
-        """Where the pair stands among others: by its resources, then by its roots."""
+        """The key that orders pairs by resources, then by roots."""
         first, second = self.first, self.second
         return fold(first.resource), fold(second.resource), first.root, second.root
 
 
 @dataclass(frozen=True, slots=True)
 class Conflict(Pair):
-    """Two resources that cover one key and can both be hosted by each of `nodes`.
+    """Two resources that cover the same key and can both be hosted by each of `nodes`.
 
-    `cross_node` tells whether they are in different groups, so that one may come to the other
-    from another node; otherwise they always share a node.
+    `cross_node` is true if they are in different groups, so that one can arrive from another node.
+    Otherwise they are always on the same node.
     """
 
     nodes: tuple[str, ...]
@@ -62,18 +62,18 @@ class Conflict(Pair):
 
 @dataclass(frozen=True, slots=True)
 class Undecided(Pair):
-    """Two resources of which the design does not say enough, and what it does not say."""
+    """A pair that cannot be classified; `reason` names the missing information."""
 
     reason: str
 
 
 @dataclass(frozen=True, slots=True)
 class Apart(Pair):
-    """Two resources that cover one key, but that no node can both host as long as owners stay."""
+    """Two resources that cover the same key but have no common host."""
 
 
 MOST_NAMED = 4
-"""The most resources that a reason names."""
+"""The maximum number of resources named in a reason."""
 
 PROVIDER_LEFT_OUT = (
     "one checkpoint omits the provider name, and it is unknown whether its default provider is "
@@ -82,12 +82,12 @@ PROVIDER_LEFT_OUT = (
 
 
 class Judge:
-    """Judges pairs of one design, and remembers which nodes two resources share."""
+    """Classifies the pairs of one design, and caches their common hosts."""
 
     def __init__(self, cluster: Cluster) -> None:
-        """Find the hosts of each resource, and the resources whose possible owners are missing.
+        """Index the hosts of each resource, and the resources with unknown possible owners.
 
-        Everything is looked up by the name as the design spells it, which is there once.
+        Resources are indexed by their exact spelling, which is unique in a design.
         """
         self._nodes = cluster.nodes
         hosts = hosts_of_resources(cluster)
@@ -106,10 +106,10 @@ class Judge:
         self._spelled: dict[frozenset[Folded], tuple[str, ...]] = {}
 
     def rank(self, entry: CheckpointedRoot, node: Folded) -> int | None:
-        """How far a resource is from being online on a node; None if it never can be.
+        """Return how far a resource is from being online on a node, or None if it never can be.
 
-        0: its group is there; 1: it may be, since the design does not say where it is; 2: it can
-        come there; 3: perhaps, if its possible owners allow it.
+        0: its group is on the node. 1: it may be, because its owner is unknown. 2: it can move
+        there. 3: it might, depending on unknown possible owners.
         """
         hosts = self._hosts[entry.resource]
         if not hosts.may_include(node):
@@ -119,11 +119,11 @@ class Judge:
         return {node: 0, None: 1}.get(self.owner(entry), 2)
 
     def owner(self, entry: CheckpointedRoot) -> Folded | None:
-        """The node that owns the group of a resource now, if the design says so."""
+        """Return the current owner of the resource's group, if known."""
         return self._owned.get(self._group[entry.resource])
 
     def overlapping(self, overlap: Overlap) -> Pair:
-        """Judge two roots of which one lies under the other."""
+        """Classify two roots that are known to overlap."""
         first, second = self._by_name(overlap)
         hosts = self._hosts_of_both(first, second)
         if hosts.at_least:
@@ -134,7 +134,7 @@ class Judge:
         return Undecided(first, second, self._not_known(first, second))
 
     def perhaps_one(self, pairs: Iterable[Overlap], reason: str) -> Iterator[Undecided]:
-        """Judge roots of which nobody knows whether they overlap; the reason says why."""
+        """Yield an `Undecided` for each pair of possibly equal roots that may share a node."""
         for pair in pairs:
             first, second = self._by_name(pair)
             if not self._hosts_of_both(first, second).nowhere:
@@ -157,7 +157,7 @@ class Judge:
         return self._spelled[known]
 
     def _not_known(self, first: CheckpointedRoot, second: CheckpointedRoot) -> str:
-        """Name the resources whose possible owners are missing, wherever in the two groups."""
+        """Describe which possible owners, in either group, are missing from the design."""
         groups = {self._group[entry.resource]: entry.group for entry in (first, second)}
         for group, name in groups.items():
             if self._groups[group].nowhere and group not in self._owned:

@@ -1,8 +1,8 @@
-r"""The canonical root of each checkpoint: two roots are the same key only if they are equal here.
+r"""Canonical roots: two checkpoints name the same key only if their `Root`s are equal.
 
-A registry root is its folded canonical path: `Software\X` of the 32-bit view is
-`Software\Wow6432Node\X`, and `System\ControlSet001` is `System\CurrentControlSet`. A key container
-is one flat name, the folded `Type\Name\Key`, without the name of a default provider.
+A registry root is its case-folded canonical path: `Software\X` in the 32-bit view is
+`Software\Wow6432Node\X`, and `System\ControlSet001` is `System\CurrentControlSet`. The root of a
+key container is a single component, the folded `Type\Name\Key`, with a default provider omitted.
 """
 
 from dataclasses import dataclass
@@ -14,18 +14,18 @@ from clusckpt.core.state import Checkpoint, CheckpointKind, CheckpointName
 from clusckpt_spec.formats import cluster as written
 
 Entry = written.RegistryCheckpoint | str
-"""A checkpoint as a design writes it: of a key, or of a container."""
+"""A checkpoint as written in a design: a registry checkpoint or a container name."""
 
 
 @dataclass(frozen=True, slots=True, order=True)
 class Root:
-    """A canonical root: the folded path of a key, or the folded name of a container alone."""
+    """The case-folded canonical path of a key, or a container name as a one-component path."""
 
     kind: CheckpointKind
     folded: FoldedPath
 
     def covers(self, key: "Root") -> bool:
-        """Whether a key (or container) is this root or lies under it."""
+        """Return whether a key or container is this root or lies under it."""
         if self.kind is not key.kind:
             return False
         return lies_under(self.folded, key.folded)
@@ -33,10 +33,10 @@ class Root:
 
 @dataclass(frozen=True, slots=True)
 class CheckpointedRoot:
-    """A root as one resource has it.
+    """A root together with the resource that checkpoints it.
 
-    `path` is the canonical path of the root as the resource spells it, `given` and `view` are what
-    the design says, and `checkpoint` names the entry in the list of the resource.
+    `path` is the canonical path in the resource's own letter case. `given` and `view` are as
+    written in the design, and `checkpoint` identifies the entry in the resource's checkpoint list.
     """
 
     resource: str
@@ -49,24 +49,24 @@ class CheckpointedRoot:
 
     @property
     def text(self) -> str:
-        """The key under its canonical path, or the container, as the resource spells it."""
+        """The canonical key path or container name, in the resource's own letter case."""
         return join_path(self.path)
 
 
 def entries_of(resource: written.Resource) -> tuple[Entry, ...]:
-    """Every checkpoint of a resource as the design writes it."""
+    """Return the registry and crypto checkpoints of a resource, as written in the design."""
     return (*resource.registry_checkpoints, *resource.crypto_checkpoints)
 
 
 def checkpoint_of(entry: Entry, platform: written.Platform = "x64") -> Checkpoint:
-    """The checkpoint that an entry of a design makes."""
+    """Convert a design entry to a checkpoint of the reference model."""
     if isinstance(entry, str):
         return crypto_checkpoint(entry)
     return registry_checkpoint(entry, platform)
 
 
 def canonical_root(checkpoint: Checkpoint) -> Root:
-    r"""The root that a checkpoint has on every node.
+    r"""Return the canonical root of a checkpoint, which is the same on every node.
 
     >>> print(canonical_root(crypto_checkpoint(r"1\\MyKey")).folded[0])
     1\\MYKEY
@@ -79,7 +79,7 @@ def canonical_root(checkpoint: Checkpoint) -> Root:
 def checkpointed_root(
     resource: written.Resource, entry: Entry, platform: written.Platform = "x64"
 ) -> CheckpointedRoot:
-    """The root of one checkpoint of a resource."""
+    """Resolve one checkpoint of a resource to its root."""
     checkpoint = checkpoint_of(entry, platform)
     return CheckpointedRoot(
         resource=resource.name,
@@ -95,7 +95,7 @@ def checkpointed_root(
 def roots_of(
     resource: written.Resource, platform: written.Platform = "x64"
 ) -> tuple[CheckpointedRoot, ...]:
-    r"""Every root of a resource once, in the order of its checkpoints.
+    r"""Return the distinct roots of a resource, in the order of its checkpoints.
 
     >>> entry = written.RegistryCheckpoint(r"software\x", view="32")
     >>> [root.text for root in roots_of(written.Resource("R", "G", registry_checkpoints=(entry,)))]

@@ -1,7 +1,7 @@
-"""Witnesses: for a conflict, a schedule that the reference model has executed to the loss.
+"""Demonstrate a conflict by running a schedule that loses data on the reference model.
 
-After the last event the replaced resource is online, and its data are what the other resource
-left there. That this is so is checked on the states of the model, not assumed.
+After the last event, the overwritten resource is online and its key holds the other resource's
+data. This is checked on the states of the model.
 """
 
 from collections.abc import Iterator
@@ -32,7 +32,7 @@ from clusckpt_spec.formats.trace import Header, Observation, Trace, TraceLine
 
 
 class ModelBug(Exception):
-    """What the collision theorem promises did not come out; the message says what did."""
+    """Internal error: the model contradicts the collision theorem."""
 
 
 _ONLINE = state_label(ResourceState.ONLINE)
@@ -40,7 +40,7 @@ _ONLINE = state_label(ResourceState.ONLINE)
 
 @dataclass(frozen=True, slots=True)
 class WitnessStep:
-    """One event, what it returned, what it changed, and what is there after it."""
+    """One event of a witness, with its status, its effects and the observation after it."""
 
     number: int
     event: AnyEvent
@@ -51,10 +51,10 @@ class WitnessStep:
 
 @dataclass(frozen=True, slots=True)
 class Witness:
-    """A schedule that was executed and ends in the loss.
+    """An executed schedule that ends in data loss.
 
-    In step `replaced_at` a restore of `replacing` replaces, on `node` and at `key`, what
-    `replaced` had left there while it is online.
+    In step `replaced_at`, a restore for `replacing` overwrites `key` on `node` while `replaced` is
+    online there. `story` describes this in one sentence.
     """
 
     header: Header
@@ -67,7 +67,7 @@ class Witness:
     story: str
 
     def trace(self) -> Trace:
-        """The witness in `clusckpt-trace/1`, with what was returned and observed."""
+        """Return the witness as a `clusckpt-trace/1` trace, with statuses and observations."""
         lines = (
             TraceLine(one.number + 1, one.event, one.status.name, one.observed)
             for one in self.steps
@@ -78,15 +78,15 @@ class Witness:
 def find_witness(
     cluster: Cluster, conflict: Conflict, rules: Rulebook = MSCS_PAGE_RULES
 ) -> Witness:
-    """Execute the schedule of a conflict on the reference model.
+    """Run the schedule for a conflict on the reference model.
 
     Args:
         cluster: the design in which the conflict was found.
-        conflict: the conflict.
-        rules: the rulebook, which carries the reading.
+        conflict: the conflict to demonstrate.
+        rules: the rules of the selected reading.
 
     Raises:
-        ModelBug: the schedule does not run, or does not end in the loss.
+        ModelBug: the schedule cannot run, or does not end in data loss.
     """
     cluster = _concerned(cluster, conflict)
     roles = cast(cluster, conflict)
@@ -117,9 +117,9 @@ def find_witness(
 
 
 def _concerned(cluster: Cluster, conflict: Conflict) -> Cluster:
-    """The design without groups that play no part: a witness is to be read, and may be one of many.
+    """Return the design with only the groups of the conflict, to keep the witness short and fast.
 
-    Groups do not influence each other but by the roots that they share.
+    Groups affect each other only through shared roots.
     """
     groups = {fold(entry.group) for entry in (conflict.first, conflict.second)}
     return msgspec.structs.replace(
@@ -132,7 +132,7 @@ def _concerned(cluster: Cluster, conflict: Conflict) -> Cluster:
 def _run(
     state: ClusterState, event: AnyEvent, rules: Rulebook
 ) -> Iterator[tuple[AnyEvent, ClusterState]]:
-    """An event with the state after it; where a timer captures (A1), that is waited for."""
+    """Yield an event and the state after it, then a wait if a delayed capture is pending (A1)."""
     after = _after(state, event, rules)
     yield event, after
     wait = CaptureDelayPasses()
@@ -141,7 +141,7 @@ def _run(
 
 
 def _after(state: ClusterState, event: AnyEvent, rules: Rulebook) -> ClusterState:
-    """The only state in which the event can have returned success."""
+    """Return the single state in which the event has succeeded."""
     states = {one.state for one in step(state, event, rules) if one.status is Status.ERROR_SUCCESS}
     if len(states) != 1:
         message = f"{event} can succeed in {len(states)} ways; a witness needs exactly one"
@@ -150,13 +150,13 @@ def _after(state: ClusterState, event: AnyEvent, rules: Rulebook) -> ClusterStat
 
 
 def _recaptured(roles: Roles, rules: Rulebook) -> bool:
-    """Whether the replaced resource takes what is restored for a change of its own (A24)."""
+    """Return whether the overwritten resource captures the restored data as its own (A24)."""
     registry = roles.key.root.kind is CheckpointKind.REGISTRY
     return registry and rules.reading.restore_triggers_capture
 
 
 def _check_loss(history: list[Seen], at: int, roles: Roles, *, recaptured: bool) -> None:
-    """Check that the data were replaced in a step, and that the end is as the theorem promises."""
+    """Raise `ModelBug` unless the given step loses data as the collision theorem predicts."""
     registry = roles.key.root.kind is CheckpointKind.REGISTRY
     place = (Part.REGISTRY if registry else Part.CONTAINER), roles.node
     state = Part.STATE, roles.replaced.resource

@@ -1,8 +1,9 @@
-"""The events of a witness, at most eight, and what it watches.
+"""The events of a witness (at most eight), and the parts of the state that it observes.
 
-Across nodes it is the story of the page: both instances are online and store their data, then
-the group of one moves to the node of the other. On one node they take turns. Nobody watches a key
-container (A39), so the different keys of the two must be there when their copies are taken.
+Across nodes, the schedule follows Microsoft's "Checkpointing" page: both instances are online and
+store their data, then the group of one moves to the other's node. On a single node, they take
+turns. Key containers are not monitored for changes (A39), so each resource's keys must exist before
+its copy is captured.
 """
 
 from collections.abc import Iterator
@@ -29,11 +30,11 @@ from clusckpt_spec.formats.events import (
 from clusckpt_spec.formats.trace import Observation, ObservedKey, ObservedTree
 
 MOST_EVENTS = 8
-"""The most events that the collision theorem lets a witness have."""
+"""The collision theorem's bound on the length of a witness."""
 
 
 def schedule(roles: Roles) -> tuple[AnyEvent, ...]:
-    """The events with which these roles end in the loss, from the start that `opening` gives."""
+    """Return the events that lose data, starting from the state that `initial_header` describes."""
     crypto = roles.key.root.kind is CheckpointKind.CRYPTO
     if roles.elsewhere is not None:
         return tuple(_across_nodes(roles, roles.elsewhere, with_writes=not crypto))
@@ -63,7 +64,7 @@ def _writes_in_turn(roles: Roles) -> Iterator[AnyEvent]:
 
 
 def _keys_in_turn(roles: Roles) -> Iterator[AnyEvent]:
-    """The replaced resource gets keys of its own, and a copy of them, before it is online."""
+    """Generate and capture the overwritten resource's own keys, then bring both online."""
     name, given = roles.replaced.resource, roles.replaced.given
     yield CryptGenKey(roles.node, given, keys_of(roles.replaced))
     for code in (ControlCode.DELETE_CRYPTO_CHECKPOINT, ControlCode.ADD_CRYPTO_CHECKPOINT):
@@ -77,12 +78,12 @@ def _write(roles: Roles, by: CheckpointedRoot, node: str) -> AnyEvent:
 
 
 Seen = dict[tuple[Part, str], str | None]
-"""What is there, by the part of the state and whose it is; None if nothing is there."""
+"""Observed values by state part and subject (node, resource or group); None means absent."""
 
 
 @dataclass(frozen=True, slots=True)
 class Effect:
-    """Something watched that an event changed: of a node, a resource or a group."""
+    """A change that an event made to an observed value of a node, resource or group."""
 
     part: Part
     subject: str
@@ -91,7 +92,7 @@ class Effect:
 
 
 def seen(state: ClusterState, roles: Roles) -> Seen:
-    """What the witness watches, in one state."""
+    """Return the values that the witness observes in a state."""
     entries = roles.replaced, roles.replacing
     found: Seen = {}
     for entry in entries:
@@ -111,7 +112,7 @@ def seen(state: ClusterState, roles: Roles) -> Seen:
 
 
 def effects(before: Seen, after: Seen) -> tuple[Effect, ...]:
-    """What changed from one state to the next."""
+    """Return the differences between two snapshots."""
     return tuple(
         Effect(part, subject, before[part, subject], now)
         for (part, subject), now in after.items()
@@ -120,7 +121,7 @@ def effects(before: Seen, after: Seen) -> tuple[Effect, ...]:
 
 
 def observation(state: ClusterState, roles: Roles) -> Observation:
-    """What is watched, as a trace writes it."""
+    """Return the observed values in the format of a trace."""
     found = seen(state, roles)
     registry: dict[str, ObservedTree] = {
         node: {roles.key.text: _observed(_key(state, roles, node), there)}
@@ -145,7 +146,7 @@ def observation(state: ClusterState, roles: Roles) -> Observation:
 
 
 def _stored(state: ClusterState, roles: Roles, entry: CheckpointedRoot) -> ObservedTree | None:
-    """A stored copy at the key, which the trace names in the view of the checkpoint."""
+    """Return the contested key in a stored copy, named in the view of its checkpoint."""
     copy = state.copies.get((fold(entry.resource), entry.checkpoint))
     if not isinstance(copy, RegistryKey):
         return None
@@ -163,7 +164,7 @@ def _key(state: ClusterState, roles: Roles, node: str) -> RegistryKey | None:
 
 
 def _in_copy(copy: Copy | None, entry: CheckpointedRoot, key: CheckpointedRoot) -> str | None:
-    """What a stored copy holds at the key."""
+    """Return the value that a stored copy holds at the contested key."""
     if copy is None or isinstance(copy, Container):
         return None if copy is None else copy.keys
     tree = copy if isinstance(copy, RegistryKey) else EMPTY_KEY

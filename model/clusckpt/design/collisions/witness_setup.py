@@ -1,4 +1,4 @@
-"""How a witness starts: who does what in it, and the design with owners and contents chosen."""
+"""Set up a witness: assign roles to the two resources and build the initial state."""
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
@@ -28,11 +28,11 @@ from clusckpt_spec.formats.values import WrittenTree
 
 @dataclass(frozen=True, slots=True)
 class Roles:
-    """The parts that two resources of a conflict play.
+    """The roles of two conflicting resources in a witness.
 
-    The data of `replaced` at `key` are replaced on `node` by a restore of `replacing`, which comes
-    there from `elsewhere`, or for which `elsewhere` is None if it cannot come from another node.
-    If `replaced_first`, the replacing resource depends on the other and comes online after it.
+    A restore for `replacing` overwrites the data of `replaced` at `key` on `node`. `replacing`
+    starts on the node `elsewhere`, which is None if it cannot come from another node. If
+    `replaced_first` is true, `replacing` depends on `replaced` and comes online after it.
     """
 
     replaced: CheckpointedRoot
@@ -44,15 +44,15 @@ class Roles:
 
     @property
     def nodes(self) -> tuple[str, ...]:
-        """The nodes that play a part."""
+        """The nodes involved."""
         return (self.node,) if self.elsewhere is None else (self.node, self.elsewhere)
 
 
 def cast(cluster: Cluster, conflict: Conflict) -> Roles:
-    """Choose the parts: across nodes if the design allows it, else on the one node they share.
+    """Assign roles, across two nodes if the design allows it and otherwise on one shared node.
 
-    A resource is brought online after those it depends on (MsCS/resource-dependencies), so the
-    replacing resource is never one that the replaced resource depends on.
+    A resource comes online after its dependencies (MsCS/resource-dependencies), so the overwriting
+    resource is never a dependency of the overwritten one.
     """
     across = next(_across_nodes(cluster, conflict), None) if conflict.cross_node else None
     if across is not None:
@@ -81,38 +81,39 @@ def _across_nodes(cluster: Cluster, conflict: Conflict) -> Iterator[Roles]:
 
 
 def _owner_or_first(cluster: Cluster, entry: CheckpointedRoot, nodes: Sequence[str]) -> str:
-    """Of some nodes the one that owns the resource's group now, or the first."""
+    """Return the group's current owner if it is among the nodes, otherwise the first node."""
     owner = owners_of_groups(cluster).get(fold(entry.group))
     return next((node for node in nodes if fold(node) == owner), nodes[0])
 
 
 MOST_NESTED = 6
-"""The most overlapping roots that one resource has in a witness besides the root in question.
+"""Limit on the other roots of a resource that overlap the contested root in a witness.
 
-The model follows every order in which overlapping roots may be restored (A22), and what it has
-to follow doubles with each root. The copies of one resource agree where they overlap, so leaving
-some of its roots out changes nothing at the key.
+The model explores every order in which overlapping roots can be restored (A22), so the work doubles
+with each root. The stored copies of one resource agree where they overlap, so omitting some of its
+roots does not affect the contested key.
 """
 
 VALUE = "LeftBy"
-"""The value that each resource leaves at the key, with its own name in it."""
+"""The registry value in which each resource writes its own name at the contested key."""
 
 
 def keys_of(entry: CheckpointedRoot) -> str:
-    """What the keys of a resource's own container are called."""
+    """Return the label for the keys that a resource puts in its container."""
     return f"keys of {entry.resource}"
 
 
 def left_by(entry: CheckpointedRoot) -> str:
-    """What a resource leaves at the key, or in the container."""
+    """Return the data that a resource writes to the contested key or container."""
     return entry.resource if entry.root.kind is CheckpointKind.REGISTRY else keys_of(entry)
 
 
 def opening(cluster: Cluster, roles: Roles) -> Header:
-    """The header of a witness: each group on its node, and something at the key for both.
+    """Return the trace header of a witness, with each group on its node and the roots created.
 
-    The keys of a container are what makes the first copies differ: on one node they are those of
-    the replacing resource, across nodes each node has those of the resource that starts there.
+    For a container, the initial keys make the first stored copies differ. On one node they belong
+    to the overwriting resource. Across nodes, each node has the keys of the resource that starts
+    there.
     """
     title = f"{roles.replacing.resource} overwrites the data of {roles.replaced.resource}"
     start = _start(cluster, roles)
@@ -132,7 +133,7 @@ def opening(cluster: Cluster, roles: Roles) -> Header:
 def _registry(
     roles: Roles, players: Iterable[Resource], platform: Platform
 ) -> dict[str, WrittenTree]:
-    """Every root is there: without its copy, a resource may not come online (A27)."""
+    """Create every root, because a resource without a stored copy may not come online (A27)."""
     entries = [entry for one in players for entry in roots_of(one, platform)]
     registry = [entry for entry in entries if entry.root.kind is CheckpointKind.REGISTRY]
     roots = {entry.root: entry.text for entry in registry}
@@ -140,7 +141,7 @@ def _registry(
 
 
 def _containers(roles: Roles, players: Iterable[Resource]) -> dict[str, dict[str, str]]:
-    """The keys of the container in question, and of any other container of the two."""
+    """Return the keys of the contested container and all other needed containers, by node."""
     others = {container_id(given): given for one in players for given in one.crypto_checkpoints}
     contested = _contested(roles) if roles.key.root.kind is CheckpointKind.CRYPTO else {}
     for given in (given for held in contested.values() for given in held):
@@ -181,14 +182,14 @@ def _start(cluster: Cluster, roles: Roles) -> Cluster:
 
 
 def _playing(resource: Resource, entry: CheckpointedRoot, platform: Platform) -> Resource:
-    """The resource as it plays its part: with few roots beside the one in question."""
+    """Return the resource without the checkpoints that would complicate the witness."""
     if entry.root.kind is CheckpointKind.CRYPTO:
         return _with_one_name(resource, entry)
     return _with_few_nested(resource, entry, platform)
 
 
 def _with_one_name(resource: Resource, entry: CheckpointedRoot) -> Resource:
-    """The resource without other names of the container, whose copies could be of other keys."""
+    """Drop other names for the contested container, whose copies could hold other keys."""
     kept = tuple(
         given
         for given in resource.crypto_checkpoints
@@ -198,7 +199,7 @@ def _with_one_name(resource: Resource, entry: CheckpointedRoot) -> Resource:
 
 
 def _with_few_nested(resource: Resource, entry: CheckpointedRoot, platform: Platform) -> Resource:
-    """The resource without those of its roots that overlap the one in question, if many do."""
+    """Drop the resource's other overlapping roots if there are more than `MAX_NESTED_ROOTS`."""
     roots = [
         (one, canonical_root(checkpoint_of(one, platform))) for one in resource.registry_checkpoints
     ]

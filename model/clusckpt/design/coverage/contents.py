@@ -1,4 +1,4 @@
-"""What is known about the registry of one node."""
+"""Look up keys in the registry exports of one node."""
 
 from collections.abc import Iterable
 

@@ -1,6 +1,6 @@
-"""The review of a fleet: thousands of clusters, on all cores or on a Dask cluster.
+"""Review thousands of clusters, in local processes or on a Dask cluster.
 
-The one subtle fact: a cluster that cannot be read, or whose review breaks, is a result like any
-other, so that one bad file among thousands is told and stops nothing. Start with `run`;
-`clusters` says what is one cluster in a folder.
+A cluster that cannot be read, or whose review fails, gets a result row like any other, so one bad
+file does not stop the run. Start with `run`. `discovery` finds the clusters, `processes` and
+`scheduler` run `worker` on each, `results` stores the rows, and `summary` aggregates them.
 """

@@ -1,10 +1,10 @@
-"""What is one cluster in a folder of many, and what stands in its files.
+"""Find the clusters in a fleet folder and read their files.
 
-Every entry of the folder is a cluster: a file by itself, a sub-folder with all the files below it,
-which are about one cluster and are put together. A pattern names other entries instead. Exports of
-one cluster from different days are clusters of their own, unless they lie in one sub-folder.
+By default each entry of the folder is one cluster: a single file, or a subfolder with all files
+under it. A glob pattern can select other entries. Exports of one cluster from different days count
+as separate clusters unless they are in the same subfolder.
 
-Nothing is passed over in silence, and no symbolic link is followed: each has its reason.
+Symbolic links are not followed. Every file that is skipped is reported with a reason.
 """
 
 import stat
@@ -21,18 +21,17 @@ from clusckpt.files.source_text import FILE_LIMIT, read_source, unreadable
 from clusckpt.importers.reader import Contents
 
 EVERY_ENTRY = "*"
-"""The pattern of all files and folders that lie right in a folder."""
+"""The glob pattern for all direct children of a folder."""
 
 MOST_FILES = 10_000
-"""The most files of one cluster that are read."""
+"""The maximum number of files read for one cluster."""
 
 
 @dataclass(frozen=True, slots=True)
 class ClusterFiles:
-    """One cluster of a fleet: its place below the folder, and what stands in its files.
+    """The file contents of one cluster; `place` is its path relative to the fleet folder.
 
-    `refused` are the files that could not be read. With the same `fingerprint` a review comes to
-    the same.
+    `refused` has the errors for unreadable files. Equal `fingerprint`s give equal review results.
     """
 
     place: str
@@ -44,15 +43,15 @@ class ClusterFiles:
 def clusters_in(
     folder: Path, pattern: str = EVERY_ENTRY, results: Path | None = None
 ) -> tuple[Path, ...]:
-    """The clusters of a folder, each a file or a folder of files, in the order of their names.
+    """Return the file or folder of each cluster in a fleet, sorted by name.
 
     Args:
-        folder: where they lie.
-        pattern: which files and folders are clusters; what lies in one of them is part of it.
-        results: where the results are written; if that lies there too, it is no cluster.
+        folder: the fleet folder.
+        pattern: selects the clusters; anything inside a match is part of that cluster.
+        results: the output folder, which is excluded if it is inside the fleet folder.
 
     Raises:
-        UnusableInput: there is no such folder, or nothing in it that the pattern names.
+        UnusableInput: the folder does not exist, or nothing matches the pattern.
     """
     if not folder.is_dir():
         advice = "check the folder name"
@@ -73,12 +72,12 @@ def clusters_in(
 
 
 def read_cluster(folder: Path, path: Path, task: Task) -> ClusterFiles:
-    """Read all files of one cluster of a folder; what cannot be read is told and never raised.
+    """Read all files of one cluster. Errors are recorded in the result, not raised.
 
     Args:
-        folder: that of the fleet.
+        folder: the fleet folder.
         path: the cluster in it, a file or a folder.
-        task: what is asked of the cluster.
+        task: the review options, which are part of the fingerprint.
     """
     files: list[Contents] = []
     refused: list[UnusableInput] = []
@@ -102,12 +101,12 @@ def read_cluster(folder: Path, path: Path, task: Task) -> ClusterFiles:
 
 
 def place_of(folder: Path, path: Path) -> str:
-    """The place of a file below the folder, with slashes, and with nothing hidden in it."""
+    """Return a path relative to the folder, with slashes and unprintable characters escaped."""
     return escaped(path.relative_to(folder).as_posix())
 
 
 def _matching(folder: Path, pattern: str) -> list[Path]:
-    """What a pattern names below a folder; nothing if it leads out of it or is none."""
+    """Return the matches of a pattern, or nothing if it is invalid or leaves the folder."""
     if ".." in Path(pattern).parts:
         return []
     try:
@@ -117,13 +116,13 @@ def _matching(folder: Path, pattern: str) -> list[Path]:
 
 
 def _link_above(folder: Path, path: Path) -> Path | None:
-    """The first symbolic link on the way from the folder to a path: nobody looks behind one."""
+    """Return the first symbolic link between the folder and a path, if any."""
     between = reversed(path.relative_to(folder).parents[:-1])
     return next((folder / one for one in between if (folder / one).is_symlink()), None)
 
 
 def _files(path: Path) -> Iterator[Path]:
-    """The file itself, or all below a folder, in the order of their names."""
+    """Yield the path if it is a file, otherwise all files under it, sorted by name."""
     waiting = [path]
     while waiting:
         one = waiting.pop()
@@ -135,7 +134,7 @@ def _files(path: Path) -> Iterator[Path]:
 
 
 def _below(path: Path) -> list[Path] | None:
-    """What lies right in a folder, the last first; None if it is no folder that can be listed."""
+    """Return the entries of a folder in reverse order, or None if it is not a listable folder."""
     try:
         if path.is_symlink() or not path.is_dir():
             return None
@@ -145,10 +144,10 @@ def _below(path: Path) -> list[Path] | None:
 
 
 def _read(file: Path, room: int) -> bytes:
-    """All bytes of a file.
+    """Return the contents of a regular file.
 
     Raises:
-        UnusableInput: it is none, cannot be read, or has more bytes than there is room for.
+        UnusableInput: the file is not regular, is unreadable, or exceeds the remaining bytes.
     """
     try:
         found = file.lstat()

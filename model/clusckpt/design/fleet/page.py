@@ -1,4 +1,4 @@
-"""The summary of a fleet as a page, for whoever decides and whoever repairs."""
+"""Render the summary of a fleet as an HTML report."""
 
 from collections.abc import Iterator, Sequence
 from itertools import groupby
@@ -11,11 +11,11 @@ from clusckpt.pages.html_frame import PAGE_STYLES, rendered
 from clusckpt_spec.formats.fleet import FindingRow, FleetSummary
 
 VERDICTS: Final = {FOUND: "violates", NOT_DECIDED: "undecided", HOLDS: "conforms"}
-"""The class of a verdict, by the exit status that it stands for."""
+"""The CSS class for each exit status."""
 
 
 def fleet_page(summary: FleetSummary) -> str:
-    """The page: one HTML file that needs no network, and no script to be read.
+    """Return a self-contained HTML report that is readable without JavaScript.
 
     >>> empty = FleetSummary("clusckpt-fleet/1", "all", 0, 0, fail=0, open=0, hold=0, unusable=0)
     >>> fleet_page(empty).splitlines()[0]
@@ -37,7 +37,7 @@ def fleet_page(summary: FleetSummary) -> str:
 
 
 def _parts(summary: FleetSummary) -> Iterator[tuple[str, str, Sequence[object]]]:
-    """The parts of the page: what each is called there, its title, and what it tells."""
+    """Yield the ID, title and rows of each section of the report."""
     worst = [one for one in summary.listed if one.worst]
     left_open = [one for one in summary.listed if one.error or one.reasons]
     yield "severities", "Findings by severity", summary.severities

@@ -1,4 +1,4 @@
-"""The rows of a fleet as Parquet, with the same columns; importing this needs pyarrow."""
+"""Write the fleet tables as Parquet files. Importing this module requires pyarrow."""
 
 from collections.abc import Iterator
 from itertools import islice
@@ -14,17 +14,17 @@ from clusckpt.files.atomic_write import replaced
 from clusckpt_spec.formats.fleet import ClusterRow, FindingRow
 
 ROWS_AT_ONCE: Final = 10_000
-"""So many rows are in memory at a time."""
+"""The number of rows held in memory at a time."""
 
 _TYPES: Final = {int: pa.int64(), float: pa.float64(), tuple[str, ...]: pa.list_(pa.string())}
-"""The types of columns; whatever is not here is text."""
+"""Arrow types by field type. All other fields are strings."""
 
 
 def write_parquet(folder: Path, results: Results) -> None:
     """Write `clusters.parquet` and `findings.parquet`.
 
     Raises:
-        UnusableInput: they cannot be written.
+        UnusableInput: a file cannot be written.
     """
     _write(folder / "clusters.parquet", ClusterRow, results.clusters())
     _write(folder / "findings.parquet", FindingRow, results.findings())
@@ -38,7 +38,7 @@ def _write(path: Path, kind: type[msgspec.Struct], rows: Iterator[msgspec.Struct
 
 
 def columns_of(kind: type[msgspec.Struct]) -> pa.Schema:
-    """The columns of a table, by name and type.
+    """Return the Arrow schema for a row type.
 
     >>> columns_of(ClusterRow).field("now").type
     DataType(int64)

@@ -1,7 +1,7 @@
-"""Clusters reviewed on the cores of this machine, each process in bounded memory.
+"""Review clusters in local worker processes with memory and time limits.
 
-Each process has one cluster at a time, so that it is known which one a process dies of, or takes
-too long for. That cluster has its answer then, and another process goes on.
+Each process handles one cluster at a time, so a crash or timeout can be attributed to that cluster.
+The cluster gets an error row, and a new process continues with the rest.
 """
 
 import os
@@ -26,11 +26,11 @@ if sys.platform != "win32":
     import resource
 
 LEAST = 4 * 1024**3
-"""So many bytes of addresses every process may have: the largest clusters need half of them."""
+"""The smallest address space limit, in bytes. The largest clusters need half of it."""
 
 
 def bound_memory(jobs: int) -> None:
-    """Let this process have its share of the machine's memory, so that no input takes all of it.
+    """Limit this process to its share of physical memory, so that no input can exhaust it.
 
     Args:
         jobs: the number of processes that share it.
@@ -39,28 +39,28 @@ def bound_memory(jobs: int) -> None:
         memory = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
         share = max(LEAST, memory // jobs)
         most = resource.getrlimit(resource.RLIMIT_AS)[1]
-        # Some systems know the limit and refuse to set it.
+        # Some systems define this limit but refuse to set it.
         with suppress(OSError, ValueError):
             resource.setrlimit(resource.RLIMIT_AS, (share, most))
 
 
 LAST_WORDS_S = 5.0
-"""How long a process that closed its pipe may take to end, in seconds."""
+"""Seconds to wait for a process to exit after it closes its pipe."""
 
 
 def review_in_processes(
     clusters: Iterator[ClusterFiles], task: Task, jobs: int, timeout_s: float
 ) -> Generator[Reviewed, None, None]:
-    """Review clusters in processes of their own, and give each answer as it comes.
+    """Review clusters in worker processes, and yield the results as they complete.
 
     Args:
-        clusters: read one by one, as they are needed.
-        task: what is asked of each.
+        clusters: consumed lazily.
+        task: the review options.
         jobs: the number of processes.
-        timeout_s: the longest that one cluster may take, in seconds.
+        timeout_s: the time limit per cluster, in seconds.
 
     Raises:
-        UnusableInput: a process does not even begin.
+        UnusableInput: a worker process fails to start.
     """
     workers: list[_Worker] = []
     try:
@@ -90,7 +90,7 @@ def review_in_processes(
 
 @dataclass(slots=True, eq=False)
 class _Worker:
-    """A process, the pipe to it, and the cluster that it has, or gets when it has begun."""
+    """A worker process, its pipe, and the cluster that it is reviewing or gets after startup."""
 
     process: SpawnProcess
     pipe: Connection
@@ -99,16 +99,16 @@ class _Worker:
     lost: bool = False
 
     def take(self, cluster: ClusterFiles, timeout_s: float) -> None:
-        """Give it a cluster. If it has just died, its pipe will say so."""
+        """Send a cluster. If the process has just died, `receive` detects that."""
         self.cluster, self.deadline = cluster, monotonic() + timeout_s
         with suppress(OSError):
             self.pipe.send(cluster)
 
     def answer(self) -> Reviewed | None:
-        """What comes of its cluster; nothing when it has only begun.
+        """Return the result for the current cluster, or None for the startup message.
 
         Raises:
-            UnusableInput: it died before that.
+            UnusableInput: the process died during startup.
         """
         try:
             if self.pipe.poll():
@@ -125,7 +125,7 @@ class _Worker:
         return too_late(self.cluster)
 
     def end(self) -> None:
-        """End the process, whatever it does."""
+        """Kill the process and close its pipe."""
         self.process.kill()
         self.process.join()
         self.pipe.close()
@@ -138,7 +138,7 @@ def _not_begun(process: SpawnProcess) -> UnusableInput:
 
 
 def _heard(workers: Sequence[_Worker]) -> list[_Worker]:
-    """The workers that have something to say, or should have by now; waits for the first."""
+    """Wait until some workers have a message or have timed out, and return them."""
     soonest = min(worker.deadline for worker in workers)
     pipes = [worker.pipe for worker in workers]
     ready = wait(pipes, None if soonest == inf else max(0.0, soonest - monotonic()))
@@ -146,7 +146,7 @@ def _heard(workers: Sequence[_Worker]) -> list[_Worker]:
 
 
 def _started(cluster: ClusterFiles, task: Task, jobs: int) -> _Worker:
-    # A child that is forked has the locks of this process, but not the threads that hold them.
+    # A forked child would inherit locks without the threads that hold them.
     context = get_context("spawn")
     ours, theirs = context.Pipe()
     process = context.Process(target=_work, args=(theirs, task, jobs), daemon=True)
@@ -156,7 +156,7 @@ def _started(cluster: ClusterFiles, task: Task, jobs: int) -> _Worker:
 
 
 def _work(pipe: Connection, task: Task, jobs: int) -> None:
-    """Review what comes, until nothing can come any more."""
+    """Review the clusters received on the pipe until it closes."""
     ignore_interrupts()
     bound_memory(jobs)
     with suppress(EOFError, OSError):

@@ -1,7 +1,7 @@
-"""The results of a fleet, in one file that survives whatever ends the command, and as tables.
+"""Store fleet results in a crash-safe SQLite database, and export them as JSON Lines.
 
-A cluster is there once, with all its findings, or not at all: SQLite sees to both. A result is on
-the disk after a second; what a crash takes is reviewed again by the next run.
+Each cluster is stored once, atomically with its findings. Results are committed about once a
+second, and the next run reviews again any that a crash lost.
 """
 
 import json
@@ -22,12 +22,12 @@ from clusckpt_spec.formats.fleet import ClusterRow, FindingRow
 FILE_NAME = "fleet.sqlite"
 
 SAVED_AFTER_S = 1.0
-"""How long a result may be in memory only, in seconds."""
+"""The minimum interval between automatic commits, in seconds."""
 
 _CLUSTER = msgspec.json.Decoder(ClusterRow)
 _FINDING = msgspec.json.Decoder(FindingRow)
 _LAYOUT = (
-    # From the first write on, nobody else can write until this process is done.
+    # Keep other writers out from the first write until the connection closes.
     "PRAGMA locking_mode = EXCLUSIVE",
     "BEGIN EXCLUSIVE",
     "CREATE TABLE IF NOT EXISTS clusters (cluster TEXT PRIMARY KEY, fingerprint TEXT, row TEXT)",
@@ -38,21 +38,21 @@ _LAYOUT = (
 
 
 class Results:
-    """The rows of a fleet so far, in the order of their clusters."""
+    """The stored rows of a fleet, read in cluster order."""
 
     def __init__(self, connection: sqlite3.Connection) -> None:
-        """Take a database, and make its tables if it has none."""
+        """Lock the database and create any missing tables."""
         self._connection = connection
         self._saved = monotonic()
         for statement in _LAYOUT:
             connection.execute(statement)
 
     def fingerprints(self) -> dict[str, str]:
-        """What the review of each cluster depended on, by its place."""
+        """Map each cluster to the fingerprint of the inputs of its last review."""
         return dict(self._connection.execute("SELECT cluster, fingerprint FROM clusters"))
 
     def add(self, reviewed: Reviewed) -> None:
-        """Put a cluster in, instead of what was known of it."""
+        """Insert or replace the rows of a cluster."""
         row = reviewed.cluster
         self._remove([row.cluster])
         told = row.cluster, row.fingerprint, _written(row)
@@ -65,26 +65,26 @@ class Results:
             self.save()
 
     def keep(self, places: Iterable[str]) -> None:
-        """Remove every cluster that is not among these: it has left the fleet."""
+        """Delete all clusters except these; the others have left the fleet."""
         self._remove(self.fingerprints().keys() - set(places))
 
     def save(self) -> None:
-        """Write to the disk what is in memory only."""
+        """Commit pending changes."""
         self._connection.commit()
         self._saved = monotonic()
 
     def clusters(self) -> Iterator[ClusterRow]:
-        """The row of every cluster."""
+        """Yield the row of every cluster."""
         rows = self._connection.execute("SELECT row FROM clusters ORDER BY cluster")
         return (_CLUSTER.decode(row) for (row,) in rows)
 
     def findings(self) -> Iterator[FindingRow]:
-        """The rows of all findings, the worst of each cluster first."""
+        """Yield all finding rows, by cluster and most severe first."""
         rows = self._connection.execute("SELECT row FROM findings ORDER BY cluster, number")
         return (_FINDING.decode(row) for (row,) in rows)
 
     def findings_of(self, cluster: str) -> Iterator[FindingRow]:
-        """The rows of the findings of one cluster, the worst first."""
+        """Yield the finding rows of one cluster, most severe first."""
         wanted = "SELECT row FROM findings WHERE cluster = ? ORDER BY number"
         return (_FINDING.decode(row) for (row,) in self._connection.execute(wanted, [cluster]))
 
@@ -96,10 +96,10 @@ class Results:
 
 @contextmanager
 def open_results(folder: Path) -> Iterator[Results]:
-    """The results in a folder, which is made if need be.
+    """Open the results database in a folder, creating both if necessary.
 
     Raises:
-        UnusableInput: they cannot be read or written, or another run is at it.
+        UnusableInput: the database cannot be read or written, or another run has locked it.
     """
     path = folder / FILE_NAME
     try:
@@ -128,18 +128,16 @@ def _refusal(path: Path, error: Exception) -> UnusableInput:
 
 
 def _written(row: ClusterRow | FindingRow) -> str:
-    """A row as JSON. The registry allows half a surrogate pair in a name, which no text does."""
+    """Encode a row as JSON, replacing lone surrogates, which registry names can contain."""
     text = json.dumps(msgspec.to_builtins(row), ensure_ascii=False)
     return SURROGATE.sub("\N{REPLACEMENT CHARACTER}", text)
 
 
 def write_json_lines(folder: Path, results: Results) -> None:
-    """Write `clusters.jsonl` and `findings.jsonl`, a row a line.
-
-    Tables that an earlier run wrote as Parquet say something else by now, and are removed.
+    """Write `clusters.jsonl` and `findings.jsonl`, and delete stale Parquet tables.
 
     Raises:
-        UnusableInput: they cannot be written.
+        UnusableInput: a file cannot be written.
     """
     encode = msgspec.json.Encoder().encode
     for name, rows in (("clusters", results.clusters()), ("findings", results.findings())):

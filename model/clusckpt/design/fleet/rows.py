@@ -1,4 +1,4 @@
-"""The rows that a review comes to: one for the cluster, and one for each finding."""
+"""Convert a review to table rows: one for the cluster and one for each finding."""
 
 from collections import Counter
 from collections.abc import Iterator
@@ -12,34 +12,34 @@ from clusckpt_spec.formats.fleet import FLEET_FORMAT, ClusterRow, FindingRow, Gr
 from clusckpt_spec.formats.review import SEVERITIES, Advice, Finding, ReviewDocument
 
 GRADES: Final[tuple[Graded, ...]] = (*SEVERITIES, "advice", "note")
-"""Severities, advice and notes, the worst first."""
+"""The severities followed by the advice levels, most severe first."""
 
 MOST_FINDINGS = 1_000
-"""The most findings of one cluster that have rows, the worst first; all of them are counted."""
+"""Limit on the finding rows of one cluster, most severe first. Counts include all findings."""
 
 MOST_NAMES = 100
-"""The most resources, keys and commands in a row."""
+"""Limit on the resources, keys and commands in a row."""
 
 MOST_REASONS = 3
-"""The most reasons in a row why a part of a cluster is open."""
+"""Limit on the reasons in a row that say why a review is inconclusive."""
 
 
 @dataclass(frozen=True, slots=True)
 class Reviewed:
-    """A cluster that was reviewed, or why it could not be."""
+    """The rows for one cluster. If its review failed, the cluster row holds the error."""
 
     cluster: ClusterRow
     findings: tuple[FindingRow, ...] = ()
 
 
 def rows_of(cluster: ClusterFiles, name: str, review: ReviewDocument, seconds: float) -> Reviewed:
-    """The rows of a review.
+    """Return the rows for a completed review.
 
     Args:
-        cluster: what was reviewed.
-        name: what its files call it; empty if none does.
-        review: the document of its review.
-        seconds: how long that took.
+        cluster: the reviewed files.
+        name: the cluster name from the files, or an empty string.
+        review: the review document.
+        seconds: the duration of the review.
     """
     found: tuple[Finding | Advice, ...] = (*review.findings, *review.advice)
     counted = Counter(_grade(one) for one in found if one.accepted is None)
@@ -70,7 +70,7 @@ def rows_of(cluster: ClusterFiles, name: str, review: ReviewDocument, seconds: f
 
 
 def unusable(cluster: ClusterFiles, error: str, seconds: float = 0.0) -> Reviewed:
-    """The row of a cluster of which nothing can be reviewed, and why."""
+    """Return the error row for a cluster that cannot be reviewed."""
     return Reviewed(
         ClusterRow(
             format=FLEET_FORMAT,
@@ -85,12 +85,12 @@ def unusable(cluster: ClusterFiles, error: str, seconds: float = 0.0) -> Reviewe
 
 
 def unfinished(cluster: ClusterFiles, why: str, advice: str) -> Reviewed:
-    """The row of a cluster whose review did not end; the next run of the fleet tries it again."""
+    """Return the error row for an interrupted review, which the next run retries."""
     return unusable(replace(cluster, fingerprint=""), f"{cluster.place}: {why} ({advice})")
 
 
 def too_late(cluster: ClusterFiles) -> Reviewed:
-    """The row of a cluster whose review took too long."""
+    """Return the error row for a review that timed out."""
     return unfinished(cluster, "the review timed out", "increase --timeout")
 
 

@@ -1,4 +1,4 @@
-"""A fleet reviewed: every cluster whose files, terms or version are new."""
+"""Review the clusters of a fleet whose files, options or clusckpt version have changed."""
 
 from collections.abc import Callable, Generator, Iterable, Iterator
 from contextlib import closing
@@ -10,10 +10,10 @@ from clusckpt.design.fleet.rows import Reviewed
 from clusckpt.design.fleet.task import Task
 
 Answers = Generator[Reviewed, None, None]
-"""What comes of clusters, in any order; closing it ends whoever is still at work."""
+"""Cluster results in any order. Closing the generator stops the remaining workers."""
 
 Reviewers = Callable[[Iterator[ClusterFiles]], Answers]
-"""Whoever reviews clusters: they take them one by one."""
+"""A function that consumes clusters lazily and reviews them."""
 
 
 def review_fleet(
@@ -27,11 +27,11 @@ def review_fleet(
     """Bring the results of a fleet up to date.
 
     Args:
-        folder: that of the fleet.
+        folder: the fleet folder.
         clusters: the files and folders in it that are clusters.
-        task: what is asked of each.
-        results: what is known from an earlier run, and gets the answers.
-        reviewers: who reviews.
+        task: the review options.
+        results: the results of earlier runs, updated in place.
+        reviewers: runs the reviews.
         done: called after each cluster.
     """
     paths = {place_of(folder, path): path for path in clusters}

@@ -1,8 +1,8 @@
-"""Clusters reviewed on an existing Dask cluster; importing this needs `distributed`.
+"""Review clusters on an existing Dask cluster. Importing this module requires `distributed`.
 
-Files are sent as bytes with each cluster, so workers need no file system in common with anybody,
-only clusckpt in the same version. When a worker dies, the scheduler gives its clusters to others;
-this process takes the answer to each cluster once, so nothing is lost and nothing is there twice.
+File contents are sent with each task, so workers need the same version of clusckpt but no shared
+file system. If a worker dies, the scheduler reassigns its tasks. This process collects each result
+exactly once.
 """
 
 import logging
@@ -23,30 +23,30 @@ from clusckpt.design.fleet.worker import review_elsewhere
 from clusckpt.files.errors import UnusableInput
 
 MOST_SENT = 1_000
-"""The most clusters that are sent at a time."""
+"""The maximum number of clusters submitted at a time."""
 
 CLUSTERS_OF_A_THREAD = 2
-"""So many clusters are sent for each thread of a worker: one is there when another is done."""
+"""Clusters submitted per worker thread, so that the next is ready when one finishes."""
 
 CONNECTED_AFTER_S = 20
-"""How long the scheduler, and then its first worker, may take to be there, in seconds."""
+"""Seconds to wait for the scheduler, and then for its first worker."""
 
 
 def review_on_scheduler(
     clusters: Iterator[ClusterFiles], task: Task, address: str, timeout_s: float
 ) -> Generator[Reviewed, None, None]:
-    """Review clusters on the workers of a Dask scheduler, and give each answer as it comes.
+    """Review clusters on Dask workers, and yield the results as they complete.
 
     Args:
-        clusters: read one by one, as they are needed.
-        task: what is asked of each.
-        address: that of the scheduler, such as tcp://127.0.0.1:8786.
-        timeout_s: the longest that one cluster may take, in seconds.
+        clusters: consumed lazily.
+        task: the review options.
+        address: the scheduler address, such as tcp://127.0.0.1:8786.
+        timeout_s: the time limit per cluster, in seconds.
 
     Raises:
-        UnusableInput: the scheduler or its workers are not there, or cannot review.
+        UnusableInput: the scheduler or its workers are unavailable or cannot run a review.
     """
-    # A thread waits for each cluster: an answer that was on a worker that has died takes its time.
+    # One thread waits per cluster, because a result lost with a dead worker must be recomputed.
     with ThreadPoolExecutor(MOST_SENT) as threads, _connected(address) as client:
         review = partial(_review, client, address, task, timeout_s)
         sent: set[Waiting[Reviewed]] = set()
@@ -63,14 +63,14 @@ def review_on_scheduler(
 
 @contextmanager
 def _connected(address: str) -> Iterator[Client]:
-    """A connection to a scheduler that has workers.
+    """Connect to a scheduler and wait for a worker.
 
     Raises:
-        UnusableInput: there is none at this address, it has no worker, or it goes away.
+        UnusableInput: the scheduler is unreachable, has no workers, or disconnects.
     """
-    # What goes wrong is raised below; its traceback is nothing for whoever reviews clusters.
+    # Errors are raised below; Dask's logged tracebacks would not help the user.
     logging.getLogger("distributed.client").setLevel(logging.CRITICAL)
-    # Files travel with their clusters on purpose: what is put on a worker dies with it.
+    # Large tasks are intentional: data scattered to a worker is lost if that worker dies.
     sending = dask.config.set({"distributed.admin.large-graph-warning-threshold": "1GB"})
     try:
         with sending, Client(address, timeout=CONNECTED_AFTER_S) as client:
@@ -89,11 +89,11 @@ def _connected(address: str) -> Iterator[Client]:
 def _review(
     client: Client, address: str, task: Task, timeout_s: float, cluster: ClusterFiles
 ) -> Reviewed:
-    """Have a cluster reviewed, and wait for what comes of it, however long others are before it.
+    """Submit a cluster and wait for its result, however long it is queued.
 
     Raises:
         TimeoutError: no worker is left.
-        UnusableInput: a worker can review none.
+        UnusableInput: a worker's installation cannot run reviews.
     """
     sent: Future[Reviewed] = client.submit(review_elsewhere, cluster, task, timeout_s, pure=False)
     try:

@@ -1,4 +1,4 @@
-"""A fleet at a glance: how bad it is, which key most clusters share, and what to look at first."""
+"""Summarize a fleet: severity counts, widely shared keys, and the clusters to look at first."""
 
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
@@ -28,30 +28,30 @@ from clusckpt_spec.formats.fleet import (
 from clusckpt_spec.formats.review import SEVERITIES
 
 MOST_CLUSTERS = 1_000
-"""The most clusters that a summary lists, the worst first; all of them are in the tables."""
+"""Limit on the clusters listed in a summary, worst first. The tables have all of them."""
 
 UNLISTED = ("", "note")
-"""What a cluster that holds may have at the worst, and need not be listed."""
+"""A passing cluster is not listed if its worst grade is one of these."""
 
 MOST_TOLD = 100
-"""The most clusters, of those that are listed first, whose findings a summary has."""
+"""The number of leading clusters whose findings the summary includes."""
 
 MOST_FINDINGS = 20
-"""The most findings of each of these, the worst first."""
+"""Limit on the findings included for each of those clusters, most severe first."""
 
 MOST_KEYS = 100
-"""The most shared keys that a summary lists, those of the most clusters first."""
+"""Limit on the shared keys listed, most widespread first."""
 
 MOST_EXAMPLES = 5
-"""The most clusters that are named as examples."""
+"""Limit on the example clusters named for a key."""
 
 
 def summarised(folder: str, results: Results) -> FleetSummary:
-    """The summary of a fleet.
+    """Return the summary of a fleet.
 
     Args:
-        folder: what the user calls its folder.
-        results: its rows.
+        folder: the fleet folder as the user wrote it.
+        results: the stored rows.
     """
     stands = Counter(row.status for row in results.clusters())
     listed = worst_first(results.clusters())
@@ -75,7 +75,7 @@ def summarised(folder: str, results: Results) -> FleetSummary:
 
 
 def severities(rows: Iterable[ClusterRow]) -> tuple[SeverityCount, ...]:
-    """How many clusters have findings of each severity, and how many; the worst first."""
+    """Count the clusters and findings of each severity, most severe first."""
     clusters: Counter[Graded] = Counter()
     findings: Counter[Graded] = Counter()
     for row in rows:
@@ -90,10 +90,10 @@ def severities(rows: Iterable[ClusterRow]) -> tuple[SeverityCount, ...]:
 
 
 def shared_keys(rows: Iterable[FindingRow]) -> tuple[SharedKey, ...]:
-    """The keys that are shared in more than one cluster, as far as no baseline accepts it.
+    """Return the keys that collide in more than one cluster, ignoring accepted findings.
 
     Args:
-        rows: findings, those of one cluster together.
+        rows: finding rows, grouped by cluster.
     """
     found: dict[Folded, _Key] = {}
     for row in rows:
@@ -105,7 +105,7 @@ def shared_keys(rows: Iterable[FindingRow]) -> tuple[SharedKey, ...]:
 
 
 def same_names(rows: Iterable[ClusterRow]) -> tuple[SameName, ...]:
-    """The names that several clusters have, with these clusters."""
+    """Return each name that several clusters have, with those clusters."""
     named: dict[Folded, list[ClusterRow]] = {}
     for row in rows:
         if row.name:
@@ -118,14 +118,14 @@ def same_names(rows: Iterable[ClusterRow]) -> tuple[SameName, ...]:
 
 
 def worst_first(rows: Iterable[ClusterRow]) -> tuple[ClusterRow, ...]:
-    """The clusters that somebody should look at."""
+    """Return the clusters that need attention, worst first."""
     noted = (row for row in rows if row.status != HOLDS or row.worst not in UNLISTED)
     return tuple(nsmallest(MOST_CLUSTERS, noted, key=_rank))
 
 
 @dataclass(slots=True)
 class _Key:
-    """A key, the clusters in which resources share it, and the last of these."""
+    """Counts the clusters in which a key collides; `last` is the latest one counted."""
 
     text: str
     clusters: int = 0
@@ -140,31 +140,31 @@ class _Key:
 
 
 def _counts(row: ClusterRow) -> tuple[int, ...]:
-    """The findings of a cluster by severity, in the order of `GRADES`."""
+    """Return the finding counts of a cluster in the order of `GRADES`."""
     proved = row.now, row.one_failure, row.two_failures, row.owner_change
     return *proved, row.advice, row.notes
 
 
 def _rank(row: ClusterRow) -> tuple[object, ...]:
-    """Sort by findings, then headline warnings, then what is open, then other advice."""
+    """Sort by findings, then headline warnings, then inconclusive parts, then other advice."""
     *found, advice, notes = (-number for number in _counts(row))
     left_open = -row.unreadable, -row.undecided, -row.not_known
     return *found, -len(row.alerts), not row.error, *left_open, advice, notes, row.cluster
 
 
 MOST_ROWS = 20
-"""The most rows of a table that are printed; the rest is counted."""
+"""Limit on the printed rows of a table. The rest are counted."""
 
 SAYS: Final[dict[Graded, str]] = {
     **{severity: WHEN[severity] for severity in SEVERITIES},
     "advice": "has a warning",
     "note": "has a note",
 }
-"""What each severity says."""
+"""The description of each grade."""
 
 
 def fleet_text(summary: FleetSummary) -> RenderableType:
-    """The whole summary."""
+    """Render the summary for a terminal."""
     severities = [
         (SAYS[one.severity], str(one.clusters), str(one.findings)) for one in summary.severities
     ]
@@ -189,7 +189,7 @@ def fleet_text(summary: FleetSummary) -> RenderableType:
 
 
 def standing(summary: FleetSummary) -> str:
-    """What has become of the clusters, on one line.
+    """Return one line that counts the clusters by result.
 
     >>> standing(FleetSummary("clusckpt-fleet/1", "all", 3, 5, fail=0, open=2, hold=3, unusable=1))
     '5 clusters: 2 are open (1 could not be read), 3 hold'
@@ -206,7 +206,7 @@ def standing(summary: FleetSummary) -> str:
 
 
 def open_reasons(row: ClusterRow) -> Iterator[str]:
-    """Why a cluster is open, as a whole or in part; each reason names it."""
+    """Yield the reasons why a review is inconclusive, each prefixed with the cluster."""
     for reason in [row.error] if row.error else row.reasons:
         yield reason if reason.startswith(row.cluster) else f"{row.cluster}: {reason}"
 
@@ -214,7 +214,7 @@ def open_reasons(row: ClusterRow) -> Iterator[str]:
 def _rows(
     title: str, columns: Sequence[str], rows: Sequence[Sequence[str]]
 ) -> Iterator[RenderableType]:
-    """A table under a title; nothing without rows."""
+    """Yield a table with a title, or nothing if there are no rows."""
     if not rows:
         return
     yield ""

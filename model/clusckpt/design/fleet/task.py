@@ -1,4 +1,4 @@
-"""What is asked of every cluster of a fleet, in a form that other processes can be sent."""
+"""The review options for a fleet, in a form that can be sent to other processes."""
 
 import json
 from collections.abc import Mapping
@@ -16,9 +16,9 @@ VERSION = metadata.version("clusckpt")
 
 @dataclass(frozen=True, slots=True)
 class Task:
-    """The terms of every review, and the version that carries them out.
+    """The options for every review of a fleet, and the version of clusckpt that runs them.
 
-    A fleet needs no reading: witnesses are executed under one, and findings are the same in all.
+    A fleet needs no reading: it only affects witnesses, and the findings are the same under all.
     """
 
     means: Means = Means.NAMES
@@ -27,11 +27,11 @@ class Task:
     version: str = VERSION
 
     def terms(self) -> Terms:
-        """The terms of one review."""
+        """Return the options for a single review."""
         return Terms(means=self.means, fail_on=self.fail_on, accepted=self.accepted)
 
     def fingerprint(self, *read: object) -> str:
-        """A digest of the task and of what was read: all that a review depends on.
+        """Return a digest of the options and the input, which together determine the result.
 
         >>> Task().fingerprint(["a"]) == Task(fail_on=FailOn.NEVER).fingerprint(["a"])
         False

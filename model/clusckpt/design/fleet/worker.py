@@ -1,7 +1,7 @@
-"""The review of one cluster of a fleet, in whatever process it is carried out.
+"""Review one cluster of a fleet, in the main process or in a worker.
 
-Whatever comes of a cluster is an answer, and so is an input that breaks the review itself: the
-other clusters do not depend on it.
+Every outcome becomes a result row, including an internal error, so that one cluster cannot affect
+the others.
 """
 
 import ctypes
@@ -21,25 +21,25 @@ from clusckpt.importers.detection import facts_of
 from clusckpt.importers.facts import Facts
 
 _ONE_AT_A_TIME = Lock()
-"""A worker of Dask has several threads, and z3, which finds repairs, can be used by one only."""
+"""A Dask worker has several threads, but only one at a time may use z3, which finds repairs."""
 
 
 def review_cluster(cluster: ClusterFiles, task: Task) -> Reviewed:
-    """Review one cluster of a fleet; whatever goes wrong is in the answer."""
+    """Review one cluster. Errors are reported in the result."""
     with _ONE_AT_A_TIME:
         return _reviewed(cluster, task)
 
 
 class TooLate(BaseException):
-    """The time of a review is over; no `except Exception` on its way may keep it."""
+    """A review timed out. This is a `BaseException` so that `except Exception` lets it pass."""
 
 
 @contextmanager
 def at_most(seconds: float) -> Iterator[None]:
-    """End what this thread does after so many seconds, by an exception wherever it is then.
+    """Interrupt the current thread with an asynchronous exception after a timeout.
 
     Raises:
-        TooLate: it took longer.
+        TooLate: the block did not finish in time.
     """
     thread, late = ctypes.c_ulong(get_ident()), ctypes.py_object(TooLate)
     timer = Timer(seconds, ctypes.pythonapi.PyThreadState_SetAsyncExc, (thread, late))
@@ -47,18 +47,18 @@ def at_most(seconds: float) -> Iterator[None]:
     try:
         yield
     finally:
-        # Once the timer has ended, the exception has come or never will.
+        # Once the timer thread has ended, the exception has been raised or never will be.
         timer.cancel()
         timer.join()
 
 
 def review_elsewhere(cluster: ClusterFiles, task: Task, timeout_s: float) -> Reviewed:
-    """Review a cluster that another machine has sent, within a time that begins now.
+    """Review a cluster on a Dask worker, with a time limit that starts with the review.
 
-    A thread of a Dask worker cannot be ended from outside, and would hold up all that wait for it.
+    A Dask worker thread cannot be killed from outside, and would block all threads waiting for it.
 
     Raises:
-        RuntimeError: clusckpt has another version there, and might come to something else.
+        RuntimeError: the worker has a different version of clusckpt, so its results could differ.
     """
     if task.version != VERSION:
         message = f"the worker has clusckpt {VERSION}, but the client has clusckpt {task.version}"
@@ -90,10 +90,10 @@ def _reviewed(cluster: ClusterFiles, task: Task) -> Reviewed:
 
 
 def _given(cluster: ClusterFiles) -> ReviewInput:
-    """The design that the files of a cluster describe, with those that say nothing of it.
+    """Merge the files of a cluster into one design, and record those that are unusable.
 
     Raises:
-        UnusableInput: none of them says anything, or they are about different clusters.
+        UnusableInput: no file is usable, or the files describe different clusters.
     """
     facts: dict[str, Facts] = {}
     refused = [*cluster.refused]

@@ -1,10 +1,9 @@
-"""Repairs of a design: the fewest changes after which nothing is in conflict any more.
+"""Propose the smallest set of changes that removes the conflicts of a design.
 
-Two kinds of change repair a conflict: another name for a checkpointed key, which is what the page
-advises, and a node less among the possible owners. `repair_design` chooses them, makes them, and
-analyses the repaired design again. `planning` orders the steps, and `verification` replays them on
-the reference model; a repair that fails there is refused. `replay_witness` runs the witness of a
-conflict once more, on the repaired design. Start by reading `repair`.
+A repair either renames a checkpointed key, as Microsoft's "Checkpointing" page advises, or removes
+nodes from possible owners. `repair_design` chooses the changes, applies them and analyses the
+result again. `planning` orders the steps, and `verification` replays them on the reference model; a
+repair that fails the replay is rejected. Start with `repair`.
 """
 
 from clusckpt.design.repairs.changes import NarrowedOwners, RenamedRoot

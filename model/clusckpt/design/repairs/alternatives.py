@@ -1,4 +1,4 @@
-"""What else can be done where a key has to keep its name: each choice with what it does not do."""
+"""Describe the alternatives, and their limits, when a shared key cannot be renamed."""
 
 from collections.abc import Iterable, Iterator
 from typing import Final
@@ -7,15 +7,15 @@ from clusckpt.design.collisions import Cause
 from clusckpt.design.repairs.changes import NODES_LEFT
 
 MOST_NAMES: Final = 4
-"""No more groups are named in a sentence; of more, their number says enough."""
+"""The maximum number of names in a sentence; a longer list is shown as a count."""
 
 
 def choices(cause: Cause, *, parted: bool = False) -> Iterator[str]:
-    """The choices for resources that go on sharing a key, the safest first.
+    """Yield the options for resources that continue to share a key, safest first.
 
     Args:
-        cause: where they meet.
-        parted: whether shorter lists of possible owners are proposed already.
+        cause: the conflicts to address.
+        parted: whether restricted possible owners are already proposed.
     """
     groups = dict.fromkeys(
         entry.group for one in cause.conflicts for entry in (one.first, one.second)
@@ -51,7 +51,7 @@ def choices(cause: Cause, *, parted: bool = False) -> Iterator[str]:
 
 
 def named(names: Iterable[str], kind: str) -> str:
-    """Names in a sentence, or how many of a kind there are.
+    """Join names for a sentence, or return their count if there are too many.
 
     >>> named(["A", "B", "C"], "groups"), named("ABCDE", "groups")
     ('A, B and C', 'the 5 groups')

@@ -1,11 +1,10 @@
-"""The two changes that a repair makes, and the fewest of them that end every conflict.
+"""The two kinds of change that a repair makes, and the search for a minimal set of them.
 
-This is a weighted minimum hitting set, which z3 solves to the optimum. Its effort is bounded by a
-count of steps and not by a clock, so that the same design gets the same repair on every machine.
+The search is a weighted minimum hitting set problem, which z3 solves exactly. It is limited by a
+step count, not by time, so that a design gets the same repair on every machine.
 
-A group moves as one, so a node that one of its resources cannot use is lost to the whole group. As
-few nodes as possible are taken from groups. Every group keeps two, for without a second node it
-would not survive the failure of the first.
+A group moves as a unit, so removing a node from one resource removes it from the whole group. A
+repair removes as few nodes as possible and leaves each group two, so that it can still fail over.
 """
 
 from collections.abc import Collection, Hashable, Iterable, Iterator, Mapping, Sequence
@@ -23,7 +22,7 @@ from clusckpt_spec.formats.cluster import Cluster, Resource, View
 
 @dataclass(frozen=True, slots=True)
 class RenamedRoot:
-    """A checkpoint of a resource under the name that it has now, and under a new one."""
+    """A checkpoint of a resource with its current and proposed names."""
 
     resource: str
     before: str
@@ -34,7 +33,7 @@ class RenamedRoot:
 
 @dataclass(frozen=True, slots=True)
 class NarrowedOwners:
-    """The possible owners of a resource now, and those that are left to it."""
+    """The current and proposed possible owners of a resource."""
 
     resource: str
     group: str
@@ -47,7 +46,7 @@ def changed_cluster(
     renamed: Iterable[RenamedRoot] = (),
     narrowed: Iterable[NarrowedOwners] = (),
 ) -> Cluster:
-    """The design with its changes."""
+    """Return the design with the changes applied."""
     names: dict[Folded, dict[str, str]] = {}
     for one in renamed:
         names.setdefault(fold(one.resource), {})[one.before] = one.after
@@ -79,10 +78,10 @@ def _with_owners(resource: Resource, owners: tuple[str, ...] | None) -> Resource
 Change = TypeVar("Change", bound=Hashable)
 
 MOST_STEPS = 20_000_000
-"""The effort that is spent, in the solver's own count: a few seconds."""
+"""The z3 resource limit (`rlimit`), which corresponds to a few seconds."""
 
 FEWER_FIRST = 1_000_000
-"""How much more one change weighs than any order of preference among changes."""
+"""The factor that makes one unit of cost outweigh the tie-breaking order of changes."""
 
 
 def fewest(
@@ -91,16 +90,16 @@ def fewest(
     limits: Sequence[tuple[Collection[Change], int]] = (),
     most_steps: int = MOST_STEPS,
 ) -> frozenset[Change] | None:
-    """The cheapest set of changes; of equally cheap ones, that of the changes named last.
+    """Return the cheapest set of changes that meets all demands. Ties favour later changes.
 
     Args:
-        demands: what has to be met: of each, all changes of at least one alternative.
-        costs: what each change costs, in the order in which it is best left out.
-        limits: of so many of some changes at most that many can be made.
-        most_steps: the effort after which the solver gives up.
+        demands: lists of alternatives; a demand is met by all changes of one alternative.
+        costs: the cost of each change, least preferred first.
+        limits: pairs of a set of changes and the maximum number of them that may be made.
+        most_steps: the resource limit of the solver.
 
     Returns:
-        The changes; None if there is no such set, or none was proved to be the cheapest.
+        The changes, or None if no set exists or none was proved to be the cheapest.
 
     >>> sorted(fewest([[{"a"}, {"b"}], [{"b"}, {"c"}]], {"a": 1, "b": 1, "c": 1}))
     ['b']
@@ -117,7 +116,7 @@ def fewest(
 
     from clusckpt_spec.system.solver import solved
 
-    # What was solved before leaves traces in a context, and other choices among the cheapest.
+    # Use a fresh context: earlier solving affects which of the cheapest solutions z3 picks.
     context = z3.Context()
     solver = z3.Optimize(ctx=context)
     solver.set("rlimit", most_steps)
@@ -135,21 +134,21 @@ def fewest(
 
 
 Withdrawal = tuple[Folded, Folded]
-"""A group, and a node that it cannot use any more."""
+"""A group and a node that it may no longer use."""
 
 NODES_LEFT = 2
-"""The fewest nodes that a group keeps."""
+"""The minimum number of nodes that a group keeps."""
 
 OWNER_COST = 3
-"""What it costs to take away the node where the group is now, so that it has to move first."""
+"""The cost of removing a group's current owner, which forces a move. Other nodes cost 1."""
 
 
 def narrower_owners(
     cluster: Cluster, conflicts: Iterable[Conflict]
 ) -> tuple[NarrowedOwners, ...] | None:
-    """The lists that keep the resources of every conflict apart; None if none do or are found.
+    """Return possible owners that separate every conflict, or None if none are found.
 
-    Where a group can go that is not known, a shorter list may not keep another one away from it.
+    The hosts of all involved groups must be known; otherwise a shorter list may not separate them.
     """
     conflicts, hosts = list(conflicts), hosts_of_groups(cluster)
     groups = {fold(entry.group) for one in conflicts for entry in (one.first, one.second)}
@@ -170,7 +169,7 @@ def narrower_owners(
 def _limits(
     cluster: Cluster, conflicts: Iterable[Conflict], every: Iterable[Withdrawal]
 ) -> Iterator[tuple[list[Withdrawal], int]]:
-    """How many nodes a group can lose, by where it can move and by the lists of its resources."""
+    """Yield how many nodes each group can lose, given its hosts and each resource's owners."""
     touched = {name for conflict in conflicts for name in conflict.resources}
     lists = [(group, hosts.at_least) for group, hosts in hosts_of_groups(cluster).items()]
     lists += [
@@ -187,7 +186,7 @@ def _limits(
 def _narrowed(
     cluster: Cluster, conflicts: Iterable[Conflict], withdrawn: frozenset[Withdrawal]
 ) -> Iterable[NarrowedOwners]:
-    """The shorter list of each resource in conflict whose group lost a node."""
+    """Yield the new possible owners of each conflicting resource whose group loses a node."""
     touched = {name for conflict in conflicts for name in conflict.resources}
     for resource in cluster.resources:
         owners, group = resource.possible_owners or (), fold(resource.group)

@@ -1,18 +1,17 @@
-r"""New names for checkpoints: under none of them can a resource meet another one.
+r"""Choose new checkpoint names that overlap no root of another resource.
 
-A key gets a new name at the level where it meets a root of another resource, and a name that no
-root of the design has at that place: so nothing of another resource lies at it or below it. Some
-levels cannot have another name: a key directly below HKEY_LOCAL_MACHINE cannot be created (win32
-winreg/RegCreateKeyEx), and some keys are looked for under the name that they have (`fixed_keys`).
+Microsoft's "Checkpointing" page gives this repair: "One solution to this problem is to give the
+checkpointed keys different names on different nodes". As few checkpoints as possible are renamed;
+ties favour renaming the resources that sort last.
 
-The page names the repair: "One solution to this problem is to give the checkpointed keys different
-names on different nodes". As few checkpoints as possible get another name, and of equally many
-those of the resources that come last. A resource's own name is appended at the level where its root
-meets another resource's: `Software\X` becomes `Software\X (SQL Server (B))`, and below a root
-`Software\X` of another resource `Software\X\Y` becomes `Software\X (SQL Server (B))\Y`.
+The resource name is appended to the path component at which the roots meet: `Software\X` becomes
+`Software\X (SQL Server (B))`. If another resource has `Software\X`, then `Software\X\Y` becomes
+`Software\X (SQL Server (B))\Y`. No other root lies at or under the new key.
 
-Repairs and advice both follow this table. Of a key that is not in it nobody here knows whether its
-application can use another one: there the application's own change is a condition of the repair.
+Some keys cannot be renamed. A key cannot be created directly under HKEY_LOCAL_MACHINE (win32
+winreg/RegCreateKeyEx), and programs expect the names in `FIXED_KEYS`, which repairs and advice both
+use. For any other key it is unknown whether the application can use a new name, so reconfiguring
+the application is a precondition of the repair.
 """
 
 import hashlib
@@ -49,7 +48,7 @@ _CONTROL_SET = re.compile("CONTROLSET[0-9]{3}")
 
 @dataclass(frozen=True, slots=True)
 class FixedKey:
-    """A key, what looks for it and for all below it, and where that is published."""
+    """A key that cannot be renamed, the program that reads its tree, and the published source."""
 
     key: str
     reader: str
@@ -96,13 +95,13 @@ FIXED_KEYS: Final = (
         for name in ("Classes", "Clients", "Policies", "RegisteredApplications")
     ),
 )
-"""The keys, those of a product before those of Windows above them."""
+"""Keys that cannot be renamed. Product keys come before the Windows keys that contain them."""
 
 _PATHS: Final = tuple((fold_path(tuple(one.key.split(SEPARATOR))), one) for one in FIXED_KEYS)
 
 
 def why_fixed(root: FoldedPath) -> str:
-    """Why a root cannot have another name; empty if nothing here says so.
+    """Return why a root cannot be renamed, or an empty string if no reason is known.
 
     >>> why_fixed(("SOFTWARE", "MICROSOFT", "MSMQ", "PARAMETERS"))
     'Message Queuing expects this name (KB310327)'
@@ -118,7 +117,7 @@ def why_fixed(root: FoldedPath) -> str:
 
 
 def _under_one_name(key: FoldedPath) -> FoldedPath:
-    """The same key in the native view and in the control set in use."""
+    """Return the corresponding key in the native view and the current control set."""
     if key[:2] == fold_path(("Software", ALTERNATE)):
         return (key[0], *key[2:])
     if key[:1] == fold_path(("System",)) and _CONTROL_SET.fullmatch("".join(key[1:2])):
@@ -127,14 +126,14 @@ def _under_one_name(key: FoldedPath) -> FoldedPath:
 
 
 class FixedName(Exception):
-    """A root cannot have another name."""
+    """A root cannot be renamed."""
 
 
 class NewNames:
-    """The names that a design has, and those that have been given on top of them."""
+    """Allocates checkpoint names that differ from existing and previously allocated names."""
 
     def __init__(self, cluster: Cluster) -> None:
-        """Take the names of every checkpoint of the design."""
+        """Index the existing checkpoints of the design."""
         self._platform = cluster.platform
         self._keys = sorted(
             compared_root(entry, cluster.platform)
@@ -150,15 +149,15 @@ class NewNames:
         self._given: dict[Folded, set[Folded]] = {}
 
     def renamed(self, resource: Resource, entry: Entry, met: Iterable[Root]) -> str:
-        """What a checkpoint of a resource is called from now on.
+        """Allocate and return a new name for a checkpoint.
 
         Args:
             resource: the resource.
             entry: its checkpoint.
-            met: the roots of other resources that it must get away from.
+            met: the roots of other resources that the new name must not overlap.
 
         Raises:
-            FixedName: there is no name that would do.
+            FixedName: the checkpoint cannot be renamed.
         """
         if isinstance(entry, str):
             return self._renamed_container(resource.name, entry)
@@ -170,7 +169,7 @@ class NewNames:
     def _renamed_key(
         self, resource: Resource, checkpoint: Checkpoint, level: int, view: View
     ) -> str:
-        """The first name at a level that is nobody else's; `given` lacks what the view adds."""
+        """Return the first free name at a level of the canonical path, which includes the view."""
         given = parse_path(checkpoint.given)
         at = level - (len(checkpoint.root) - len(given))
         owner = fold(resource.name)
@@ -188,14 +187,14 @@ class NewNames:
         return after
 
     def _reached(self, place: str) -> bool:
-        """Whether a root is at a place or lies under it."""
+        """Return whether any root is at or under a path."""
         at, below = (bisect_left(self._keys, text) for text in (place, place + SEPARATOR))
         return self._keys[at : at + 1] == [place] or any(
             key.startswith(place + SEPARATOR) for key in self._keys[below : below + 1]
         )
 
     def _renamed_container(self, resource: str, given: str) -> str:
-        """The first container name that nobody has under any provider of the type (A20)."""
+        """Return the first container name that is unused under every provider of its type (A20)."""
         if given.startswith(f"{TYPE_NOT_SHOWN}{SEPARATOR}"):
             message = (
                 f"{given} of {resource} cannot be renamed: the input does not show its provider "
@@ -212,7 +211,7 @@ class NewNames:
 
 
 def variants(name: str, resource: str) -> Iterator[str]:
-    r"""A name with the resource's name after it, then numbered; never longer than names can be.
+    r"""Yield the name with a resource suffix, then numbered, within the key name length limit.
 
     >>> endless = variants("X", "SQL Server\\B")
     >>> next(endless), next(endless)
@@ -228,7 +227,7 @@ def variants(name: str, resource: str) -> Iterator[str]:
 
 
 def _refuse_fixed_name(resource: str, root: Path, level: int) -> None:
-    """Refuse a new name for a root that would change it at a level."""
+    """Raise `CannotRename` if the root's path cannot be changed at this level."""
     for place in (root, root[: level + 1]):
         if reason := why_fixed(fold_path(place)):
             message = f"{join_path(place)} of {resource} cannot be renamed: {reason}"
@@ -247,19 +246,19 @@ def _type_and_key(given: str) -> tuple[str, str]:
 
 
 Holding = tuple[Folded, Root]
-"""A resource and a root that it has."""
+"""A resource and one of its roots."""
 
 Escapes = Mapping[Holding, AbstractSet[Root]]
-"""The roots that get another name, each with the roots that it must get away from."""
+"""The roots to rename, each with the roots that it must no longer overlap."""
 
 
 def renames(
     cause: Cause, resources: Mapping[Folded, Resource], names: NewNames, platform: Platform
 ) -> tuple[tuple[RenamedRoot, ...], bool]:
-    """The new names that end every conflict of a cause, and whether fewer are proved not to do.
+    """Return renames that remove all conflicts of a cause, and whether they are proved minimal.
 
     Raises:
-        FixedName: a root that would need another name cannot have one.
+        FixedName: a root that must be renamed cannot be.
     """
     found = _fewest(cause)
     escapes = _in_turn(cause) if found is None else found
@@ -281,9 +280,9 @@ def _renamed(resource: str, entry: Entry, after: str) -> RenamedRoot:
 
 
 def _fewest(cause: Cause) -> Escapes | None:
-    """The fewest roots that every conflict has one of; None if that cannot be told.
+    """Return a minimum set of roots that hits every conflict, or None if it cannot be computed.
 
-    Of a crowd not every conflict is listed, and what meets those that are may be too few.
+    For a very large cause, not all conflicts are listed, so hitting the listed ones is not enough.
     """
     if len(cause.resources) ** 2 > MOST_PAIRS:
         return None
@@ -300,7 +299,7 @@ def _fewest(cause: Cause) -> Escapes | None:
 
 
 def _in_turn(cause: Cause) -> Escapes:
-    """One resource after the other, as long as a root that overlaps still has its old name."""
+    """Go through the resources, and rename each root that still overlaps one not yet renamed."""
     standing: dict[Root, set[Folded]] = {}
     for conflict in cause.conflicts:
         for name, root in map(_holding, (conflict.first, conflict.second)):

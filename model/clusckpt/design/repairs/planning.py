@@ -1,12 +1,13 @@
-r"""The plan that carries out a repair, in an order in which no data are lost.
+"""Order the steps of a repair so that no data is lost.
 
-While a resource has a checkpoint, whatever is changed offline is overwritten at its next online. So
-the data are copied while nobody writes them, the application comes to use the copy, and the new
-checkpoint takes its first copy of that. The script that `--format powershell` writes makes the same
-changes, and checks and saves before.
+A change made to a checkpointed key while its resource is offline is overwritten when the resource
+comes online. So the plan copies the data while nothing writes it, points the application at the
+copy, and adds a checkpoint that captures the copy. The script from `--format powershell` makes the
+same changes, after checks and backups.
 
-Where two colliding resources are on one node, the key holds the data of only one of them, and no
-design shows whose. The plan then has a person check the data, at a point where a correction lasts.
+If two colliding resources are on one node, the key holds the data of only one of them, and the
+design does not show which. The plan then asks the operator to check the data, at a point where a
+correction will persist.
 """
 
 from collections.abc import Hashable, Iterable, Iterator, Mapping, Sequence
@@ -27,7 +28,7 @@ from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
 from clusckpt_spec.register import RuleID
 
 ScopedStep = tuple[Hashable, Step]
-"""A step and its scope, which says the replay of which conflicts includes it: see `scopes`."""
+"""A step and its scope, which selects the conflicts whose replay includes it (see `scopes`)."""
 
 
 def scopes(conflict: Conflict) -> set[Hashable]:
@@ -44,7 +45,7 @@ def scopes(conflict: Conflict) -> set[Hashable]:
 
 
 class Layout:
-    """Lookups in a design, built once for all of its repairs."""
+    """Lookup tables for a design, built once for all of its repairs."""
 
     def __init__(self, cluster: Cluster) -> None:
         """Index the resources of a design."""
@@ -85,7 +86,7 @@ class Layout:
 
 @dataclass(frozen=True, slots=True)
 class Data:
-    """What one resource of a conflict keeps at the contested key, before and after a repair.
+    """Where one resource of a conflict keeps its contested data, before and after a repair.
 
     `renamed` has two entries if the resource lists the root under two names.
     """
@@ -147,7 +148,7 @@ def renaming_plan(
 
 
 def _doubtful_data(layout: Layout, renames: Renames, conflicts: Iterable[Conflict]) -> list[Data]:
-    """The data that the restore of another resource on the same node may have replaced."""
+    """Return the data that a restore for another resource on the same node may have overwritten."""
     found = {
         _scope_of(data): data
         for conflict in conflicts
@@ -213,7 +214,7 @@ def _rename(
 
 
 def _new_data(layout: Layout, change: RenamedRoot) -> Iterator[Step]:
-    """What has to exist before the new checkpoint can be added."""
+    """Yield the steps that create the key or container for the new checkpoint."""
     resource, owner = literal(change.resource), OwnerOf(change.resource)
     if change.kind is CheckpointKind.CRYPTO:
         container = literal(change.after.split(SEPARATOR, 2)[2])
@@ -273,7 +274,7 @@ def _new_checkpoint(layout: Layout, change: RenamedRoot) -> Iterator[Step]:
 
 
 def _check(data: Data, when: str) -> Step:
-    """The step in which a person puts the resource's own data in place."""
+    """Return the step in which the operator verifies or corrects the resource's data."""
     resource, owner = data.entry.resource, OwnerOf(data.entry.resource)
     doubt = (
         "If two of the resources are on the same node, that node holds the data of only one. The "
@@ -338,7 +339,7 @@ def narrowing_plan(
 def _moves(
     layout: Layout, narrowed: Iterable[NarrowedOwners], conflicts: Sequence[Conflict]
 ) -> Iterator[ScopedStep]:
-    """Move first the groups that have a free node: arriving beside a rival overwrites its key."""
+    """Yield the moves, groups with a free node first: joining a rival overwrites its key."""
     places = placement(layout, conflicts)
     kept: dict[str, list[str]] = {}
     for change in narrowed:

@@ -1,4 +1,4 @@
-"""The repair of a whole design, cause by cause, analysed again, with what it costs."""
+"""Repair each cause of a design, check the result by a second analysis, and describe the impact."""
 
 from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass, field, replace
@@ -33,25 +33,24 @@ NO_OWNERS = (
 OWNERS_NOT_KNOWN = "the possible owners cannot be restricted, because they are unknown"
 
 MOST_TRIED = 50
-"""The most causes that are tried one by one, if no choice of owners ends all of them."""
+"""Limit on the causes tried one at a time when no choice of owners repairs all of them."""
 
 
 class Means(StrEnum):
-    """What a repair may change first; the other is tried where that cannot help."""
+    """The kind of change to try first. The other kind is the fallback."""
 
     NAMES = "names"
-    """The names of checkpointed keys and containers."""
+    """Rename checkpointed keys and containers."""
     OWNERS = "owners"
-    """The possible owners of resources."""
+    """Restrict the possible owners of resources."""
 
 
 @dataclass(frozen=True, slots=True)
 class Repair:
-    """What ends every conflict of one cause, or in `refusal` why nothing does.
+    """The changes that remove all conflicts of one cause, or the `refusal` that says why none do.
 
-    `fewest` tells whether fewer changes of this kind are proved not to do. `choices` say what else
-    can be done where a key has to keep its name. `plan` carries the changes out, and is verified by
-    replay.
+    `fewest` is true if the changes are proved minimal for their kind. `choices` lists alternatives
+    when a key cannot be renamed. `plan` carries out the changes and is verified by replay.
     """
 
     renamed: tuple[RenamedRoot, ...] = ()
@@ -65,13 +64,13 @@ class Repair:
 def repair_design(
     cluster: Cluster, analysis: Analysis, means: Means = Means.NAMES
 ) -> tuple[Repair, ...]:
-    """A repair for each cause, in their order; each repairs its cause by itself.
+    """Return one repair per cause, in order. Each repair works independently of the others.
 
-    A new name costs 1, whatever the length of the path; so does a node less for a group, or 3 if
-    the group is there now and has to move first. The cheapest repair of the chosen means is taken.
+    The cheapest repair of the chosen strategy is used. A rename costs 1. Removing a node from a
+    group costs 1, or 3 if the group is on that node and has to move first.
 
     Raises:
-        ModelBug: the analysis of the repaired design finds a conflict of a repaired cause.
+        ModelBug: a repaired cause still has a conflict in the second analysis.
     """
     first, second = (_by_names, _by_owners) if means is Means.NAMES else (_by_owners, _by_names)
     if not analysis.causes:
@@ -89,7 +88,7 @@ def repair_design(
 
 
 def repaired_cluster(cluster: Cluster, repairs: Iterable[Repair]) -> Cluster:
-    """The design with everything that some repairs change."""
+    """Return the design with the repairs applied."""
     chosen = list(repairs)
     return changed_cluster(
         cluster,
@@ -101,7 +100,7 @@ def repaired_cluster(cluster: Cluster, repairs: Iterable[Repair]) -> Cluster:
 def _with_plans(
     cluster: Cluster, causes: Sequence[Cause], repairs: Sequence[Repair]
 ) -> list[Repair]:
-    """Give each repair its plan, or refuse it if the replay of the plan fails."""
+    """Attach a plan to each repair, or reject the repair if the replay of its plan fails."""
     layout = Layout(cluster)
 
     def planned(cause: Cause, repair: Repair) -> Repair:
@@ -134,7 +133,7 @@ def _by_names(cluster: Cluster, causes: Iterable[Cause]) -> list[Repair]:
 
 
 def _by_owners(cluster: Cluster, causes: Iterable[Cause]) -> list[Repair]:
-    """One choice of owners for all causes that groups connect: one list may part several."""
+    """Solve causes that share groups together, because one restriction can repair several."""
     causes = list(causes)
     groups = [_groups(one) for one in causes]
     repairs = [Repair(refusal=NO_OWNERS)] * len(causes)
@@ -152,7 +151,7 @@ def _groups(cause: Cause) -> list[Folded]:
 
 
 def _parted(cluster: Cluster, causes: list[Cause]) -> Iterator[Repair]:
-    """Part the resources of all causes or, if that cannot be, of as many as can be in turn."""
+    """Separate the resources of all causes at once or, failing that, of as many as possible."""
     parted, narrowed = causes, _narrowed(cluster, causes)
     if narrowed is None:
         parted, narrowed = [], ()
@@ -175,7 +174,7 @@ def _narrowed(cluster: Cluster, causes: Iterable[Cause]) -> tuple[NarrowedOwners
 
 
 def _check(cluster: Cluster, causes: Iterable[Cause], repairs: Iterable[Repair]) -> None:
-    """Analyse the repaired design again: only what was refused may be left."""
+    """Analyse the repaired design again. Only causes without a repair may still have conflicts."""
     refused = [
         frozenset(cause.resources)
         for cause, one in zip(causes, repairs, strict=True)
@@ -197,11 +196,11 @@ _BY_HAND: Final = {
         "data that was encrypted with the old keys."
     ),
 }
-"""What no script can do."""
+"""The work that a script cannot do, by checkpoint kind."""
 
 
 def costs(cluster: Cluster, repair: Repair) -> Iterator[str]:
-    """The costs of a repair as sentences, for whoever decides when it is made."""
+    """Yield sentences that describe the impact of a repair, for planning the maintenance."""
     down = {fold(one.resource): one.resource for one in repair.renamed}
     if down:
         yield _offline(cluster, down)
@@ -218,7 +217,7 @@ def costs(cluster: Cluster, repair: Repair) -> Iterator[str]:
 
 
 def _offline(cluster: Cluster, down: dict[Folded, str]) -> str:
-    """What goes offline, with all that the design says to need it."""
+    """Describe which resources go offline, including their dependents."""
     needs = needs_of_resources(cluster)
     needing = [
         one.name

@@ -1,8 +1,8 @@
-"""The witness of a conflict once more, on the repaired design: now nothing is lost.
+"""Replay the witness of a conflict on the repaired design, and check that it loses no data.
 
-The same things happen in the same order, and each resource writes where its own checkpoint is now.
-A group starts where it still can be, and a move to a node that is no possible owner any more is
-refused, as it would be on a cluster.
+The events and their order are the same, but each resource writes to its new checkpoint. Each group
+starts on a node that can still host it, and a move to a removed owner is refused, as it would be on
+a cluster.
 """
 
 from collections.abc import Iterable
@@ -30,16 +30,16 @@ _ONLINE = state_label(ResourceState.ONLINE)
 def replay_witness(
     cluster: Cluster, conflict: Conflict, repaired: Cluster, rules: Rulebook = MSCS_PAGE_RULES
 ) -> None:
-    """Execute what happened in the witness of a conflict on the repaired design.
+    """Run the witness schedule of a conflict on the repaired design.
 
     Args:
         cluster: the design in which the conflict was found.
         conflict: the conflict.
         repaired: the design with the repair.
-        rules: the rulebook, which carries the reading.
+        rules: the rules of the selected reading.
 
     Raises:
-        ModelBug: a resource is online with data that are not its own.
+        ModelBug: a resource ends up online with data that is not its own.
     """
     roles = _in_repaired(cast(cluster, conflict), cluster, repaired)
     states = {initial_state(opening(repaired, roles))}
@@ -54,7 +54,7 @@ def replay_witness(
 
 
 def _in_repaired(roles: Roles, cluster: Cluster, repaired: Cluster) -> Roles:
-    """The same parts, with the names and on the nodes that the repaired design allows."""
+    """Adapt the roles to the names and nodes of the repaired design."""
     replaced = _now(roles.replaced, cluster, repaired)
     replacing = _now(roles.replacing, cluster, repaired)
     node = _still(roles.node, replaced, repaired)
@@ -65,7 +65,7 @@ def _in_repaired(roles: Roles, cluster: Cluster, repaired: Cluster) -> Roles:
 
 
 def _now(entry: CheckpointedRoot, cluster: Cluster, repaired: Cluster) -> CheckpointedRoot:
-    """The same checkpoint in the repaired design, which lists it at the same place."""
+    """Return the checkpoint at the same list position in the repaired design."""
     place = next(at for at, one in enumerate(cluster.resources) if one.name == entry.resource)
     names = [
         checkpointed_root(cluster.resources[place], one, cluster.platform).checkpoint
@@ -77,14 +77,14 @@ def _now(entry: CheckpointedRoot, cluster: Cluster, repaired: Cluster) -> Checkp
 
 
 def _still(node: str, entry: CheckpointedRoot, repaired: Cluster) -> str:
-    """A node, or the first that can host the resource if this one no longer can."""
+    """Return the node if it can still host the resource, otherwise the first node that can."""
     hosts = hosts_of_resources(repaired)[fold(entry.resource)].at_least
     every = [name for name in repaired.nodes if fold(name) in hosts]
     return node if fold(node) in hosts else every[0]
 
 
 def _at_own_key(event: AnyEvent, roles: Roles) -> AnyEvent:
-    """A write of one of the two, where its own checkpoint is."""
+    """Redirect a write to the writing resource's own checkpoint."""
     if not isinstance(event, RegSetValueEx):
         return event
     by = next(one for one in (roles.replaced, roles.replacing) if left_by(one) == event.value)
@@ -94,7 +94,7 @@ def _at_own_key(event: AnyEvent, roles: Roles) -> AnyEvent:
 def _after(
     states: Iterable[ClusterState], event: AnyEvent, rules: Rulebook
 ) -> Iterable[ClusterState]:
-    """What can be there after an event that succeeds, or is refused."""
+    """Yield the states in which an event has succeeded, or else those in which it has failed."""
     for state in states:
         outcomes = step(state, event, rules)
         done = [one.state for one in outcomes if one.status is Status.ERROR_SUCCESS]
@@ -102,7 +102,7 @@ def _after(
 
 
 def _is_lost(state: ClusterState, roles: Roles) -> bool:
-    """Whether the replaced resource is online, and what is at its root is not what it left."""
+    """Return whether the overwritten resource is online without its own data at its root."""
     now = seen(state, roles)
     registry = roles.key.root.kind is CheckpointKind.REGISTRY
     there = now[Part.REGISTRY if registry else Part.CONTAINER, roles.node]

@@ -1,10 +1,10 @@
-"""Verify the plan of a repair by replay on the reference model, conflict by conflict.
+"""Verify the plan of a repair by replay on the reference model, one conflict at a time.
 
-Each replay has the two resources of one conflict with their two roots, the resources that depend on
-them, and the steps of the plan that act on these. All start online. After the plan, the replay
-tries to make the two collide again. Conflicts that differ only in names are replayed once.
+Each replay has the two resources of a conflict, their two roots, their dependents, and the plan
+steps that act on these. All resources start online. After the plan, the replay tries to make the
+two collide again. Conflicts that differ only in names are replayed once.
 
-A step that a person does is replayed as if done right: a check of the data writes the right data.
+Manual steps are assumed to be done correctly: a check of the data writes the correct data.
 """
 
 from collections.abc import Hashable, Iterator, Mapping, Sequence
@@ -36,12 +36,14 @@ from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
 from clusckpt_spec.formats.values import WrittenTree
 
 _NODES: Final = ("N1", "N2")
-"""The nodes on which new names are verified: these must work wherever the groups can go."""
+"""The nodes on which renames are verified. A rename must work wherever the groups can go."""
 
 
 MAX_DEPENDENTS: Final = 8
-"""The dependents of a resource that are replayed, the nearest first. The plan starts the others in
-the same way, and the time of a replay grows with the cube of their number."""
+"""Limit on the dependents of a resource that are replayed, nearest first.
+
+The plan starts the others in the same way, and replay time is cubic in their number.
+"""
 
 _NOT_NAMES: Final = frozenset({"code", "view", "platform"})
 
@@ -93,7 +95,7 @@ def violation(
 
 
 def _within(cluster: Cluster, plan: Plan) -> Plan:
-    """The plan without the starts of dependents that are not replayed."""
+    """Return the plan without the steps that start dependents omitted from the replay."""
     names = {resource.name for resource in cluster.resources}
     return tuple(
         step
@@ -104,7 +106,7 @@ def _within(cluster: Cluster, plan: Plan) -> Plan:
 
 
 def _on_two_nodes(layout: Layout, conflict: Conflict, pair: Sequence[Data]) -> list[Cluster]:
-    """The resources of a conflict apart, and together if they may be so now."""
+    """Return clusters with the two resources apart, and together if they may share a node now."""
     groups = {fold(data.entry.group): data.entry.group for data in pair}.values()
     resources = tuple(_resources(layout, pair))
     placements = [_NODES] if conflict.cross_node else []
@@ -121,7 +123,7 @@ def _on_own_nodes(
     plan: Plan,
     places: Mapping[Folded, Folded],
 ) -> Cluster:
-    """The resources of a conflict with their owners, the targets of moves, and where they meet."""
+    """Return a cluster with the current owners, the move targets and up to two shared nodes."""
     owners = {data.entry.group: places[fold(data.entry.group)] for data in pair}
     moves = (step.action for step in plan if isinstance(step.action, events.MoveClusterGroup))
     targets = (fold(move.node) for move in moves if move.node)
@@ -136,7 +138,7 @@ def _on_own_nodes(
 
 
 def _resources(layout: Layout, pair: Sequence[Data]) -> Iterator[Resource]:
-    """The two resources with one checkpoint each, and what goes offline with them."""
+    """Yield the two resources, each with only the contested root, and their dependents."""
     own = {data.entry.resource: data for data in pair}
     offline = {name: layout.dependents(name) for name, data in own.items() if data.renamed}
     names = [*own, *(name for found in offline.values() for name in found[:MAX_DEPENDENTS])]
@@ -161,7 +163,7 @@ def _resources(layout: Layout, pair: Sequence[Data]) -> Iterator[Resource]:
 
 
 def _shape(value: object, numbers: dict[str, int]) -> Hashable:
-    """A value with each name, and each part of a path, replaced by a number."""
+    """Return a value with every name and path component replaced by a number."""
     if isinstance(value, str):
         parts = fold(value).split(SEPARATOR)
         return type(value), *(numbers.setdefault(part, len(numbers)) for part in parts)
@@ -197,10 +199,11 @@ def _goal(data: Data) -> Goal:
 
 
 def _starts(cluster: Cluster, first: Data, last: Data) -> set[ClusterState]:
-    """The states some time after two resources came online, each with its own stored copy.
+    """Return the states after two resources have come online, each with its own stored copy.
 
-    If the two share a node, `last` overwrites the data of `first` there. The other nodes have the
-    data of either from an earlier run, so the last good copy is there, or is the stored one.
+    If they share a node, `last` overwrites the data of `first` there. The other nodes hold data of
+    either resource from an earlier run, so the last good copy is on one of them or is the stored
+    copy.
     """
     state, other = (_initial(cluster, data) for data in (first, last))
     copies = state.copies
@@ -215,7 +218,7 @@ def _starts(cluster: Cluster, first: Data, last: Data) -> set[ClusterState]:
 
 
 def _initial(cluster: Cluster, data: Data) -> ClusterState:
-    """The cluster with the data of one resource on every node."""
+    """Return the initial state with one resource's data on every node."""
     own = left_by(data.entry)
     if data.is_container:
         names = [name for resource in cluster.resources for name in resource.crypto_checkpoints]
@@ -227,10 +230,10 @@ def _initial(cluster: Cluster, data: Data) -> ClusterState:
 
 
 def _collision(pair: tuple[Data, Data]) -> Iterator[Step]:
-    """Steps that lose data if the two still collide: each group goes to the other's node.
+    """Yield moves of each group to the other's node, which lose data if they still collide.
 
-    A renamed resource goes first, because it no longer reads the old key but may still restore it.
-    The moves may be refused: that is what shorter lists of possible owners are for.
+    A renamed resource moves first, because it no longer reads the old key but may still restore it.
+    The moves are optional, because restricted possible owners are meant to refuse them.
     """
     first, second = (data.entry for data in sorted(pair, key=lambda data: not data.renamed))
     for mover, host in ((first, second), (second, first)):

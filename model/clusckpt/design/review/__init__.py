@@ -1,8 +1,10 @@
-"""The review of a cluster design: read it, find what collides, say it so that it can be acted on.
+"""Review one cluster design: read it, find collisions, and report them with repairs.
 
-The one subtle fact: nothing is passed that is not known. What could not be read, and what the
-design does not suffice to decide, is listed and makes the exit status 3. Start with `report`;
-`document` turns a review into `clusckpt-review/1`, and every other form is made from that.
+A review never passes what it does not know. Input that is unreadable or too incomplete to decide a
+result is listed, and gives exit status 3 unless a finding fails the review.
+
+`read_design` reads the files, `review_design` analyses them, and `document_of` converts the result
+to `clusckpt-review/1`, from which `text` and `formats` render every output. Start with `report`.
 """
 
 from clusckpt.design.review.document import document_of

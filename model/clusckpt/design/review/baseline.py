@@ -1,4 +1,4 @@
-"""Known findings: accepted until a day, and then no more."""
+"""Apply a baseline: a list of findings that are accepted until an expiry date."""
 
 from collections.abc import Iterator, Mapping
 from datetime import date
@@ -9,7 +9,7 @@ from clusckpt_spec.formats.review import Acceptance
 
 
 def accepted_on(baseline: Baseline, today: date) -> Mapping[str, Acceptance]:
-    """What a baseline accepts on a day, by fingerprint.
+    """Return the acceptances that are valid on a date, by fingerprint.
 
     >>> entry = Accepted("c2e76f07c10f", "never written", "2027-06-30")
     >>> baseline = Baseline(BASELINE_FORMAT, (entry,))
@@ -24,7 +24,7 @@ def accepted_on(baseline: Baseline, today: date) -> Mapping[str, Acceptance]:
 
 
 def notes_on(baseline: Baseline, review: Review) -> Iterator[str]:
-    """What is to be done about a baseline: entries that ended, and those for what is gone."""
+    """Yield a note for each baseline entry that has expired or matches no finding."""
     found = {one.fingerprint: one.accepted for one in review.every_finding()}
     for one in baseline.accepted:
         if one.fingerprint not in found:

@@ -1,8 +1,8 @@
-"""A review beside an older one: what ended, what is new, what stayed.
+"""Compare a review with an earlier one to find resolved, new and remaining findings.
 
-Findings are compared by their fingerprints. One that is gone has ended only if the new files say
-enough to tell: a resource or a list of checkpoints that is not in them proves nothing. In the same
-way one is new only if the older review could have told it.
+Findings are matched by fingerprint. A missing finding counts as resolved only if the new files are
+complete enough to show that: an absent resource or checkpoint list proves nothing. Likewise, a
+finding counts as new only if the earlier review could have detected it.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
@@ -22,12 +22,12 @@ from clusckpt_spec.formats.review import REVIEW_FORMAT, Earlier, Finding, Review
 
 
 def compared(path: Path, review: Review, document: ReviewDocument) -> Since:
-    """What became of the findings of an older review.
+    """Return what has changed since an earlier review.
 
     Args:
-        path: the older review as JSON, or a file that it can be made from.
+        path: the earlier review as JSON, or a design to review for the comparison.
         review: the new review.
-        document: the same as a document.
+        document: the document of the new review.
 
     Raises:
         UnusableInput: the file cannot be used, or is about another cluster.
@@ -60,7 +60,7 @@ def _older(path: Path, review: Review) -> ReviewDocument:
 
 
 def _left_open(finding: Finding, before: ReviewDocument) -> bool:
-    """Whether the older review did not decide if its resources share a key."""
+    """Return whether the earlier review left it open if these resources collide."""
     resources = _folded(finding.resources)
     return any(
         not one.resources or resources & _folded(one.resources) for one in before.not_known
@@ -85,7 +85,7 @@ def _earlier(
 
 
 def _goes_on(finding: Finding, findings: Iterable[Finding]) -> str:
-    """The new finding in which two of its resources still share one of its roots."""
+    """Return the fingerprint of a new finding with two of the same resources and a common root."""
     resources, roots = _folded(finding.resources), _folded(finding.roots)
     for one in findings:
         if len(resources & _folded(one.resources)) > 1 and roots & _folded(one.roots):
@@ -94,7 +94,7 @@ def _goes_on(finding: Finding, findings: Iterable[Finding]) -> str:
 
 
 def _missing(finding: Finding, cluster: Cluster, resources: Mapping[Folded, Resource]) -> str:
-    """What the new files do not say, though it takes that to call a finding ended."""
+    """Return what the new files lack to show that a finding is resolved, or an empty string."""
     pairs = (*finding.conflicts, *finding.apart)
     lists = {f"{root.kind}_checkpoints" for pair in pairs for root in pair.roots}
     for name in finding.resources:
@@ -107,7 +107,7 @@ def _missing(finding: Finding, cluster: Cluster, resources: Mapping[Folded, Reso
 
 
 def _undecided(finding: Finding, document: ReviewDocument) -> str:
-    """Why it cannot be told whether two of its resources still meet."""
+    """Return why a pair of the finding's resources is now undecided, or an empty string."""
     for one in document.undecided:
         if _folded(root.resource for root in one.roots) <= _folded(finding.resources):
             return f"it is now undecided, because {one.reason}"

@@ -1,4 +1,4 @@
-"""What became of the findings of an older review, in the sentences that every form shares."""
+"""Describe the comparison with an earlier review, for the text and Markdown reports."""
 
 from collections.abc import Iterator
 from typing import Final
@@ -15,7 +15,7 @@ TITLES: Final = {
 
 
 def since(review: ReviewDocument) -> Iterator[tuple[str, list[str]]]:
-    """Each thing that can become of a finding, with the findings of which it did."""
+    """Yield the title and lines for new, resolved, remaining and unknown findings."""
     if review.since is None:
         return
     file = review.since.file
@@ -33,7 +33,7 @@ def _what(one: Finding | Earlier) -> str:
 
 
 def _now(one: Earlier, review: ReviewDocument) -> str:
-    """What is to be said of an older finding beside what became of it."""
+    """Return a suffix with the current severity and fingerprint, or why they are unknown."""
     if one.reason:
         return f": {one.reason}"
     now = next((new for new in review.findings if new.fingerprint == one.now), None)

@@ -1,4 +1,4 @@
-"""Sentences that every form of a review shares."""
+"""Phrases and list formatting shared by all output formats of a review."""
 
 import re
 from collections.abc import Iterable, Sequence
@@ -24,7 +24,7 @@ WHEN: Final[dict[Severity, str]] = {
     "two-failures": "can lose data after two nodes fail",
     "owner-change": "loses no data unless possible owners are changed",
 }
-"""What each severity says of a design."""
+"""The description of each severity."""
 
 
 NOT_CAPTURED: Final = (
@@ -32,7 +32,7 @@ NOT_CAPTURED: Final = (
     "was not, a script may have deleted and recreated the key, and Windows does not monitor the "
     f"new key. {KEEP_THE_KEY}"
 )
-"""Why a node may have what the saved checkpoint has not, and what to do (A45)."""
+"""Why a node can have changes that the stored copy lacks, and what to do (A45)."""
 
 
 NO_COLLISION: Final = "No key collision"
@@ -43,11 +43,11 @@ NO_COLLISION_MEANS: Final = (
 NEXT_FAILOVER: Final = "What the next failover changes"
 
 MOST_NAMES: Final = 8
-"""The most names that are told one by one."""
+"""The maximum number of names that are listed individually."""
 
 
 def counted(number: int, one: str, many: str = "") -> str:
-    """A number of things; `many` is their name where it is not `one` with an s.
+    """Return a number with its noun. The plural defaults to the singular plus "s".
 
     >>> counted(1, "new name"), counted(2, "new name"), counted(2, "key of its own", "own keys")
     ('1 new name', '2 new names', '2 own keys')
@@ -56,7 +56,7 @@ def counted(number: int, one: str, many: str = "") -> str:
 
 
 def not_known_names(review: ReviewDocument) -> tuple[str, ...]:
-    """The resources of which nothing is proved, because the files do not say enough."""
+    """Return the resources for which the input lacks the information to prove anything."""
     return tuple(dict.fromkeys(name for one in review.not_known for name in one.resources))
 
 
@@ -86,7 +86,7 @@ def change_sentence(change: FailoverChange) -> str:
 
 
 def missing_text(one: NotKnown) -> str:
-    """What is missing, and for whom.
+    """Describe missing information and the resources that it affects.
 
     >>> missing_text(NotKnown(("A", "B"), "their lists of checkpoints", ""))
     'A, B: their lists of checkpoints'
@@ -95,7 +95,7 @@ def missing_text(one: NotKnown) -> str:
 
 
 def deciding_lines(review: ReviewDocument) -> tuple[str, ...]:
-    """What to run for what is missing, as lines of PowerShell; none if nothing gets it."""
+    """Return PowerShell lines that collect the missing information, if any command can."""
     asked = [one.command for one in review.not_known] + [one.command for one in review.undecided]
     commands = tuple(dict.fromkeys(filter(None, asked)))
     if not commands:
@@ -109,7 +109,7 @@ def deciding_lines(review: ReviewDocument) -> tuple[str, ...]:
 
 
 def natural(name: str) -> list[tuple[int, str]]:
-    """What names are sorted by for people: a number in them counts as one.
+    """Return a case-insensitive sort key that compares digit sequences as numbers.
 
     >>> sorted(["I10", "i2", "I1"], key=natural)
     ['I1', 'i2', 'I10']
@@ -123,7 +123,7 @@ def natural(name: str) -> list[tuple[int, str]]:
 
 
 def alternatives(names: Iterable[str], word: str = "or") -> str:
-    """Names of which any one will do, or with `and` all of them.
+    """Join names with commas and a final conjunction.
 
     >>> alternatives(["N1"]), alternatives(["N1", "N2", "N3"]), alternatives(["A", "B"], "and")
     ('N1', 'N1, N2 or N3', 'A and B')
@@ -133,7 +133,7 @@ def alternatives(names: Iterable[str], word: str = "or") -> str:
 
 
 def one_of(nodes: Sequence[str]) -> str:
-    """Nodes of which any one will do; of very many, how many there are.
+    """Join nodes with "or", or return their count if there are too many.
 
     >>> one_of(["N1", "N2"]), one_of(["N1"] * 64)
     ('N1 or N2', 'one of 64 nodes')
@@ -142,7 +142,7 @@ def one_of(nodes: Sequence[str]) -> str:
 
 
 def some(names: Sequence[str]) -> str:
-    """Names in a row; of very many the first, and how many more there are.
+    """Join the first `MAX_NAMES` names with commas, and count the rest.
 
     >>> some(["A", "B"]), some("ABCDEFGHIJ")
     ('A, B', 'A, B, C, D, E, F, G, H and 2 more')
@@ -152,7 +152,7 @@ def some(names: Sequence[str]) -> str:
 
 
 def live_when(conflict: Conflict) -> str:
-    """What makes a conflict live: what has to happen for one to replace the other's data."""
+    """Describe what has to happen for one resource to overwrite the other's data."""
     one, other = conflict.resources
     where = one_of(conflict.nodes)
     if not conflict.cross_node:
@@ -165,7 +165,7 @@ def live_when(conflict: Conflict) -> str:
 
 
 def event_text(event: AnyEvent) -> str:
-    """An event on one line, as its call and arguments.
+    """Format an event as a call with its arguments.
 
     >>> from clusckpt_spec.formats.events import OnlineClusterResource
     >>> event_text(OnlineClusterResource("SQL Server (A)"))

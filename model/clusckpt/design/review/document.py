@@ -1,4 +1,4 @@
-"""A review as the document `clusckpt-review/1`, which every form of it is made from."""
+"""Convert a review to the `clusckpt-review/1` document, the source of every output format."""
 
 from collections.abc import Iterable, Iterator
 
@@ -23,7 +23,7 @@ from clusckpt_spec.register import RuleID, rule
 
 
 def seen_in_logs(given: ReviewInput) -> Iterator[Seen]:
-    """What each log says of checkpoints, with what it means."""
+    """Yield the checkpoint problems found in each log, with their explanations."""
     for path, facts in zip(given.files, given.facts, strict=False):
         for one in log_findings(facts.sightings):
             meaning = one.meaning
@@ -32,18 +32,18 @@ def seen_in_logs(given: ReviewInput) -> Iterator[Seen]:
 
 
 MOST_CONFLICTS = 100
-"""The most conflicts of one finding that are listed, the nearest first; the rest is counted."""
+"""Limit on the conflicts listed for one finding, most severe first. The rest are counted."""
 
 MOST_WITNESSES = 100
-"""The most findings whose witnesses are executed, the most severe first."""
+"""Limit on the findings that get a witness, most severe first."""
 
 
 def document_of(review: Review, *, with_witnesses: bool = False) -> written.ReviewDocument:
-    """A review as a document.
+    """Return the document for a review.
 
     Args:
         review: the review.
-        with_witnesses: whether to execute the witness of the nearest conflict of each finding.
+        with_witnesses: whether to run a witness for the most severe conflict of each finding.
     """
     # Without a restore there is no run in which one replaces the data of another.
     with_witnesses &= review.terms.rules.reading.product.restore_when != "continuous"
@@ -105,7 +105,7 @@ def _finding(finding: Finding, review: Review, witness: written.Witness | None) 
 
 
 def _hosted(finding: Finding, nodes: Iterable[str]) -> Iterator[written.Hosted]:
-    """The resources by the node that has them now, those of which nobody says it at the end."""
+    """Yield the resources grouped by current owner, with unknown owners last."""
     by_node: dict[str | None, list[str]] = {}
     for name in sorted(finding.cause.resources, key=natural):
         by_node.setdefault(finding.owners[name], []).append(name)
@@ -115,7 +115,7 @@ def _hosted(finding: Finding, nodes: Iterable[str]) -> Iterator[written.Hosted]:
 
 
 def _roots(pairs: Iterable[Pair]) -> Iterable[str]:
-    """Every root once, as it is first spelled."""
+    """Return the distinct roots, each in its first spelling."""
     found: dict[object, str] = {}
     for pair in pairs:
         for entry in (pair.first, pair.second):

@@ -1,6 +1,6 @@
-"""Findings: each is one cause with its severity, its fingerprint and its repair.
+"""Build the findings of a review: one per cause, with a severity, fingerprint and repair.
 
-One key shared by five instances is one finding, because it is one thing to repair.
+A key shared by five instances is a single finding, because it is repaired as a unit.
 """
 
 import hashlib
@@ -29,19 +29,19 @@ from clusckpt_spec.register import RuleID
 FINGERPRINT_DIGITS = 12
 
 MOST_REPAIRS = 1_000
-"""The most findings of a design for which repairs are worked out."""
+"""Repairs are computed only for designs with at most this many findings."""
 
 TOO_MANY = f"repairs are computed only for designs with at most {MOST_REPAIRS} findings"
 
 
 @dataclass(frozen=True, slots=True)
 class Finding:
-    """Resources that can replace each other's data over roots that overlap.
+    """Resources that can overwrite each other's data because their roots overlap.
 
-    `fingerprint` stays the same for the same resources and roots, however they are spelled and
-    wherever they may run. `conflicts` come with how many nodes have to fail until they are live,
-    the nearest first. Without any, only possible owners keep the resources apart. `owners` has the
-    node that owns each resource now, or None.
+    `fingerprint` depends only on the resources and roots, not on their spelling or owners.
+    `conflicts` pairs each conflict with the number of node failures that make it live, lowest
+    first. It is empty if possible owners keep the resources apart. `owners` maps each resource to
+    its current owner, or to None.
     """
 
     fingerprint: str
@@ -55,7 +55,7 @@ class Finding:
 
 @dataclass(frozen=True, slots=True)
 class FoundAdvice:
-    """Advice that a design has need of, and where."""
+    """A piece of advice and the places in the design where it applies."""
 
     fingerprint: str
     advice: AdviceText
@@ -64,12 +64,12 @@ class FoundAdvice:
 
     @property
     def severity(self) -> Literal["advice", "note"]:
-        """How severe it is beside findings: less than any, and a note less than a warning."""
+        """The grade used for `--fail-on`: below every finding, with notes below warnings."""
         return "note" if self.advice.level == "note" else "advice"
 
 
 def find_findings(cluster: Cluster, analysis: Analysis, terms: Terms) -> tuple[Finding, ...]:
-    """Every finding of a design, the most severe first."""
+    """Return all findings of a design, most severe first."""
     if len(analysis.causes) <= MOST_REPAIRS:
         repairs = repair_design(cluster, analysis, terms.means)
     else:
@@ -84,7 +84,7 @@ def find_findings(cluster: Cluster, analysis: Analysis, terms: Terms) -> tuple[F
 
 
 def _place(finding: Finding) -> tuple[int, list[tuple[int, str]]]:
-    """Where a finding stands among others: by its severity, then by its first resource."""
+    """Order findings by severity, then by first resource."""
     return SEVERITIES.index(finding.severity), natural(finding.cause.resources[0])
 
 
@@ -128,7 +128,7 @@ def _finding(
 
 
 def fingerprint_of(*told: object) -> str:
-    """Twelve digits that stay the same for the same things told.
+    """Return a stable 12-digit hexadecimal hash of the arguments.
 
     >>> fingerprint_of("A") == fingerprint_of("A"), fingerprint_of("A") == fingerprint_of("B")
     (True, False)

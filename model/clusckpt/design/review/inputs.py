@@ -1,6 +1,6 @@
-"""Reading what a review is about: one cluster, as one file or several describe it.
+"""Read the files that describe one cluster, and merge them into the input of a review.
 
-Every file is recognised by its contents. Whatever cannot be read is listed and never guessed.
+File formats are detected from the contents. Unreadable parts are reported, never guessed.
 """
 
 from collections.abc import Container, Iterable, Iterator, Mapping, Sequence
@@ -26,14 +26,14 @@ WITHOUT_FILE = "the design"
 
 @dataclass(frozen=True, slots=True)
 class ReviewInput:
-    """A design as it was read.
+    """A merged design, with the evidence and the problems found while reading it.
 
-    `listed` are the checkpoints of which no file shows in which view their keys are; `facts` is
-    what each file says, in their order. `unclear_owners` are names of which a file lists owners
-    that cannot be used, each with that file and why.
+    `listed` holds the checkpoints whose registry view no file shows. `facts` holds the contents of
+    each file, in the order of `files`. `unclear_owners` maps each name with an unusable owner list
+    to the file and the reason.
 
-    `registries` are the registry contents per node, and `node_of_file` the nodes of export files.
-    `restores` compare saved checkpoints with exports; `unused` are the files that nothing used.
+    `registries` are the registry contents per node, and `node_of_file` maps export files to nodes.
+    `restores` compare stored copies with exports. `unused` lists the files that nothing used.
     """
 
     cluster: Cluster
@@ -48,7 +48,7 @@ class ReviewInput:
     unused: tuple[Unreadable, ...] = ()
 
     def exported(self) -> Cluster:
-        """The cluster for others, who know nothing of the files: it says what these leave open."""
+        """Return the cluster with `not_known` extended to cover unreadable parts of the files."""
         open_parts = dict.fromkeys(self.cluster.not_known)
         if any(one.decides for one in self.unreadable):
             open_parts["resources"] = None
@@ -56,9 +56,9 @@ class ReviewInput:
 
 
 def read_design(paths: Iterable[str | Path]) -> ReviewInput:
-    """Read the files of one design and put them together.
+    """Read and merge the files and folders that describe one design.
 
-    Of a folder all files are read that say something; the others are told as unreadable.
+    An unusable file inside a folder is reported as unreadable and does not raise an error.
 
     Raises:
         UnusableInput: a file cannot be read, or two files are about different clusters.
@@ -82,17 +82,17 @@ def read_design(paths: Iterable[str | Path]) -> ReviewInput:
 
 
 def empty_folder(path: str, advice: str) -> UnusableInput:
-    """Give the exception for a folder without files."""
+    """Return the error for a folder without files."""
     allowed = "a folder with the files of one cluster"
     return UnusableInput(path, None, "an empty folder", allowed, advice)
 
 
 def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ()) -> ReviewInput:
-    """Put together what the files of one design say, each by its path.
+    """Merge the facts from the files of one design.
 
     Args:
-        files: what each file says.
-        refused: why others of them cannot be used.
+        files: the facts of each file, by path.
+        refused: the errors for files that could not be used.
 
     Raises:
         UnusableInput: two files are about different clusters, or none can be used.
@@ -150,12 +150,12 @@ def _unused(
 
 
 def _unread(refused: UnusableInput) -> Unreadable:
-    """A file that cannot be used, as a part of the design that could not be read."""
+    """Convert the error for an unusable file to an `Unreadable` entry."""
     return Unreadable(refused.path, refused.line, "", refused.description)
 
 
 def _refuse_another_cluster(files: Mapping[str, Facts]) -> None:
-    """Refuse a file that has nothing in common with another where files of one cluster would."""
+    """Raise `UnusableInput` if two files share no nodes or resources where they should."""
     every = sorted(files.items(), key=lambda one: one[1].nodes is None)
     placed = [(path, one) for path, one in every if _nodes(one)]
     for path, one in placed[1:]:
@@ -174,14 +174,14 @@ def _refuse_another_cluster(files: Mapping[str, Facts]) -> None:
 
 
 def _nodes(facts: Facts) -> Sequence[str]:
-    """The nodes that a file names: all of them, or those that own a group."""
+    """Return the nodes that a file lists, or else the owners of its groups."""
     return facts.nodes or [one.owner for one in facts.groups if one.owner]
 
 
 def _refuse_apart(
     first: tuple[str, Sequence[str]], second: tuple[str, Sequence[str]], what: str
 ) -> None:
-    """Refuse the second file if none of the names in it is one of the first."""
+    """Raise `UnusableInput` for the second file if it shares no name with the first."""
     if set(map(fold, first[1])).isdisjoint(map(fold, second[1])):
         raise UnusableInput(
             second[0],

@@ -1,7 +1,7 @@
-"""One design from the facts of several files about one cluster.
+"""Merge the facts from several files about one cluster into a single design.
 
-Nothing is made up: a resource whose group nobody names gets a group of its own, possible owners
-that nobody gives stay unknown, and so does every list that no file tells whole.
+Missing information is never invented. A resource without a known group gets a placeholder group.
+Possible owners that no file gives stay unknown, and so does any list that no file gives in full.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
@@ -40,12 +40,15 @@ WHOSE = (
 )
 
 ListedKey = tuple[Folded, Folded]
-"""A resource and a key of it that is listed without its view (A12)."""
+"""A resource and one of its keys that is listed without a registry view (A12)."""
 
 
 @dataclass(frozen=True, slots=True)
 class Unreadable:
-    """Something in a file that could not be read or used, its line if it has one, and why."""
+    """A part of a file that could not be read or used, with the reason.
+
+    `decides` is true if the part could affect the result of the review.
+    """
 
     path: str
     line: int | None
@@ -55,10 +58,10 @@ class Unreadable:
 
 
 class Merging:
-    """A design that is being put together, file by file."""
+    """Accumulates the facts of several files into one design."""
 
     def __init__(self, files: Mapping[str, Facts]) -> None:
-        """Take what each file says; the names of identifiers are known before anything else."""
+        """Merge all files, after first resolving GUIDs to names."""
         every = files.values()
         self.names = dict(_names(one for facts in every for one in facts.resources))
         self.group_names = dict(_names(one for facts in every for one in facts.groups))
@@ -69,7 +72,8 @@ class Merging:
         self.unclear_owners: dict[Folded, tuple[str, str]] = {}
         self.whole = NO_KIND.union(*(facts.whole for facts in every))
         self._first_said: dict[Folded, str] = {}
-        # What lists the nodes describes a cluster; its spelling is taken before that of listings.
+        # Add files that list the nodes first: they describe a whole cluster, so their spelling
+        # wins.
         for path, facts in sorted(files.items(), key=lambda one: one[1].nodes is None):
             self._add(path, facts)
         if "name" in self.cluster.disputed:
@@ -91,7 +95,7 @@ class Merging:
         self.unreadable += self._strangers()
 
     def _strangers(self) -> Iterator[Unreadable]:
-        """Possible owners that are no nodes: misread, or of another cluster."""
+        """Report possible owners that are not nodes: they are misread or from another cluster."""
         nodes = {_short(node) for node in self.cluster.every("nodes") or ()}
         told = set[str]()
         for name, one in self.resources.items():
@@ -102,7 +106,7 @@ class Merging:
                     yield Unreadable(self._first_said.get(name, ""), None, node, reason)
 
     def design(self) -> Cluster:
-        """The design as far as it is known."""
+        """Return the merged design."""
         resources = tuple(self._resource(one) for one in self.resources.values())
         groups = {fold(one.name): one for one in map(_group, self.groups.values())}
         for resource in resources:
@@ -119,7 +123,7 @@ class Merging:
         )
 
     def listed(self) -> frozenset[ListedKey]:
-        """The keys of which no file shows the view."""
+        """Return the keys whose registry view no file shows."""
         return frozenset((name, key) for name, one in self.resources.items() for key in one.unseen)
 
     def _add(self, path: str, facts: Facts) -> None:
@@ -144,18 +148,18 @@ class Merging:
         known.disputes.clear()
 
     def _made_up_for(self, unread: Unread) -> bool:
-        """Whether other lists are known to hold whatever checkpoints could not be read."""
+        """Return whether other complete lists cover the checkpoints that could not be read."""
         resource = self.resources.get(fold(unread.resource))
         whole = self.whole | (resource.whole if resource else NO_KIND)
         return bool(unread.kinds) and unread.kinds <= whole
 
     def _has_every_resource(self, facts: Facts) -> bool:
-        """Whether a file says that it lists all resources, and no other file names one more."""
+        """Return whether a file claims to list all resources and no other file names more."""
         named = {fold(self.names.get(_identity(one.id), one.name)) for one in facts.resources}
         return facts.every_resource and named >= self.resources.keys()
 
     def _not_known(self) -> Iterator[UnknownOfCluster]:
-        """The lists of the cluster that may lack something."""
+        """Yield the cluster-level lists that may be incomplete."""
         if self.cluster.every("nodes") is None:
             yield "nodes"
         if not self.every_resource and self.whole != EVERY_KIND:
@@ -169,11 +173,11 @@ class Merging:
         *,
         every_group: bool,
     ) -> None:
-        """Owners of a resource are possible, those of a group preferred; a name may be of both.
+        """Record a table as possible owners of resources or preferred owners of groups.
 
-        What stands in one table is of one kind, so one name that is clear tells of all of them. A
-        name that is no group's is only clear if every group is known, or if the table names every
-        resource and their groups are called otherwise.
+        A name can belong to both a resource and a group. All rows of a table are of the same kind,
+        so one unambiguous name decides for all. A name that matches no group is unambiguous only if
+        all groups are known, or if the table names every resource and all their groups are known.
         """
         names = {fold(one.name) for one in owners}
         every_resource = self.every_resource and names >= self.resources.keys()
@@ -211,13 +215,13 @@ class Merging:
         )
 
     def _hosts(self, one: GrowingResource) -> tuple[str, ...] | None:
-        """Nodes that can host a resource, as a file says, or as it is online there."""
+        """Return the nodes known to host a resource: listed as owners, or running it now."""
         group = self.groups.get(fold(self.group_of[fold(one.name)]))
         here = group.every("owner") if group is not None and one.online else None
         return tuple({**{fold(node): node for node in here or ()}, **one.hosts}.values()) or None
 
     def _not_known_of(self, one: GrowingResource) -> Iterator[UnknownOfResource]:
-        """The lists of a resource that may lack something; its keys are put together before."""
+        """Yield the lists of a resource that may be incomplete. Call this after `keys`."""
         owners = "possible owners"
         if owners in one.disputed or (not one.every(owners) and self._hosts(one)):
             yield "possible_owners"
@@ -230,7 +234,7 @@ class Merging:
             yield "view"
 
     def _groups_of_resources(self) -> dict[Folded, str]:
-        """The group of each resource: that of all it depends on (MsCS/resource-dependencies)."""
+        """Assign groups. Dependent resources share a group (MsCS/resource-dependencies)."""
         said = {name: self._said_group(one) for name, one in self.resources.items()}
         ties = (
             (name, needed)
@@ -248,11 +252,11 @@ class Merging:
         return self.group_names.get(_identity(group), group)
 
     def _needed(self, one: GrowingResource) -> Iterator[str]:
-        """The names of what a resource depends on."""
+        """Yield the declared dependencies of a resource, with GUIDs resolved to names."""
         return (self.names.get(_identity(said), said) for said in one.every("dependencies") or ())
 
     def _dependencies(self, one: GrowingResource) -> Iterator[str]:
-        """The resources that one depends on; those that cannot be are reported."""
+        """Yield the valid dependencies of a resource, and report the invalid ones."""
         for name in self._needed(one):
             group = self.group_of.get(fold(name))
             if group is not None and fold(group) == fold(self.group_of[fold(one.name)]):
@@ -285,15 +289,15 @@ def _group(one: GrowingGroup) -> Group:
 
 
 def _names(said: Iterable[GroupFacts | ResourceFacts]) -> Iterator[tuple[str, str]]:
-    """The names of what some file gives with both its name and its identifier."""
+    """Yield (GUID, name) for each object that has both."""
     return ((_identity(one.id), one.name) for one in said if one.id and one.name)
 
 
 def _short(node: str) -> Folded:
-    """The name of a node without its domain."""
+    """Return a node name without its domain."""
     return fold(node.partition(".")[0])
 
 
 def _identity(id_or_name: str) -> str:
-    """A GUID as it is compared: exports write it with braces and without."""
+    """Normalize a GUID for comparison, because exports write it with or without braces."""
     return id_or_name.strip("{}").lower()

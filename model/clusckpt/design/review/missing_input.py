@@ -1,10 +1,10 @@
-"""What the files of a design do not say: whether lists are whole, and the view of keys (A12).
+"""Report what the input lacks: complete checkpoint lists, and the registry view of keys (A12).
 
-Each thing that is missing comes with the one command that gets it. The cmdlets are there since
-Windows Server 2008 R2; an older cluster can export its database.
+Each missing item comes with a command that collects it. The cmdlets exist since Windows Server 2008
+R2; an older cluster can export its database.
 
-A review takes them in the native view, which is where Add-ClusterCheckpoint adds them. Roots that
-would overlap only if such a key were in the 32-bit view are not passed, but left undecided.
+A key of unknown view is assumed to be in the native view, where Add-ClusterCheckpoint adds it.
+Roots that would overlap only if that key were in the 32-bit view are reported as undecided.
 """
 
 from collections.abc import Iterator
@@ -33,10 +33,10 @@ VIEW_NOT_KNOWN = (
 
 
 def perhaps_in_32bit_view(given: ReviewInput, analysis: Analysis) -> tuple[Undecided, ...]:
-    """The pairs of resources that overlap only if keys of unknown view are in the 32-bit view.
+    """Return the pairs that overlap only if keys of unknown view are in the 32-bit view.
 
-    Any overlap of a key in one view with a key in the other is also one with both keys in the
-    native view or both in the 32-bit view, so two analyses see every pair.
+    If two such keys overlap in different views, they also overlap with both in the native view or
+    both in the 32-bit view, so two analyses find every pair.
     """
     if not given.listed or not has_32bit_keys(given.cluster):
         return ()
@@ -51,9 +51,9 @@ def perhaps_in_32bit_view(given: ReviewInput, analysis: Analysis) -> tuple[Undec
 
 
 def has_32bit_keys(cluster: Cluster) -> bool:
-    """Whether any root lies where the 32-bit view keeps its keys.
+    """Return whether any root lies under the key that stores the 32-bit view.
 
-    Without one, a key that turns out to be in that view meets nothing that it did not meet before.
+    If none does, a key that turns out to be in the 32-bit view cannot gain an overlap.
     """
     alternate = SEPARATOR.join(fold_path(("Software", ALTERNATE)))
     return any(
@@ -86,7 +86,7 @@ EXPORT_DATABASE: Final = r"reg.exe export HKLM\Cluster cluster.reg"
 
 
 def find_missing(given: ReviewInput, analysis: Analysis) -> Iterator[NotKnown]:
-    """Say what is missing, with the resources of which nothing is proved without it."""
+    """Yield each missing item, with the resources that cannot be proved safe without it."""
     cluster, command = given.cluster, _command(given, LIST_CHECKPOINTS)
     if not cluster.resources and "resources" in cluster.not_known:
         yield NotKnown((), "the resources of the cluster, with their checkpoints", command)
@@ -99,13 +99,13 @@ def find_missing(given: ReviewInput, analysis: Analysis) -> Iterator[NotKnown]:
 
 
 def deciding_command(given: ReviewInput, pair: Undecided) -> str:
-    """The command that gets what decides a pair: the possible owners, where they are missing."""
+    """Return the command that collects what an undecided pair lacks, or an empty string."""
     unpublished = pair.reason in {PROVIDER_LEFT_OUT, VIEW_NOT_KNOWN}
     return "" if unpublished else _command(given, LIST_OWNERS)
 
 
 def _command(given: ReviewInput, cmdlet: str) -> str:
-    """A cmdlet; what does the same on an older Windows if no file shows that there are cmdlets."""
+    """Return the cmdlet, or a database export if no file shows that Windows has the cmdlets."""
     older = given.facts and all(facts.platform is None for facts in given.facts)
     # An export of the database that is already there did not help.
     exported = any(

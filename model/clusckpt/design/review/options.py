@@ -1,4 +1,4 @@
-"""What a review is asked to do beside finding conflicts."""
+"""The options of a review."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass, field
@@ -13,7 +13,7 @@ _MILDER: Final = (*SEVERITIES, "advice", "note")
 
 
 class FailOn(StrEnum):
-    """The mildest finding that makes a review fail: a severity, advice that is no note, or none."""
+    """The lowest severity that fails a review. `ADVICE` includes warnings but not notes."""
 
     NOW = "now"
     ONE_FAILURE = "one-failure"
@@ -25,12 +25,12 @@ class FailOn(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Terms:
-    """The terms of a review.
+    """The options of a review.
 
-    `rules` carry the reading that witnesses are executed under; `means` is what repairs change
-    first. Findings that are as severe as `fail_on` or worse make the review fail, unless `accepted`
-    has their fingerprint. `failed` are nodes that fail at once; without
-    any, every node and every pair of nodes is tried.
+    `rules` selects the reading for witnesses, and `means` the kind of repair to try first. A
+    finding at least as severe as `fail_on` fails the review, unless `accepted` has its fingerprint.
+    `failed` names nodes whose simultaneous failure is simulated; if it is empty, every node and
+    every pair of nodes is tried.
     """
 
     rules: Rulebook = MSCS_PAGE_RULES
@@ -42,7 +42,7 @@ class Terms:
     def fails(
         self, severity: Severity | Literal["advice", "note"], accepted: Acceptance | None
     ) -> bool:
-        """Whether a finding, or advice, makes the review fail.
+        """Return whether a finding or advice of this severity fails the review.
 
         >>> terms = Terms(fail_on=FailOn.NOW)
         >>> terms.fails("now", None), terms.fails("one-failure", None)

@@ -1,8 +1,8 @@
-"""Origins: the file in which a design has a checkpoint, and the line if the file is text.
+"""Locate each checkpoint in the input: its file and, for a text file, its line.
 
-Lines are looked up only where they are asked for, because most reviews have no use for them. In our
-own format they are exact. An export of any other format names the resource and its key on one line
-or close together, which is all that is looked for.
+Lines are looked up only on request, because most reviews do not need them. They are exact for
+`clusckpt-cluster/1` files. For other exports, a heuristic looks for the key on or near a line that
+names the resource.
 """
 
 import re
@@ -22,31 +22,31 @@ from clusckpt.importers.facts import Facts
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT
 
 Name = tuple[Folded, Folded]
-"""A checkpoint: the name of its resource, and the key or container as it is given."""
+"""The case-folded resource name, and the case-folded key or container as written."""
 
 MOST_BETWEEN = 20
-"""The most lines between a resource and its key in one record of an export."""
+"""The maximum distance in lines between a resource and its key in one record of an export."""
 
 MOST_WORDS = 100
-"""The most words of a value; no name has more, and a log may have lines without an end."""
+"""Limit on the words in a value. No name has more, and log lines can be arbitrarily long."""
 
 _ENDS_VALUE = re.compile(r'["\t,;|<>=]|\s{2,}|\s:\s')
-"""What stands between values in tables, lists, CSV, JSON and XML alike."""
+"""Matches the separators between values in tables, lists, CSV, JSON and XML."""
 
 
 @dataclass(frozen=True, slots=True)
 class Origin:
-    """Where a checkpoint stands; `line` is None where that is not known."""
+    """The location of a checkpoint; `line` is None if unknown."""
 
     file: str
     line: int | None = None
 
 
 def find_origins(given: ReviewInput) -> Mapping[Name, Origin]:
-    """Where the checkpoints of a design stand: in the first file that has them.
+    """Map each checkpoint to its location in the first file that lists it.
 
     Raises:
-        UnusableInput: a file cannot be read any more.
+        UnusableInput: a file is no longer readable.
     """
     found: dict[Name, Origin] = {}
     for path, facts in zip(given.files, given.facts, strict=False):
@@ -58,13 +58,13 @@ def find_origins(given: ReviewInput) -> Mapping[Name, Origin]:
 
 
 def _told(facts: Facts) -> Mapping[Name, Folded]:
-    """Each checkpoint of a file, with the value that names it there."""
+    """Map each checkpoint in a file to the text that identifies it there."""
     told: dict[Name, Folded] = {}
     for one in facts.resources:
         keys = [fold(entry.key) for entry in one.registry_checkpoints]
         containers = [fold(given) for given in one.crypto_checkpoints]
         told |= {(fold(one.name), key): key for key in keys}
-        # Exports have the parts of a container apart; the last one tells it from others.
+        # Exports list the parts of a container name separately; the last part identifies it.
         told |= {
             (fold(one.name), given): Folded(given.rpartition(SEPARATOR)[2]) for given in containers
         }
@@ -72,7 +72,7 @@ def _told(facts: Facts) -> Mapping[Name, Folded]:
 
 
 def _lines(path: str, told: Mapping[Name, Folded]) -> Mapping[Name, int]:
-    """The line of each checkpoint that is found; none in a binary file."""
+    """Return the line of each checkpoint that can be found. A binary file has no lines."""
     raw = read_source(path)
     try:
         text = decoded_text(raw, path)
@@ -84,7 +84,7 @@ def _lines(path: str, told: Mapping[Name, Folded]) -> Mapping[Name, int]:
 
 
 def _lines_of_design(text: str, path: str) -> Mapping[Name, int]:
-    """The line of each checkpoint in a cluster file."""
+    """Return the line of each checkpoint in a cluster file."""
     names: dict[int, str] = {}
     checkpoints: list[tuple[int, str, int]] = []
     for location, step in scalars((json_steps if is_json(text) else yaml_steps)(text, path)):
@@ -102,7 +102,7 @@ def _lines_of_design(text: str, path: str) -> Mapping[Name, int]:
 
 
 def _lines_of_export(text: str, told: Mapping[Name, Folded]) -> Iterator[tuple[Name, int]]:
-    """The line of each value that stands close to the name of its resource."""
+    """Yield the line of each search term that appears near the name of its resource."""
     found: dict[str, list[int]] = {
         one: [] for (resource, _), value in told.items() for one in (resource, value)
     }
@@ -116,7 +116,7 @@ def _lines_of_export(text: str, told: Mapping[Name, Folded]) -> Iterator[tuple[N
 
 
 def _values(line: str) -> Iterator[str]:
-    """What may be a value on a line: a narrow table has single blanks between its columns."""
+    """Yield the possible values on a line. A narrow table separates columns by single spaces."""
     for part in _ENDS_VALUE.split(line.replace("\\\\", "\\")):
         words = part.split()
         for at in range(len(words) if len(words) <= MOST_WORDS else 0):
@@ -125,7 +125,7 @@ def _values(line: str) -> Iterator[str]:
 
 
 def _nearest(lines: Sequence[int], mentions: Iterable[int]) -> int | None:
-    """The line that is nearest to any mention, if one is near."""
+    """Return the line nearest to any mention, if it is within `MAX_LINE_DISTANCE`."""
     around = (
         (abs(line - mention), line)
         for mention in mentions

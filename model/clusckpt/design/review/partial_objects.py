@@ -1,7 +1,7 @@
-"""A resource or group about which several files say something.
+"""Groups and resources whose properties are collected from several files.
 
-What one file leaves out another fills in. Where two disagree the first is taken, and the
-disagreement is kept for the report.
+Later files fill in what earlier ones omit. If two files disagree, the first value is kept and the
+disagreement is recorded for the report.
 """
 
 from collections.abc import Iterable
@@ -15,7 +15,7 @@ from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
 @dataclass(slots=True)
 class Known:
-    """What is known of something so far, by what it is called in messages."""
+    """The properties known so far of one object, keyed by the names that messages use for them."""
 
     name: str
     disputes: list[str] = field(default_factory=list)
@@ -23,7 +23,7 @@ class Known:
     _said: dict[str, tuple[str, ...]] = field(default_factory=dict)
 
     def learn(self, what: str, said: str | Iterable[str] | None) -> None:
-        """Take what a file says of something, unless another has said it before."""
+        """Record a property. If it already has a different value, record a dispute instead."""
         if said is None or said == "":
             return
         new = (said,) if isinstance(said, str) else tuple(said)
@@ -34,31 +34,31 @@ class Known:
             self.disputes.append(f"the {what} of {quoted(self.name)}: {told}")
 
     def every(self, what: str) -> tuple[str, ...] | None:
-        """All that is known of something; None if nobody says it."""
+        """Return all values of a property, or None if no file gives it."""
         return self._said.get(what)
 
     def one(self, what: str) -> str:
-        """The one thing that is known; empty if nobody says it."""
+        """Return the single value of a property, or an empty string if no file gives it."""
         return next(iter(self._said.get(what, ())), "")
 
 
 @dataclass(slots=True)
 class GrowingGroup(Known):
-    """A group."""
+    """The properties of a group that are known so far."""
 
     def add(self, facts: GroupFacts) -> None:
-        """Take what a file says."""
+        """Merge the facts from one file."""
         self.learn("owner", facts.owner)
         self.learn("preferred owners", facts.preferred_owners)
 
 
 @dataclass(slots=True)
 class GrowingResource(Known):
-    """A resource, with its checkpoints.
+    """The properties and checkpoints of a resource that are known so far.
 
-    It has no others of the kinds in `whole`, and some file shows it `online`. `hosts` are possible
-    owners beside which there may be others. `unseen` are keys of which no file shows the view
-    (A12).
+    `whole` holds the checkpoint kinds whose lists are complete. `online` is true if a file shows
+    the resource online. `hosts` are known possible owners, and there may be more. `unseen` holds
+    the keys whose view no file shows (A12).
     """
 
     listings: list[ResourceFacts] = field(default_factory=list)
@@ -69,7 +69,7 @@ class GrowingResource(Known):
     required_keys: dict[RegistryCheckpoint, None] = field(default_factory=dict)
 
     def add(self, facts: ResourceFacts) -> None:
-        """Take what a file says."""
+        """Merge the facts from one file."""
         self.learn("id", facts.id)
         self.learn("type", facts.type)
         self.learn("group", facts.group)
@@ -85,7 +85,7 @@ class GrowingResource(Known):
             self.listings.append(facts)
 
     def containers(self) -> tuple[str, ...]:
-        """Every container once."""
+        """Return the distinct container names."""
         found: dict[Folded, str] = {}
         for facts in self.listings:
             for given in facts.crypto_checkpoints:
@@ -93,7 +93,7 @@ class GrowingResource(Known):
         return tuple(found.values())
 
     def keys(self) -> tuple[RegistryCheckpoint, ...]:
-        """Every key once, in the view that some file shows; `unseen` is known afterwards."""
+        """Return the distinct keys, each in its known view if any, and fill in `unseen`."""
         if len(self.listings) == 1 and self.listings[0].views_known:
             return self.listings[0].registry_checkpoints
         found: dict[Folded, RegistryCheckpoint] = {}

@@ -1,4 +1,4 @@
-"""A review input with pseudonyms for all names, and without the contents of registry values."""
+"""Anonymize a review input: replace names with pseudonyms and hide registry value contents."""
 
 from dataclasses import replace
 from typing import Final

@@ -1,7 +1,8 @@
-"""The review of a design: what was found, which failures bring it about, what is left open.
+"""Run a review: collect the findings, advice, simulated failures and open questions.
 
-Of a few nodes every failure is told. Of many, or of two at once, only those that bring about what
-no smaller failure does: a review is read by people.
+To keep the report readable, the failure of a node is listed only if it moves a group in conflict or
+makes a conflict live. The failure of two nodes is listed only if it makes a conflict live that
+neither single failure does.
 """
 
 from collections.abc import Iterable, Iterator
@@ -34,18 +35,18 @@ from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Failover, NotKnown
 
 MOST_CONFLICTS = 10_000
-"""The most conflicts that are followed through every failure."""
+"""Limit on the conflicts included in the simulation of node failures."""
 
 MOST_PAIRS = 200_000
-"""The most conflicts, each through one failure, that are looked at for pairs of nodes."""
+"""Two-node failures are simulated only if node pairs times conflicts is at most this number."""
 
 
 def find_failures(
     cluster: Cluster, analysis: Analysis, failed: tuple[str, ...] = ()
 ) -> tuple[Failure, ...]:
-    """What comes of the failure of the given nodes, or of each node and each pair of nodes.
+    """Simulate the failure of the given nodes, or else of each node and each pair of nodes.
 
-    Nothing is told if it is not known where a group in conflict can go.
+    The result is empty if the hosts of any group in conflict are unknown.
     """
     conflicts = analysis.conflicts[:MOST_CONFLICTS]
     if unknown_ways(cluster, analysis):
@@ -65,7 +66,7 @@ def find_failures(
 
 
 def unknown_ways(cluster: Cluster, analysis: Analysis) -> tuple[str, ...]:
-    """The groups in conflict of which it is not known to which nodes they can go."""
+    """Return the groups in conflict whose possible nodes are not known exactly."""
     hosts = hosts_of_groups(cluster)
     entries = (entry for one in analysis.conflicts for entry in (one.first, one.second))
     groups = {fold(entry.group): entry.group for entry in entries}
@@ -73,7 +74,7 @@ def unknown_ways(cluster: Cluster, analysis: Analysis) -> tuple[str, ...]:
 
 
 def _pairs(failures: Failures, live: dict[str, set[Conflict]]) -> Iterator[Failure]:
-    """The failures of two nodes that bring about a conflict that neither does by itself."""
+    """Yield the two-node failures that make a conflict live that neither single failure does."""
     for one, other in combinations(live, 2):
         failure = failures.after([one, other])
         if _live(failure) - live[one] - live[other]:
@@ -85,15 +86,15 @@ def _live(failure: Failure) -> set[Conflict]:
 
 
 HOLDS, FOUND, NOT_DECIDED = 0, 1, 3
-"""The exit statuses of a review that could be carried out (design, public names)."""
+"""The exit statuses of a completed review: passed, failed and inconclusive."""
 
 
 @dataclass(frozen=True, slots=True)
 class Review:
-    """What a review came to.
+    """The result of reviewing a design.
 
-    `free` are the resources proved to have no key collision, `not_known` those of which the
-    files do not say enough for that.
+    `free` lists the resources proved to have no key collision. `not_known` lists the information
+    that is missing to prove this for others.
     """
 
     given: ReviewInput
@@ -109,17 +110,17 @@ class Review:
 
     @property
     def name(self) -> str:
-        """What the cluster is called, or else the file."""
+        """The cluster name, or else the name of the first file."""
         return self.given.cluster.name or PurePath(self.given.files[0]).name
 
     def every_finding(self) -> Iterator[Finding | FoundAdvice]:
-        """Findings and advice alike: whatever has a fingerprint."""
+        """Yield the findings, then the advice: everything that has a fingerprint."""
         yield from self.findings
         yield from self.advice
 
     @property
     def status(self) -> int:
-        """1 for findings that make it fail, else 3 for anything that is left open, else 0."""
+        """The exit status: 1 if a finding fails the review, 3 if it is inconclusive, else 0."""
         if any(self.terms.fails(one.severity, one.accepted) for one in self.every_finding()):
             return FOUND
         every_checkpoint = "resources" not in self.given.cluster.not_known
@@ -129,14 +130,14 @@ class Review:
 
 
 def review_design(given: ReviewInput, terms: Terms | None = None) -> Review:
-    """Analyse a design and report.
+    """Analyse a design and return its review.
 
     Args:
-        given: the design as it was read.
-        terms: what else is asked for.
+        given: the merged input.
+        terms: the review options.
 
     Raises:
-        UnusableInput: more roots overlap than a review looks at.
+        UnusableInput: too many roots overlap, or a node to fail is not in the cluster.
     """
     terms, cluster = terms or Terms(), given.cluster
     _refuse_unknown_nodes(given, terms)
@@ -164,7 +165,7 @@ def review_design(given: ReviewInput, terms: Terms | None = None) -> Review:
 
 
 def _unclear_owners(given: ReviewInput, undecided: Iterable[str]) -> Iterator[Unreadable]:
-    """The owners of undecided resources that a file lists, but not so that they can be used."""
+    """Report the undecided resources whose owner lists are in a file but cannot be used."""
     found: dict[tuple[str, str], list[str]] = {}
     for name in undecided:
         if why := given.unclear_owners.get(fold(name)):
@@ -175,14 +176,14 @@ def _unclear_owners(given: ReviewInput, undecided: Iterable[str]) -> Iterator[Un
 
 
 def _refuse_unknown_nodes(given: ReviewInput, terms: Terms) -> None:
-    """Refuse to let nodes fail that the cluster does not have."""
+    """Raise `UnusableInput` if a node to fail is not in the cluster."""
     known = KnownNames("node", given.cluster.nodes)
     for _, fault in known.unknown(((), node) for node in terms.failed):
         raise FileLine(given.files[0]).refusal((), fault)
 
 
 def _assumptions(given: ReviewInput, analysis: Analysis) -> Iterator[str]:
-    """What no file says, and how it is taken."""
+    """Yield the assumptions that the review makes about missing information."""
     for facts in given.facts:
         yield from facts.assumed
     if given.listed:

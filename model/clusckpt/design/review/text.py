@@ -1,8 +1,7 @@
-"""A review as text for people, with rich.
+"""Render a review as terminal text, using rich.
 
-Whatever came from a file is put into `rich.text.Text`, where no markup is read, after `escaped`
-has written out what does not print. Cells fold and are never cut: a cut name is what a review
-itself cannot read.
+Text from input files is escaped and wrapped in `rich.text.Text`, so it is never read as markup.
+Table cells wrap and are never truncated, because a review could not read a truncated name back.
 """
 
 from collections.abc import Iterator, Sequence
@@ -72,7 +71,7 @@ _PARTS = {
 
 
 def witness_text(witness: Witness) -> RenderableType:
-    """A witness, its last step marked as the one in which the data are lost."""
+    """Render a witness as a table, and highlight the last step as the data loss."""
     drawn = table("step", "call", "status", "what changed")
     # A fixed width keeps the table from breaking a call in the middle of a word.
     words = (word for step in witness.steps for word in step.call.split())
@@ -90,7 +89,7 @@ def witness_text(witness: Witness) -> RenderableType:
 
 
 def change_text(change: Change) -> str:
-    """What a step changed, before and after.
+    """Describe one change made by a witness step.
 
     >>> change_text(Change("registry", "N1", None, "A"))
     'key on N1: nothing -> A'
@@ -100,7 +99,7 @@ def change_text(change: Change) -> str:
 
 
 MOST_TOLD = 4
-"""The most names in a sentence of a long review; of more, their number says enough."""
+"""Limit on the names in a sentence of a long review; a longer list is shown as a count."""
 
 STYLES: dict[Severity, str] = {
     "now": "bold red",
@@ -116,7 +115,7 @@ def show_review(console: Console, review: ReviewDocument) -> None:
 
 
 def review_text(review: ReviewDocument) -> RenderableType:
-    """The whole review."""
+    """Render the whole review."""
     new = [one for one in review.findings if one.accepted is None]
     whole = told_whole(new)
     parts: list[RenderableType] = [plain(_counted(review), "bold")]
@@ -160,7 +159,7 @@ def _counted(review: ReviewDocument) -> str:
 
 
 def _few(names: Sequence[str], what: str, word: str = "and", most: int = MOST_TOLD) -> str:
-    """Names in a sentence, or how many there are."""
+    """Join names for a sentence, or return their count if there are too many."""
     return alternatives(names, word) if len(names) <= most else counted(len(names), what)
 
 
@@ -187,7 +186,7 @@ def _finding(finding: Finding, number: int, review: ReviewDocument) -> Iterator[
 
 
 def _pairs(finding: Finding) -> Iterator[RenderableType]:
-    """A few resources: at which key each meets others, and what makes it lose data."""
+    """Render a finding with few resources: the shared keys, and when data is lost."""
     keys = table("key", "checkpointed by", "common nodes")
     rows = tuple(_by_key(finding))
     for row in first(rows):
@@ -198,7 +197,7 @@ def _pairs(finding: Finding) -> Iterator[RenderableType]:
 
 
 def _crowd(finding: Finding) -> Iterator[RenderableType]:
-    """Many resources: the keys, and where each resource is now."""
+    """Render a finding with many resources: the keys, and the resources on each node."""
     yield from map(indented, (*map(plain, first(finding.roots)), *rest(finding.roots)))
     nodes = table("node", "current resources")
     for one in first(finding.hosted, MOST_NAMES):
@@ -208,7 +207,7 @@ def _crowd(finding: Finding) -> Iterator[RenderableType]:
 
 
 def _live(finding: Finding) -> Iterator[str]:
-    """What makes conflicts live; of resources that all meet on the same nodes, in one sentence."""
+    """Yield when data is lost, in one sentence for resources that all collide on the same nodes."""
     meetings: dict[tuple[str, ...], list[PairOfRoots]] = {}
     for one in finding.conflicts:
         meetings.setdefault(one.nodes, []).append(one)
@@ -223,7 +222,7 @@ def _live(finding: Finding) -> Iterator[str]:
 
 
 def _by_key(finding: Finding) -> Iterator[tuple[str, str, str]]:
-    """Each key at which resources meet, with the checkpoints that cover it, and the nodes."""
+    """Yield each contested key with the checkpoints that cover it and their common nodes."""
     keys: dict[str, tuple[dict[str, None], dict[str, None]]] = {}
     for pair in finding.conflicts or finding.apart:
         holders, nodes = keys.setdefault(pair.key, ({}, {}))
@@ -235,7 +234,7 @@ def _by_key(finding: Finding) -> Iterator[tuple[str, str, str]]:
 
 
 def _holder(root: Root, key: str) -> str:
-    """A resource, with its checkpoint if that is written otherwise than the key."""
+    """Return the resource name, with its checkpoint if that is written differently from the key."""
     if root.given == key:
         return root.resource
     return f"{root.resource} (as {root.given}{_in_view(root.view)})"
@@ -288,7 +287,7 @@ def _failovers(review: ReviewDocument) -> Iterator[RenderableType]:
 
 
 def _failures(review: ReviewDocument) -> Iterator[RenderableType]:
-    """What happens when nodes fail, if anything in conflict is concerned."""
+    """Render the simulated node failures, if there are any."""
     if not review.failures:
         return
     yield ""
@@ -303,7 +302,7 @@ def _failures(review: ReviewDocument) -> Iterator[RenderableType]:
 
 
 def _moves(failure: Failure, most: int) -> Iterator[str]:
-    """Where groups go, those together that go to the same nodes."""
+    """Describe the moves after a failure, combining groups that have the same targets."""
     groups: dict[tuple[str, ...], list[str]] = {}
     for one in failure.moves:
         groups.setdefault(one.nodes, []).append(one.group)
@@ -313,7 +312,7 @@ def _moves(failure: Failure, most: int) -> Iterator[str]:
 
 
 def _together(failure: Failure, most: int) -> Iterator[str]:
-    """Which resources of each finding are on one node then, or may be."""
+    """Describe which resources of each finding share a node after a failure, or may do so."""
     found: dict[tuple[str, tuple[str, ...], bool], dict[str, None]] = {}
     for one in sorted(failure.live, key=lambda one: natural(one.resources[0])):
         names = found.setdefault((one.fingerprint, one.nodes, one.certain), {})
@@ -329,7 +328,7 @@ def _together(failure: Failure, most: int) -> Iterator[str]:
 
 
 def _beside(review: ReviewDocument) -> Iterator[RenderableType]:
-    """What logs and saved checkpoints say."""
+    """Render the problems in logs and the pending restores."""
     seen = (
         f"{one.file}{'' if one.line is None else f':{one.line}'}: {one.when}: {one.sentence} "
         f"{one.advice} ({one.source})"
@@ -358,7 +357,7 @@ def _beside(review: ReviewDocument) -> Iterator[RenderableType]:
 
 
 def _not_known(review: ReviewDocument) -> Iterator[RenderableType]:
-    """Of what nothing is proved, with the commands that get what is missing."""
+    """Render what is not proved, with the commands that collect the missing information."""
     yield from section("Not proved: missing information", map(missing_text, review.not_known))
     undecided = (
         f"{' and '.join(root.resource for root in one.roots)} at {one.key}: {one.reason}"

@@ -1,4 +1,4 @@
-"""Lines, lists and tables of a review: folded, never cut, and plain whatever is in them."""
+"""Lines, lists and tables for terminal reports. Text wraps, and is never read as markup."""
 
 from collections.abc import Iterable, Iterator, Sequence
 from typing import TypeVar
@@ -13,32 +13,32 @@ from clusckpt.files.messages import escaped, typed
 from clusckpt_spec.formats.review import Finding, ReviewDocument
 
 MOST_LINES = 20
-"""The most lines of a list that is told whole."""
+"""The maximum length of a list that is printed in full."""
 
 FIRST_LINES = 3
-"""So many lines of a longer list show what it is of; the rest is counted, and JSON has it."""
+"""The number of lines printed from a longer list. The rest are counted, and appear in the JSON."""
 
 MOST_TOGETHER = 20
-"""The findings of so many resources are all told whole."""
+"""All findings are printed in detail if they involve at most this many resources in total."""
 
 MOST_WHOLE = 3
-"""So many findings are told whole if there are more; a line tells each other."""
+"""The number of findings printed in detail in a larger review. The others get one line each."""
 
 _T = TypeVar("_T")
 
 
 def is_small(findings: Sequence[Finding]) -> bool:
-    """Whether findings are about so few resources that people can read all of them."""
+    """Return whether the findings involve few enough resources to print all in detail."""
     return sum(len(one.resources) for one in findings) <= MOST_TOGETHER
 
 
 def told_whole(findings: Sequence[Finding]) -> Sequence[Finding]:
-    """The findings that are told with all that belongs to them."""
+    """Return the findings to print in detail."""
     return findings if is_small(findings) else findings[:MOST_WHOLE]
 
 
 def is_long(review: ReviewDocument) -> bool:
-    """Whether some list is longer than what people are told of it."""
+    """Return whether the report may abbreviate any list of this review."""
     resources = [name for one in review.findings for name in one.resources]
     lists = (resources, review.failures, review.free, review.undecided, review.unreadable)
     places = (one.places for one in review.advice)
@@ -49,12 +49,12 @@ def is_long(review: ReviewDocument) -> bool:
 
 
 def command(review: ReviewDocument, options: str) -> str:
-    """The command that reviews the same files with other options, for the user's own shell."""
+    """Return the shell command that reviews the same files with other options."""
     return f"clusckpt review {options} {typed(review.files)}"
 
 
 def first(every: Sequence[_T], most: int = MOST_LINES) -> Sequence[_T]:
-    """All of a list if it can be read, else its beginning.
+    """Return a short list in full, or the beginning of a long one.
 
     >>> len(first(range(20))), len(first(range(21)))
     (20, 3)
@@ -63,12 +63,12 @@ def first(every: Sequence[_T], most: int = MOST_LINES) -> Sequence[_T]:
 
 
 def rest(every: Sequence[object], most: int = MOST_LINES) -> Iterator[Text]:
-    """How many entries of a list `first` leaves out, if any."""
+    """Yield a line that counts the items that `visible_items` omits, if any."""
     yield from left_out(len(every) - len(first(every, most)))
 
 
 def left_out(number: int) -> Iterator[Text]:
-    """A line that counts what is not told, if there is any."""
+    """Yield a line with the number of omitted items, if it is positive."""
     if number > 0:
         yield plain(f"and {number} more; use --format json to list all")
 
@@ -76,7 +76,7 @@ def left_out(number: int) -> Iterator[Text]:
 def section(
     title: str, lines: Iterable[str], advice: Iterable[str] = (), indent: int = 0
 ) -> Iterator[RenderableType]:
-    """A list under a title, with advice after it; nothing if the list is empty."""
+    """Yield a titled list followed by advice, or nothing if the list is empty."""
     told = list(lines)
     if not told:
         return
@@ -89,7 +89,7 @@ def section(
 
 
 def table(*columns: str) -> Table:
-    """A table whose cells fold."""
+    """Return a table whose cells wrap."""
     drawn = Table(box=None, pad_edge=False, header_style="dim")
     for column in columns:
         drawn.add_column(column, overflow="fold")
@@ -97,17 +97,17 @@ def table(*columns: str) -> Table:
 
 
 def indented(part: RenderableType, by: int = 2) -> Padding:
-    """Something with a margin on its left."""
+    """Add a left margin."""
     return Padding(part, (0, 0, 0, by), expand=False)
 
 
 def command_line(text: str, indent: int = 0) -> Text:
-    """A command that people copy: one line, however long it is."""
+    """Return a command as a single unwrapped line, so that it can be copied."""
     return Text(" " * indent + escaped(text), no_wrap=True, overflow="ignore")
 
 
 def plain(text: str, style: str = "", *, lines: bool = False) -> Text:
-    r"""Text in which nothing is markup and nothing is hidden; line breaks only if asked for.
+    r"""Return text without markup, with control characters escaped. `lines` keeps line breaks.
 
     >>> str(plain("[red]\x1b[0m"))
     '[red]\\u001b[0m'

@@ -1,4 +1,4 @@
-"""Reviewed designs for the tests of forms."""
+"""Reviewed designs for the tests of output formats."""
 
 from collections.abc import Mapping
 from dataclasses import dataclass

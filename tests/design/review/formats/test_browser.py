@@ -1,4 +1,4 @@
-"""The page of a review in a real browser: a click on a conflict tells it, with its run."""
+"""In a real browser, clicking a conflict in the HTML report shows its details and witness."""
 
 from collections.abc import Callable, Iterator
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""The diff: `patch` repairs the design with it, and leaves all else as somebody wrote it."""
+"""Applying the diff with `patch` repairs the design and preserves the rest of the file."""
 
 import subprocess
 from pathlib import Path

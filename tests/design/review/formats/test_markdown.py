@@ -1,4 +1,4 @@
-"""Markdown: complete, and whatever came from a file is code."""
+"""The Markdown report is complete and puts all input text in code spans or blocks."""
 
 import msgspec
 import pytest

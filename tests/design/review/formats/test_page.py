@@ -1,4 +1,4 @@
-"""The page of a review: complete without its scripts, in order, and with everything escaped."""
+"""The HTML report is complete without JavaScript, correctly ordered and escaped."""
 
 import json
 import unicodedata

@@ -1,4 +1,4 @@
-"""The script: it changes nothing before somebody asks it to, and obeys no name."""
+"""The repair script changes nothing by default and never executes a name as code."""
 
 from collections.abc import Iterator
 from pathlib import Path

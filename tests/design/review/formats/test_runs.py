@@ -1,4 +1,4 @@
-"""The run of a finding: few columns, and the loss at its end."""
+"""The witness diagram of a finding has few columns and ends with the data loss."""
 
 from hypothesis import given, settings
 

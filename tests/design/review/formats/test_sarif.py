@@ -1,4 +1,4 @@
-"""SARIF: valid by the official schema, and all of it in the part that GitHub takes."""
+"""The SARIF output is valid against the official schema and stays within GitHub's subset."""
 
 import gzip
 import json

@@ -1,4 +1,4 @@
-"""The picture: nodes with their resources, and a line from each to what it shares."""
+"""The SVG map shows nodes with their resources, connected to the keys they share."""
 
 from itertools import pairwise
 from xml.etree import ElementTree as ET

@@ -1,5 +1,5 @@
-"""The forms of a review: each is made from the document `clusckpt-review/1`, so all say the same.
+"""The output formats of a review, all rendered from the `clusckpt-review/1` document.
 
-Whatever came from a file is untrusted in every one of them: each escapes by the rules of its own
-format, and none runs or loads anything by itself.
+Text from input files is untrusted. Each format escapes it by its own rules, and no output runs or
+loads anything by itself.
 """

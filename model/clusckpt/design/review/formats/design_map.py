@@ -1,7 +1,7 @@
-"""The map of a design: its nodes, the resources that share keys, and what they share.
+"""The data behind the map in SVG and HTML reports: nodes, colliding resources and shared keys.
 
-Only what findings are about is on it, since a design can have thousands of resources. Pictures draw
-a part of it; the page draws what its reader asks for.
+A design can have thousands of resources, so the map includes only those in findings. The SVG draws
+part of it, and the HTML report draws what the reader selects.
 """
 
 from collections.abc import Iterable, Iterator, Mapping
@@ -16,12 +16,12 @@ from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Failure, Finding, ReviewDocument, Severity
 
 MOST_RESOURCES: Final = 12
-"""No more resources of one finding are on the map; `more` counts the others."""
+"""Limit on the resources of one finding on the map; `more` counts the others."""
 
 
 @dataclass(frozen=True, slots=True)
 class MappedResource:
-    """A resource, its group, and the place of the node that owns it; None if nobody says it."""
+    """A resource, its group, and the index of its owner node (None if unknown)."""
 
     name: str
     group: str
@@ -30,10 +30,10 @@ class MappedResource:
 
 @dataclass(frozen=True, slots=True)
 class Shared:
-    """What the resources of a finding share, with the places of these resources and of the nodes.
+    """A finding on the map, with the indexes of its resources and nodes.
 
-    `key` is the uppermost of `roots` keys or containers; `more` resources share it as well. `live`
-    are the resources that can lose data with all groups where they are.
+    `key` is the shortest of its roots, and `roots` their number. `more` counts the resources left
+    off the map. `live` holds the resources that can lose data without any group moving.
     """
 
     id: str
@@ -49,9 +49,10 @@ class Shared:
 
 @dataclass(frozen=True, slots=True)
 class MappedFailure:
-    """A failure of nodes: to which others resources may go, and who can lose data there.
+    """A node failure on the map.
 
-    `live` has the resources by finding.
+    `moves` maps each resource to its possible targets, and `live` maps each finding to the
+    resources that can then lose data.
     """
 
     failed: tuple[int, ...]
@@ -61,7 +62,7 @@ class MappedFailure:
 
 @dataclass(frozen=True, slots=True)
 class DesignMap:
-    """The map; everything on it refers to nodes and resources by their places in these lists."""
+    """The map. Its entries refer to nodes and resources by their indexes in these lists."""
 
     nodes: tuple[str, ...]
     resources: tuple[MappedResource, ...]
@@ -70,18 +71,18 @@ class DesignMap:
 
 
 def design_map(review: ReviewDocument, cluster: Cluster, findings: Iterable[Finding]) -> DesignMap:
-    """The map of some findings.
+    """Return the map for the given findings.
 
     Args:
         review: the review.
-        cluster: its design, which says where groups are.
-        findings: those that are on the map, in their order.
+        cluster: its design, which gives the owners of groups.
+        findings: the findings to include, in order.
     """
     return _Mapping(review, cluster).map(tuple(findings))
 
 
 def _by_turns(finding: Finding) -> Iterator[str]:
-    """The resources of a finding, one of each node in turn, those first that are near a loss."""
+    """Yield a finding's resources, one from each node in turn, those most at risk first."""
     near = (root.resource for pair in finding.conflicts for root in pair.roots)
     order = {name: at for at, name in enumerate(dict.fromkeys((*near, *finding.resources)))}
     by_node = (sorted(one.resources, key=order.__getitem__) for one in finding.hosted)
@@ -89,10 +90,10 @@ def _by_turns(finding: Finding) -> Iterator[str]:
 
 
 class _Mapping:
-    """The places of nodes and resources, by their names in any case."""
+    """Builds a map, and assigns indexes to nodes and resources by case-folded name."""
 
     def __init__(self, review: ReviewDocument, cluster: Cluster) -> None:
-        """Begin without a resource."""
+        """Index the design. Resources get their indexes as findings are added."""
         self.review = review
         self.nodes = {fold(node): place for place, node in enumerate(cluster.nodes)}
         self.groups = {fold(one.name): one for one in cluster.groups}
@@ -100,7 +101,7 @@ class _Mapping:
         self.resources: dict[Folded, int] = {}
 
     def map(self, findings: tuple[Finding, ...]) -> DesignMap:
-        """The map of some findings."""
+        """Return the map for the given findings."""
         shared = tuple(map(self._shared, findings))
         return DesignMap(
             nodes=tuple(map(shortened, self.review.nodes)),
@@ -149,7 +150,7 @@ class _Mapping:
         return MappedFailure(self._places(failure.failed), moves, live)
 
     def _live(self, names: Iterable[str]) -> tuple[int, ...]:
-        """The places of resources, without those that are not on the map."""
+        """Return the indexes of the named resources that are on the map."""
         folded = dict.fromkeys(map(fold, names))
         return tuple(self.resources[name] for name in folded if name in self.resources)
 

@@ -1,7 +1,7 @@
-"""The repairs of a review as a diff of the file that its design was read from, for `patch`.
+"""Render the repairs of a review as a unified diff of the design file, for `patch`.
 
-Only what the repairs change is written anew, each value in the way in which it was written; all
-else stays as it is, with comments, order, indentation and line ends.
+Only repaired values change, and each keeps its quoting style. Comments, order, indentation and line
+endings are preserved.
 """
 
 import json
@@ -27,13 +27,13 @@ from clusckpt_spec.formats.review import Repair, ReviewDocument
 BYTE_ORDER_MARK: Final = "\ufeff"
 
 NOT_PLAIN: Final = re.compile(r"[\[\]{},#:'\"]|^[\s&*!|>%@`?-]|\s$")
-"""What YAML may not take for plain text where it stands without quotes."""
+"""Matches text that may be unsafe as an unquoted YAML scalar."""
 
 NO_END_OF_LINE: Final = "\n\\ No newline at end of file\n"
 
 
 class Edit(NamedTuple):
-    """What stands between two places of a text from now on."""
+    """Replacement text for the range from `start` to `end`."""
 
     start: int
     end: int
@@ -41,10 +41,10 @@ class Edit(NamedTuple):
 
 
 def diff(review: ReviewDocument, files: Sequence[str]) -> str:
-    """What the repairs of all findings that nobody accepted change; empty if they change nothing.
+    """Return the diff for the repairs of all unaccepted findings, or "" if nothing changes.
 
-    A design that was not read from one file of our own has no text that could be changed: then it
-    is said how to make one.
+    A diff needs a single `clusckpt-cluster/1` file. For other input, the result explains how to
+    create one.
 
     Args:
         review: the review.
@@ -75,7 +75,7 @@ def _no_file(files: Iterable[str]) -> str:
 
 
 def _unified(before: str, after: str, path: str) -> str:
-    """A diff as `patch` reads it: a line ends with a line feed, and with nothing else."""
+    """Return a unified diff in which, as for `patch`, only a line feed ends a line."""
     # A name with spaces in it ends with a tab.
     name = f"{_named(path)}\t"
     lines = unified_diff(_lines(before), _lines(after), name, name)
@@ -83,7 +83,7 @@ def _unified(before: str, after: str, path: str) -> str:
 
 
 def _named(path: str) -> str:
-    """A path as `patch` finds it from here: one that leads upward or from the root it refuses."""
+    """Make a path relative to the working directory if possible; `patch` rejects absolute paths."""
     here = Path.cwd()
     full = Path(path).absolute()
     name = full.relative_to(here).as_posix() if full.is_relative_to(here) else path
@@ -95,7 +95,7 @@ def _lines(text: str) -> list[str]:
 
 
 def _edits(text: str, path: str, repairs: Iterable[Repair]) -> Iterator[Edit]:
-    """The changes of some repairs in the text of a design."""
+    """Yield the edits that apply the repairs to the text of a design."""
     values = dict(scalars((json_steps if is_json(text) else yaml_steps)(text, path)))
     names = {
         location[1]: fold(str(step.value))
@@ -124,7 +124,7 @@ def _edits(text: str, path: str, repairs: Iterable[Repair]) -> Iterator[Edit]:
 
 
 def _rewritten(text: str, step: Step, new: str) -> Edit:
-    """Another value, in the quotes that the old one has, or without any if it needs none."""
+    """Replace a value, keeping its quoting style unless the new value needs other quotes."""
     old = text[step.start : step.end].rstrip()
     if not new.isprintable():
         written = json.dumps(new)
@@ -138,7 +138,7 @@ def _rewritten(text: str, step: Step, new: str) -> Edit:
 
 
 def _shortened(text: str, listed: Sequence[Step], kept: Container[str]) -> Iterator[Edit]:
-    """A list of which some values are left; one at least is."""
+    """Yield the edits that remove list items not in `kept`. At least one item remains."""
     stays = [fold(str(one.value)) in kept for one in listed]
     for place, one in enumerate(listed):
         if stays[place]:

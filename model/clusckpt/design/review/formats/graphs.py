@@ -1,7 +1,7 @@
-"""The graph of a design for other programs: GraphML of all of it, DOT of what resources share.
+"""Export the collision graph: all of it as GraphML, or the parts with findings as DOT.
 
-Both are of the graph that `clusckpt.design.collisions.graph` defines, with names as they are
-written, and with the finding that each resource and each key belong to.
+`clusckpt.design.collisions.graph` defines the graph. The exports use names as written, and add the
+finding that each resource and key belongs to.
 """
 
 from collections.abc import Iterator, Mapping
@@ -41,14 +41,14 @@ STYLES: Final[Mapping[str, str]] = {
 
 
 def graphml(review: ReviewDocument, cluster: Cluster) -> str:
-    """The whole graph of a design, as GraphML."""
+    """Return the whole graph of a design as GraphML."""
     import networkx as nx  # noqa: PLC0415 - slow to import, and most reviews need no graph
 
     return "\n".join(nx.generate_graphml(named_graph(review, cluster))) + "\n"
 
 
 def dot(review: ReviewDocument, cluster: Cluster) -> str:
-    """The nodes of a design, with the resources and keys that findings are about, as DOT."""
+    """Return the cluster nodes, and the resources and keys of all findings, as DOT."""
     return "\n".join(_statements(review, named_graph(review, cluster))) + "\n"
 
 
@@ -74,16 +74,16 @@ def _statements(review: ReviewDocument, graph: NamedGraph) -> Iterator[str]:
 
 
 def _quoted(text: str) -> str:
-    """A label that shows the text: in quotes, these, backslashes and entities mean something."""
+    """Quote a DOT label, escaping quotes, backslashes and entities."""
     shown = shortened(text).replace("&", "&amp;").replace("\\", "\\\\").replace('"', '\\"')
     return f'"{shown}"'
 
 
 def named_graph(review: ReviewDocument, cluster: Cluster) -> NamedGraph:
-    """The graph of a design with plain attributes.
+    """Return the graph of a design with string attributes only.
 
-    Every vertex has a `kind` and a `name`. What a finding is about has its fingerprint in
-    `finding`, and a key or container its `severity` too; else both are empty. An edge has its
+    Every vertex has a `kind` and a `name`. A vertex in a finding has the fingerprint in `finding`,
+    and a key or container also has the `severity`; otherwise these are empty. Every edge has a
     `relation`.
     """
     graph = collision_graph(cluster)
@@ -111,14 +111,14 @@ def named_graph(review: ReviewDocument, cluster: Cluster) -> NamedGraph:
 
 
 def _entries(graph: CollisionGraph) -> Iterator[tuple[Vertex, CheckpointedRoot]]:
-    """Each root with every checkpoint of it."""
+    """Yield each root with each of its checkpoints."""
     for _, root, told in graph.edges(data=True):
         if told["relation"] is Relation.CHECKPOINTS:
             yield root, told["entry"]
 
 
 def _shared(review: ReviewDocument, graph: CollisionGraph) -> Mapping[Vertex, Finding]:
-    """The finding of each root that has one."""
+    """Map each root that is part of a finding to that finding."""
     found: dict[tuple[str, Folded], Finding] = {
         (kind_of(one), fold(text)): one for one in review.findings for text in one.roots
     }

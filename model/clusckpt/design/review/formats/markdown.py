@@ -1,7 +1,7 @@
-r"""A review as Markdown, for a pull request or a ticket.
+"""Render a review as Markdown, for a pull request or a ticket.
 
-The one subtle fact: whatever came from a file stands in a code span or a code block, in which
-nothing is markup but the backticks that end it.
+Text from input files always goes in a code span or code block, where only the closing backticks are
+markup.
 """
 
 import re
@@ -28,11 +28,11 @@ from clusckpt_spec.formats.review import Advice, Failover, Finding, Repair, Revi
 MAX_CHANGES: Final = 5
 MOST_FINDINGS: Final = 25
 MOST_LISTED: Final = 20
-"""So much is told and the rest counted: GitHub takes at most 65,536 characters in one comment."""
+"""Limit on the items in a list, because a GitHub comment holds at most 65,536 characters."""
 
 
 def markdown(review: ReviewDocument) -> str:
-    """A review as Markdown.
+    """Render a review as Markdown.
 
     >>> print(markdown(ReviewDocument("clusckpt-review/1", "C", ("c.yaml",), "mscs-page", 0)))
     # Checkpoint review of `C`
@@ -44,20 +44,20 @@ def markdown(review: ReviewDocument) -> str:
 
 
 def code(text: str) -> str:
-    """Text in a code span, which ends nowhere but at its end.
+    """Wrap text in a code span that the text itself cannot close.
 
     >>> print(code("a`b"))
     ``a`b``
     """
     shown = shortened(text) or " "
     fence = "`" * (_longest_run(shown) + 1)
-    # A reader takes one space away at each end, unless there is nothing but spaces.
+    # Markdown strips one space from each end, unless the span contains only spaces.
     space = " " if shown.strip() and {shown[0], shown[-1]} & {"`", " "} else ""
     return f"{fence}{space}{shown}{space}{fence}"
 
 
 def block(language: str, lines: Iterable[str]) -> Iterator[str]:
-    """A code block, indented by two so that it belongs to the list entry above it."""
+    """Yield a code block, indented so that it belongs to the preceding list item."""
     told = list(map(escaped, lines))
     fence = "`" * max(3, _longest_run("\n".join(told)) + 1)
     yield from (f"  {line}" for line in (f"{fence}{language}", *told, fence))
@@ -129,7 +129,7 @@ def _finding(finding: Finding) -> Iterator[str]:
 
 
 def _in_a_line(finding: Finding) -> str:
-    """A list entry."""
+    """Return the list item that summarizes a finding."""
     number = len(finding.resources)
     who = f"{number} resources" if number > MOST_NAMES else _names(finding.resources)
     return (

@@ -1,9 +1,9 @@
-"""The page of a review, to be shown in the meeting: one HTML file, with the run of each finding.
+"""Render a review as a single HTML file, with a witness diagram for each finding.
 
-Everything on it can be read without its scripts. These draw the map, filter, and show what happens
-when nodes fail. Cytoscape.js, which draws, comes with the page, with its licence at its top.
+The report is readable without JavaScript. Its scripts draw the map, filter findings and show node
+failures. Cytoscape.js, which draws the map, is embedded with its licence.
 
-A witness follows all that the groups of both hold. What is drawn has to be seen at a glance.
+A witness includes everything in the two groups, so its diagram is reduced to the two checkpoints.
 """
 
 from collections import Counter
@@ -40,11 +40,11 @@ from clusckpt_spec.register import rule
 
 
 def run_of(finding: Finding, rules: Rulebook) -> Figure | None:
-    """The diagram of a finding's witness, with the loss marked; None if it has none.
+    """Return the diagram of a finding's witness with the loss marked, or None if it has none.
 
     Args:
-        finding: the finding; its witness is of its first conflict.
-        rules: the rulebook under which the witness was executed.
+        finding: the finding; the witness is for its first conflict.
+        rules: the rules under which the witness ran.
     """
     if finding.witness is None:
         return None
@@ -55,7 +55,7 @@ def run_of(finding: Finding, rules: Rulebook) -> Figure | None:
 
 
 def _concerned(header: Header, roots: tuple[Root, Root]) -> Header:
-    """The start of a run with two checkpoints only, and what they are of."""
+    """Reduce a trace header to two checkpoints and their resources, keys and nodes."""
     kept = {fold(text) for root in roots for text in (root.root, root.given)}
     registry = {
         node: {key: tree for key, tree in held.items() if fold(key) in kept}
@@ -94,18 +94,18 @@ def _with_one_root(resource: Resource, given: Folded) -> Resource:
 
 
 MOST_FINDINGS: Final = 500
-"""No more findings are on a page; it counts the others, and says which form has them."""
+"""Limit on the findings in the report. It counts the others and names a format that lists them."""
 
 LIBRARY: Final = "cytoscape-3.35.1.min.js"
 
 
 def page(review: ReviewDocument, cluster: Cluster, rules: Rulebook) -> str:
-    """The page of a review.
+    """Render a review as HTML.
 
     Args:
         review: the review.
         cluster: its design.
-        rules: the rulebook under which its witnesses were executed.
+        rules: the rules under which its witnesses ran.
     """
     shown = review.findings[:MOST_FINDINGS]
     return rendered(
@@ -134,7 +134,7 @@ def page(review: ReviewDocument, cluster: Cluster, rules: Rulebook) -> str:
 
 
 def _contents(review: ReviewDocument) -> Iterator[tuple[str, str, int | None]]:
-    """The sections that the page has: their identifiers and names, and what they count."""
+    """Yield the ID, title and item count of each non-empty section."""
     left_open = sum(map(len, (not_known_names(review), review.undecided, review.unreadable)))
     sections = (
         ("findings", "Findings", len(review.findings)),

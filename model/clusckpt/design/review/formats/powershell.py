@@ -1,10 +1,9 @@
-"""The repairs of a review as a script for PowerShell, to be read before it is run.
+"""Render the repairs of a review as a PowerShell script, to be read before it is run.
 
-As it is, the script changes nothing. How it repairs stands in `templates/repair.ps1`; what is added
-here is data. Whatever comes from a file stands in single quotes or, with all written out that does
-not print, in a comment.
+By default the script changes nothing. Its logic is in `templates/repair.ps1`, and this module only
+appends data. Text from input files goes in single quotes or, escaped, in a comment.
 
-A group is on one node, and goes offline once for all of its repairs.
+Repairs are combined per group, so that each group goes offline only once.
 """
 
 import hashlib
@@ -27,11 +26,11 @@ from clusckpt_spec.formats.cluster import Cluster, Group, Platform
 from clusckpt_spec.formats.review import Finding, NewName, Repair, ReviewDocument
 
 Data = str | Sequence["Data"] | Mapping[str, "Data"]
-"""A text, a list or a hashtable of PowerShell."""
+"""A PowerShell string, array or hashtable."""
 
 
 def plans(findings: Iterable[Finding], cluster: Cluster) -> Iterator[Mapping[str, Data]]:
-    """What the script is told of each group that a repair changes, in the order of the design."""
+    """Yield the script data for each group that a repair changes, in design order."""
     repairs = {one.fingerprint: one.repair for one in findings if one.repair is not None}
     members = {fold(one.name): fold(one.group) for one in cluster.resources}
     concerned: dict[str, dict[str, Repair]] = {}
@@ -91,10 +90,10 @@ def _plan_of_group(
 
 
 def _change(one: NewName, platform: Platform, *, unseen: bool) -> Data:
-    """Another name for a checkpoint.
+    """Return the script data for one renamed checkpoint.
 
-    `Listed` is how the cluster lists it, `From` and `To` where the data are now and then. Where no
-    file says the view, `Twin` is where they are if it is the 32-bit one (A12).
+    `Listed` is the name in the cluster's checkpoint list. `From` and `To` are the old and new
+    locations of the data. If the view is unknown, `Twin` is the location in the 32-bit view (A12).
     """
     registry = one.kind == "registry"
     now, then = (
@@ -115,8 +114,7 @@ def _change(one: NewName, platform: Platform, *, unseen: bool) -> Data:
 
 
 BYTE_ORDER_MARK: Final = "\ufeff"
-"""Windows PowerShell reads a script without it in the code page of the system, in which a letter of
-a name can turn into a quote."""
+"""Without it, Windows PowerShell uses the system code page, where a letter can become a quote."""
 
 WIDTH: Final = 100
 INDENT: Final = " " * 4
@@ -125,7 +123,7 @@ _HEAD: Final = "repair.ps1"
 
 
 def powershell(review: ReviewDocument, cluster: Cluster) -> str:
-    """A script that carries out the repairs of all findings that nobody accepted.
+    """Return a script that carries out the repairs of all unaccepted findings.
 
     Args:
         review: the review.
@@ -152,7 +150,7 @@ def _lines(review: ReviewDocument, cluster: Cluster) -> Iterator[str]:
 
 
 def _finding(finding: Finding) -> Iterator[str]:
-    """What a finding is about and, where the script does not repair it, what to do instead."""
+    """Yield comments that describe a finding and its impact, or the alternatives to a repair."""
     who = ", ".join(map(escaped, finding.resources))
     yield from ("#", f"# {finding.fingerprint}: {who} share {escaped(finding.roots[0])}")
     repair = finding.repair
@@ -167,7 +165,7 @@ def _finding(finding: Finding) -> Iterator[str]:
 
 
 def _plan(data: Mapping[str, Data]) -> Iterator[str]:
-    """The data of a group; those that nobody could read here are left to a person."""
+    """Yield the data for a group, or a request for manual repair if a name is unsafe."""
     if all(map(_is_plain, _texts(data))):
         yield from _written(data).split("\n")
     else:
@@ -193,12 +191,12 @@ def _texts(data: Data) -> Iterator[str]:
 
 
 def _is_plain(text: str) -> bool:
-    """Whether a text can be read, and be given to reg.exe, which loses double quotes."""
+    """Return whether text is printable and can be passed to reg.exe, which drops double quotes."""
     return text.isprintable() and '"' not in text
 
 
 def _written(data: Data) -> str:
-    """Data as PowerShell reads them: on one line, or each part on one of its own."""
+    """Format data as a PowerShell literal, on one line if it fits, or else one item per line."""
     if isinstance(data, str):
         return quoted_for_powershell(data)
     if isinstance(data, Mapping):

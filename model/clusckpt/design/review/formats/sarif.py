@@ -1,8 +1,8 @@
-"""A review as SARIF 2.1.0, the format in which code hosts and editors take findings.
+"""Render a review as SARIF 2.1.0, which code hosts and editors use for findings.
 
-GitHub takes a part of it ("SARIF support for code scanning"), and everything here is in that part:
-each result has a line and a hash by which it is known again. The kind of a result is not, so that
-what is not known is a note of a rule of its own.
+The output uses only the subset that GitHub supports ("SARIF support for code scanning"). Each
+result has a line and a hash that identifies it across runs. The subset has no result `kind`, so
+unknown results are notes under a separate rule.
 """
 
 import json
@@ -57,35 +57,35 @@ LINE_HASH: Final = "primaryLocationLineHash"
 """The only fingerprint that GitHub compares."""
 
 NOT_KNOWN: Final = "not-known"
-"""The rule of what the files of a design leave open."""
+"""The ID of the rule for results that the input leaves undecided."""
 
 MOST_RESULTS: Final = 5_000
-"""GitHub shows no more results of a run."""
+"""The maximum number of results that GitHub shows for a run."""
 
 MOST_RELATED: Final = 20
-"""No more places of one finding are named."""
+"""Limit on the locations of one result."""
 
 PROBLEMS: Final = {"error": "error", "warning": "warning", "note": "recommendation"}
-"""What GitHub calls each level."""
+"""GitHub's `problem.severity` for each SARIF level."""
 
 Object = dict[str, Any]
 
 
 def sarif(review: ReviewDocument, origins: Mapping[Name, Origin]) -> str:
-    """A review as SARIF.
+    """Render a review as SARIF.
 
     Args:
         review: the review.
-        origins: where its checkpoints stand; what is not there is placed in the first file.
+        origins: the locations of checkpoints; any other result points to the first file.
     """
     return json.dumps(_Log(review, origins).written(), indent=2) + "\n"
 
 
 class _Log:
-    """Writes a review, with what its results refer to."""
+    """Builds the SARIF log for a review."""
 
     def __init__(self, review: ReviewDocument, origins: Mapping[Name, Origin]) -> None:
-        """Take the review, and find out what its files are relative to."""
+        """Store the review, and find the folder that file URIs are relative to."""
         self.review = review
         self.origins = origins
         self.places = {f"{resource}: {given}": at for (resource, given), at in origins.items()}
@@ -93,7 +93,7 @@ class _Log:
         self.hashes: Counter[str] = Counter()
 
     def written(self) -> Object:
-        """The whole log."""
+        """Return the complete log."""
         driver = {
             "name": "clusckpt",
             "version": version("clusckpt"),
@@ -109,10 +109,10 @@ class _Log:
         return {"$schema": SCHEMA, "version": "2.1.0", "runs": [run]}
 
     def _results(self) -> Iterator[Object]:
-        """Every result, findings first.
+        """Yield all results, findings first.
 
-        What a baseline accepts is none. Not every reader heeds a suppression, but GitHub closes an
-        alert whose result is gone.
+        Accepted findings are omitted. Not every consumer honours a suppression, but GitHub closes
+        an alert whose result has disappeared.
         """
         review = self.review
         yield from (self._finding(one) for one in review.findings if one.accepted is None)
@@ -123,7 +123,7 @@ class _Log:
         yield from map(self._unreadable, review.unreadable)
 
     def _left_out(self) -> Iterator[Object]:
-        """What is accepted, and why."""
+        """Yield a notification with the reason for each accepted finding."""
         found: tuple[Finding | Advice, ...] = (*self.review.findings, *self.review.advice)
         for one in found:
             if one.accepted is not None:
@@ -133,7 +133,7 @@ class _Log:
     def _result(
         self, rule_id: str, level: str, told: Sequence[str], places: Sequence[Object], known: str
     ) -> Object:
-        """A result at the first of some places; its message links the others."""
+        """Return a result at the first location, with links to the others in its message."""
         first, *others = places
         related = [place | {"id": number} for number, place in enumerate(others, 1)]
         links = ", ".join(f"[{one['id']}]({one['id']})" for one in related)
@@ -225,14 +225,14 @@ class _Log:
         return Origin(self.review.files[0])
 
     def _at(self, origin: Origin, message: str) -> Object:
-        """A place in a file; without a line, GitHub does not show a result."""
+        """Return a location. It always has a line, or GitHub would not show the result."""
         region = {"startLine": origin.line or 1}
         physical = {"artifactLocation": _artifact(origin.file, self.root), "region": region}
         return {"physicalLocation": physical, "message": _text(message)}
 
 
 def _source_root() -> Path:
-    """The folder of the repository, from which code hosts take URIs, or else the current one."""
+    """Return the repository root, which code hosts use as URI base, or the working directory."""
     here = Path.cwd()
     return next((one for one in (here, *here.parents) if (one / ".git").exists()), here)
 
@@ -246,7 +246,7 @@ def _artifact(file: str, root: Path) -> Object:
 
 
 def _text(*sentences: str) -> Object:
-    """A message in which nothing from a file is a link."""
+    """Return a message object in which text from input files cannot form a link."""
     return {"text": _literal(" ".join(map(shortened, sentences)).replace("](", "] ("))}
 
 
@@ -256,7 +256,7 @@ def _literal(text: str) -> str:
 
 
 def _rules(review: ReviewDocument) -> Iterator[Object]:
-    """The rule of findings, that of what is not known, and each advice as a rule of its own."""
+    """Yield the rules for collisions, for unknown results, and for each piece of advice."""
     record = rule(RuleID.INSTANCES)
     more = f"Source: {record.source}"
     yield _rule("error", record.id, record.title, record.sentence, more, "very-high")
@@ -292,7 +292,7 @@ def _rule(level: str, name: str, title: str, sentence: str, more: str, precision
 
 
 def _run(finding: Finding, place: Object) -> Iterator[Object]:
-    """The witness, step by step; a step has no place in a file but that of its finding."""
+    """Yield the witness as a code flow. Every step uses the location of the finding."""
     if finding.witness is not None:
         steps = [
             {"location": place | {"message": _text(f"{step.call}: {step.status}")}}
@@ -302,7 +302,7 @@ def _run(finding: Finding, place: Object) -> Iterator[Object]:
 
 
 def _repair(finding: Finding) -> Iterator[str]:
-    """The changes that end a finding; of very many the first ones."""
+    """Yield sentences that describe the repair, abbreviated if it has many changes."""
     if finding.repair is not None:
         changes = [
             f"Repair: change the checkpoint of {one.resource} from {one.before} to {one.after}."

@@ -1,4 +1,4 @@
-"""The summary of a review: what a meeting has to know, in a few sentences."""
+"""Summarize a review in a headline and a few sentences."""
 
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -18,7 +18,7 @@ from clusckpt.files.messages import shortened
 from clusckpt_spec.formats.review import SEVERITIES, Finding, ReviewDocument, Severity
 
 Verdict = Severity | Literal["warning", "undecided", "accepted", "holds"]
-"""The worst severity of all findings that nobody accepted, or what is so without any."""
+"""The highest severity among unaccepted findings, or the overall result if there are none."""
 
 SYMBOLS: Final[dict[Verdict, str]] = {
     "now": "✖",
@@ -30,10 +30,10 @@ SYMBOLS: Final[dict[Verdict, str]] = {
     "accepted": "◐",
     "holds": "✔",
 }
-"""A shape for each verdict, so that nothing is told by colour alone."""
+"""A symbol for each verdict, so that colour is never the only indicator."""
 
 MOST_NAMES: Final = 4
-"""No more resources are named in a sentence; of more, their number says enough."""
+"""The maximum number of resources named in a sentence; a longer list is shown as a count."""
 
 _WITHOUT_FINDING: Final[dict[Verdict, str]] = {
     "undecided": "Not proved: the input is incomplete",
@@ -44,7 +44,7 @@ _WITHOUT_FINDING: Final[dict[Verdict, str]] = {
 
 @dataclass(frozen=True, slots=True)
 class Summary:
-    """What a review comes to: a headline, and the sentences that explain it."""
+    """The verdict of a review, with a headline and explanatory sentences."""
 
     verdict: Verdict
     headline: str
@@ -52,12 +52,12 @@ class Summary:
 
     @property
     def symbol(self) -> str:
-        """The shape of the verdict."""
+        """The symbol for the verdict."""
         return SYMBOLS[self.verdict]
 
 
 def summary_of(review: ReviewDocument) -> Summary:
-    """The summary of a review.
+    """Return the summary of a review.
 
     >>> summary_of(ReviewDocument("clusckpt-review/1", "C", ("c.yaml",), "mscs-page", 0)).headline
     'No key collision'
@@ -75,7 +75,7 @@ def summary_of(review: ReviewDocument) -> Summary:
 
 
 def open_findings(review: ReviewDocument) -> tuple[Finding, ...]:
-    """The findings that nobody accepted, the most severe first."""
+    """Return the findings that no baseline accepts, most severe first."""
     return tuple(one for one in review.findings if one.accepted is None)
 
 
@@ -104,7 +104,7 @@ def _sentences(review: ReviewDocument, new: tuple[Finding, ...]) -> Iterator[str
 
 
 def _beside(review: ReviewDocument) -> Iterator[str]:
-    """What exports of a running cluster add, and what is left open."""
+    """Yield sentences about evidence from the running cluster, and about open questions."""
     changing = [move for move in review.failovers if move.changes]
     for move in changing[:1]:
         change = shortened(change_sentence(move.changes[0]))
@@ -146,7 +146,7 @@ def _several(new: tuple[Finding, ...]) -> str:
 
 
 def kind_of(finding: Finding) -> str:
-    """What the resources of a finding share: a registry key or a key container."""
+    """Return what the resources of a finding share: "registry key" or "key container"."""
     pair = (*finding.conflicts, *finding.apart)[0]
     return "registry key" if pair.roots[0].kind == "registry" else "key container"
 

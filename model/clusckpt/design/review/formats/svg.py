@@ -1,6 +1,6 @@
-"""The map of a design as a picture that stands alone (SVG), in light and in dark.
+"""Render the map of a design as a standalone SVG image with light and dark themes.
 
-A box for each node holds the resources that it owns; lines lead to what they share.
+Each node is a box that contains its resources. Lines connect resources to the keys they share.
 """
 
 from collections.abc import Iterable
@@ -17,10 +17,10 @@ from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import ReviewDocument
 
 MOST_FINDINGS: Final = 20
-"""No more findings are drawn, the most severe first."""
+"""Limit on the findings drawn, most severe first."""
 
 MOST_TOGETHER: Final = 14
-"""So many resources can be read in one map; of more, each finding has a map of its own."""
+"""With more resources than this, each finding is drawn in its own panel."""
 
 WIDTH: Final = 250
 GAP: Final = 170
@@ -31,12 +31,12 @@ PAD: Final = 10
 LINE: Final = 16
 
 STYLE: Final = "map.css"
-"""The style sheet of the picture, by itself and on a page."""
+"""The style sheet of the image, also used when it is embedded in the HTML report."""
 
 
 @dataclass(frozen=True, slots=True)
 class Box:
-    """A box with its text, in pixels; `kind` says how it looks."""
+    """A labelled box with coordinates in pixels; `kind` is its CSS class."""
 
     x: float
     y: float
@@ -48,18 +48,18 @@ class Box:
 
     @property
     def middle(self) -> float:
-        """Where its middle is, from the top."""
+        """The y coordinate of the centre."""
         return self.y + self.height / 2
 
     @property
     def end(self) -> float:
-        """Where it ends, from the top."""
+        """The y coordinate of the bottom edge."""
         return self.y + self.height
 
 
 @dataclass(frozen=True, slots=True)
 class Tie:
-    """A line from a resource to what it shares."""
+    """A line from a resource to a key or container that it shares."""
 
     resource: Box
     shared: Box
@@ -68,7 +68,7 @@ class Tie:
 
 @dataclass(frozen=True, slots=True)
 class Part:
-    """Findings that are drawn together: boxes of nodes, what is in and beside them, and lines."""
+    """Findings that are drawn together: node boxes, resource and key boxes, and connectors."""
 
     hosts: tuple[Box, ...]
     boxes: tuple[Box, ...]
@@ -78,7 +78,7 @@ class Part:
 
 @dataclass(frozen=True, slots=True)
 class Picture:
-    """A whole picture; `left_out` findings are not on it."""
+    """The complete image; `left_out` counts the findings that are not drawn."""
 
     height: float
     parts: tuple[Part, ...]
@@ -88,11 +88,11 @@ class Picture:
 
 
 def svg(review: ReviewDocument, cluster: Cluster) -> str:
-    """The picture of a review's findings.
+    """Render the findings of a review as SVG.
 
     Args:
         review: the review.
-        cluster: its design, which says where groups are.
+        cluster: its design, which gives the owners of groups.
     """
     return rendered(
         "picture.svg.j2",
@@ -104,7 +104,7 @@ def svg(review: ReviewDocument, cluster: Cluster) -> str:
 
 
 def picture_of(review: ReviewDocument, cluster: Cluster) -> Picture:
-    """What is drawn of a review, and where: all findings together, or one below the other."""
+    """Lay out the findings in one panel, or in one panel each if there are many resources."""
     shown = review.findings[:MOST_FINDINGS]
     map_ = design_map(review, cluster, shown)
     together = 0 < len(map_.resources) <= MOST_TOGETHER
@@ -119,7 +119,7 @@ def picture_of(review: ReviewDocument, cluster: Cluster) -> Picture:
 
 
 def _part(map_: DesignMap, shared: Iterable[Shared], top: float) -> Part:
-    """Some findings, drawn from `top` downward."""
+    """Lay out some findings, starting at the y coordinate `top`."""
     findings = tuple(shared)
     hosts, resources = _hosts(map_, findings, top)
     middles = [fmean(resources[place].middle for place in one.resources) for one in findings]
@@ -138,7 +138,7 @@ def _part(map_: DesignMap, shared: Iterable[Shared], top: float) -> Part:
 def _hosts(
     map_: DesignMap, findings: Iterable[Shared], top: float
 ) -> tuple[list[Box], dict[int, Box]]:
-    """The boxes of nodes, one below the other, and in them those of their resources."""
+    """Return vertically stacked node boxes, and the resource boxes inside them."""
     by_node: dict[int | None, list[int]] = {}
     for place in sorted({place for one in findings for place in one.resources}):
         by_node.setdefault(map_.resources[place].node, []).append(place)
@@ -162,7 +162,7 @@ def _resource_lines(resource: MappedResource) -> tuple[str, ...]:
 
 
 def _shared(one: Shared, middle: float, top: float) -> Box:
-    """The box of what is shared, beside the middle of its resources if there is room."""
+    """Return the box for a shared key, centred on its resources if there is room."""
     lines = _lines(f"{SYMBOLS[one.severity]} {one.key}", 3)
     height = HEIGHT + LINE * (len(lines) - 1)
     y = max(top, middle - height / 2)
