@@ -32,9 +32,9 @@ CLUSTER_DATABASE_KEY = Advice(
 
 
 # A tool stops the service, edits its key and starts it again (incidents RC03 and RC13).
-def _on_generic_services(_cluster: Cluster, found: Sequence[Place]) -> Iterable[Place]:
+def _on_generic_services(_cluster: Cluster, places: Sequence[Place]) -> Iterable[Place]:
     """Keep Generic Service resources; later Exchange has its own types and no such tool."""
-    return [one for one in found if fold(one.resource.type) == "GENERIC SERVICE"]
+    return [place for place in places if fold(place.resource.type) == "GENERIC SERVICE"]
 
 
 EDITED_WHILE_OFFLINE = Advice(
@@ -89,9 +89,9 @@ INSTALLED_PROGRAMS = Advice(
 
 
 # The key path is too long for the first cluster administration tool (KB188652).
-def _on_old_systems(cluster: Cluster, found: Sequence[Place]) -> Iterable[Place]:
+def _on_old_systems(cluster: Cluster, places: Sequence[Place]) -> Iterable[Place]:
     """Keep the places only on x86, because no 64-bit Windows is that old."""
-    return found if cluster.platform == "x86" else ()
+    return places if cluster.platform == "x86" else ()
 
 
 LONG_PATH = Advice(
@@ -117,7 +117,7 @@ _INSTANCE = fold("SQL Server")
 """The resource type of a SQL Server instance."""
 
 
-def _beside_another_instance(cluster: Cluster, found: Sequence[Place]) -> Iterable[Place]:
+def _beside_another_instance(cluster: Cluster, places: Sequence[Place]) -> Iterable[Place]:
     """Keep the places whose resource can run on a node that can host several instances."""
     every_node = frozenset(map(fold, cluster.nodes))
     nodes = {
@@ -132,7 +132,7 @@ def _beside_another_instance(cluster: Cluster, found: Sequence[Place]) -> Iterab
     )
     return [
         place
-        for place in found
+        for place in places
         if any(instances[node] > 1 for node in nodes[fold(place.resource.group)])
     ]
 
@@ -262,10 +262,10 @@ SHARED_BRANCH = Advice(
 
 
 # A resource checkpoints one key under two names: `Software\X` of the 32-bit view is the other.
-def _twins(_cluster: Cluster, found: Sequence[Place]) -> Iterable[Place]:
+def _twins(_cluster: Cluster, places: Sequence[Place]) -> Iterable[Place]:
     """Keep the places that have the same resource and canonical root as another place."""
-    times = Counter((place.resource.name, place.root) for place in found)
-    return [place for place in found if times[place.resource.name, place.root] > 1]
+    counts = Counter((place.resource.name, place.root) for place in places)
+    return [place for place in places if counts[place.resource.name, place.root] > 1]
 
 
 TWO_NAMES = Advice(
@@ -302,11 +302,11 @@ def _needed(checkpoint: Place) -> str:
     return ""
 
 
-def _uncovered(_cluster: Cluster, found: Sequence[Place]) -> Iterable[Place]:
+def _uncovered(_cluster: Cluster, places: Sequence[Place]) -> Iterable[Place]:
     """Return a place for each required key that no root covers."""
-    roots = {place.root for place in found}
+    roots = {place.root for place in places}
     missing: dict[tuple[str, str], Place] = {}
-    for place in found:
+    for place in places:
         root = fold(needed := _needed(place))
         if needed and roots.isdisjoint(_at_or_above(root)):
             entry = RegistryCheckpoint(needed)

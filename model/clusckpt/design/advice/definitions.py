@@ -30,8 +30,8 @@ class Place:
         return f"{self.resource.name}: {self.checkpoint}{named}"
 
 
-def _all_of_them(_cluster: Cluster, found: Sequence[Place]) -> Iterable[Place]:
-    return found
+def _all_of_them(_cluster: Cluster, places: Sequence[Place]) -> Iterable[Place]:
+    return places
 
 
 @dataclass(frozen=True, slots=True)
@@ -92,5 +92,5 @@ def design(
         )
         for name in instances
     )
-    groups = tuple(Group(one.group, "N1") for one in resources)
+    groups = tuple(Group(resource.group, "N1") for resource in resources)
     return Cluster("clusckpt-cluster/1", ("N1", "N2"), groups, resources, platform=platform)

@@ -28,15 +28,15 @@ def places_of_advice(
     >>> [str(place) for place in places_of_advice(design(service))["service-root-key"]]
     ['Service: System\\CurrentControlSet\\Services\\Acme']
     """
-    sought = [one for one in every if whole or not one.on_absence]
-    any_of_them = re.compile("|".join(f"(?:{one.roots})" for one in sought) or "(?!)")
-    concerned = [
+    applicable = [advice for advice in every if whole or not advice.on_absence]
+    combined = re.compile("|".join(f"(?:{advice.roots})" for advice in applicable) or "(?!)")
+    candidates = [
         Place(resource, entry, root)
         for resource in cluster.resources
         for entry in entries_of(resource)
-        if any_of_them.fullmatch(root := compared_root(entry, cluster.platform))
+        if combined.fullmatch(root := compared_root(entry, cluster.platform))
     ]
-    places = {one.id: tuple(_places(one, cluster, concerned)) for one in sought}
+    places = {advice.id: tuple(_places(advice, cluster, candidates)) for advice in applicable}
     reported = {place.root for place in places.get(UNCOVERED_KEY.id, ())}
     gaps: dict[str, dict[tuple[str, str], Place]] = {}
     for gap, key in coverage_gaps(cluster):
@@ -44,11 +44,11 @@ def places_of_advice(
         if gap in places and fold(path) not in reported:
             place = Place(key.resource, RegistryCheckpoint(path), fold(path))
             gaps.setdefault(gap, {}).setdefault((key.resource.name, place.root), place)
-    places |= {name: tuple(found.values()) for name, found in gaps.items()}
-    return {name: found for name, found in places.items() if found}
+    places |= {name: tuple(matches.values()) for name, matches in gaps.items()}
+    return {name: matches for name, matches in places.items() if matches}
 
 
-def _places(advice: Advice, cluster: Cluster, concerned: Iterable[Place]) -> Iterable[Place]:
+def _places(advice: Advice, cluster: Cluster, candidates: Iterable[Place]) -> Iterable[Place]:
     roots = re.compile(advice.roots)
-    found = [place for place in concerned if roots.fullmatch(place.root)]
-    return advice.among(cluster, found) if found else ()
+    matches = [place for place in candidates if roots.fullmatch(place.root)]
+    return advice.among(cluster, matches) if matches else ()

@@ -43,17 +43,18 @@ def not_known(cluster: Cluster) -> frozenset[str]:
     >>> sorted(not_known(design))
     ['A', 'B']
     """
-    unlisted = [one for one in cluster.resources if not has_whole_lists(one)]
-    anywhere = "resources" in cluster.not_known
-    if not unlisted and not anywhere:
+    unlisted = [resource for resource in cluster.resources if not has_whole_lists(resource)]
+    resources_missing = "resources" in cluster.not_known
+    if not unlisted and not resources_missing:
         return frozenset()
     hosts = hosts_of_resources(cluster)
-    there = None if anywhere else _together(hosts, unlisted)
-    names = {one.name for one in unlisted}
+    nodes = None if resources_missing else _together(hosts, unlisted)
+    names = {resource.name for resource in unlisted}
     return frozenset(names) | {
-        one.name
-        for one in cluster.resources
-        if entries_of(one) and not both(hosts[fold(one.name)], Hosts(NO_NODES, there)).nowhere
+        resource.name
+        for resource in cluster.resources
+        if entries_of(resource)
+        and not both(hosts[fold(resource.name)], Hosts(NO_NODES, nodes)).nowhere
     }
 
 
@@ -62,10 +63,12 @@ def has_whole_lists(resource: Resource) -> bool:
     return _LISTS.isdisjoint(resource.not_known)
 
 
-def _together(hosts: Mapping[Folded, Hosts], some: Iterable[Resource]) -> frozenset[Folded] | None:
+def _together(
+    hosts: Mapping[Folded, Hosts], resources: Iterable[Resource]
+) -> frozenset[Folded] | None:
     """Return the nodes that may host any of the resources, or None if that could be any node."""
-    bounds = [hosts[fold(one.name)].at_most for one in some]
-    known = [one for one in bounds if one is not None]
+    bounds = [hosts[fold(resource.name)].at_most for resource in resources]
+    known = [bound for bound in bounds if bound is not None]
     return reduce(frozenset.union, known, NO_NODES) if len(known) == len(bounds) else None
 
 
@@ -126,33 +129,33 @@ def find_conflicts(cluster: Cluster) -> Analysis:
     >>> find_conflicts(design).causes[0].resources
     ('A', 'B')
     """
-    judge = Judge(cluster)
+    classifier = Judge(cluster)
     unclear = _bounded(perhaps_one_container(cluster))
-    judged = [
-        *map(judge.overlapping, _bounded(_overlaps(cluster, judge))),
-        *judge.perhaps_one(unclear, PROVIDER_LEFT_OUT),
+    classified = [
+        *map(classifier.overlapping, _bounded(_overlaps(cluster, classifier))),
+        *classifier.perhaps_one(unclear, PROVIDER_LEFT_OUT),
     ]
-    judged.sort(key=attrgetter("place"))
-    undecided = tuple(one for one in judged if isinstance(one, Undecided))
-    causes = _causes(judged)
-    touched = {name for cause in causes if cause.conflicts for name in cause.resources}
-    touched |= {name for pair in undecided for name in pair.resources}
-    unsure = not_known(cluster)
-    left = [one.name for one in cluster.resources if one.name not in touched]
+    classified.sort(key=attrgetter("place"))
+    undecided = tuple(pair for pair in classified if isinstance(pair, Undecided))
+    causes = _causes(classified)
+    affected = {name for cause in causes if cause.conflicts for name in cause.resources}
+    affected |= {name for pair in undecided for name in pair.resources}
+    unknown = not_known(cluster)
+    remaining = [resource.name for resource in cluster.resources if resource.name not in affected]
     return Analysis(
         causes=tuple(cause for cause in causes if cause.conflicts),
         undecided=undecided,
-        free=tuple(name for name in left if name not in unsure),
+        free=tuple(name for name in remaining if name not in unknown),
         latent=tuple(cause for cause in causes if not cause.conflicts),
-        not_known=tuple(name for name in left if name in unsure),
+        not_known=tuple(name for name in remaining if name in unknown),
     )
 
 
-def _overlaps(cluster: Cluster, judge: Judge) -> Iterator[Overlap]:
+def _overlaps(cluster: Cluster, classifier: Judge) -> Iterator[Overlap]:
     """Yield enough pairs of overlapping roots to classify every resource."""
     nodes = [fold(node) for node in cluster.nodes]
-    for meeting in meetings(cluster):
-        yield from pairs_to_judge(meeting, nodes, judge.rank, judge.owner)
+    for overlap_set in meetings(cluster):
+        yield from pairs_to_judge(overlap_set, nodes, classifier.rank, classifier.owner)
 
 
 def _bounded(pairs: Iterator[Overlap]) -> Iterator[Overlap]:
@@ -162,34 +165,34 @@ def _bounded(pairs: Iterator[Overlap]) -> Iterator[Overlap]:
         raise TooManyOverlaps(message)
 
 
-def _causes(judged: Iterable[Pair]) -> list[Cause]:
+def _causes(classified: Iterable[Pair]) -> list[Cause]:
     """Group pairs by the connected components of their roots, in order of first appearance.
 
     A separated pair never merges components that have conflicts. It joins the component of one of
     its roots.
     """
-    conflicts = [one for one in judged if isinstance(one, Conflict)]
-    apart = [one for one in judged if isinstance(one, Apart)]
-    ties = [(one.first.root, one.second.root) for one in conflicts]
-    met = {root for tie in ties for root in tie}
-    ties += [
-        (one.first.root, one.second.root)
-        for one in apart
-        if one.first.root not in met and one.second.root not in met
+    conflicts = [pair for pair in classified if isinstance(pair, Conflict)]
+    apart = [pair for pair in classified if isinstance(pair, Apart)]
+    edges = [(conflict.first.root, conflict.second.root) for conflict in conflicts]
+    conflicting = {root for edge in edges for root in edge}
+    edges += [
+        (pair.first.root, pair.second.root)
+        for pair in apart
+        if pair.first.root not in conflicting and pair.second.root not in conflicting
     ]
-    if not ties:
+    if not edges:
         return []
     import networkx as nx  # noqa: PLC0415 - slow to import, and many designs share no key
 
-    components = nx.connected_components(nx.from_edgelist(dict.fromkeys(ties)))
-    linked = {root: at for at, roots in enumerate(components) for root in roots}
-    found: dict[int, tuple[list[Conflict], list[Apart]]] = {}
+    components = nx.connected_components(nx.from_edgelist(dict.fromkeys(edges)))
+    component_of = {root: index for index, roots in enumerate(components) for root in roots}
+    grouped: dict[int, tuple[list[Conflict], list[Apart]]] = {}
     for one in conflicts:
-        found.setdefault(linked[one.first.root], ([], []))[0].append(one)
+        grouped.setdefault(component_of[one.first.root], ([], []))[0].append(one)
     for other in apart:
-        root = other.first.root if other.first.root in linked else other.second.root
-        found.setdefault(linked[root], ([], []))[1].append(other)
-    return [_cause(*pairs) for pairs in found.values()]
+        root = other.first.root if other.first.root in component_of else other.second.root
+        grouped.setdefault(component_of[root], ([], []))[1].append(other)
+    return [_cause(*pairs) for pairs in grouped.values()]
 
 
 def _cause(conflicts: list[Conflict], apart: list[Apart]) -> Cause:

@@ -19,10 +19,10 @@ Entries = list[CheckpointedRoot]
 def perhaps_one_container(cluster: Cluster) -> Iterator[Overlap]:
     """Yield pairs of containers of two resources that differ only in an omitted provider."""
     for without, named in _alike(cluster):
-        for one in without:
+        for entry in without:
             for other in named:
-                if other.resource != one.resource and other.root != one.root:
-                    yield one, other
+                if other.resource != entry.resource and other.root != entry.root:
+                    yield entry, other
 
 
 def container_parts(root: Root) -> tuple[str, str, str]:
@@ -54,7 +54,7 @@ def _each_once(resource: Resource) -> Iterator[tuple[CheckpointedRoot, bool]]:
     seen: set[tuple[Root, bool]] = set()
     for given in resource.crypto_checkpoints:
         entry = checkpointed_root(resource, given)
-        once = entry.root, any(given.split(SEPARATOR)[1:2])
-        if once not in seen:
-            seen.add(once)
-            yield entry, once[1]
+        identity = entry.root, any(given.split(SEPARATOR)[1:2])
+        if identity not in seen:
+            seen.add(identity)
+            yield entry, identity[1]

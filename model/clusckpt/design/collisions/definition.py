@@ -21,11 +21,15 @@ def can_be_hosted(cluster: Cluster, resource: Resource, node: str) -> bool:
     The group's current owner only has to be a possible owner of the resource and its dependencies.
     """
     group = fold(resource.group)
-    owned = any(fold(one.name) == group and _is(one.owner, node) for one in cluster.groups)
-    members = [one for one in cluster.resources if fold(one.group) == group]
+    owned = any(fold(other.name) == group and _is(other.owner, node) for other in cluster.groups)
+    members = [resource for resource in cluster.resources if fold(resource.group) == group]
     needs = needs_of_resources(cluster)[fold(resource.name)]
-    needed = [one for one in members if fold(one.name) in needs] if owned else members
-    return all(any(_is(owner, node) for owner in one.possible_owners or ()) for one in needed)
+    needed = (
+        [resource for resource in members if fold(resource.name) in needs] if owned else members
+    )
+    return all(
+        any(_is(owner, node) for owner in resource.possible_owners or ()) for resource in needed
+    )
 
 
 def conflict(cluster: Cluster, r: Resource, q: Resource, key: Root, node: str) -> bool:

@@ -23,8 +23,8 @@ def failures_until_live(conflict: Conflict, owners: Mapping[Folded, Folded]) -> 
         owners: the current owner of each group; an omitted group may be on any node.
     """
     groups = [fold(entry.group) for entry in (conflict.first, conflict.second)]
-    there = {owners[group] for group in groups if group in owners}
-    return min(len(there - {fold(node)}) for node in conflict.nodes)
+    current_owners = {owners[group] for group in groups if group in owners}
+    return min(len(current_owners - {fold(node)}) for node in conflict.nodes)
 
 
 @dataclass(frozen=True, slots=True)
@@ -60,29 +60,31 @@ class Failures:
     def __init__(self, cluster: Cluster, conflicts: Iterable[Conflict]) -> None:
         """Index the groups involved in the conflicts."""
         self._conflicts = list(conflicts)
-        concerned = {
-            fold(entry.group) for one in self._conflicts for entry in (one.first, one.second)
+        involved = {
+            fold(entry.group)
+            for conflict in self._conflicts
+            for entry in (conflict.first, conflict.second)
         }
         self._nodes = {fold(node): node for node in cluster.nodes}
         self._hosts = hosts_of_groups(cluster)
         self._groups = [
             group
             for group in cluster.groups
-            if group.owner is not None and fold(group.name) in concerned
+            if group.owner is not None and fold(group.name) in involved
         ]
 
     def after(self, failed: Iterable[str]) -> Failure:
         """Return the result of a failure of these nodes. Names are case-insensitive."""
         down = {fold(node) for node in failed}
-        places = {fold(group.name): self._places(group, down) for group in self._groups}
+        locations = {fold(group.name): self._places(group, down) for group in self._groups}
         return Failure(
             failed=tuple(node for folded, node in self._nodes.items() if folded in down),
             moved=tuple(
-                Failover(group.name, group.owner or "", places[fold(group.name)])
+                Failover(group.name, group.owner or "", locations[fold(group.name)])
                 for group in self._groups
                 if fold(group.owner or "") in down
             ),
-            live=tuple(live for one in self._conflicts for live in _live(one, places)),
+            live=tuple(live for conflict in self._conflicts for live in _live(conflict, locations)),
         )
 
     def _places(self, group: Group, down: set[Folded]) -> tuple[str, ...]:
@@ -91,15 +93,19 @@ class Failures:
         if owner not in down:
             return (self._nodes[owner],)
         hosts = self._hosts[fold(group.name)].at_least
-        able = {folded: node for folded, node in self._nodes.items() if folded in hosts - down}
-        preferred = [able[fold(node)] for node in group.preferred_owners if fold(node) in able]
-        return tuple(preferred[:1] or able.values())
+        available = {folded: node for folded, node in self._nodes.items() if folded in hosts - down}
+        preferred = [
+            available[fold(node)] for node in group.preferred_owners if fold(node) in available
+        ]
+        return tuple(preferred[:1] or available.values())
 
 
-def _live(conflict: Conflict, places: Mapping[Folded, tuple[str, ...]]) -> Iterator[LiveConflict]:
+def _live(
+    conflict: Conflict, locations: Mapping[Folded, tuple[str, ...]]
+) -> Iterator[LiveConflict]:
     groups = fold(conflict.first.group), fold(conflict.second.group)
-    first, second = (places.get(group, ()) for group in groups)
-    met = tuple(node for node in first if node in second and node in conflict.nodes)
-    if met:
+    first, second = (locations.get(group, ()) for group in groups)
+    shared = tuple(node for node in first if node in second and node in conflict.nodes)
+    if shared:
         certain = groups[0] == groups[1] or len(first) == len(second) == 1
-        yield LiveConflict(conflict, met, certain)
+        yield LiveConflict(conflict, shared, certain)

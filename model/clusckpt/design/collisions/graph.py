@@ -34,10 +34,10 @@ class PrefixTree:
 
     def add(self, path: FoldedPath) -> None:
         """Add a path."""
-        place = _TOP
+        position = _TOP
         for component in path:
-            place = self._below.setdefault((place, component), len(self._below) + 1)
-        self._ends.add(place)
+            position = self._below.setdefault((position, component), len(self._below) + 1)
+        self._ends.add(position)
 
     def above(self, path: FoldedPath) -> Iterator[FoldedPath]:
         """Yield the stored prefixes of a path, shortest first, including the path if stored.
@@ -47,13 +47,13 @@ class PrefixTree:
         >>> list(tree.above(fold_path(("a", "b"))))
         [('A',), ('A', 'B')]
         """
-        place = _TOP
+        position = _TOP
         for depth, component in enumerate(path, 1):
-            below = self._below.get((place, component))
+            below = self._below.get((position, component))
             if below is None:
                 return
-            place = below
-            if place in self._ends:
+            position = below
+            if position in self._ends:
                 yield path[:depth]
 
 

@@ -20,17 +20,21 @@ from clusckpt_spec.formats.cluster import Cluster
 
 def needs_of_resources(cluster: Cluster) -> Mapping[Folded, frozenset[Folded]]:
     """Map each resource to itself and its transitive dependencies (MsCS/resource-dependencies)."""
-    said = {fold(one.name): [*map(fold, one.dependencies)] for one in cluster.resources}
+    direct = {
+        fold(resource.name): [*map(fold, resource.dependencies)] for resource in cluster.resources
+    }
 
     def needed(name: Folded) -> frozenset[Folded]:
-        found, waiting = {name}, [name]
-        while waiting:
-            further = {one for one in said[waiting.pop()] if one in said} - found
-            found |= further
-            waiting += further
-        return frozenset(found)
+        closure, pending = {name}, [name]
+        while pending:
+            further = {
+                dependency for dependency in direct[pending.pop()] if dependency in direct
+            } - closure
+            closure |= further
+            pending += further
+        return frozenset(closure)
 
-    return {name: needed(name) for name in said}
+    return {name: needed(name) for name in direct}
 
 
 NO_NODES: frozenset[Folded] = frozenset()
@@ -61,16 +65,16 @@ class Hosts:
         return self.at_most is None or node in self.at_most
 
 
-def both(one: Hosts, other: Hosts) -> Hosts:
+def both(first: Hosts, second: Hosts) -> Hosts:
     """Return the intersection of two sets of hosts.
 
     >>> n1, n2 = (Hosts(nodes, nodes) for nodes in (frozenset({"N1"}), frozenset({"N2"})))
     >>> both(n1, n2).nowhere, both(n1, Hosts(NO_NODES, None)).nowhere
     (True, False)
     """
-    bounds = [hosts.at_most for hosts in (one, other) if hosts.at_most is not None]
+    bounds = [hosts.at_most for hosts in (first, second) if hosts.at_most is not None]
     at_most = frozenset.intersection(*bounds) if bounds else None
-    return Hosts(one.at_least & other.at_least, at_most)
+    return Hosts(first.at_least & second.at_least, at_most)
 
 
 def possible_owners(resource: written.Resource) -> Hosts:
@@ -83,21 +87,23 @@ def possible_owners(resource: written.Resource) -> Hosts:
 
 def hosts_of_groups(cluster: written.Cluster) -> Mapping[Folded, Hosts]:
     """Map each non-empty group to the nodes that it can move to."""
-    return _hosts_of_groups((fold(one.group), possible_owners(one)) for one in cluster.resources)
+    return _hosts_of_groups(
+        (fold(resource.group), possible_owners(resource)) for resource in cluster.resources
+    )
 
 
 def hosts_of_resources(cluster: written.Cluster) -> Mapping[Folded, Hosts]:
     """Map each resource to the nodes that can host it."""
-    alone = {fold(one.name): possible_owners(one) for one in cluster.resources}
+    alone = {fold(resource.name): possible_owners(resource) for resource in cluster.resources}
     needs = needs_of_resources(cluster)
     groups, owners = hosts_of_groups(cluster), owners_of_groups(cluster)
     return {
-        fold(one.name): _hosts(
-            groups[fold(one.group)],
-            owners.get(fold(one.group)),
-            reduce(both, (alone[needed] for needed in needs[fold(one.name)])),
+        fold(resource.name): _hosts(
+            groups[fold(resource.group)],
+            owners.get(fold(resource.group)),
+            reduce(both, (alone[needed] for needed in needs[fold(resource.name)])),
         )
-        for one in cluster.resources
+        for resource in cluster.resources
     }
 
 

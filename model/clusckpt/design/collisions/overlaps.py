@@ -49,8 +49,8 @@ class Meeting:
     @property
     def size(self) -> int:
         """An upper bound on the number of pairs."""
-        many = len(self.lowers)
-        return many * (many - 1) // 2 if self.one_root else many * len(self.uppers)
+        count = len(self.lowers)
+        return count * (count - 1) // 2 if self.one_root else count * len(self.uppers)
 
     def overlaps(self) -> Iterator[Overlap]:
         """Yield every (upper, lower) pair that belongs to two different resources."""
@@ -60,16 +60,16 @@ class Meeting:
 
 def meetings(cluster: Cluster) -> Iterator[Meeting]:
     """Yield an `OverlapSet` for each shared root and for each pair of nested roots."""
-    crowded = _crowded(cluster)
-    if not crowded:
+    shared = _crowded(cluster)
+    if not shared:
         return
     import networkx as nx  # noqa: PLC0415 - slow to import, and many designs share no key
 
     graph = checkpoint_graph(
-        checkpointed_root(cluster.resources[place], entry, cluster.platform)
-        for place in sorted(set().union(*crowded.values()))
-        for entry in entries_of(cluster.resources[place])
-        if compared_root(entry, cluster.platform) in crowded
+        checkpointed_root(cluster.resources[index], entry, cluster.platform)
+        for index in sorted(set().union(*shared.values()))
+        for entry in entries_of(cluster.resources[index])
+        if compared_root(entry, cluster.platform) in shared
     )
     holders = {
         root: tuple(
@@ -109,18 +109,18 @@ def compared_root(entry: Entry, platform: Platform = "x64") -> str:
 def _crowded(cluster: Cluster) -> dict[str, set[int]]:
     """Map each root that may overlap another resource's root to the indexes of its resources."""
     first: dict[str, int] = {}
-    crowded: dict[str, set[int]] = {}
-    for place, resource in enumerate(cluster.resources):
+    shared: dict[str, set[int]] = {}
+    for index, resource in enumerate(cluster.resources):
         for entry in entries_of(resource):
             compared = compared_root(entry, cluster.platform)
-            before = first.setdefault(compared, place)
-            if before != place:
-                crowded.setdefault(compared, {before}).add(place)
+            before = first.setdefault(compared, index)
+            if before != index:
+                shared.setdefault(compared, {before}).add(index)
     for root, above in _nested(first):
-        if first[root] != first[above] or root in crowded or above in crowded:
-            crowded.setdefault(root, {first[root]})
-            crowded.setdefault(above, {first[above]})
-    return crowded
+        if first[root] != first[above] or root in shared or above in shared:
+            shared.setdefault(root, {first[root]})
+            shared.setdefault(above, {first[above]})
+    return shared
 
 
 def _nested(roots: Collection[str]) -> Iterator[tuple[str, str]]:
@@ -156,50 +156,52 @@ Owner = Callable[[CheckpointedRoot], Folded | None]
 
 
 def pairs_to_judge(
-    meeting: Meeting, nodes: Iterable[Folded], rank: Rank, owner: Owner
+    overlap_set: Meeting, nodes: Iterable[Folded], rank: Rank, owner: Owner
 ) -> Iterator[Overlap]:
     """Yield all pairs of a small overlap set, or a sufficient subset per node of a large one."""
-    if meeting.size <= MOST_PAIRS:
-        yield from meeting.overlaps()
+    if overlap_set.size <= MOST_PAIRS:
+        yield from overlap_set.overlaps()
         return
-    given: set[tuple[str, str]] = set()
-    by_owner = list(_by_owner(meeting, owner))
+    yielded: set[tuple[str, str]] = set()
+    by_owner = list(_by_owner(overlap_set, owner))
     for node in (*nodes, SOMEWHERE_ELSE):
         # Two resources with the same owner can meet after one failure; others may need two.
         together = (islice(_each_with_one(part, node, rank), 1) for part in by_owner)
-        for upper, lower in chain(_each_with_one(meeting, node, rank), *together):
+        for upper, lower in chain(_each_with_one(overlap_set, node, rank), *together):
             pair = upper.resource, lower.resource
-            if pair not in given and not (meeting.one_root and pair[::-1] in given):
-                given.add(pair)
+            if pair not in yielded and not (overlap_set.one_root and pair[::-1] in yielded):
+                yielded.add(pair)
                 yield upper, lower
 
 
-def _by_owner(meeting: Meeting, owner: Owner) -> Iterator[Meeting]:
+def _by_owner(overlap_set: Meeting, owner: Owner) -> Iterator[Meeting]:
     """Yield, for each node, the part of an overlap set that the node currently owns."""
-    for node in dict.fromkeys(filter(None, map(owner, meeting.lowers))):
+    for node in dict.fromkeys(filter(None, map(owner, overlap_set.lowers))):
         uppers, lowers = (
-            tuple(one for one in side if owner(one) == node)
-            for side in (meeting.uppers, meeting.lowers)
+            tuple(entry for entry in side if owner(entry) == node)
+            for side in (overlap_set.uppers, overlap_set.lowers)
         )
-        yield Meeting(lowers if meeting.one_root else uppers, lowers)
+        yield Meeting(lowers if overlap_set.one_root else uppers, lowers)
 
 
-def _each_with_one(meeting: Meeting, node: Folded, rank: Rank) -> Iterator[Overlap]:
+def _each_with_one(overlap_set: Meeting, node: Folded, rank: Rank) -> Iterator[Overlap]:
     """Pair each resource that can run on a node with the best-ranked other resource."""
-    uppers, lowers = (_by_rank(side, node, rank) for side in (meeting.uppers, meeting.lowers))
+    uppers, lowers = (
+        _by_rank(side, node, rank) for side in (overlap_set.uppers, overlap_set.lowers)
+    )
     for lower in lowers:
         yield from ((upper, lower) for upper in _another(uppers, lower))
-    for upper in () if meeting.one_root else uppers:
+    for upper in () if overlap_set.one_root else uppers:
         yield from ((upper, lower) for lower in _another(lowers, upper))
 
 
 def _by_rank(
     entries: Iterable[CheckpointedRoot], node: Folded, rank: Rank
 ) -> list[CheckpointedRoot]:
-    ranked = [(place, entry) for entry in entries if (place := rank(entry, node)) is not None]
+    ranked = [(distance, entry) for entry in entries if (distance := rank(entry, node)) is not None]
     return [entry for _, entry in sorted(ranked, key=lambda pair: pair[0])]
 
 
-def _another(entries: list[CheckpointedRoot], one: CheckpointedRoot) -> list[CheckpointedRoot]:
+def _another(entries: list[CheckpointedRoot], own: CheckpointedRoot) -> list[CheckpointedRoot]:
     """Return the first entry of a different resource, if any. No resource appears twice."""
-    return [entry for entry in entries[:2] if entry.resource != one.resource][:1]
+    return [entry for entry in entries[:2] if entry.resource != own.resource][:1]

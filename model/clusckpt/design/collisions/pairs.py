@@ -91,14 +91,16 @@ class Judge:
         """
         self._nodes = cluster.nodes
         hosts = hosts_of_resources(cluster)
-        self._hosts = {one.name: hosts[fold(one.name)] for one in cluster.resources}
-        self._place = {name: place for place, name in enumerate(sorted(self._hosts, key=fold))}
-        self._group = {one.name: fold(one.group) for one in cluster.resources}
+        self._hosts = {resource.name: hosts[fold(resource.name)] for resource in cluster.resources}
+        self._place = {name: index for index, name in enumerate(sorted(self._hosts, key=fold))}
+        self._group = {resource.name: fold(resource.group) for resource in cluster.resources}
         self._groups = hosts_of_groups(cluster)
         self._owned = owners_of_groups(cluster)
         self._silent: dict[Folded, list[str]] = {}
         self._unsaid = frozenset(
-            one.name for one in cluster.resources if possible_owners(one).at_most is None
+            resource.name
+            for resource in cluster.resources
+            if possible_owners(resource).at_most is None
         )
         for name in sorted(self._unsaid, key=fold):
             self._silent.setdefault(self._group[name], []).append(name)
@@ -141,9 +143,9 @@ class Judge:
                 yield Undecided(first, second, reason)
 
     def _by_name(self, pair: Overlap) -> Overlap:
-        one, other = pair
-        first = self._place[one.resource] < self._place[other.resource]
-        return (one, other) if first else (other, one)
+        left, right = pair
+        in_order = self._place[left.resource] < self._place[right.resource]
+        return (left, right) if in_order else (right, left)
 
     def _hosts_of_both(self, first: CheckpointedRoot, second: CheckpointedRoot) -> Hosts:
         pair = self._hosts[first.resource], self._hosts[second.resource]
@@ -166,10 +168,10 @@ class Judge:
                     "and its current owner is unknown"
                 )
         pair = [one.resource for one in (first, second) if one.resource in self._unsaid]
-        silent = [self._silent.get(group, []) for group in groups]
-        others = (name for names in silent for name in names if name not in pair)
+        unknown = [self._silent.get(group, []) for group in groups]
+        others = (name for names in unknown for name in names if name not in pair)
         named = [*pair, *islice(others, MOST_NAMED - len(pair))]
         shown = ", ".join(map(quoted, named))
-        left_out = sum(map(len, silent)) - len(named)
+        left_out = sum(map(len, unknown)) - len(named)
         more = f" and {left_out} more" if left_out else ""
         return f"the possible owners of {shown}{more} are unknown"

@@ -101,8 +101,8 @@ def roots_of(
     >>> [root.text for root in roots_of(written.Resource("R", "G", registry_checkpoints=(entry,)))]
     ['software\\Wow6432Node\\x']
     """
-    found: dict[Root, CheckpointedRoot] = {}
+    roots: dict[Root, CheckpointedRoot] = {}
     for entry in entries_of(resource):
         root = checkpointed_root(resource, entry, platform)
-        found.setdefault(root.root, root)
-    return tuple(found.values())
+        roots.setdefault(root.root, root)
+    return tuple(roots.values())

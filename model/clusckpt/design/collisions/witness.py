@@ -69,8 +69,8 @@ class Witness:
     def trace(self) -> Trace:
         """Return the witness as a `clusckpt-trace/1` trace, with statuses and observations."""
         lines = (
-            TraceLine(one.number + 1, one.event, one.status.name, one.observed)
-            for one in self.steps
+            TraceLine(step.number + 1, step.event, step.status.name, step.observed)
+            for step in self.steps
         )
         return Trace(self.header, tuple(lines))
 
@@ -124,8 +124,10 @@ def _concerned(cluster: Cluster, conflict: Conflict) -> Cluster:
     groups = {fold(entry.group) for entry in (conflict.first, conflict.second)}
     return msgspec.structs.replace(
         cluster,
-        groups=tuple(one for one in cluster.groups if fold(one.name) in groups),
-        resources=tuple(one for one in cluster.resources if fold(one.group) in groups),
+        groups=tuple(group for group in cluster.groups if fold(group.name) in groups),
+        resources=tuple(
+            resource for resource in cluster.resources if fold(resource.group) in groups
+        ),
     )
 
 
@@ -142,7 +144,11 @@ def _run(
 
 def _after(state: ClusterState, event: AnyEvent, rules: Rulebook) -> ClusterState:
     """Return the single state in which the event has succeeded."""
-    states = {one.state for one in step(state, event, rules) if one.status is Status.ERROR_SUCCESS}
+    states = {
+        outcome.state
+        for outcome in step(state, event, rules)
+        if outcome.status is Status.ERROR_SUCCESS
+    }
     if len(states) != 1:
         message = f"{event} can succeed in {len(states)} ways; a witness needs exactly one"
         raise ModelBug(message)
@@ -155,24 +161,24 @@ def _recaptured(roles: Roles, rules: Rulebook) -> bool:
     return registry and rules.reading.restore_triggers_capture
 
 
-def _check_loss(history: list[Seen], at: int, roles: Roles, *, recaptured: bool) -> None:
+def _check_loss(history: list[Seen], loss_step: int, roles: Roles, *, recaptured: bool) -> None:
     """Raise `ModelBug` unless the given step loses data as the collision theorem predicts."""
     registry = roles.key.root.kind is CheckpointKind.REGISTRY
-    place = (Part.REGISTRY if registry else Part.CONTAINER), roles.node
+    location = (Part.REGISTRY if registry else Part.CONTAINER), roles.node
     state = Part.STATE, roles.replaced.resource
     copy = Part.COPY, roles.replaced.resource
     own, foreign = left_by(roles.replaced), left_by(roles.replacing)
-    before, end = history[at - 1], history[at]
-    promised = {
+    before, end = history[loss_step - 1], history[loss_step]
+    expectations = {
         "the resource does not stay online": before[state] == end[state] == _ONLINE,
-        "the key did not hold the resource's own data before the restore": before[place]
+        "the key did not hold the resource's own data before the restore": before[location]
         == before[copy]
         == own,
-        "the key does not hold the other resource's data": end[place] == foreign,
+        "the key does not hold the other resource's data": end[location] == foreign,
         "the stored copy has unexpected contents": history[-1][copy]
         == (foreign if recaptured else own),
     }
-    for fault, holds in promised.items():
+    for fault, holds in expectations.items():
         if not holds:
             message = (
                 f"the witness for {roles.replaced.resource} and {roles.replacing.resource} at "
@@ -181,16 +187,16 @@ def _check_loss(history: list[Seen], at: int, roles: Roles, *, recaptured: bool)
             raise ModelBug(message)
 
 
-def _story(roles: Roles, at: int, stored_at: int | None) -> str:
+def _story(roles: Roles, loss_step: int, stored_at: int | None) -> str:
     replaced, replacing = roles.replaced.resource, roles.replacing.resource
-    told = (
-        f"at step {at}, restoring {roles.replacing.text} for {replacing} on {roles.node} "
+    sentence = (
+        f"at step {loss_step}, restoring {roles.replacing.text} for {replacing} on {roles.node} "
         f"overwrote the data of {replaced}, which was online there"
     )
     if stored_at is not None:
         return (
-            f"{told}; step {stored_at} also captured the wrong data into the stored copy of "
+            f"{sentence}; step {stored_at} also captured the wrong data into the stored copy of "
             f"{replaced}"
         )
     own = "data" if roles.key.root.kind is CheckpointKind.REGISTRY else "keys"
-    return f"{told}; the stored copy of {replaced} still holds its own {own}"
+    return f"{sentence}; the stored copy of {replaced} still holds its own {own}"

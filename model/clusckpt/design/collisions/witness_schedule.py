@@ -41,12 +41,12 @@ def schedule(roles: Roles) -> tuple[AnyEvent, ...]:
     return tuple(_keys_in_turn(roles) if crypto else _writes_in_turn(roles))
 
 
-def _across_nodes(roles: Roles, elsewhere: str, *, with_writes: bool) -> Iterator[AnyEvent]:
+def _across_nodes(roles: Roles, other_node: str, *, with_writes: bool) -> Iterator[AnyEvent]:
     yield OnlineClusterResource(roles.replaced.resource)
     yield OnlineClusterResource(roles.replacing.resource)
     if with_writes:
         yield _write(roles, roles.replaced, roles.node)
-        yield _write(roles, roles.replacing, elsewhere)
+        yield _write(roles, roles.replacing, other_node)
     yield MoveClusterGroup(roles.replacing.group, roles.node)
 
 
@@ -73,8 +73,8 @@ def _keys_in_turn(roles: Roles) -> Iterator[AnyEvent]:
     yield OnlineClusterResource(roles.replacing.resource)
 
 
-def _write(roles: Roles, by: CheckpointedRoot, node: str) -> AnyEvent:
-    return RegSetValueEx(node, roles.key.text, VALUE, left_by(by))
+def _write(roles: Roles, writer: CheckpointedRoot, node: str) -> AnyEvent:
+    return RegSetValueEx(node, roles.key.text, VALUE, left_by(writer))
 
 
 Seen = dict[tuple[Part, str], str | None]
@@ -94,21 +94,23 @@ class Effect:
 def seen(state: ClusterState, roles: Roles) -> Seen:
     """Return the values that the witness observes in a state."""
     entries = roles.replaced, roles.replacing
-    found: Seen = {}
+    values: Seen = {}
     for entry in entries:
-        found[Part.OWNER, entry.group] = state.nodes[state.groups[fold(entry.group)].owner].name
+        values[Part.OWNER, entry.group] = state.nodes[state.groups[fold(entry.group)].owner].name
     for entry in entries:
-        found[Part.STATE, entry.resource] = state_label(state.resources[fold(entry.resource)].state)
+        values[Part.STATE, entry.resource] = state_label(
+            state.resources[fold(entry.resource)].state
+        )
     for node in roles.nodes:
         if roles.key.root.kind is CheckpointKind.REGISTRY:
-            found[Part.REGISTRY, node] = _value_of(_key(state, roles, node))
+            values[Part.REGISTRY, node] = _value_of(_key(state, roles, node))
         else:
             container = state.nodes[fold(node)].containers.get(container_id(roles.key.given))
-            found[Part.CONTAINER, node] = None if container is None else container.keys
+            values[Part.CONTAINER, node] = None if container is None else container.keys
     for entry in entries:
         copy = state.copies.get((fold(entry.resource), entry.checkpoint))
-        found[Part.COPY, entry.resource] = _in_copy(copy, entry, roles.key)
-    return found
+        values[Part.COPY, entry.resource] = _in_copy(copy, entry, roles.key)
+    return values
 
 
 def effects(before: Seen, after: Seen) -> tuple[Effect, ...]:
@@ -122,19 +124,19 @@ def effects(before: Seen, after: Seen) -> tuple[Effect, ...]:
 
 def observation(state: ClusterState, roles: Roles) -> Observation:
     """Return the observed values in the format of a trace."""
-    found = seen(state, roles)
+    values = seen(state, roles)
     registry: dict[str, ObservedTree] = {
-        node: {roles.key.text: _observed(_key(state, roles, node), there)}
-        for (part, node), there in found.items()
+        node: {roles.key.text: _observed(_key(state, roles, node), value)}
+        for (part, node), value in values.items()
         if part is Part.REGISTRY
     }
     return Observation(
-        states={name: text for (part, name), text in found.items() if part is Part.STATE and text},
-        owners={name: text for (part, name), text in found.items() if part is Part.OWNER and text},
+        states={name: text for (part, name), text in values.items() if part is Part.STATE and text},
+        owners={name: text for (part, name), text in values.items() if part is Part.OWNER and text},
         registry=registry,
         containers={
-            node: {roles.key.given: there}
-            for (part, node), there in found.items()
+            node: {roles.key.given: value}
+            for (part, node), value in values.items()
             if part is Part.CONTAINER
         },
         stored={
@@ -155,8 +157,8 @@ def _stored(state: ClusterState, roles: Roles, entry: CheckpointedRoot) -> Obser
     return {join_path((entry.given, *below)): _observed(key, _value_of(key))}
 
 
-def _observed(key: RegistryKey | None, there: str | None) -> ObservedKey:
-    return None if key is None else {VALUE: there}
+def _observed(key: RegistryKey | None, value: str | None) -> ObservedKey:
+    return None if key is None else {VALUE: value}
 
 
 def _key(state: ClusterState, roles: Roles, node: str) -> RegistryKey | None:

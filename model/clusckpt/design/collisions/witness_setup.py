@@ -57,27 +57,27 @@ def cast(cluster: Cluster, conflict: Conflict) -> Roles:
     across = next(_across_nodes(cluster, conflict), None) if conflict.cross_node else None
     if across is not None:
         return across
-    one, other = conflict.first, conflict.second
+    replaced, replacing = conflict.first, conflict.second
     needs = needs_of_resources(cluster)
-    if fold(other.resource) in needs[fold(one.resource)]:
-        one, other = other, one
-    first = fold(one.resource) in needs[fold(other.resource)]
-    node = _owner_or_first(cluster, one, conflict.nodes)
-    return Roles(one, other, conflict.key, node, None, first)
+    if fold(replacing.resource) in needs[fold(replaced.resource)]:
+        replaced, replacing = replacing, replaced
+    replaced_first = fold(replaced.resource) in needs[fold(replacing.resource)]
+    node = _owner_or_first(cluster, replaced, conflict.nodes)
+    return Roles(replaced, replacing, conflict.key, node, None, replaced_first)
 
 
 def _across_nodes(cluster: Cluster, conflict: Conflict) -> Iterator[Roles]:
     groups, resources = hosts_of_groups(cluster), hosts_of_resources(cluster)
-    for one, other in (
+    for replaced, replacing in (
         (conflict.first, conflict.second),
         (conflict.second, conflict.first),
     ):
-        node = _owner_or_first(cluster, one, conflict.nodes)
-        hosts = resources[fold(other.resource)].at_least
+        node = _owner_or_first(cluster, replaced, conflict.nodes)
+        hosts = resources[fold(replacing.resource)].at_least
         others = [name for name in cluster.nodes if fold(name) in hosts and name != node]
-        if others and fold(node) in groups[fold(other.group)].at_least:
-            elsewhere = _owner_or_first(cluster, other, others)
-            yield Roles(one, other, conflict.key, node, elsewhere)
+        if others and fold(node) in groups[fold(replacing.group)].at_least:
+            elsewhere = _owner_or_first(cluster, replacing, others)
+            yield Roles(replaced, replacing, conflict.key, node, elsewhere)
 
 
 def _owner_or_first(cluster: Cluster, entry: CheckpointedRoot, nodes: Sequence[str]) -> str:
@@ -122,33 +122,37 @@ def opening(cluster: Cluster, roles: Roles) -> Header:
     needed = {
         name for entry in (roles.replaced, roles.replacing) for name in needs[fold(entry.resource)]
     }
-    theirs = [one for one in start.resources if fold(one.name) in needed]
+    involved = [resource for resource in start.resources if fold(resource.name) in needed]
     return msgspec.structs.replace(
         header,
-        registry=_registry(roles, theirs, cluster.platform),
-        containers=_containers(roles, theirs),
+        registry=_registry(roles, involved, cluster.platform),
+        containers=_containers(roles, involved),
     )
 
 
 def _registry(
-    roles: Roles, players: Iterable[Resource], platform: Platform
+    roles: Roles, resources: Iterable[Resource], platform: Platform
 ) -> dict[str, WrittenTree]:
     """Create every root, because a resource without a stored copy may not come online (A27)."""
-    entries = [entry for one in players for entry in roots_of(one, platform)]
+    entries = [entry for resource in resources for entry in roots_of(resource, platform)]
     registry = [entry for entry in entries if entry.root.kind is CheckpointKind.REGISTRY]
     roots = {entry.root: entry.text for entry in registry}
     return {node: {text: {} for text in roots.values()} for node in roles.nodes if roots}
 
 
-def _containers(roles: Roles, players: Iterable[Resource]) -> dict[str, dict[str, str]]:
+def _containers(roles: Roles, resources: Iterable[Resource]) -> dict[str, dict[str, str]]:
     """Return the keys of the contested container and all other needed containers, by node."""
-    others = {container_id(given): given for one in players for given in one.crypto_checkpoints}
+    others = {
+        container_id(given): given
+        for resource in resources
+        for given in resource.crypto_checkpoints
+    }
     contested = _contested(roles) if roles.key.root.kind is CheckpointKind.CRYPTO else {}
-    for given in (given for held in contested.values() for given in held):
+    for given in (given for containers in contested.values() for given in containers):
         others.pop(container_id(given), None)
-    beside = dict.fromkeys(others.values(), "keys")
-    found = {node: {**contested.get(node, {}), **beside} for node in roles.nodes}
-    return {node: held for node, held in found.items() if held}
+    uncontested = dict.fromkeys(others.values(), "keys")
+    by_node = {node: {**contested.get(node, {}), **uncontested} for node in roles.nodes}
+    return {node: containers for node, containers in by_node.items() if containers}
 
 
 def _contested(roles: Roles) -> dict[str, dict[str, str]]:
@@ -173,10 +177,10 @@ def _start(cluster: Cluster, roles: Roles) -> Cluster:
             for group in cluster.groups
         ),
         resources=tuple(
-            _playing(one, entries[fold(one.name)], cluster.platform)
-            if fold(one.name) in entries
-            else one
-            for one in cluster.resources
+            _playing(resource, entries[fold(resource.name)], cluster.platform)
+            if fold(resource.name) in entries
+            else resource
+            for resource in cluster.resources
         ),
     )
 
@@ -201,7 +205,8 @@ def _with_one_name(resource: Resource, entry: CheckpointedRoot) -> Resource:
 def _with_few_nested(resource: Resource, entry: CheckpointedRoot, platform: Platform) -> Resource:
     """Drop the resource's other overlapping roots if there are more than `MAX_NESTED_ROOTS`."""
     roots = [
-        (one, canonical_root(checkpoint_of(one, platform))) for one in resource.registry_checkpoints
+        (entry, canonical_root(checkpoint_of(entry, platform)))
+        for entry in resource.registry_checkpoints
     ]
     nested = {
         root
@@ -210,5 +215,5 @@ def _with_few_nested(resource: Resource, entry: CheckpointedRoot, platform: Plat
     }
     if len(nested) <= MOST_NESTED:
         return resource
-    kept = tuple(one for one, root in roots if root not in nested)
+    kept = tuple(checkpoint for checkpoint, root in roots if root not in nested)
     return msgspec.structs.replace(resource, registry_checkpoints=kept)

@@ -56,19 +56,23 @@ def clusters_in(
     if not folder.is_dir():
         advice = "check the folder name"
         raise UnusableInput(str(folder), None, "no such folder", "a folder of clusters", advice)
-    found: dict[Path, None] = {}
+    clusters: dict[Path, None] = {}
     for path in _matching(folder, pattern):
-        one = _link_above(folder, path) or path
-        if not any(parent in found for parent in one.parents):
-            found[one] = None
+        entry = _link_above(folder, path) or path
+        if not any(parent in clusters for parent in entry.parents):
+            clusters[entry] = None
     if results is not None:
         place = results.resolve()
-        found = {one: None for one in found if place not in (one.resolve(), *one.resolve().parents)}
-    if not found:
+        clusters = {
+            entry: None
+            for entry in clusters
+            if place not in (entry.resolve(), *entry.resolve().parents)
+        }
+    if not clusters:
         came = f"no entry that matches {quoted(pattern)}"
         allowed = "a pattern that matches files or subfolders, such as *.json or */*"
         raise UnusableInput(str(folder), None, came, allowed, "change or omit --glob")
-    return tuple(found)
+    return tuple(clusters)
 
 
 def read_cluster(folder: Path, path: Path, task: Task) -> ClusterFiles:
@@ -81,22 +85,22 @@ def read_cluster(folder: Path, path: Path, task: Task) -> ClusterFiles:
     """
     files: list[Contents] = []
     refused: list[UnusableInput] = []
-    room = FILE_LIMIT
+    remaining_bytes = FILE_LIMIT
     paths = list(islice(_files(path), MOST_FILES + 1))
     for file in paths[:MOST_FILES]:
         name = place_of(folder, file)
         try:
-            files.append(Contents(name, _read(file, room)))
+            files.append(Contents(name, _read(file, remaining_bytes)))
         except UnusableInput as error:
             refused.append(UnusableInput(name, *error.args[1:]))
         else:
-            room -= len(files[-1].raw)
+            remaining_bytes -= len(files[-1].raw)
     if len(paths) > MOST_FILES:
         came, allowed = "too many files", f"at most {MOST_FILES} files per cluster"
         advice = "review this cluster separately: clusckpt review FILE…"
         refused.append(UnusableInput(place_of(folder, path), None, came, allowed, advice))
-    read = [(one.path, sha256(one.raw).hexdigest()) for one in files]
-    fingerprint = task.fingerprint(read, [str(one) for one in refused])
+    read = [(item.path, sha256(item.raw).hexdigest()) for item in files]
+    fingerprint = task.fingerprint(read, [str(error) for error in refused])
     return ClusterFiles(place_of(folder, path), tuple(files), tuple(refused), fingerprint)
 
 
@@ -118,19 +122,19 @@ def _matching(folder: Path, pattern: str) -> list[Path]:
 def _link_above(folder: Path, path: Path) -> Path | None:
     """Return the first symbolic link between the folder and a path, if any."""
     between = reversed(path.relative_to(folder).parents[:-1])
-    return next((folder / one for one in between if (folder / one).is_symlink()), None)
+    return next((folder / parent for parent in between if (folder / parent).is_symlink()), None)
 
 
 def _files(path: Path) -> Iterator[Path]:
     """Yield the path if it is a file, otherwise all files under it, sorted by name."""
-    waiting = [path]
-    while waiting:
-        one = waiting.pop()
-        below = _below(one)
-        if below is None:
-            yield one
+    pending = [path]
+    while pending:
+        entry = pending.pop()
+        children = _below(entry)
+        if children is None:
+            yield entry
         else:
-            waiting += below
+            pending += children
 
 
 def _below(path: Path) -> list[Path] | None:
@@ -143,24 +147,24 @@ def _below(path: Path) -> list[Path] | None:
         return None
 
 
-def _read(file: Path, room: int) -> bytes:
+def _read(file: Path, remaining_bytes: int) -> bytes:
     """Return the contents of a regular file.
 
     Raises:
         UnusableInput: the file is not regular, is unreadable, or exceeds the remaining bytes.
     """
     try:
-        found = file.lstat()
+        status = file.lstat()
     except OSError as error:
         raise unreadable(file, error) from error
-    if stat.S_ISLNK(found.st_mode):
+    if stat.S_ISLNK(status.st_mode):
         came, advice = (
             "a symbolic link, which is not followed",
             "replace the link with a copy of the file",
         )
-    elif not stat.S_ISREG(found.st_mode):
+    elif not stat.S_ISREG(status.st_mode):
         came, advice = "neither a regular file nor a readable folder", "exclude it with --glob"
-    elif found.st_size > room:
+    elif status.st_size > remaining_bytes:
         came = "a file that is too large for a fleet review"
         advice = "review this cluster separately: clusckpt review FILE…"
     else:

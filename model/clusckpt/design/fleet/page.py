@@ -38,8 +38,8 @@ def fleet_page(summary: FleetSummary) -> str:
 
 def _parts(summary: FleetSummary) -> Iterator[tuple[str, str, Sequence[object]]]:
     """Yield the ID, title and rows of each section of the report."""
-    worst = [one for one in summary.listed if one.worst]
-    left_open = [one for one in summary.listed if one.error or one.reasons]
+    worst = [row for row in summary.listed if row.worst]
+    left_open = [row for row in summary.listed if row.error or row.reasons]
     yield "severities", "Findings by severity", summary.severities
     yield "keys", "Keys shared in several clusters", summary.keys
     yield "worst", "Worst clusters", worst
@@ -49,4 +49,4 @@ def _parts(summary: FleetSummary) -> Iterator[tuple[str, str, Sequence[object]]]
 
 
 def _by_cluster(findings: Sequence[FindingRow]) -> dict[str, list[FindingRow]]:
-    return {place: list(some) for place, some in groupby(findings, key=lambda one: one.cluster)}
+    return {place: list(rows) for place, rows in groupby(findings, key=lambda row: row.cluster)}

@@ -33,8 +33,8 @@ def write_parquet(folder: Path, results: Results) -> None:
 def _write(path: Path, kind: type[msgspec.Struct], rows: Iterator[msgspec.Struct]) -> None:
     columns = columns_of(kind)
     with replaced(path) as stream, ParquetWriter(stream, columns) as writer:
-        while some := [msgspec.to_builtins(row) for row in islice(rows, ROWS_AT_ONCE)]:
-            writer.write_table(pa.Table.from_pylist(some, columns))
+        while batch := [msgspec.to_builtins(row) for row in islice(rows, ROWS_AT_ONCE)]:
+            writer.write_table(pa.Table.from_pylist(batch, columns))
 
 
 def columns_of(kind: type[msgspec.Struct]) -> pa.Schema:
@@ -44,4 +44,4 @@ def columns_of(kind: type[msgspec.Struct]) -> pa.Schema:
     DataType(int64)
     """
     fields = msgspec.structs.fields(kind)
-    return pa.schema([(one.name, _TYPES.get(one.type, pa.string())) for one in fields])
+    return pa.schema([(field.name, _TYPES.get(field.type, pa.string())) for field in fields])

@@ -38,10 +38,10 @@ def bound_memory(jobs: int) -> None:
     if sys.platform != "win32":
         memory = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
         share = max(LEAST, memory // jobs)
-        most = resource.getrlimit(resource.RLIMIT_AS)[1]
+        hard_limit = resource.getrlimit(resource.RLIMIT_AS)[1]
         # Some systems define this limit but refuse to set it.
         with suppress(OSError, ValueError):
-            resource.setrlimit(resource.RLIMIT_AS, (share, most))
+            resource.setrlimit(resource.RLIMIT_AS, (share, hard_limit))
 
 
 LAST_WORDS_S = 5.0
@@ -73,8 +73,8 @@ def review_in_processes(
             if not workers:
                 return
             for worker in _heard(workers):
-                answer = worker.answer()
-                if answer is None:
+                result = worker.answer()
+                if result is None:
                     worker.take(worker.cluster, timeout_s)
                     continue
                 if worker.lost or (cluster := next(clusters, None)) is None:
@@ -82,7 +82,7 @@ def review_in_processes(
                     worker.end()
                 else:
                     worker.take(cluster, timeout_s)
-                yield answer
+                yield result
     finally:
         for worker in workers:
             worker.end()
@@ -112,8 +112,8 @@ class _Worker:
         """
         try:
             if self.pipe.poll():
-                answer: Reviewed | None = self.pipe.recv()
-                return answer
+                result: Reviewed | None = self.pipe.recv()
+                return result
         except (EOFError, OSError):
             self.process.join(LAST_WORDS_S)
             if self.deadline == inf:
@@ -142,7 +142,7 @@ def _heard(workers: Sequence[_Worker]) -> list[_Worker]:
     soonest = min(worker.deadline for worker in workers)
     pipes = [worker.pipe for worker in workers]
     ready = wait(pipes, None if soonest == inf else max(0.0, soonest - monotonic()))
-    return [one for one in workers if one.pipe in ready or one.deadline <= monotonic()]
+    return [worker for worker in workers if worker.pipe in ready or worker.deadline <= monotonic()]
 
 
 def _started(cluster: ClusterFiles, task: Task, jobs: int) -> _Worker:

@@ -55,8 +55,8 @@ class Results:
         """Insert or replace the rows of a cluster."""
         row = reviewed.cluster
         self._remove([row.cluster])
-        told = row.cluster, row.fingerprint, _written(row)
-        self._connection.execute("INSERT INTO clusters VALUES (?, ?, ?)", told)
+        values = row.cluster, row.fingerprint, _written(row)
+        self._connection.execute("INSERT INTO clusters VALUES (?, ?, ?)", values)
         findings = (
             (row.cluster, number, _written(one)) for number, one in enumerate(reviewed.findings)
         )
@@ -85,13 +85,13 @@ class Results:
 
     def findings_of(self, cluster: str) -> Iterator[FindingRow]:
         """Yield the finding rows of one cluster, most severe first."""
-        wanted = "SELECT row FROM findings WHERE cluster = ? ORDER BY number"
-        return (_FINDING.decode(row) for (row,) in self._connection.execute(wanted, [cluster]))
+        query = "SELECT row FROM findings WHERE cluster = ? ORDER BY number"
+        return (_FINDING.decode(row) for (row,) in self._connection.execute(query, [cluster]))
 
     def _remove(self, places: Iterable[str]) -> None:
-        every = [(place,) for place in places]
-        self._connection.executemany("DELETE FROM clusters WHERE cluster = ?", every)
-        self._connection.executemany("DELETE FROM findings WHERE cluster = ?", every)
+        parameters = [(place,) for place in places]
+        self._connection.executemany("DELETE FROM clusters WHERE cluster = ?", parameters)
+        self._connection.executemany("DELETE FROM findings WHERE cluster = ?", parameters)
 
 
 @contextmanager

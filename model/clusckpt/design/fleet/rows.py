@@ -41,8 +41,8 @@ def rows_of(cluster: ClusterFiles, name: str, review: ReviewDocument, seconds: f
         review: the review document.
         seconds: the duration of the review.
     """
-    found: tuple[Finding | Advice, ...] = (*review.findings, *review.advice)
-    counted = Counter(_grade(one) for one in found if one.accepted is None)
+    findings: tuple[Finding | Advice, ...] = (*review.findings, *review.advice)
+    counts = Counter(_grade(finding) for finding in findings if finding.accepted is None)
     reasons = dict.fromkeys((*_unreadable(review), *_undecided(review)))
     row = ClusterRow(
         format=FLEET_FORMAT,
@@ -50,14 +50,14 @@ def rows_of(cluster: ClusterFiles, name: str, review: ReviewDocument, seconds: f
         name=name,
         files=review.files[:MOST_NAMES],
         status=review.status,
-        worst=next((grade for grade in GRADES if counted[grade]), ""),
-        now=counted["now"],
-        one_failure=counted["one-failure"],
-        two_failures=counted["two-failures"],
-        owner_change=counted["owner-change"],
-        advice=counted["advice"],
-        notes=counted["note"],
-        accepted=len(found) - counted.total(),
+        worst=next((grade for grade in GRADES if counts[grade]), ""),
+        now=counts["now"],
+        one_failure=counts["one-failure"],
+        two_failures=counts["two-failures"],
+        owner_change=counts["owner-change"],
+        advice=counts["advice"],
+        notes=counts["note"],
+        accepted=len(findings) - counts.total(),
         undecided=len(review.undecided),
         unreadable=len(review.unreadable),
         reasons=tuple(reasons)[:MOST_REASONS],
@@ -66,7 +66,9 @@ def rows_of(cluster: ClusterFiles, name: str, review: ReviewDocument, seconds: f
         not_known=len(not_known_names(review)),
         alerts=alerts(review),
     )
-    return Reviewed(row, tuple(_row(cluster.place, one) for one in found[:MOST_FINDINGS]))
+    return Reviewed(
+        row, tuple(_row(cluster.place, finding) for finding in findings[:MOST_FINDINGS])
+    )
 
 
 def unusable(cluster: ClusterFiles, error: str, seconds: float = 0.0) -> Reviewed:
@@ -75,7 +77,7 @@ def unusable(cluster: ClusterFiles, error: str, seconds: float = 0.0) -> Reviewe
         ClusterRow(
             format=FLEET_FORMAT,
             cluster=cluster.place,
-            files=tuple(one.path for one in cluster.files[:MOST_NAMES]),
+            files=tuple(file.path for file in cluster.files[:MOST_NAMES]),
             unreadable=len(cluster.files) + len(cluster.refused),
             error=error,
             seconds=round(seconds, 4),
@@ -94,48 +96,48 @@ def too_late(cluster: ClusterFiles) -> Reviewed:
     return unfinished(cluster, "the review timed out", "increase --timeout")
 
 
-def _grade(found: Finding | Advice) -> Graded:
-    if isinstance(found, Advice):
-        return "note" if found.level == "note" else "advice"
-    return found.severity
+def _grade(finding: Finding | Advice) -> Graded:
+    if isinstance(finding, Advice):
+        return "note" if finding.level == "note" else "advice"
+    return finding.severity
 
 
 def _unreadable(review: ReviewDocument) -> Iterator[str]:
-    for one in review.unreadable:
-        yield f"{one.file}{'' if one.line is None else f':{one.line}'}: {one.reason}"
+    for part in review.unreadable:
+        yield f"{part.file}{'' if part.line is None else f':{part.line}'}: {part.reason}"
 
 
 def _undecided(review: ReviewDocument) -> Iterator[str]:
-    yield from (one.reason for one in review.undecided)
-    yield from (f"missing: {one.missing}" for one in review.not_known)
+    yield from (pair.reason for pair in review.undecided)
+    yield from (f"missing: {entry.missing}" for entry in review.not_known)
     yield from (reason for move in review.failovers for reason in move.unknown)
 
 
-def _row(place: str, found: Finding | Advice) -> FindingRow:
-    accepted = "" if found.accepted is None else found.accepted.reason
-    if isinstance(found, Advice):
+def _row(place: str, finding: Finding | Advice) -> FindingRow:
+    accepted = "" if finding.accepted is None else finding.accepted.reason
+    if isinstance(finding, Advice):
         return FindingRow(
             FLEET_FORMAT,
             place,
-            found.fingerprint,
-            _grade(found),
-            rule=found.id,
-            title=found.title,
-            resources=found.places[:MOST_NAMES],
+            finding.fingerprint,
+            _grade(finding),
+            rule=finding.id,
+            title=finding.title,
+            resources=finding.places[:MOST_NAMES],
             accepted=accepted,
         )
-    commands = found.repair.commands if found.repair else ()
+    commands = finding.repair.commands if finding.repair else ()
     return FindingRow(
         FLEET_FORMAT,
         place,
-        found.fingerprint,
-        found.severity,
-        rule=found.rule,
-        title=found.title,
-        resources=found.resources[:MOST_NAMES],
-        keys=found.roots[:MOST_NAMES],
-        nodes=found.nodes,
-        conflicts=found.conflict_count,
+        finding.fingerprint,
+        finding.severity,
+        rule=finding.rule,
+        title=finding.title,
+        resources=finding.resources[:MOST_NAMES],
+        keys=finding.roots[:MOST_NAMES],
+        nodes=finding.nodes,
+        conflicts=finding.conflict_count,
         accepted=accepted,
-        repair=tuple(one.text for one in commands[:MOST_NAMES]),
+        repair=tuple(command.text for command in commands[:MOST_NAMES]),
     )

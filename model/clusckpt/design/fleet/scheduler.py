@@ -52,13 +52,13 @@ def review_on_scheduler(
         sent: set[Waiting[Reviewed]] = set()
         while True:
             wanted = max(1, CLUSTERS_OF_A_THREAD * sum(client.nthreads().values()))
-            some = islice(clusters, max(0, wanted - len(sent)))
-            sent |= {threads.submit(review, one) for one in some}
+            batch = islice(clusters, max(0, wanted - len(sent)))
+            sent |= {threads.submit(review, resource) for resource in batch}
             if not sent:
                 return
             done, sent = wait(sent, return_when=FIRST_COMPLETED)
-            for answer in done:
-                yield answer.result()
+            for future in done:
+                yield future.result()
 
 
 @contextmanager

@@ -53,23 +53,23 @@ def summarised(folder: str, results: Results) -> FleetSummary:
         folder: the fleet folder as the user wrote it.
         results: the stored rows.
     """
-    stands = Counter(row.status for row in results.clusters())
+    statuses = Counter(row.status for row in results.clusters())
     listed = worst_first(results.clusters())
-    told = (results.findings_of(row.cluster) for row in listed[:MOST_TOLD] if row.worst)
+    detailed = (results.findings_of(row.cluster) for row in listed[:MOST_TOLD] if row.worst)
     return FleetSummary(
         format=FLEET_FORMAT,
         folder=folder,
-        status=next((status for status in (FOUND, NOT_DECIDED) if stands[status]), HOLDS),
-        clusters=stands.total(),
-        fail=stands[FOUND],
-        open=stands[NOT_DECIDED],
-        hold=stands[HOLDS],
+        status=next((status for status in (FOUND, NOT_DECIDED) if statuses[status]), HOLDS),
+        clusters=statuses.total(),
+        fail=statuses[FOUND],
+        open=statuses[NOT_DECIDED],
+        hold=statuses[HOLDS],
         unusable=sum(bool(row.error) for row in results.clusters()),
         severities=severities(results.clusters()),
         keys=shared_keys(results.findings()),
         names=same_names(results.clusters()),
         listed=listed,
-        findings=tuple(chain.from_iterable(islice(some, MOST_FINDINGS) for some in told)),
+        findings=tuple(chain.from_iterable(islice(rows, MOST_FINDINGS) for rows in detailed)),
         alerts=dict(Counter(alert for row in results.clusters() for alert in row.alerts)),
     )
 
@@ -95,13 +95,13 @@ def shared_keys(rows: Iterable[FindingRow]) -> tuple[SharedKey, ...]:
     Args:
         rows: finding rows, grouped by cluster.
     """
-    found: dict[Folded, _Key] = {}
+    tallies: dict[Folded, _Key] = {}
     for row in rows:
         for key in () if row.accepted else row.keys:
-            found.setdefault(fold(key), _Key(key)).add(row.cluster)
-    several = (one for one in found.values() if one.clusters > 1)
-    most = nsmallest(MOST_KEYS, several, key=lambda one: (-one.clusters, one.text))
-    return tuple(SharedKey(one.text, one.clusters, tuple(one.examples)) for one in most)
+            tallies.setdefault(fold(key), _Key(key)).add(row.cluster)
+    several = (tally for tally in tallies.values() if tally.clusters > 1)
+    top = nsmallest(MOST_KEYS, several, key=lambda tally: (-tally.clusters, tally.text))
+    return tuple(SharedKey(tally.text, tally.clusters, tuple(tally.examples)) for tally in top)
 
 
 def same_names(rows: Iterable[ClusterRow]) -> tuple[SameName, ...]:
@@ -147,9 +147,9 @@ def _counts(row: ClusterRow) -> tuple[int, ...]:
 
 def _rank(row: ClusterRow) -> tuple[object, ...]:
     """Sort by findings, then headline warnings, then inconclusive parts, then other advice."""
-    *found, advice, notes = (-number for number in _counts(row))
+    *collisions, advice, notes = (-number for number in _counts(row))
     left_open = -row.unreadable, -row.undecided, -row.not_known
-    return *found, -len(row.alerts), not row.error, *left_open, advice, notes, row.cluster
+    return *collisions, -len(row.alerts), not row.error, *left_open, advice, notes, row.cluster
 
 
 MOST_ROWS = 20
@@ -166,16 +166,16 @@ SAYS: Final[dict[Graded, str]] = {
 def fleet_text(summary: FleetSummary) -> RenderableType:
     """Render the summary for a terminal."""
     severities = [
-        (SAYS[one.severity], str(one.clusters), str(one.findings)) for one in summary.severities
+        (SAYS[row.severity], str(row.clusters), str(row.findings)) for row in summary.severities
     ]
-    keys = [(one.key, str(one.clusters), ", ".join(one.examples)) for one in summary.keys]
+    keys = [(row.key, str(row.clusters), ", ".join(row.examples)) for row in summary.keys]
     worst = [
-        (one.cluster, one.name, "; ".join((SAYS[one.worst], *one.alerts)))
-        for one in summary.listed
-        if one.worst
+        (row.cluster, row.name, "; ".join((SAYS[row.worst], *row.alerts)))
+        for row in summary.listed
+        if row.worst
     ]
-    left_open = (told for one in summary.listed for told in open_reasons(one))
-    names = (f"{one.name}: {', '.join(one.clusters)}" for one in summary.names)
+    left_open = (reason for row in summary.listed for reason in open_reasons(row))
+    names = (f"{row.name}: {', '.join(row.clusters)}" for row in summary.names)
     return Group(
         plain(f"Fleet {summary.folder}: {standing(summary)}", "bold"),
         *_rows("Findings", ("result", "clusters", "findings"), severities),
@@ -219,9 +219,9 @@ def _rows(
         return
     yield ""
     yield plain(title, "bold")
-    drawn = table(*columns)
+    grid = table(*columns)
     for row in rows[:MOST_ROWS]:
-        drawn.add_row(*map(plain, row))
-    yield indented(drawn)
+        grid.add_row(*map(plain, row))
+    yield indented(grid)
     if len(rows) > MOST_ROWS:
         yield indented(plain(f"and {len(rows) - MOST_ROWS} more; use --format json to list them"))

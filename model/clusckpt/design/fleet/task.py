@@ -36,6 +36,9 @@ class Task:
         >>> Task().fingerprint(["a"]) == Task(fail_on=FailOn.NEVER).fingerprint(["a"])
         False
         """
-        accepted = sorted((one, why.reason, why.until) for one, why in self.accepted.items())
-        told = self.version, self.means, self.fail_on, accepted, read
-        return sha256(json.dumps(told).encode()).hexdigest()
+        accepted = sorted(
+            (fingerprint, acceptance.reason, acceptance.until)
+            for fingerprint, acceptance in self.accepted.items()
+        )
+        inputs = self.version, self.means, self.fail_on, accepted, read
+        return sha256(json.dumps(inputs).encode()).hexdigest()

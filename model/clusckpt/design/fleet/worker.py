@@ -97,9 +97,9 @@ def _given(cluster: ClusterFiles) -> ReviewInput:
     """
     facts: dict[str, Facts] = {}
     refused = [*cluster.refused]
-    for one in cluster.files:
+    for file in cluster.files:
         try:
-            facts[one.path] = facts_of(one)
+            facts[file.path] = facts_of(file)
         except UnusableInput as error:
             refused.append(error)
     if not facts and not refused:
@@ -110,5 +110,5 @@ def _given(cluster: ClusterFiles) -> ReviewInput:
         if not facts:
             raise
         advice = "select the entries that are single clusters, as in --glob=*/*"
-        told = error.path, error.line, error.came, error.allowed
-        raise UnusableInput(*told, advice) from error
+        details = error.path, error.line, error.came, error.allowed
+        raise UnusableInput(*details, advice) from error

@@ -18,25 +18,27 @@ def choices(cause: Cause, *, parted: bool = False) -> Iterator[str]:
         parted: whether restricted possible owners are already proposed.
     """
     groups = dict.fromkeys(
-        entry.group for one in cause.conflicts for entry in (one.first, one.second)
+        entry.group for conflict in cause.conflicts for entry in (conflict.first, conflict.second)
     )
-    who = named(groups, "groups")
-    nodes = {node for one in cause.conflicts for node in one.nodes}
-    apart = all(one.cross_node for one in cause.conflicts) and len(groups) <= len(nodes)
-    if apart and not parted:
+    group_names = named(groups, "groups")
+    nodes = {node for conflict in cause.conflicts for node in conflict.nodes}
+    separable = all(conflict.cross_node for conflict in cause.conflicts) and len(groups) <= len(
+        nodes
+    )
+    if separable and not parted:
         yield (
-            f"Possible owners: give {who} separate nodes, so that no node can host two of them. A "
+            f"Possible owners: give {group_names} separate nodes, so that no node can host two of them. A "
             f"group with fewer than {NODES_LEFT} possible owners cannot fail over."
         )
-    if apart:
+    if separable:
         yield (
-            f"Anti-affinity: give {who} a common name in AntiAffinityClassNames, so that the "
+            f"Anti-affinity: give {group_names} a common name in AntiAffinityClassNames, so that the "
             "cluster prefers different nodes for them. This is not a guarantee: two of them can "
             "still share a node after a manual move, or when no other node is available."
         )
-    if not any(one.cross_node for one in cause.conflicts):
+    if not any(conflict.cross_node for conflict in cause.conflicts):
         yield (
-            f"One checkpoint: the resources in {who} always run on the same node, so one of them "
+            f"One checkpoint: the resources in {group_names} always run on the same node, so one of them "
             "can checkpoint the key for all. Choose the resource that the others depend on."
         )
     yield (

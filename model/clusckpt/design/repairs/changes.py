@@ -50,10 +50,12 @@ def changed_cluster(
     names: dict[Folded, dict[str, str]] = {}
     for one in renamed:
         names.setdefault(fold(one.resource), {})[one.before] = one.after
-    owners = {fold(one.resource): one.after for one in narrowed}
+    owners = {fold(change.resource): change.after for change in narrowed}
     resources = tuple(
-        _with_owners(_with_names(one, names.get(fold(one.name))), owners.get(fold(one.name)))
-        for one in cluster.resources
+        _with_owners(
+            _with_names(resource, names.get(fold(resource.name))), owners.get(fold(resource.name))
+        )
+        for resource in cluster.resources
     )
     return msgspec.structs.replace(cluster, resources=resources)
 
@@ -105,12 +107,14 @@ def fewest(
     ['b']
     """
     weights = {
-        change: cost * FEWER_FIRST + len(costs) - place
-        for place, (change, cost) in enumerate(costs.items())
+        change: cost * FEWER_FIRST + len(costs) - index
+        for index, (change, cost) in enumerate(costs.items())
     }
     if len(demands) == 1 and not limits:
         (alternatives,) = demands
-        return frozenset(min(alternatives, key=lambda one: sum(weights[it] for it in one)))
+        return frozenset(
+            min(alternatives, key=lambda option: sum(weights[item] for item in option))
+        )
 
     import z3
 
@@ -120,11 +124,13 @@ def fewest(
     context = z3.Context()
     solver = z3.Optimize(ctx=context)
     solver.set("rlimit", most_steps)
-    made = {change: z3.Bool(f"change {place}", context) for place, change in enumerate(costs)}
+    made = {change: z3.Bool(f"change {index}", context) for index, change in enumerate(costs)}
     for alternatives in demands:
-        solver.add(z3.Or([z3.And([made[one] for one in changes]) for changes in alternatives]))
-    for changes, most in limits:
-        solver.add(z3.AtMost(*(made[one] for one in changes), most))
+        solver.add(
+            z3.Or([z3.And([made[change] for change in changes]) for changes in alternatives])
+        )
+    for changes, limit in limits:
+        solver.add(z3.AtMost(*(made[change] for change in changes), limit))
     for change, weight in weights.items():
         solver.add_soft(z3.Not(made[change]), weight)
     if solved(solver) != z3.sat:
@@ -151,45 +157,53 @@ def narrower_owners(
     The hosts of all involved groups must be known; otherwise a shorter list may not separate them.
     """
     conflicts, hosts = list(conflicts), hosts_of_groups(cluster)
-    groups = {fold(entry.group) for one in conflicts for entry in (one.first, one.second)}
-    if not all(one.cross_node for one in conflicts) or not all(hosts[one].known for one in groups):
+    groups = {
+        fold(entry.group) for conflict in conflicts for entry in (conflict.first, conflict.second)
+    }
+    if not all(conflict.cross_node for conflict in conflicts) or not all(
+        hosts[group].known for group in groups
+    ):
         return None
     demands = [
-        [{(fold(entry.group), fold(node))} for entry in (one.first, one.second)]
-        for one in conflicts
-        for node in one.nodes
+        [{(fold(entry.group), fold(node))} for entry in (conflict.first, conflict.second)]
+        for conflict in conflicts
+        for node in conflict.nodes
     ]
     owners = owners_of_groups(cluster)
-    every = sorted({one for alternatives in demands for (one,) in alternatives})
-    costs = {one: OWNER_COST if owners.get(one[0]) == one[1] else 1 for one in every}
-    withdrawn = fewest(demands, costs, list(_limits(cluster, conflicts, every)))
-    return None if withdrawn is None else tuple(_narrowed(cluster, conflicts, withdrawn))
+    candidates = sorted({removal for alternatives in demands for (removal,) in alternatives})
+    costs = {
+        removal: OWNER_COST if owners.get(removal[0]) == removal[1] else 1 for removal in candidates
+    }
+    removed = fewest(demands, costs, list(_limits(cluster, conflicts, candidates)))
+    return None if removed is None else tuple(_narrowed(cluster, conflicts, removed))
 
 
 def _limits(
-    cluster: Cluster, conflicts: Iterable[Conflict], every: Iterable[Withdrawal]
+    cluster: Cluster, conflicts: Iterable[Conflict], candidates: Iterable[Withdrawal]
 ) -> Iterator[tuple[list[Withdrawal], int]]:
     """Yield how many nodes each group can lose, given its hosts and each resource's owners."""
-    touched = {name for conflict in conflicts for name in conflict.resources}
+    affected = {name for conflict in conflicts for name in conflict.resources}
     lists = [(group, hosts.at_least) for group, hosts in hosts_of_groups(cluster).items()]
     lists += [
-        (fold(one.group), frozenset(map(fold, one.possible_owners or ())))
-        for one in cluster.resources
-        if one.name in touched
+        (fold(resource.group), frozenset(map(fold, resource.possible_owners or ())))
+        for resource in cluster.resources
+        if resource.name in affected
     ]
     for group, nodes in lists:
-        concerned = [one for one in every if one[0] == group and one[1] in nodes]
-        if concerned:
-            yield concerned, max(len(nodes) - NODES_LEFT, 0)
+        removable = [
+            removal for removal in candidates if removal[0] == group and removal[1] in nodes
+        ]
+        if removable:
+            yield removable, max(len(nodes) - NODES_LEFT, 0)
 
 
 def _narrowed(
-    cluster: Cluster, conflicts: Iterable[Conflict], withdrawn: frozenset[Withdrawal]
+    cluster: Cluster, conflicts: Iterable[Conflict], removed: frozenset[Withdrawal]
 ) -> Iterable[NarrowedOwners]:
     """Yield the new possible owners of each conflicting resource whose group loses a node."""
-    touched = {name for conflict in conflicts for name in conflict.resources}
+    affected = {name for conflict in conflicts for name in conflict.resources}
     for resource in cluster.resources:
         owners, group = resource.possible_owners or (), fold(resource.group)
-        left = tuple(node for node in owners if (group, fold(node)) not in withdrawn)
-        if resource.name in touched and left != owners:
-            yield NarrowedOwners(resource.name, resource.group, owners, left)
+        remaining = tuple(node for node in owners if (group, fold(node)) not in removed)
+        if resource.name in affected and remaining != owners:
+            yield NarrowedOwners(resource.name, resource.group, owners, remaining)

@@ -97,7 +97,7 @@ FIXED_KEYS: Final = (
 )
 """Keys that cannot be renamed. Product keys come before the Windows keys that contain them."""
 
-_PATHS: Final = tuple((fold_path(tuple(one.key.split(SEPARATOR))), one) for one in FIXED_KEYS)
+_PATHS: Final = tuple((fold_path(tuple(fixed.key.split(SEPARATOR))), fixed) for fixed in FIXED_KEYS)
 
 
 def why_fixed(root: FoldedPath) -> str:
@@ -109,10 +109,10 @@ def why_fixed(root: FoldedPath) -> str:
     ('many programs keep their keys under it', '')
     """
     named = _under_one_name(root)
-    overlapping = [(path, one) for path, one in _PATHS if all(map(str.__eq__, path, named))]
-    for path, one in overlapping:
+    overlapping = [(path, fixed) for path, fixed in _PATHS if all(map(str.__eq__, path, named))]
+    for path, fixed in overlapping:
         if len(path) <= len(named):
-            return f"{one.reader} expects this name ({one.source})"
+            return f"{fixed.reader} expects this name ({fixed.source})"
     return "many programs keep their keys under it" if overlapping else ""
 
 
@@ -171,13 +171,13 @@ class NewNames:
     ) -> str:
         """Return the first free name at a level of the canonical path, which includes the view."""
         given = parse_path(checkpoint.given)
-        at = level - (len(checkpoint.root) - len(given))
+        index = level - (len(checkpoint.root) - len(given))
         owner = fold(resource.name)
         own = self._given.setdefault(owner, {fold(e.key) for e in resource.registry_checkpoints})
-        for name in variants(given[at], resource.name):
-            path = (*given[:at], name)
+        for name in variants(given[index], resource.name):
+            path = (*given[:index], name)
             place = join_path(fold_path(canonical(path, view, platform=self._platform)))
-            after = join_path((*path, *given[at + 1 :]))
+            after = join_path((*path, *given[index + 1 :]))
             mine = self._places.get(place) == owner or not self._reached(place)
             if mine and fold(after) not in own:
                 break
@@ -188,8 +188,8 @@ class NewNames:
 
     def _reached(self, place: str) -> bool:
         """Return whether any root is at or under a path."""
-        at, below = (bisect_left(self._keys, text) for text in (place, place + SEPARATOR))
-        return self._keys[at : at + 1] == [place] or any(
+        index, below = (bisect_left(self._keys, text) for text in (place, place + SEPARATOR))
+        return self._keys[index : index + 1] == [place] or any(
             key.startswith(place + SEPARATOR) for key in self._keys[below : below + 1]
         )
 
@@ -217,12 +217,12 @@ def variants(name: str, resource: str) -> Iterator[str]:
     >>> next(endless), next(endless)
     ('X (SQL Server-B)', 'X (SQL Server-B 2)')
     """
-    called = resource.replace(SEPARATOR, "-")
+    label = resource.replace(SEPARATOR, "-")
     for number in count(1):
-        suffix = f" ({called})" if number == 1 else f" ({called} {number})"
+        suffix = f" ({label})" if number == 1 else f" ({label} {number})"
         if len(name) + len(suffix) > LONGEST_KEY_NAME:
-            told = "\0".join((name, resource, str(number))).encode("utf-8", "surrogatepass")
-            suffix = f" ({hashlib.sha256(told).hexdigest()[:12]})"
+            seed = "\0".join((name, resource, str(number))).encode("utf-8", "surrogatepass")
+            suffix = f" ({hashlib.sha256(seed).hexdigest()[:12]})"
         yield name[: LONGEST_KEY_NAME - len(suffix)] + suffix
 
 
@@ -260,17 +260,17 @@ def renames(
     Raises:
         FixedName: a root that must be renamed cannot be.
     """
-    found = _fewest(cause)
-    escapes = _in_turn(cause) if found is None else found
+    minimal = _fewest(cause)
+    to_rename = _in_turn(cause) if minimal is None else minimal
     renamed: list[RenamedRoot] = []
-    for name in sorted({name for name, _ in escapes}):
+    for name in sorted({name for name, _ in to_rename}):
         resource = resources[name]
         for entry in entries_of(resource):
-            met = escapes.get((name, canonical_root(checkpoint_of(entry, platform))))
-            if met:
-                after = names.renamed(resource, entry, met)
+            overlapped = to_rename.get((name, canonical_root(checkpoint_of(entry, platform))))
+            if overlapped:
+                after = names.renamed(resource, entry, overlapped)
                 renamed.append(_renamed(resource.name, entry, after))
-    return tuple(renamed), found is not None
+    return tuple(renamed), minimal is not None
 
 
 def _renamed(resource: str, entry: Entry, after: str) -> RenamedRoot:
@@ -286,38 +286,40 @@ def _fewest(cause: Cause) -> Escapes | None:
     """
     if len(cause.resources) ** 2 > MOST_PAIRS:
         return None
-    conflicts = [(_holding(one.first), _holding(one.second)) for one in cause.conflicts]
-    costs = dict.fromkeys(sorted(one for pair in conflicts for one in pair), 1)
-    chosen = fewest([[{one}, {other}] for one, other in conflicts], costs)
+    conflicts = [
+        (_holding(conflict.first), _holding(conflict.second)) for conflict in cause.conflicts
+    ]
+    costs = dict.fromkeys(sorted(first for pair in conflicts for first in pair), 1)
+    chosen = fewest([[{first}, {second}] for first, second in conflicts], costs)
     if chosen is None:
         return None
-    escapes: dict[Holding, set[Root]] = {held: set() for held in chosen}
-    for one, other in (*conflicts, *((other, one) for one, other in conflicts)):
-        if one in chosen and other not in chosen:
-            escapes[one].add(other[1])
-    return escapes
+    to_rename: dict[Holding, set[Root]] = {item: set() for item in chosen}
+    for first, second in (*conflicts, *((second, first) for first, second in conflicts)):
+        if first in chosen and second not in chosen:
+            to_rename[first].add(second[1])
+    return to_rename
 
 
 def _in_turn(cause: Cause) -> Escapes:
     """Go through the resources, and rename each root that still overlaps one not yet renamed."""
-    standing: dict[Root, set[Folded]] = {}
+    unchanged: dict[Root, set[Folded]] = {}
     for conflict in cause.conflicts:
         for name, root in map(_holding, (conflict.first, conflict.second)):
-            standing.setdefault(root, set()).add(name)
-    escapes: dict[Holding, set[Root]] = {}
+            unchanged.setdefault(root, set()).add(name)
+    to_rename: dict[Holding, set[Root]] = {}
     for name in [*map(fold, cause.resources[1:]), fold(cause.resources[0])]:
-        own = [root for root, holders in standing.items() if name in holders]
+        own = [root for root, holders in unchanged.items() if name in holders]
         for root in own:
-            met = {
+            overlapped = {
                 other
-                for other, holders in standing.items()
+                for other, holders in unchanged.items()
                 if holders - {name} and (other.covers(root) or root.covers(other))
             }
-            if met:
-                escapes[name, root] = met
+            if overlapped:
+                to_rename[name, root] = overlapped
         for root in own:
-            standing[root].discard(name)
-    return escapes
+            unchanged[root].discard(name)
+    return to_rename
 
 
 def _holding(entry: CheckpointedRoot) -> Holding:

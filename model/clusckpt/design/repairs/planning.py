@@ -33,15 +33,15 @@ ScopedStep = tuple[Hashable, Step]
 
 def scopes(conflict: Conflict) -> set[Hashable]:
     """Return the scopes of the steps that act on the resources and roots of a conflict."""
-    found: set[Hashable] = {"all", ("key", conflict.key.root)}
+    result: set[Hashable] = {"all", ("key", conflict.key.root)}
     for entry in (conflict.first, conflict.second):
-        found |= {
+        result |= {
             ("group", fold(entry.group)),
             ("resource", entry.resource),
             ("root", entry.resource, entry.root),
             ("data", entry.resource, entry.root, conflict.key.root),
         }
-    return found
+    return result
 
 
 class Layout:
@@ -64,13 +64,13 @@ class Layout:
 
     def dependents(self, name: str) -> list[str]:
         """Return the resources that go offline with a resource, the nearest first."""
-        found, seen = [name], {name}
-        for current in found:
+        queue, seen = [name], {name}
+        for current in queue:
             for resource in self._needed_by.get(fold(current), ()):
                 if resource.name not in seen:
                     seen.add(resource.name)
-                    found.append(resource.name)
-        return found[1:]
+                    queue.append(resource.name)
+        return queue[1:]
 
     def may_share_node(self, conflict: Conflict) -> bool:
         """Return whether the resources of a conflict are, or may be, on one node now."""
@@ -106,13 +106,13 @@ class Data:
 class Renames:
     """The new names of a repair, by resource and root."""
 
-    def __init__(self, layout: Layout, renamed: Iterable[RenamedRoot]) -> None:
+    def __init__(self, index: Layout, renamed: Iterable[RenamedRoot]) -> None:
         """Index the new names."""
-        self._platform = layout.cluster.platform
+        self._platform = index.cluster.platform
         self._renamed: dict[tuple[str, Root], tuple[RenamedRoot, ...]] = {}
         for change in renamed:
-            held = change.resource, layout.root_of(change)
-            self._renamed[held] = (*self._renamed.get(held, ()), change)
+            identity = change.resource, index.root_of(change)
+            self._renamed[identity] = (*self._renamed.get(identity, ()), change)
 
     def data(self, conflict: Conflict) -> tuple[Data, Data]:
         """Return the data of both resources of a conflict."""
@@ -130,10 +130,10 @@ class Renames:
 
 
 def renaming_plan(
-    layout: Layout, renamed: Sequence[RenamedRoot], conflicts: Iterable[Conflict]
+    index: Layout, renamed: Sequence[RenamedRoot], conflicts: Iterable[Conflict]
 ) -> Iterator[ScopedStep]:
     """Yield the steps that give checkpoints new names, resource by resource."""
-    doubtful = _doubtful_data(layout, Renames(layout, renamed), conflicts)
+    doubtful = _doubtful_data(index, Renames(index, renamed), conflicts)
     changes: dict[str, list[RenamedRoot]] = {}
     for change in renamed:
         changes.setdefault(change.resource, []).append(change)
@@ -143,19 +143,19 @@ def renaming_plan(
             copies.setdefault(data.entry.resource, []).append(data)
     yield from _backup(doubtful)
     for resource, own in changes.items():
-        yield from _rename(layout, resource, own, copies.get(resource, ()))
+        yield from _rename(index, resource, own, copies.get(resource, ()))
     yield from _online_checks([data for data in doubtful if not data.renamed])
 
 
-def _doubtful_data(layout: Layout, renames: Renames, conflicts: Iterable[Conflict]) -> list[Data]:
+def _doubtful_data(index: Layout, renames: Renames, conflicts: Iterable[Conflict]) -> list[Data]:
     """Return the data that a restore for another resource on the same node may have overwritten."""
-    found = {
+    by_scope = {
         _scope_of(data): data
         for conflict in conflicts
-        if layout.may_share_node(conflict)
+        if index.may_share_node(conflict)
         for data in renames.data(conflict)
     }
-    return list(found.values())
+    return list(by_scope.values())
 
 
 def _backup(doubtful: Sequence[Data]) -> Iterator[ScopedStep]:
@@ -177,43 +177,49 @@ def _scope_of(data: Data) -> Hashable:
 
 
 def _rename(
-    layout: Layout, resource: str, changes: Sequence[RenamedRoot], doubtful: Sequence[Data]
+    index: Layout, resource: str, changes: Sequence[RenamedRoot], doubtful: Sequence[Data]
 ) -> Iterator[ScopedStep]:
-    whole = "resource", resource
+    resource_scope = "resource", resource
     reason = (
         "Take the resource and its dependents offline, so that its last changes are captured and "
         "it stops writing to the key."
     )
-    yield whole, Step(events.OfflineClusterResource(resource), reason, RuleID.KB_SAVE_AT_OFFLINE)
-    scoped = [(("root", resource, layout.root_of(change)), change) for change in changes]
+    yield (
+        resource_scope,
+        Step(events.OfflineClusterResource(resource), reason, RuleID.KB_SAVE_AT_OFFLINE),
+    )
+    scoped = [(("root", resource, index.root_of(change)), change) for change in changes]
     for data in doubtful:
         if data.is_container:
             # The application needs its old keys to encrypt its data again.
             yield _scope_of(data), _check(replace(data, after=data.before), "")
     # Two names of one root can get the same new key, which is copied and added once.
     yield from dict.fromkeys(
-        (scope, step) for scope, change in scoped for step in _new_data(layout, change)
+        (scope, step) for scope, change in scoped for step in _new_data(index, change)
     )
     for data in doubtful:
         if not data.is_container:
             yield _scope_of(data), _check(data, "Correct the data now, before the first capture.")
     yield from dict.fromkeys(
-        (scope, step) for scope, change in scoped for step in _new_checkpoint(layout, change)
+        (scope, step) for scope, change in scoped for step in _new_checkpoint(index, change)
     )
     reason = (
         "Bring the resource online, then its dependents. It finds its data under the new name on "
         "every node."
     )
-    yield whole, Step(events.OnlineClusterResource(resource), reason, RuleID.RESTORE_BEFORE_ONLINE)
-    for dependent in layout.dependents(resource):
+    yield (
+        resource_scope,
+        Step(events.OnlineClusterResource(resource), reason, RuleID.RESTORE_BEFORE_ONLINE),
+    )
+    for dependent in index.dependents(resource):
         reason = (
             f"This resource went offline with {resource}. Skip this step if it was already offline."
         )
         start = events.OnlineClusterResource(dependent)
-        yield whole, Step(start, reason, RuleID.RESTORE_BEFORE_ONLINE)
+        yield resource_scope, Step(start, reason, RuleID.RESTORE_BEFORE_ONLINE)
 
 
-def _new_data(layout: Layout, change: RenamedRoot) -> Iterator[Step]:
+def _new_data(index: Layout, change: RenamedRoot) -> Iterator[Step]:
     """Yield the steps that create the key or container for the new checkpoint."""
     resource, owner = literal(change.resource), OwnerOf(change.resource)
     if change.kind is CheckpointKind.CRYPTO:
@@ -228,7 +234,7 @@ def _new_data(layout: Layout, change: RenamedRoot) -> Iterator[Step]:
         )
         return
     before, after = (
-        physical_key(key, change.view, layout.cluster.platform)
+        physical_key(key, change.view, index.cluster.platform)
         for key in (change.before, change.after)
     )
     yield Step(
@@ -246,7 +252,7 @@ def _new_data(layout: Layout, change: RenamedRoot) -> Iterator[Step]:
     )
 
 
-def _new_checkpoint(layout: Layout, change: RenamedRoot) -> Iterator[Step]:
+def _new_checkpoint(index: Layout, change: RenamedRoot) -> Iterator[Step]:
     add = (
         "Add the new checkpoint while the group is still on this node, because adding it captures "
         "the first stored copy."
@@ -254,13 +260,13 @@ def _new_checkpoint(layout: Layout, change: RenamedRoot) -> Iterator[Step]:
     remove = "Remove the old checkpoint, or the next restore overwrites the shared key again."
     name = change.resource
     if change.kind is CheckpointKind.REGISTRY:
-        added = plans.add_checkpoint(name, change.after, change.view, layout.cluster.platform)
+        added = plans.add_checkpoint(name, change.after, change.view, index.cluster.platform)
         yield Step(added, add, RuleID.KB_CAPTURE_AT_ADD)
         yield Step(plans.remove_checkpoint(name, change.before), remove, RuleID.OFFLINE_OVERWRITTEN)
         return
     # The cmdlet selects containers by provider: it must run before the new one is added, and only
     # if it selects no other.
-    listed = layout.resources[fold(name)].crypto_checkpoints
+    listed = index.resources[fold(name)].crypto_checkpoints
     providers = [fold(container.split(SEPARATOR, 2)[1]) for container in listed]
     provider = fold(change.before.split(SEPARATOR, 2)[1])
     manual = (
@@ -305,27 +311,27 @@ def _hklm(key: str) -> str:
     return literal(f"HKLM{SEPARATOR}{key}")
 
 
-def placement(layout: Layout, conflicts: Iterable[Conflict]) -> dict[Folded, Folded]:
+def placement(index: Layout, conflicts: Iterable[Conflict]) -> dict[Folded, Folded]:
     """Return the owner of each group in conflict; an unknown one is a node where they can meet."""
     return {
-        fold(entry.group): layout.owners.get(fold(entry.group), fold(conflict.nodes[0]))
+        fold(entry.group): index.owners.get(fold(entry.group), fold(conflict.nodes[0]))
         for conflict in conflicts
         for entry in (conflict.first, conflict.second)
     }
 
 
 def narrowing_plan(
-    layout: Layout, narrowed: Sequence[NarrowedOwners], conflicts: Sequence[Conflict]
+    index: Layout, narrowed: Sequence[NarrowedOwners], conflicts: Sequence[Conflict]
 ) -> Iterator[ScopedStep]:
     """Yield the steps that move groups off the nodes that they lose, and shorten the lists."""
-    doubtful = _doubtful_data(layout, Renames(layout, ()), conflicts)
+    doubtful = _doubtful_data(index, Renames(index, ()), conflicts)
     yield from _backup(doubtful)
     keys = {data.key.root: data.key.text for data in doubtful if not data.is_container}
     for root, key in keys.items():
         reason = "A move overwrites the key on the target node, which may have the last good copy."
         manual = f"On every node, export {_hklm(key)} to a file, with reg export /reg:64."
         yield ("key", root), Step(plans.ExportKey(key), reason, RuleID.INSTANCES, manual)
-    yield from _moves(layout, narrowed, conflicts)
+    yield from _moves(index, narrowed, conflicts)
     for change in narrowed:
         reason = (
             "Restrict the possible owners, so that the group never runs on a node that can host "
@@ -337,13 +343,13 @@ def narrowing_plan(
 
 
 def _moves(
-    layout: Layout, narrowed: Iterable[NarrowedOwners], conflicts: Sequence[Conflict]
+    index: Layout, narrowed: Iterable[NarrowedOwners], conflicts: Sequence[Conflict]
 ) -> Iterator[ScopedStep]:
     """Yield the moves, groups with a free node first: joining a rival overwrites its key."""
-    places = placement(layout, conflicts)
+    places = placement(index, conflicts)
     kept: dict[str, list[str]] = {}
     for change in narrowed:
-        hosts = layout.hosts[fold(change.group)].at_least
+        hosts = index.hosts[fold(change.group)].at_least
         nodes = kept.get(change.group, change.after)
         kept[change.group] = [n for n in nodes if n in change.after and fold(n) in hosts]
     rivals: dict[Folded, set[Folded]] = {group: set() for group in places}
@@ -360,7 +366,7 @@ def _moves(
         group
         for group, nodes in kept.items()
         if nodes
-        and (fold(group) not in layout.owners or places[fold(group)] not in map(fold, nodes))
+        and (fold(group) not in index.owners or places[fold(group)] not in map(fold, nodes))
     ]
     while waiting:
         # If no group has a free node, the replay rejects the plan.
@@ -370,7 +376,7 @@ def _moves(
         stays = places[fold(group)] == fold(target)
         places[fold(group)] = fold(target)
         manual = ""
-        if not all(name in layout.owners for name in (fold(group), *rivals[fold(group)])):
+        if not all(name in index.owners for name in (fold(group), *rivals[fold(group)])):
             manual = (
                 f"Unless it is already there, move {literal(group)} to one of "
                 f"{', '.join(map(literal, kept[group]))} that hosts no other group in this "

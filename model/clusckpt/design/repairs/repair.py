@@ -76,13 +76,13 @@ def repair_design(
     if not analysis.causes:
         return ()
     repairs = _with_plans(cluster, analysis.causes, first(cluster, analysis.causes))
-    refused = [place for place, one in enumerate(repairs) if one.refusal]
-    causes = [analysis.causes[place] for place in refused]
+    refused = [index for index, repair in enumerate(repairs) if repair.refusal]
+    causes = [analysis.causes[index] for index in refused]
     others = _with_plans(cluster, causes, second(cluster, causes)) if causes else []
-    for place, other in zip(refused, others, strict=True):
-        both = f"{repairs[place].refusal}; {other.refusal}" if other.refusal else ""
-        instead = () if other.renamed else choices(analysis.causes[place], parted=not both)
-        repairs[place] = replace(other, refusal=both, choices=tuple(instead))
+    for index, other in zip(refused, others, strict=True):
+        refusal = f"{repairs[index].refusal}; {other.refusal}" if other.refusal else ""
+        instead = () if other.renamed else choices(analysis.causes[index], parted=not refusal)
+        repairs[index] = replace(other, refusal=refusal, choices=tuple(instead))
     _check(cluster, analysis.causes, repairs)
     return tuple(repairs)
 
@@ -92,8 +92,8 @@ def repaired_cluster(cluster: Cluster, repairs: Iterable[Repair]) -> Cluster:
     chosen = list(repairs)
     return changed_cluster(
         cluster,
-        (renamed for one in chosen for renamed in one.renamed),
-        (narrowed for one in chosen for narrowed in one.narrowed),
+        (renamed for repair in chosen for renamed in repair.renamed),
+        (narrowed for repair in chosen for narrowed in repair.narrowed),
     )
 
 
@@ -101,16 +101,16 @@ def _with_plans(
     cluster: Cluster, causes: Sequence[Cause], repairs: Sequence[Repair]
 ) -> list[Repair]:
     """Attach a plan to each repair, or reject the repair if the replay of its plan fails."""
-    layout = Layout(cluster)
+    design_index = Layout(cluster)
 
     def planned(cause: Cause, repair: Repair) -> Repair:
         if repair.refusal:
             return repair
         if repair.renamed:
-            steps = list(renaming_plan(layout, repair.renamed, cause.conflicts))
+            steps = list(renaming_plan(design_index, repair.renamed, cause.conflicts))
         else:
-            steps = list(narrowing_plan(layout, repair.narrowed, cause.conflicts))
-        if violated := violation(layout, steps, cause.conflicts, repair.renamed):
+            steps = list(narrowing_plan(design_index, repair.narrowed, cause.conflicts))
+        if violated := violation(design_index, steps, cause.conflicts, repair.renamed):
             what = "new names" if repair.renamed else "restricted possible owners"
             return Repair(refusal=f"with {what}, replay on the model does not show that {violated}")
         return replace(repair, plan=tuple(step for _, step in steps))
@@ -120,7 +120,7 @@ def _with_plans(
 
 def _by_names(cluster: Cluster, causes: Iterable[Cause]) -> list[Repair]:
     names = NewNames(cluster)
-    resources = {fold(one.name): one for one in cluster.resources}
+    resources = {fold(resource.name): resource for resource in cluster.resources}
     repairs = []
     for cause in causes:
         try:
@@ -135,34 +135,42 @@ def _by_names(cluster: Cluster, causes: Iterable[Cause]) -> list[Repair]:
 def _by_owners(cluster: Cluster, causes: Iterable[Cause]) -> list[Repair]:
     """Solve causes that share groups together, because one restriction can repair several."""
     causes = list(causes)
-    groups = [_groups(one) for one in causes]
+    groups = [_groups(cause) for cause in causes]
     repairs = [Repair(refusal=NO_OWNERS)] * len(causes)
-    for part in connected((every[0], group) for every in groups for group in every):
-        own = [place for place, every in enumerate(groups) if every[0] in part]
-        members = tuple(one for one in cluster.resources if fold(one.group) in part)
+    for part in connected(
+        (cause_groups[0], group) for cause_groups in groups for group in cause_groups
+    ):
+        own = [place for place, cause_groups in enumerate(groups) if cause_groups[0] in part]
+        members = tuple(resource for resource in cluster.resources if fold(resource.group) in part)
         alone = msgspec.structs.replace(cluster, resources=members)
-        for place, repair in zip(own, _parted(alone, [causes[one] for one in own]), strict=True):
+        for place, repair in zip(
+            own, _parted(alone, [causes[index] for index in own]), strict=True
+        ):
             repairs[place] = repair
     return repairs
 
 
 def _groups(cause: Cause) -> list[Folded]:
-    return [fold(entry.group) for one in cause.conflicts for entry in (one.first, one.second)]
+    return [
+        fold(entry.group)
+        for conflict in cause.conflicts
+        for entry in (conflict.first, conflict.second)
+    ]
 
 
 def _parted(cluster: Cluster, causes: list[Cause]) -> Iterator[Repair]:
     """Separate the resources of all causes at once or, failing that, of as many as possible."""
-    parted, narrowed = causes, _narrowed(cluster, causes)
+    separated, narrowed = causes, _narrowed(cluster, causes)
     if narrowed is None:
-        parted, narrowed = [], ()
+        separated, narrowed = [], ()
         for cause in causes if 1 < len(causes) <= MOST_TRIED else ():
-            more = _narrowed(cluster, [*parted, cause])
+            more = _narrowed(cluster, [*separated, cause])
             if more is not None:
-                parted, narrowed = [*parted, cause], more
+                separated, narrowed = [*separated, cause], more
     hosts = hosts_of_groups(cluster)
     for cause in causes:
-        if cause in parted:
-            own = tuple(one for one in narrowed if one.resource in cause.resources)
+        if cause in separated:
+            own = tuple(change for change in narrowed if change.resource in cause.resources)
             yield Repair(narrowed=own)
         else:
             known = all(hosts[group].known for group in _groups(cause))
@@ -170,19 +178,19 @@ def _parted(cluster: Cluster, causes: list[Cause]) -> Iterator[Repair]:
 
 
 def _narrowed(cluster: Cluster, causes: Iterable[Cause]) -> tuple[NarrowedOwners, ...] | None:
-    return narrower_owners(cluster, (one for cause in causes for one in cause.conflicts))
+    return narrower_owners(cluster, (conflict for cause in causes for conflict in cause.conflicts))
 
 
 def _check(cluster: Cluster, causes: Iterable[Cause], repairs: Iterable[Repair]) -> None:
     """Analyse the repaired design again. Only causes without a repair may still have conflicts."""
     refused = [
         frozenset(cause.resources)
-        for cause, one in zip(causes, repairs, strict=True)
-        if one.refusal
+        for cause, repair in zip(causes, repairs, strict=True)
+        if repair.refusal
     ]
-    for left in find_conflicts(repaired_cluster(cluster, repairs)).conflicts:
-        if not any(names.issuperset(left.resources) for names in refused):
-            message = f"{left.resources} still conflict at {left.key.text} after the repair"
+    for conflict in find_conflicts(repaired_cluster(cluster, repairs)).conflicts:
+        if not any(names.issuperset(conflict.resources) for names in refused):
+            message = f"{conflict.resources} still conflict at {conflict.key.text} after the repair"
             raise ModelBug(message)
 
 
@@ -201,28 +209,28 @@ _BY_HAND: Final = {
 
 def costs(cluster: Cluster, repair: Repair) -> Iterator[str]:
     """Yield sentences that describe the impact of a repair, for planning the maintenance."""
-    down = {fold(one.resource): one.resource for one in repair.renamed}
-    if down:
-        yield _offline(cluster, down)
-    for kind, told in _BY_HAND.items():
-        changed = dict.fromkeys(one.resource for one in repair.renamed if one.kind is kind)
+    offline = {fold(change.resource): change.resource for change in repair.renamed}
+    if offline:
+        yield _offline(cluster, offline)
+    for kind, template in _BY_HAND.items():
+        changed = dict.fromkeys(change.resource for change in repair.renamed if change.kind is kind)
         if changed:
             what = "application" if len(changed) == 1 else "applications"
-            yield told.format(f"the {what} of {named(changed, 'resources')}")
+            yield template.format(f"the {what} of {named(changed, 'resources')}")
     owners = owners_of_groups(cluster)
-    for group, left in {one.group: one.after for one in repair.narrowed}.items():
-        if (owner := owners.get(fold(group))) and owner not in map(fold, left):
+    for group, remaining in {change.group: change.after for change in repair.narrowed}.items():
+        if (owner := owners.get(fold(group))) and owner not in map(fold, remaining):
             yield f"{group} must move first, and is offline during the move."
-        yield f"{group} has fewer nodes to fail over to: {named(left, 'nodes')}."
+        yield f"{group} has fewer nodes to fail over to: {named(remaining, 'nodes')}."
 
 
-def _offline(cluster: Cluster, down: dict[Folded, str]) -> str:
+def _offline(cluster: Cluster, offline: dict[Folded, str]) -> str:
     """Describe which resources go offline, including their dependents."""
     needs = needs_of_resources(cluster)
-    needing = [
-        one.name
-        for one in cluster.resources
-        if fold(one.name) not in down and not needs[fold(one.name)].isdisjoint(down)
+    dependents = [
+        resource.name
+        for resource in cluster.resources
+        if fold(resource.name) not in offline and not needs[fold(resource.name)].isdisjoint(offline)
     ]
-    told = f", and as a result {named(needing, 'dependent resources')}" if needing else ""
-    return f"Offline during the repair: {named(down.values(), 'resources')}{told}."
+    suffix = f", and as a result {named(dependents, 'dependent resources')}" if dependents else ""
+    return f"Offline during the repair: {named(offline.values(), 'resources')}{suffix}."

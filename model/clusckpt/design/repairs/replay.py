@@ -66,10 +66,12 @@ def _in_repaired(roles: Roles, cluster: Cluster, repaired: Cluster) -> Roles:
 
 def _now(entry: CheckpointedRoot, cluster: Cluster, repaired: Cluster) -> CheckpointedRoot:
     """Return the checkpoint at the same list position in the repaired design."""
-    place = next(at for at, one in enumerate(cluster.resources) if one.name == entry.resource)
+    place = next(
+        index for index, written in enumerate(cluster.resources) if written.name == entry.resource
+    )
     names = [
-        checkpointed_root(cluster.resources[place], one, cluster.platform).checkpoint
-        for one in entries_of(cluster.resources[place])
+        checkpointed_root(cluster.resources[place], resource, cluster.platform).checkpoint
+        for resource in entries_of(cluster.resources[place])
     ]
     resource = repaired.resources[place]
     now = entries_of(resource)[names.index(entry.checkpoint)]
@@ -79,16 +81,18 @@ def _now(entry: CheckpointedRoot, cluster: Cluster, repaired: Cluster) -> Checkp
 def _still(node: str, entry: CheckpointedRoot, repaired: Cluster) -> str:
     """Return the node if it can still host the resource, otherwise the first node that can."""
     hosts = hosts_of_resources(repaired)[fold(entry.resource)].at_least
-    every = [name for name in repaired.nodes if fold(name) in hosts]
-    return node if fold(node) in hosts else every[0]
+    nodes = [name for name in repaired.nodes if fold(name) in hosts]
+    return node if fold(node) in hosts else nodes[0]
 
 
 def _at_own_key(event: AnyEvent, roles: Roles) -> AnyEvent:
     """Redirect a write to the writing resource's own checkpoint."""
     if not isinstance(event, RegSetValueEx):
         return event
-    by = next(one for one in (roles.replaced, roles.replacing) if left_by(one) == event.value)
-    return msgspec.structs.replace(event, key=by.text)
+    writer = next(
+        entry for entry in (roles.replaced, roles.replacing) if left_by(entry) == event.value
+    )
+    return msgspec.structs.replace(event, key=writer.text)
 
 
 def _after(
@@ -97,14 +101,14 @@ def _after(
     """Yield the states in which an event has succeeded, or else those in which it has failed."""
     for state in states:
         outcomes = step(state, event, rules)
-        done = [one.state for one in outcomes if one.status is Status.ERROR_SUCCESS]
-        yield from done or [one.state for one in outcomes] or [state]
+        done = [outcome.state for outcome in outcomes if outcome.status is Status.ERROR_SUCCESS]
+        yield from done or [outcome.state for outcome in outcomes] or [state]
 
 
 def _is_lost(state: ClusterState, roles: Roles) -> bool:
     """Return whether the overwritten resource is online without its own data at its root."""
     now = seen(state, roles)
     registry = roles.key.root.kind is CheckpointKind.REGISTRY
-    there = now[Part.REGISTRY if registry else Part.CONTAINER, roles.node]
+    actual = now[Part.REGISTRY if registry else Part.CONTAINER, roles.node]
     online = now[Part.STATE, roles.replaced.resource] == _ONLINE
-    return online and there != left_by(roles.replaced)
+    return online and actual != left_by(roles.replaced)

@@ -78,8 +78,10 @@ def violation(
     renames = Renames(layout, renamed)
     places = {} if renamed else placement(layout, conflicts)
     for conflict in conflicts:
-        own = sorted(at for scope in scopes(conflict) for at in positions.get(scope, ()))
-        plan = tuple(steps[at][1] for at in own)
+        own = sorted(
+            step_index for scope in scopes(conflict) for step_index in positions.get(scope, ())
+        )
+        plan = tuple(steps[step_index][1] for step_index in own)
         pair = renames.data(conflict)
         keys = [(data.entry.text, data.before, data.after) for data in pair]
         if renamed:
@@ -105,19 +107,19 @@ def _within(cluster: Cluster, plan: Plan) -> Plan:
     )
 
 
-def _on_two_nodes(layout: Layout, conflict: Conflict, pair: Sequence[Data]) -> list[Cluster]:
+def _on_two_nodes(index: Layout, conflict: Conflict, pair: Sequence[Data]) -> list[Cluster]:
     """Return clusters with the two resources apart, and together if they may share a node now."""
     groups = {fold(data.entry.group): data.entry.group for data in pair}.values()
-    resources = tuple(_resources(layout, pair))
+    resources = tuple(_resources(index, pair))
     placements = [_NODES] if conflict.cross_node else []
-    if layout.may_share_node(conflict):
+    if index.may_share_node(conflict):
         placements.append((_NODES[0], _NODES[0]))
-    empty = Cluster(CLUSTER_FORMAT, _NODES, (), resources, platform=layout.cluster.platform)
+    empty = Cluster(CLUSTER_FORMAT, _NODES, (), resources, platform=index.cluster.platform)
     return [structs.replace(empty, groups=tuple(map(Group, groups, on))) for on in placements]
 
 
 def _on_own_nodes(
-    layout: Layout,
+    index: Layout,
     conflict: Conflict,
     pair: Sequence[Data],
     plan: Plan,
@@ -129,25 +131,32 @@ def _on_own_nodes(
     targets = (fold(move.node) for move in moves if move.node)
     nodes = tuple(dict.fromkeys((*owners.values(), *targets, *map(fold, conflict.nodes[:2]))))
     resources = []
-    for resource in _resources(layout, pair):
-        hosts = layout.hosts[fold(resource.group)].at_least | {places[fold(resource.group)]}
+    for resource in _resources(index, pair):
+        hosts = index.hosts[fold(resource.group)].at_least | {places[fold(resource.group)]}
         possible = tuple(node for node in nodes if node in hosts)
         resources.append(structs.replace(resource, possible_owners=possible))
     groups = tuple(starmap(Group, owners.items()))
-    return Cluster(CLUSTER_FORMAT, nodes, groups, (*resources,), platform=layout.cluster.platform)
+    return Cluster(CLUSTER_FORMAT, nodes, groups, (*resources,), platform=index.cluster.platform)
 
 
-def _resources(layout: Layout, pair: Sequence[Data]) -> Iterator[Resource]:
+def _resources(index: Layout, pair: Sequence[Data]) -> Iterator[Resource]:
     """Yield the two resources, each with only the contested root, and their dependents."""
     own = {data.entry.resource: data for data in pair}
-    offline = {name: layout.dependents(name) for name, data in own.items() if data.renamed}
-    names = [*own, *(name for found in offline.values() for name in found[:MAX_DEPENDENTS])]
-    included = {fold(name): layout.resources[fold(name)] for name in names}
+    offline = {name: index.dependents(name) for name, data in own.items() if data.renamed}
+    names = [
+        *own,
+        *(name for dependents in offline.values() for name in dependents[:MAX_DEPENDENTS]),
+    ]
+    included = {fold(name): index.resources[fold(name)] for name in names}
     for resource in included.values():
         direct = (name for name in resource.dependencies if fold(name) in included)
         # One of the two may depend on the other through a resource that is left out.
-        far = (name for name, found in offline.items() if resource.name in found[MAX_DEPENDENTS:])
-        needs = (*direct, *far)
+        indirect = (
+            name
+            for name, dependents in offline.items()
+            if resource.name in dependents[MAX_DEPENDENTS:]
+        )
+        needs = (*direct, *indirect)
         bare = Resource(resource.name, resource.group, dependencies=needs)
         data = own.get(resource.name)
         if data is None:

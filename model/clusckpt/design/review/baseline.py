@@ -17,25 +17,25 @@ def accepted_on(baseline: Baseline, today: date) -> Mapping[str, Acceptance]:
     [0]
     """
     return {
-        one.fingerprint: Acceptance(one.reason, one.until)
-        for one in baseline.accepted
-        if date.fromisoformat(one.until) >= today
+        entry.fingerprint: Acceptance(entry.reason, entry.until)
+        for entry in baseline.accepted
+        if date.fromisoformat(entry.until) >= today
     }
 
 
 def notes_on(baseline: Baseline, review: Review) -> Iterator[str]:
     """Yield a note for each baseline entry that has expired or matches no finding."""
-    found = {one.fingerprint: one.accepted for one in review.every_finding()}
-    for one in baseline.accepted:
-        if one.fingerprint not in found:
-            yield f"{one.fingerprint} is accepted but was not found: remove it from the baseline"
-        elif found[one.fingerprint] is None:
-            yield f"the acceptance of {one.fingerprint} expired after {one.until}: {one.reason}"
+    acceptances = {finding.fingerprint: finding.accepted for finding in review.every_finding()}
+    for entry in baseline.accepted:
+        if entry.fingerprint not in acceptances:
+            yield f"{entry.fingerprint} is accepted but was not found: remove it from the baseline"
+        elif acceptances[entry.fingerprint] is None:
+            yield f"the acceptance of {entry.fingerprint} expired after {entry.until}: {entry.reason}"
 
 
 def baseline_of(review: Review, reason: str, until: date) -> Baseline:
     """A baseline with everything that a review found, each for the same reason."""
-    found = (one.fingerprint for one in review.every_finding())
+    acceptances = (finding.fingerprint for finding in review.every_finding())
     return Baseline(
-        BASELINE_FORMAT, tuple(Accepted(one, reason, until.isoformat()) for one in found)
+        BASELINE_FORMAT, tuple(Accepted(entry, reason, until.isoformat()) for entry in acceptances)
     )

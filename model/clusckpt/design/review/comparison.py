@@ -39,13 +39,13 @@ def compared(path: Path, review: Review, document: ReviewDocument) -> Since:
         raise UnusableInput(
             str(path), None, came, allowed, "pass an earlier review of this cluster"
         )
-    known = {one.fingerprint for one in before.findings}
+    known = {finding.fingerprint for finding in before.findings}
     return Since(
         str(path),
         tuple(
-            one.fingerprint
-            for one in document.findings
-            if one.fingerprint not in known and not _left_open(one, before)
+            finding.fingerprint
+            for finding in document.findings
+            if finding.fingerprint not in known and not _left_open(finding, before)
         ),
         tuple(_earlier(before.findings, review.given.cluster, document)),
     )
@@ -63,33 +63,35 @@ def _left_open(finding: Finding, before: ReviewDocument) -> bool:
     """Return whether the earlier review left it open if these resources collide."""
     resources = _folded(finding.resources)
     return any(
-        not one.resources or resources & _folded(one.resources) for one in before.not_known
-    ) or any(_folded(root.resource for root in one.roots) <= resources for one in before.undecided)
+        not entry.resources or resources & _folded(entry.resources) for entry in before.not_known
+    ) or any(
+        _folded(root.resource for root in pair.roots) <= resources for pair in before.undecided
+    )
 
 
 def _earlier(
     before: Iterable[Finding], cluster: Cluster, document: ReviewDocument
 ) -> Iterator[Earlier]:
-    present = {one.fingerprint for one in document.findings}
-    resources = {fold(one.name): one for one in cluster.resources}
+    present = {finding.fingerprint for finding in document.findings}
+    resources = {fold(resource.name): resource for resource in cluster.resources}
     for one in before:
-        told = one.fingerprint, one.resources, one.roots, one.severity
+        fields = one.fingerprint, one.resources, one.roots, one.severity
         if one.fingerprint in present:
-            yield Earlier(*told, "stayed", one.fingerprint)
+            yield Earlier(*fields, "stayed", one.fingerprint)
         elif now := _goes_on(one, document.findings):
-            yield Earlier(*told, "stayed", now)
+            yield Earlier(*fields, "stayed", now)
         elif reason := _missing(one, cluster, resources) or _undecided(one, document):
-            yield Earlier(*told, "not-known", reason=reason)
+            yield Earlier(*fields, "not-known", reason=reason)
         else:
-            yield Earlier(*told, "ended")
+            yield Earlier(*fields, "ended")
 
 
 def _goes_on(finding: Finding, findings: Iterable[Finding]) -> str:
     """Return the fingerprint of a new finding with two of the same resources and a common root."""
     resources, roots = _folded(finding.resources), _folded(finding.roots)
-    for one in findings:
-        if len(resources & _folded(one.resources)) > 1 and roots & _folded(one.roots):
-            return one.fingerprint
+    for candidate in findings:
+        if len(resources & _folded(candidate.resources)) > 1 and roots & _folded(candidate.roots):
+            return candidate.fingerprint
     return ""
 
 
@@ -98,19 +100,19 @@ def _missing(finding: Finding, cluster: Cluster, resources: Mapping[Folded, Reso
     pairs = (*finding.conflicts, *finding.apart)
     lists = {f"{root.kind}_checkpoints" for pair in pairs for root in pair.roots}
     for name in finding.resources:
-        there = resources.get(fold(name))
-        if there is None and "resources" in cluster.not_known:
+        resource = resources.get(fold(name))
+        if resource is None and "resources" in cluster.not_known:
             return f"the new files do not show whether {name} still exists"
-        if there is not None and lists & {*there.not_known}:
+        if resource is not None and lists & {*resource.not_known}:
             return f"the new files may not list every checkpoint of {name}"
     return ""
 
 
 def _undecided(finding: Finding, document: ReviewDocument) -> str:
     """Return why a pair of the finding's resources is now undecided, or an empty string."""
-    for one in document.undecided:
-        if _folded(root.resource for root in one.roots) <= _folded(finding.resources):
-            return f"it is now undecided, because {one.reason}"
+    for pair in document.undecided:
+        if _folded(root.resource for root in pair.roots) <= _folded(finding.resources):
+            return f"it is now undecided, because {pair.reason}"
     return ""
 
 

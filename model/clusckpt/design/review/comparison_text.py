@@ -19,26 +19,24 @@ def since(review: ReviewDocument) -> Iterator[tuple[str, list[str]]]:
     if review.since is None:
         return
     file = review.since.file
-    new = [one for one in review.findings if one.fingerprint in review.since.new]
-    yield f"New since {file}", [f"{_what(one)}: {WHEN[one.severity]}" for one in new]
+    new = [finding for finding in review.findings if finding.fingerprint in review.since.new]
+    yield f"New since {file}", [f"{_what(finding)}: {WHEN[finding.severity]}" for finding in new]
     for became, title in TITLES.items():
-        found = [one for one in review.since.earlier if one.became == became]
-        yield title.format(file), [f"{_what(one)}{_now(one, review)}" for one in found]
+        findings = [one for one in review.since.earlier if one.became == became]
+        yield title.format(file), [f"{_what(one)}{_now(one, review)}" for one in findings]
 
 
-def _what(one: Finding | Earlier) -> str:
-    return (
-        f"{one.fingerprint}  {named(one.resources, 'resources')} share {named(one.roots, 'keys')}"
-    )
+def _what(finding: Finding | Earlier) -> str:
+    return f"{finding.fingerprint}  {named(finding.resources, 'resources')} share {named(finding.roots, 'keys')}"
 
 
-def _now(one: Earlier, review: ReviewDocument) -> str:
+def _now(finding: Earlier, review: ReviewDocument) -> str:
     """Return a suffix with the current severity and fingerprint, or why they are unknown."""
-    if one.reason:
-        return f": {one.reason}"
-    now = next((new for new in review.findings if new.fingerprint == one.now), None)
+    if finding.reason:
+        return f": {finding.reason}"
+    now = next((new for new in review.findings if new.fingerprint == finding.now), None)
     if now is None:
         return ""
-    called = "" if one.now == one.fingerprint else f", new fingerprint {one.now}"
-    changed = "" if now.severity == one.severity else f"; previously: {WHEN[one.severity]}"
-    return f"{called}: {WHEN[now.severity]}{changed}"
+    renamed = "" if finding.now == finding.fingerprint else f", new fingerprint {finding.now}"
+    changed = "" if now.severity == finding.severity else f"; previously: {WHEN[finding.severity]}"
+    return f"{renamed}: {WHEN[now.severity]}{changed}"

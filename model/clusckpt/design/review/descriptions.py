@@ -46,18 +46,18 @@ MOST_NAMES: Final = 8
 """The maximum number of names that are listed individually."""
 
 
-def counted(number: int, one: str, many: str = "") -> str:
+def counted(number: int, singular: str, plural: str = "") -> str:
     """Return a number with its noun. The plural defaults to the singular plus "s".
 
     >>> counted(1, "new name"), counted(2, "new name"), counted(2, "key of its own", "own keys")
     ('1 new name', '2 new names', '2 own keys')
     """
-    return f"{number} {one if number == 1 else many or f'{one}s'}"
+    return f"{number} {singular if number == 1 else plural or f'{singular}s'}"
 
 
 def not_known_names(review: ReviewDocument) -> tuple[str, ...]:
     """Return the resources for which the input lacks the information to prove anything."""
-    return tuple(dict.fromkeys(name for one in review.not_known for name in one.resources))
+    return tuple(dict.fromkeys(name for entry in review.not_known for name in entry.resources))
 
 
 def failovers_by_urgency(review: ReviewDocument) -> list[Failover]:
@@ -85,18 +85,20 @@ def change_sentence(change: FailoverChange) -> str:
     return f"{change.resource} sees {what} change from {change.now} to {change.then}"
 
 
-def missing_text(one: NotKnown) -> str:
+def missing_text(entry: NotKnown) -> str:
     """Describe missing information and the resources that it affects.
 
     >>> missing_text(NotKnown(("A", "B"), "their lists of checkpoints", ""))
     'A, B: their lists of checkpoints'
     """
-    return f"{some(one.resources)}: {one.missing}" if one.resources else one.missing
+    return f"{some(entry.resources)}: {entry.missing}" if entry.resources else entry.missing
 
 
 def deciding_lines(review: ReviewDocument) -> tuple[str, ...]:
     """Return PowerShell lines that collect the missing information, if any command can."""
-    asked = [one.command for one in review.not_known] + [one.command for one in review.undecided]
+    asked = [entry.command for entry in review.not_known] + [
+        pair.command for pair in review.undecided
+    ]
     commands = tuple(dict.fromkeys(filter(None, asked)))
     if not commands:
         return ()
@@ -116,8 +118,8 @@ def natural(name: str) -> list[tuple[int, str]]:
     """
     text_and_digits = re.split("([0-9]+)", fold(name))
     return [
-        (len(digits), digits) if at % 2 else (0, part)
-        for at, part in enumerate(text_and_digits)
+        (len(digits), digits) if index % 2 else (0, part)
+        for index, part in enumerate(text_and_digits)
         for digits in (part.lstrip("0"),)
     ]
 
@@ -153,13 +155,13 @@ def some(names: Sequence[str]) -> str:
 
 def live_when(conflict: Conflict) -> str:
     """Describe what has to happen for one resource to overwrite the other's data."""
-    one, other = conflict.resources
+    first, second = conflict.resources
     where = one_of(conflict.nodes)
     if not conflict.cross_node:
-        return f"when {one} or {other} comes online on {where} while the other is online"
+        return f"when {first} or {second} comes online on {where} while the other is online"
     groups = alternatives((conflict.first.group, conflict.second.group))
     return (
-        f"when {one} or {other} comes online on {where} while the other is online there, for "
+        f"when {first} or {second} comes online on {where} while the other is online there, for "
         f"example after a move or failover of {groups}"
     )
 
@@ -172,5 +174,5 @@ def event_text(event: AnyEvent) -> str:
     'OnlineClusterResource(resource="SQL Server (A)")'
     """
     written = msgspec.to_builtins(event)
-    arguments = (f'{name}="{there}"' for name, there in written.items() if name != "call")
+    arguments = (f'{name}="{value}"' for name, value in written.items() if name != "call")
     return f"{type(event).__name__}({', '.join(arguments)})"

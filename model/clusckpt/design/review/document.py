@@ -25,10 +25,10 @@ from clusckpt_spec.register import RuleID, rule
 def seen_in_logs(given: ReviewInput) -> Iterator[Seen]:
     """Yield the checkpoint problems found in each log, with their explanations."""
     for path, facts in zip(given.files, given.facts, strict=False):
-        for one in log_findings(facts.sightings):
-            meaning = one.meaning
-            told = one.when, meaning.sentence, meaning.advice, meaning.source
-            yield Seen(path, *told, one.line, meaning.rule)
+        for problem in log_findings(facts.sightings):
+            meaning = problem.meaning
+            fields = problem.when, meaning.sentence, meaning.advice, meaning.source
+            yield Seen(path, *fields, problem.line, meaning.rule)
 
 
 MOST_CONFLICTS = 100
@@ -48,9 +48,11 @@ def document_of(review: Review, *, with_witnesses: bool = False) -> written.Revi
     # Without a restore there is no run in which one replaces the data of another.
     with_witnesses &= review.terms.rules.reading.product.restore_when != "continuous"
     executed = MOST_WITNESSES if with_witnesses else 0
-    findings = [_finding(one, review, None) for one in review.findings[executed:]]
+    findings = [_finding(finding, review, None) for finding in review.findings[executed:]]
     fingerprints = {
-        conflict: one.fingerprint for one in review.findings for _, conflict in one.conflicts
+        conflict: finding.fingerprint
+        for finding in review.findings
+        for _, conflict in finding.conflicts
     }
     return written.ReviewDocument(
         format=written.REVIEW_FORMAT,
@@ -61,10 +63,10 @@ def document_of(review: Review, *, with_witnesses: bool = False) -> written.Revi
         nodes=review.given.cluster.nodes,
         findings=(*_with_witnesses(review, executed), *findings),
         advice=tuple(map(_advice, review.advice)),
-        failures=tuple(_failure(one, fingerprints) for one in review.failures),
+        failures=tuple(_failure(failure, fingerprints) for failure in review.failures),
         seen=tuple(seen_in_logs(review.given)),
         restores=review.given.restores,
-        undecided=tuple(_undecided(one, review) for one in review.undecided),
+        undecided=tuple(_undecided(pair, review) for pair in review.undecided),
         unreadable=tuple(map(_unread, (*review.given.unreadable, *review.given.unused))),
         free=review.free,
         assumptions=review.assumptions,
@@ -73,16 +75,16 @@ def document_of(review: Review, *, with_witnesses: bool = False) -> written.Revi
     )
 
 
-def _with_witnesses(review: Review, most: int) -> Iterator[written.Finding]:
-    for one in review.findings[:most]:
-        nearest = next((conflict for _, conflict in one.conflicts), None)
-        yield _finding(one, review, None if nearest is None else _witness(review, nearest))
+def _with_witnesses(review: Review, limit: int) -> Iterator[written.Finding]:
+    for finding in review.findings[:limit]:
+        nearest = next((conflict for _, conflict in finding.conflicts), None)
+        yield _finding(finding, review, None if nearest is None else _witness(review, nearest))
 
 
 def _finding(finding: Finding, review: Review, witness: written.Witness | None) -> written.Finding:
     record = rule(RuleID.INSTANCES)
     pairs: tuple[Pair, ...] = finding.cause.conflicts or finding.cause.apart
-    nodes = {node for one in finding.cause.conflicts for node in one.nodes}
+    nodes = {node for conflict in finding.cause.conflicts for node in conflict.nodes}
     return written.Finding(
         fingerprint=finding.fingerprint,
         rule=RuleID.INSTANCES,
@@ -96,7 +98,7 @@ def _finding(finding: Finding, review: Review, witness: written.Witness | None) 
             _conflict(failures, one) for failures, one in finding.conflicts[:MOST_CONFLICTS]
         ),
         conflict_count=len(finding.conflicts),
-        apart=tuple(_pair(one) for one in finding.cause.apart[:MOST_CONFLICTS]),
+        apart=tuple(_pair(pair) for pair in finding.cause.apart[:MOST_CONFLICTS]),
         witness=witness,
         repair=None if finding.repair is None else _repair(finding.repair, review),
         accepted=finding.accepted,
@@ -116,11 +118,11 @@ def _hosted(finding: Finding, nodes: Iterable[str]) -> Iterator[written.Hosted]:
 
 def _roots(pairs: Iterable[Pair]) -> Iterable[str]:
     """Return the distinct roots, each in its first spelling."""
-    found: dict[object, str] = {}
+    spellings: dict[object, str] = {}
     for pair in pairs:
         for entry in (pair.first, pair.second):
-            found.setdefault(entry.root, entry.text)
-    return found.values()
+            spellings.setdefault(entry.root, entry.text)
+    return spellings.values()
 
 
 def _pair(pair: Pair) -> written.PairOfRoots:
@@ -145,19 +147,19 @@ def _root(entry: CheckpointedRoot) -> written.Root:
 
 
 def _witness(review: Review, conflict: Conflict) -> written.Witness:
-    found = find_witness(review.given.cluster, conflict, review.terms.rules)
+    witness = find_witness(review.given.cluster, conflict, review.terms.rules)
     steps = tuple(
-        written.Step(event_text(one.event), one.status.name, tuple(map(_change, one.changed)))
-        for one in found.steps
+        written.Step(event_text(step.event), step.status.name, tuple(map(_change, step.changed)))
+        for step in witness.steps
     )
     return written.Witness(
-        replaced=found.replaced,
-        replacing=found.replacing,
-        node=found.node,
-        key=found.key,
-        story=found.story,
+        replaced=witness.replaced,
+        replacing=witness.replacing,
+        node=witness.node,
+        key=witness.key,
+        story=witness.story,
         steps=steps,
-        trace=dump_trace(found.trace()),
+        trace=dump_trace(witness.trace()),
     )
 
 
@@ -166,7 +168,7 @@ def _change(effect: Effect) -> written.Change:
 
 
 def _repair(repair: Repair, review: Review) -> written.Repair:
-    renamed = sorted(repair.renamed, key=lambda one: natural(one.resource))
+    renamed = sorted(repair.renamed, key=lambda change: natural(change.resource))
     return written.Repair(
         tuple(map(_new_name, renamed)),
         tuple(written.NewOwners(n.resource, n.group, n.before, n.after) for n in repair.narrowed),
@@ -178,34 +180,36 @@ def _repair(repair: Repair, review: Review) -> written.Repair:
     )
 
 
-def _new_name(one: RenamedRoot) -> written.NewName:
-    return written.NewName(one.resource, one.kind.value, one.before, one.after, one.view)
+def _new_name(change: RenamedRoot) -> written.NewName:
+    return written.NewName(
+        change.resource, change.kind.value, change.before, change.after, change.view
+    )
 
 
-def _advice(found: FoundAdvice) -> written.Advice:
-    advice, places = found.advice, found.places
-    told = advice.id, advice.title, places, advice.reason, advice.advice, advice.source
-    return written.Advice(found.fingerprint, *told, found.accepted, advice.level)
+def _advice(match: FoundAdvice) -> written.Advice:
+    advice, places = match.advice, match.places
+    fields = advice.id, advice.title, places, advice.reason, advice.advice, advice.source
+    return written.Advice(match.fingerprint, *fields, match.accepted, advice.level)
 
 
 def _failure(failure: Failure, fingerprints: dict[Conflict, str]) -> written.Failure:
     return written.Failure(
         failure.failed,
-        tuple(written.Move(one.group, one.owner, one.nodes) for one in failure.moved),
+        tuple(written.Move(move.group, move.owner, move.nodes) for move in failure.moved),
         tuple(
             written.Meeting(
-                fingerprints[one.conflict], one.conflict.resources, one.nodes, one.certain
+                fingerprints[live.conflict], live.conflict.resources, live.nodes, live.certain
             )
-            for one in failure.live
+            for live in failure.live
         ),
     )
 
 
-def _undecided(one: Undecided, review: Review) -> written.UndecidedPair:
-    command = deciding_command(review.given, one)
-    roots = _root(one.first), _root(one.second)
-    return written.UndecidedPair(roots, one.key.text, one.reason, command)
+def _undecided(pair: Undecided, review: Review) -> written.UndecidedPair:
+    command = deciding_command(review.given, pair)
+    roots = _root(pair.first), _root(pair.second)
+    return written.UndecidedPair(roots, pair.key.text, pair.reason, command)
 
 
-def _unread(one: Unreadable) -> written.Unread:
-    return written.Unread(one.path, one.reason, one.line, one.text)
+def _unread(part: Unreadable) -> written.Unread:
+    return written.Unread(part.path, part.reason, part.line, part.text)

@@ -75,12 +75,12 @@ def find_findings(cluster: Cluster, analysis: Analysis, terms: Terms) -> tuple[F
     else:
         repairs = (Repair(refusal=TOO_MANY),) * len(analysis.causes)
     owners = owners_of_groups(cluster)
-    found = [
+    findings = [
         _finding(cause, repair, owners, terms)
         for cause, repair in zip(analysis.causes, repairs, strict=True)
     ]
-    found += [_finding(cause, None, owners, terms) for cause in analysis.latent]
-    return tuple(sorted(found, key=_place))
+    findings += [_finding(cause, None, owners, terms) for cause in analysis.latent]
+    return tuple(sorted(findings, key=_place))
 
 
 def _place(finding: Finding) -> tuple[int, list[tuple[int, str]]]:
@@ -94,43 +94,43 @@ def find_advice(
     """Return the warnings from evidence, then the advice about the design."""
     whole = not given.unreadable and not not_known(given.cluster)
     places = places_of_advice(given.exported(), whole=whole)
-    found = []
+    matches = []
     for warning, where in evidence_warnings(given, failovers):
         fingerprint = fingerprint_of(warning.id, sorted(map(fold, where)))
-        found.append(FoundAdvice(fingerprint, warning, where, terms.accepted.get(fingerprint)))
+        matches.append(FoundAdvice(fingerprint, warning, where, terms.accepted.get(fingerprint)))
     for advice in EVERY_ADVICE:
         if advice.id in places:
             named = sorted(
-                (fold(one.resource.name), fold(one.checkpoint)) for one in places[advice.id]
+                (fold(place.resource.name), fold(place.checkpoint)) for place in places[advice.id]
             )
             fingerprint = fingerprint_of(advice.id, named)
             accepted = terms.accepted.get(fingerprint)
             where = tuple(map(str, places[advice.id]))
-            found.append(FoundAdvice(fingerprint, advice, where, accepted))
-    return tuple(found)
+            matches.append(FoundAdvice(fingerprint, advice, where, accepted))
+    return tuple(matches)
 
 
 def _finding(
     cause: Cause, repair: Repair | None, owners: Mapping[Folded, Folded], terms: Terms
 ) -> Finding:
-    near = sorted(
-        ((failures_until_live(one, owners), one) for one in cause.conflicts),
+    ranked = sorted(
+        ((failures_until_live(conflict, owners), conflict) for conflict in cause.conflicts),
         key=lambda pair: pair[0],
     )
-    severity = SEVERITIES[near[0][0]] if near else "owner-change"
+    severity = SEVERITIES[ranked[0][0]] if ranked else "owner-change"
     pairs: tuple[Pair, ...] = cause.conflicts or cause.apart
     entries = [entry for pair in pairs for entry in (pair.first, pair.second)]
     roots = sorted({(str(entry.root.kind), *entry.root.folded) for entry in entries})
     fingerprint = fingerprint_of(RuleID.INSTANCES, sorted(map(fold, cause.resources)), roots)
     accepted = terms.accepted.get(fingerprint)
     hosts = {entry.resource: owners.get(fold(entry.group)) for entry in entries}
-    return Finding(fingerprint, severity, cause, tuple(near), repair, accepted, hosts)
+    return Finding(fingerprint, severity, cause, tuple(ranked), repair, accepted, hosts)
 
 
-def fingerprint_of(*told: object) -> str:
+def fingerprint_of(*parts: object) -> str:
     """Return a stable 12-digit hexadecimal hash of the arguments.
 
     >>> fingerprint_of("A") == fingerprint_of("A"), fingerprint_of("A") == fingerprint_of("B")
     (True, False)
     """
-    return hashlib.sha256(json.dumps(told).encode()).hexdigest()[:FINGERPRINT_DIGITS]
+    return hashlib.sha256(json.dumps(parts).encode()).hexdigest()[:FINGERPRINT_DIGITS]

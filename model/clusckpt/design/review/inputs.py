@@ -50,7 +50,7 @@ class ReviewInput:
     def exported(self) -> Cluster:
         """Return the cluster with `not_known` extended to cover unreadable parts of the files."""
         open_parts = dict.fromkeys(self.cluster.not_known)
-        if any(one.decides for one in self.unreadable):
+        if any(part.decides for part in self.unreadable):
             open_parts["resources"] = None
         return replace(self.cluster, not_known=tuple(open_parts))
 
@@ -70,12 +70,12 @@ def read_design(paths: Iterable[str | Path]) -> ReviewInput:
         if not path.is_dir():
             files[str(path)] = read_facts(path)
             continue
-        below = sorted(one for one in path.rglob("*") if one.is_file())
-        if not below:
+        contents = sorted(file for file in path.rglob("*") if file.is_file())
+        if not contents:
             raise empty_folder(str(path), "check the folder name")
-        for one in below:
+        for file in contents:
             try:
-                files[str(one)] = read_facts(one)
+                files[str(file)] = read_facts(file)
             except UnusableInput as error:
                 refused.append(error)
     return design_of(files, refused)
@@ -156,18 +156,22 @@ def _unread(refused: UnusableInput) -> Unreadable:
 
 def _refuse_another_cluster(files: Mapping[str, Facts]) -> None:
     """Raise `UnusableInput` if two files share no nodes or resources where they should."""
-    every = sorted(files.items(), key=lambda one: one[1].nodes is None)
-    placed = [(path, one) for path, one in every if _nodes(one)]
-    for path, one in placed[1:]:
-        first, known = placed[0]
-        named = one.cluster and known.cluster and fold(one.cluster) != fold(known.cluster)
-        if named or (one.nodes and known.nodes):
-            _refuse_apart((first, _nodes(known)), (path, _nodes(one)), "nodes")
-    whole = [(path, one) for path, one in every if one.every_resource and one.whole != EVERY_KIND]
-    for path, one in every if whole else ():
-        first, known = whole[0]
-        keyed = [entry.name for entry in one.resources if entry.registry_checkpoints]
-        if one.whole and keyed:
+    ordered = sorted(files.items(), key=lambda facts: facts[1].nodes is None)
+    with_nodes = [(path, facts) for path, facts in ordered if _nodes(facts)]
+    for path, facts in with_nodes[1:]:
+        first, known = with_nodes[0]
+        named = facts.cluster and known.cluster and fold(facts.cluster) != fold(known.cluster)
+        if named or (facts.nodes and known.nodes):
+            _refuse_apart((first, _nodes(known)), (path, _nodes(facts)), "nodes")
+    complete = [
+        (path, facts)
+        for path, facts in ordered
+        if facts.every_resource and facts.whole != EVERY_KIND
+    ]
+    for path, facts in ordered if complete else ():
+        first, known = complete[0]
+        keyed = [entry.name for entry in facts.resources if entry.registry_checkpoints]
+        if facts.whole and keyed:
             _refuse_apart(
                 (first, [entry.name for entry in known.resources]), (path, keyed), "resources"
             )
@@ -175,7 +179,7 @@ def _refuse_another_cluster(files: Mapping[str, Facts]) -> None:
 
 def _nodes(facts: Facts) -> Sequence[str]:
     """Return the nodes that a file lists, or else the owners of its groups."""
-    return facts.nodes or [one.owner for one in facts.groups if one.owner]
+    return facts.nodes or [group.owner for group in facts.groups if group.owner]
 
 
 def _refuse_apart(

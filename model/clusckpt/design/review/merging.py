@@ -62,34 +62,34 @@ class Merging:
 
     def __init__(self, files: Mapping[str, Facts]) -> None:
         """Merge all files, after first resolving GUIDs to names."""
-        every = files.values()
-        self.names = dict(_names(one for facts in every for one in facts.resources))
-        self.group_names = dict(_names(one for facts in every for one in facts.groups))
+        all_facts = files.values()
+        self.names = dict(_names(resource for facts in all_facts for resource in facts.resources))
+        self.group_names = dict(_names(group for facts in all_facts for group in facts.groups))
         self.cluster = Known("the cluster")
         self.groups: dict[Folded, GrowingGroup] = {}
         self.resources: dict[Folded, GrowingResource] = {}
         self.unreadable: list[Unreadable] = []
         self.unclear_owners: dict[Folded, tuple[str, str]] = {}
-        self.whole = NO_KIND.union(*(facts.whole for facts in every))
+        self.whole = NO_KIND.union(*(facts.whole for facts in all_facts))
         self._first_said: dict[Folded, str] = {}
         # Add files that list the nodes first: they describe a whole cluster, so their spelling
         # wins.
-        for path, facts in sorted(files.items(), key=lambda one: one[1].nodes is None):
+        for path, facts in sorted(files.items(), key=lambda item: item[1].nodes is None):
             self._add(path, facts)
         if "name" in self.cluster.disputed:
             self.whole = NO_KIND  # all that one cluster has says nothing of another
         self.unreadable[:0] = (
-            Unreadable(path, one.line, one.text, one.reason, one.decides)
+            Unreadable(path, part.line, part.text, part.reason, part.decides)
             for path, facts in files.items()
-            for one in facts.unread
-            if not self._made_up_for(one)
+            for part in facts.unread
+            if not self._made_up_for(part)
         )
-        self.every_resource = any(self._has_every_resource(facts) for facts in every)
+        self.every_resource = any(self._has_every_resource(facts) for facts in all_facts)
         self.group_of = self._groups_of_resources()
         groups = self.groups.keys() | set(map(fold, self.group_of.values()))
-        every_group = any(facts.every_group for facts in every)
+        every_group = any(facts.every_group for facts in all_facts)
         for path, facts in files.items():
-            for _, owners in groupby(facts.owner_lists, lambda one: one.table or one):
+            for _, owners in groupby(facts.owner_lists, lambda item: item.table or item):
                 self._add_owners(path, tuple(owners), groups, every_group=every_group)
 
         self.unreadable += self._strangers()
@@ -97,18 +97,20 @@ class Merging:
     def _strangers(self) -> Iterator[Unreadable]:
         """Report possible owners that are not nodes: they are misread or from another cluster."""
         nodes = {_short(node) for node in self.cluster.every("nodes") or ()}
-        told = set[str]()
-        for name, one in self.resources.items():
-            for node in one.every("possible owners") or ():
-                if nodes and _short(node) not in nodes | told:
-                    told.add(_short(node))
-                    reason = f"a possible owner of {quoted(one.name)} is not in the list of nodes"
+        reported = set[str]()
+        for name, resource in self.resources.items():
+            for node in resource.every("possible owners") or ():
+                if nodes and _short(node) not in nodes | reported:
+                    reported.add(_short(node))
+                    reason = (
+                        f"a possible owner of {quoted(resource.name)} is not in the list of nodes"
+                    )
                     yield Unreadable(self._first_said.get(name, ""), None, node, reason)
 
     def design(self) -> Cluster:
         """Return the merged design."""
-        resources = tuple(self._resource(one) for one in self.resources.values())
-        groups = {fold(one.name): one for one in map(_group, self.groups.values())}
+        resources = tuple(self._resource(resource) for resource in self.resources.values())
+        groups = {fold(partial.name): partial for partial in map(_group, self.groups.values())}
         for resource in resources:
             groups.setdefault(fold(resource.group), Group(resource.group))
         platform = self.cluster.one("platform")
@@ -124,22 +126,28 @@ class Merging:
 
     def listed(self) -> frozenset[ListedKey]:
         """Return the keys whose registry view no file shows."""
-        return frozenset((name, key) for name, one in self.resources.items() for key in one.unseen)
+        return frozenset(
+            (name, key) for name, resource in self.resources.items() for key in resource.unseen
+        )
 
     def _add(self, path: str, facts: Facts) -> None:
         self.cluster.learn("name", facts.cluster)
         self.cluster.learn("nodes", facts.nodes)
         self.cluster.learn("platform", facts.platform)
         self._dispute(path, self.cluster)
-        for said in facts.groups:
-            name = self.group_names.get(_identity(said.id), said.name or said.id)
+        for group_facts in facts.groups:
+            name = self.group_names.get(
+                _identity(group_facts.id), group_facts.name or group_facts.id
+            )
             group = self.groups.setdefault(fold(name), GrowingGroup(name))
-            group.add(said)
+            group.add(group_facts)
             self._dispute(path, group)
-        for one in facts.resources:
-            name = self.names.get(_identity(one.id), one.name or one.id)
+        for resource_facts in facts.resources:
+            name = self.names.get(
+                _identity(resource_facts.id), resource_facts.name or resource_facts.id
+            )
             resource = self.resources.setdefault(fold(name), GrowingResource(name))
-            resource.add(one)
+            resource.add(resource_facts)
             self._first_said.setdefault(fold(name), path)
             self._dispute(path, resource)
 
@@ -155,7 +163,10 @@ class Merging:
 
     def _has_every_resource(self, facts: Facts) -> bool:
         """Return whether a file claims to list all resources and no other file names more."""
-        named = {fold(self.names.get(_identity(one.id), one.name)) for one in facts.resources}
+        named = {
+            fold(self.names.get(_identity(resource.id), resource.name))
+            for resource in facts.resources
+        }
         return facts.every_resource and named >= self.resources.keys()
 
     def _not_known(self) -> Iterator[UnknownOfCluster]:
@@ -179,7 +190,7 @@ class Merging:
         so one unambiguous name decides for all. A name that matches no group is unambiguous only if
         all groups are known, or if the table names every resource and all their groups are known.
         """
-        names = {fold(one.name) for one in owners}
+        names = {fold(owner_list.name) for owner_list in owners}
         every_resource = self.every_resource and names >= self.resources.keys()
         every_group |= every_resource and all(map(self._said_group, self.resources.values()))
         only_resources = self.resources.keys() - groups if every_group else set()
@@ -188,83 +199,90 @@ class Merging:
             only_resources = {*self.resources}
         elif names & only_groups and not names & only_resources:
             only_groups = names
-        for one in owners:
-            found = fold(one.name)
-            if one.unclear:
-                self.unclear_owners[found] = path, one.unclear
-            elif found in only_resources:
-                self.resources[found].learn("possible owners", one.nodes)
-            elif found in only_groups:
-                group = self.groups.setdefault(found, GrowingGroup(one.name))
-                group.learn("preferred owners", one.nodes)
+        for owner_list in owners:
+            name = fold(owner_list.name)
+            if owner_list.unclear:
+                self.unclear_owners[name] = path, owner_list.unclear
+            elif name in only_resources:
+                self.resources[name].learn("possible owners", owner_list.nodes)
+            elif name in only_groups:
+                group = self.groups.setdefault(name, GrowingGroup(owner_list.name))
+                group.learn("preferred owners", owner_list.nodes)
             else:
-                self.unclear_owners[found] = path, WHOSE
+                self.unclear_owners[name] = path, WHOSE
 
-    def _resource(self, one: GrowingResource) -> Resource:
+    def _resource(self, resource: GrowingResource) -> Resource:
         return Resource(
-            name=one.name,
-            group=self.group_of[fold(one.name)],
-            id=one.one("id"),
-            type=one.one("type"),
-            possible_owners=one.every("possible owners") or self._hosts(one),
-            dependencies=tuple(self._dependencies(one)),
-            registry_checkpoints=one.keys(),
-            crypto_checkpoints=one.containers(),
-            not_known=tuple(self._not_known_of(one)),
-            required_keys=tuple(one.required_keys),
+            name=resource.name,
+            group=self.group_of[fold(resource.name)],
+            id=resource.one("id"),
+            type=resource.one("type"),
+            possible_owners=resource.every("possible owners") or self._hosts(resource),
+            dependencies=tuple(self._dependencies(resource)),
+            registry_checkpoints=resource.keys(),
+            crypto_checkpoints=resource.containers(),
+            not_known=tuple(self._not_known_of(resource)),
+            required_keys=tuple(resource.required_keys),
         )
 
-    def _hosts(self, one: GrowingResource) -> tuple[str, ...] | None:
+    def _hosts(self, resource: GrowingResource) -> tuple[str, ...] | None:
         """Return the nodes known to host a resource: listed as owners, or running it now."""
-        group = self.groups.get(fold(self.group_of[fold(one.name)]))
-        here = group.every("owner") if group is not None and one.online else None
-        return tuple({**{fold(node): node for node in here or ()}, **one.hosts}.values()) or None
+        group = self.groups.get(fold(self.group_of[fold(resource.name)]))
+        here = group.every("owner") if group is not None and resource.online else None
+        return (
+            tuple({**{fold(node): node for node in here or ()}, **resource.hosts}.values()) or None
+        )
 
-    def _not_known_of(self, one: GrowingResource) -> Iterator[UnknownOfResource]:
+    def _not_known_of(self, resource: GrowingResource) -> Iterator[UnknownOfResource]:
         """Yield the lists of a resource that may be incomplete. Call this after `keys`."""
         owners = "possible owners"
-        if owners in one.disputed or (not one.every(owners) and self._hosts(one)):
+        if owners in resource.disputed or (not resource.every(owners) and self._hosts(resource)):
             yield "possible_owners"
-        whole = self.whole | one.whole
+        whole = self.whole | resource.whole
         if CheckpointKind.REGISTRY not in whole:
             yield "registry_checkpoints"
         if CheckpointKind.CRYPTO not in whole:
             yield "crypto_checkpoints"
-        if one.unseen:
+        if resource.unseen:
             yield "view"
 
     def _groups_of_resources(self) -> dict[Folded, str]:
         """Assign groups. Dependent resources share a group (MsCS/resource-dependencies)."""
-        said = {name: self._said_group(one) for name, one in self.resources.items()}
-        ties = (
+        declared = {name: self._said_group(resource) for name, resource in self.resources.items()}
+        edges = (
             (name, needed)
-            for name, one in self.resources.items()
-            for needed in {name, *(self.resources.keys() & map(fold, self._needed(one)))}
+            for name, resource in self.resources.items()
+            for needed in {name, *(self.resources.keys() & map(fold, self._needed(resource)))}
         )
-        together = {name: at for at, names in enumerate(connected(ties)) for name in names}
-        found = {together[name]: group for name, group in said.items() if group}
-        for name, one in self.resources.items():
-            found.setdefault(together[name], self._new_group(one.name))
-        return {name: group or found[together[name]] for name, group in said.items()}
+        component_of = {
+            name: index for index, names in enumerate(connected(edges)) for name in names
+        }
+        group_names = {component_of[name]: group for name, group in declared.items() if group}
+        for name, resource in self.resources.items():
+            group_names.setdefault(component_of[name], self._new_group(resource.name))
+        return {name: group or group_names[component_of[name]] for name, group in declared.items()}
 
-    def _said_group(self, one: GrowingResource) -> str:
-        group = one.one("group")
+    def _said_group(self, resource: GrowingResource) -> str:
+        group = resource.one("group")
         return self.group_names.get(_identity(group), group)
 
-    def _needed(self, one: GrowingResource) -> Iterator[str]:
+    def _needed(self, resource: GrowingResource) -> Iterator[str]:
         """Yield the declared dependencies of a resource, with GUIDs resolved to names."""
-        return (self.names.get(_identity(said), said) for said in one.every("dependencies") or ())
+        return (
+            self.names.get(_identity(declared), declared)
+            for declared in resource.every("dependencies") or ()
+        )
 
-    def _dependencies(self, one: GrowingResource) -> Iterator[str]:
+    def _dependencies(self, resource: GrowingResource) -> Iterator[str]:
         """Yield the valid dependencies of a resource, and report the invalid ones."""
-        for name in self._needed(one):
+        for name in self._needed(resource):
             group = self.group_of.get(fold(name))
-            if group is not None and fold(group) == fold(self.group_of[fold(one.name)]):
+            if group is not None and fold(group) == fold(self.group_of[fold(resource.name)]):
                 yield name
                 continue
             which = "that appears in no file" if group is None else "in another group"
-            reason = f"{quoted(one.name)} depends on a resource {which}"
-            path = self._first_said.get(fold(one.name), "")
+            reason = f"{quoted(resource.name)} depends on a resource {which}"
+            path = self._first_said.get(fold(resource.name), "")
             self.unreadable.append(Unreadable(path, None, name, reason))
 
     def _new_group(self, resource: str) -> str:
@@ -276,21 +294,23 @@ class Merging:
     def _nodes(self, groups: Iterable[Group], resources: Iterable[Resource]) -> Iterator[str]:
         """The nodes that are listed, and those that only own something."""
         named = [*(self.cluster.every("nodes") or ())]
-        named += [node for one in groups for node in (one.owner, *one.preferred_owners) if node]
-        named += [node for one in resources for node in one.possible_owners or ()]
+        named += [
+            node for group in groups for node in (group.owner, *group.preferred_owners) if node
+        ]
+        named += [node for resource in resources for node in resource.possible_owners or ()]
         spelled: dict[Folded, str] = {}
         for node in named:
             spelled.setdefault(fold(node), node)
         yield from spelled.values()
 
 
-def _group(one: GrowingGroup) -> Group:
-    return Group(one.name, one.one("owner") or None, one.every("preferred owners") or ())
+def _group(group: GrowingGroup) -> Group:
+    return Group(group.name, group.one("owner") or None, group.every("preferred owners") or ())
 
 
-def _names(said: Iterable[GroupFacts | ResourceFacts]) -> Iterator[tuple[str, str]]:
+def _names(declared: Iterable[GroupFacts | ResourceFacts]) -> Iterator[tuple[str, str]]:
     """Yield (GUID, name) for each object that has both."""
-    return ((_identity(one.id), one.name) for one in said if one.id and one.name)
+    return ((_identity(item.id), item.name) for item in declared if item.id and item.name)
 
 
 def _short(node: str) -> Folded:

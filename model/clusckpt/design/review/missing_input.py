@@ -42,12 +42,12 @@ def perhaps_in_32bit_view(given: ReviewInput, analysis: Analysis) -> tuple[Undec
         return ()
     known = {_names(pair.resources) for pair in (*analysis.conflicts, *analysis.undecided)}
     other = find_conflicts(_in_32bit_view(given))
-    found = {
+    pairs = {
         _names(pair.resources): Undecided(pair.first, pair.second, VIEW_NOT_KNOWN)
         for pair in (*other.conflicts, *other.undecided)
         if _names(pair.resources) not in known
     }
-    return tuple(found[names] for names in sorted(found))
+    return tuple(pairs[names] for names in sorted(pairs))
 
 
 def has_32bit_keys(cluster: Cluster) -> bool:
@@ -68,7 +68,9 @@ def _names(resources: tuple[str, str]) -> tuple[Folded, Folded]:
 
 
 def _in_32bit_view(given: ReviewInput) -> Cluster:
-    resources = tuple(_resource_in_32bit_view(one, given) for one in given.cluster.resources)
+    resources = tuple(
+        _resource_in_32bit_view(resource, given) for resource in given.cluster.resources
+    )
     return msgspec.structs.replace(given.cluster, resources=resources)
 
 
@@ -90,10 +92,10 @@ def find_missing(given: ReviewInput, analysis: Analysis) -> Iterator[NotKnown]:
     cluster, command = given.cluster, _command(given, LIST_CHECKPOINTS)
     if not cluster.resources and "resources" in cluster.not_known:
         yield NotKnown((), "the resources of the cluster, with their checkpoints", command)
-    whole = {one.name for one in cluster.resources if has_whole_lists(one)}
-    if unlisted := tuple(name for name in analysis.not_known if name not in whole):
+    complete = {resource.name for resource in cluster.resources if has_whole_lists(resource)}
+    if unlisted := tuple(name for name in analysis.not_known if name not in complete):
         yield NotKnown(unlisted, "the whole list of their checkpoints", command)
-    if listed := tuple(name for name in analysis.not_known if name in whole):
+    if listed := tuple(name for name in analysis.not_known if name in complete):
         missing = "the checkpoints of all other resources that may run on the same node"
         yield NotKnown(listed, missing, command)
 

@@ -48,30 +48,31 @@ def find_origins(given: ReviewInput) -> Mapping[Name, Origin]:
     Raises:
         UnusableInput: a file is no longer readable.
     """
-    found: dict[Name, Origin] = {}
+    origins: dict[Name, Origin] = {}
     for path, facts in zip(given.files, given.facts, strict=False):
-        told = _told(facts)
-        lines = _lines(path, told) if told and path != WITHOUT_FILE else {}
-        for name in told:
-            found.setdefault(name, Origin(path, lines.get(name)))
-    return found
+        terms = _told(facts)
+        lines = _lines(path, terms) if terms and path != WITHOUT_FILE else {}
+        for name in terms:
+            origins.setdefault(name, Origin(path, lines.get(name)))
+    return origins
 
 
 def _told(facts: Facts) -> Mapping[Name, Folded]:
     """Map each checkpoint in a file to the text that identifies it there."""
-    told: dict[Name, Folded] = {}
-    for one in facts.resources:
-        keys = [fold(entry.key) for entry in one.registry_checkpoints]
-        containers = [fold(given) for given in one.crypto_checkpoints]
-        told |= {(fold(one.name), key): key for key in keys}
+    terms: dict[Name, Folded] = {}
+    for resource in facts.resources:
+        keys = [fold(entry.key) for entry in resource.registry_checkpoints]
+        containers = [fold(given) for given in resource.crypto_checkpoints]
+        terms |= {(fold(resource.name), key): key for key in keys}
         # Exports list the parts of a container name separately; the last part identifies it.
-        told |= {
-            (fold(one.name), given): Folded(given.rpartition(SEPARATOR)[2]) for given in containers
+        terms |= {
+            (fold(resource.name), given): Folded(given.rpartition(SEPARATOR)[2])
+            for given in containers
         }
-    return told
+    return terms
 
 
-def _lines(path: str, told: Mapping[Name, Folded]) -> Mapping[Name, int]:
+def _lines(path: str, terms: Mapping[Name, Folded]) -> Mapping[Name, int]:
     """Return the line of each checkpoint that can be found. A binary file has no lines."""
     raw = read_source(path)
     try:
@@ -80,7 +81,7 @@ def _lines(path: str, told: Mapping[Name, Folded]) -> Mapping[Name, int]:
         return {}
     if contains_text(raw, CLUSTER_FORMAT):
         return _lines_of_design(text, path)
-    return dict(_lines_of_export(text, told))
+    return dict(_lines_of_export(text, terms))
 
 
 def _lines_of_design(text: str, path: str) -> Mapping[Name, int]:
@@ -101,16 +102,16 @@ def _lines_of_design(text: str, path: str) -> Mapping[Name, int]:
     return {(fold(names[place]), fold(given)): line for place, given, line in checkpoints}
 
 
-def _lines_of_export(text: str, told: Mapping[Name, Folded]) -> Iterator[tuple[Name, int]]:
+def _lines_of_export(text: str, terms: Mapping[Name, Folded]) -> Iterator[tuple[Name, int]]:
     """Yield the line of each search term that appears near the name of its resource."""
-    found: dict[str, list[int]] = {
-        one: [] for (resource, _), value in told.items() for one in (resource, value)
+    lines_of: dict[str, list[int]] = {
+        term: [] for (resource, _), value in terms.items() for term in (resource, value)
     }
     for number, line in enumerate(text.split("\n"), 1):
-        for value in found.keys() & _values(fold(line)):
-            found[value].append(number)
-    for name, value in told.items():
-        nearest = _nearest(found[value], found[name[0]])
+        for value in lines_of.keys() & _values(fold(line)):
+            lines_of[value].append(number)
+    for name, value in terms.items():
+        nearest = _nearest(lines_of[value], lines_of[name[0]])
         if nearest is not None:
             yield name, nearest
 
@@ -119,9 +120,9 @@ def _values(line: str) -> Iterator[str]:
     """Yield the possible values on a line. A narrow table separates columns by single spaces."""
     for part in _ENDS_VALUE.split(line.replace("\\\\", "\\")):
         words = part.split()
-        for at in range(len(words) if len(words) <= MOST_WORDS else 0):
-            yield " ".join(words[at:])
-            yield " ".join(words[: at + 1])
+        for index in range(len(words) if len(words) <= MOST_WORDS else 0):
+            yield " ".join(words[index:])
+            yield " ".join(words[: index + 1])
 
 
 def _nearest(lines: Sequence[int], mentions: Iterable[int]) -> int | None:
@@ -129,8 +130,8 @@ def _nearest(lines: Sequence[int], mentions: Iterable[int]) -> int | None:
     around = (
         (abs(line - mention), line)
         for mention in mentions
-        for at in (bisect_left(lines, mention),)
-        for line in lines[max(at - 1, 0) : at + 1]
+        for index in (bisect_left(lines, mention),)
+        for line in lines[max(index - 1, 0) : index + 1]
     )
     distance, line = min(around, default=(MOST_BETWEEN + 1, 0))
     return line if distance <= MOST_BETWEEN else None

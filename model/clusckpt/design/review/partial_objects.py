@@ -22,24 +22,26 @@ class Known:
     disputed: set[str] = field(default_factory=set)
     _said: dict[str, tuple[str, ...]] = field(default_factory=dict)
 
-    def learn(self, what: str, said: str | Iterable[str] | None) -> None:
+    def learn(self, attribute: str, value: str | Iterable[str] | None) -> None:
         """Record a property. If it already has a different value, record a dispute instead."""
-        if said is None or said == "":
+        if value is None or value == "":
             return
-        new = (said,) if isinstance(said, str) else tuple(said)
-        known = self._said.setdefault(what, new)
+        new = (value,) if isinstance(value, str) else tuple(value)
+        known = self._said.setdefault(attribute, new)
         if known is not new and set(map(fold, known)) != set(map(fold, new)):
-            told = f"{listed(new)} here but {listed(known)} in another file, which takes precedence"
-            self.disputed.add(what)
-            self.disputes.append(f"the {what} of {quoted(self.name)}: {told}")
+            difference = (
+                f"{listed(new)} here but {listed(known)} in another file, which takes precedence"
+            )
+            self.disputed.add(attribute)
+            self.disputes.append(f"the {attribute} of {quoted(self.name)}: {difference}")
 
-    def every(self, what: str) -> tuple[str, ...] | None:
+    def every(self, attribute: str) -> tuple[str, ...] | None:
         """Return all values of a property, or None if no file gives it."""
-        return self._said.get(what)
+        return self._said.get(attribute)
 
-    def one(self, what: str) -> str:
+    def one(self, attribute: str) -> str:
         """Return the single value of a property, or an empty string if no file gives it."""
-        return next(iter(self._said.get(what, ())), "")
+        return next(iter(self._said.get(attribute, ())), "")
 
 
 @dataclass(slots=True)
@@ -86,21 +88,21 @@ class GrowingResource(Known):
 
     def containers(self) -> tuple[str, ...]:
         """Return the distinct container names."""
-        found: dict[Folded, str] = {}
+        distinct: dict[Folded, str] = {}
         for facts in self.listings:
             for given in facts.crypto_checkpoints:
-                found.setdefault(fold(given), given)
-        return tuple(found.values())
+                distinct.setdefault(fold(given), given)
+        return tuple(distinct.values())
 
     def keys(self) -> tuple[RegistryCheckpoint, ...]:
         """Return the distinct keys, each in its known view if any, and fill in `unseen`."""
         if len(self.listings) == 1 and self.listings[0].views_known:
             return self.listings[0].registry_checkpoints
-        found: dict[Folded, RegistryCheckpoint] = {}
+        distinct: dict[Folded, RegistryCheckpoint] = {}
         for facts in self.listings:
             for entry in facts.registry_checkpoints:
                 key = fold(entry.key)
-                if key not in found or (facts.views_known and key in self.unseen):
-                    found[key] = entry
+                if key not in distinct or (facts.views_known and key in self.unseen):
+                    distinct[key] = entry
                     (self.unseen.discard if facts.views_known else self.unseen.add)(key)
-        return tuple(found.values())
+        return tuple(distinct.values())

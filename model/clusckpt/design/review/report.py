@@ -59,30 +59,32 @@ def find_failures(
     now = _live(failures.after(()))
     single = {node: failures.after([node]) for node in cluster.nodes}
     live = {node: _live(failure) | now for node, failure in single.items()}
-    told = [failure for node, failure in single.items() if failure.moved or live[node] - now]
+    reported = [failure for node, failure in single.items() if failure.moved or live[node] - now]
     if len(cluster.nodes) ** 2 // 2 * len(conflicts) <= MOST_PAIRS:
-        told += _pairs(failures, live)
-    return tuple(told)
+        reported += _pairs(failures, live)
+    return tuple(reported)
 
 
 def unknown_ways(cluster: Cluster, analysis: Analysis) -> tuple[str, ...]:
     """Return the groups in conflict whose possible nodes are not known exactly."""
     hosts = hosts_of_groups(cluster)
-    entries = (entry for one in analysis.conflicts for entry in (one.first, one.second))
+    entries = (
+        entry for conflict in analysis.conflicts for entry in (conflict.first, conflict.second)
+    )
     groups = {fold(entry.group): entry.group for entry in entries}
     return tuple(name for folded, name in groups.items() if not hosts[folded].known)
 
 
 def _pairs(failures: Failures, live: dict[str, set[Conflict]]) -> Iterator[Failure]:
     """Yield the two-node failures that make a conflict live that neither single failure does."""
-    for one, other in combinations(live, 2):
-        failure = failures.after([one, other])
-        if _live(failure) - live[one] - live[other]:
+    for first, second in combinations(live, 2):
+        failure = failures.after([first, second])
+        if _live(failure) - live[first] - live[second]:
             yield failure
 
 
 def _live(failure: Failure) -> set[Conflict]:
-    return {one.conflict for one in failure.live}
+    return {live.conflict for live in failure.live}
 
 
 HOLDS, FOUND, NOT_DECIDED = 0, 1, 3
@@ -121,10 +123,12 @@ class Review:
     @property
     def status(self) -> int:
         """The exit status: 1 if a finding fails the review, 3 if it is inconclusive, else 0."""
-        if any(self.terms.fails(one.severity, one.accepted) for one in self.every_finding()):
+        if any(
+            self.terms.fails(finding.severity, finding.accepted) for finding in self.every_finding()
+        ):
             return FOUND
         every_checkpoint = "resources" not in self.given.cluster.not_known
-        unread = any(one.decides or not every_checkpoint for one in self.given.unreadable)
+        unread = any(part.decides or not every_checkpoint for part in self.given.unreadable)
         unknown = self.not_known or any(move.unknown for move in self.failovers)
         return NOT_DECIDED if self.undecided or unknown or unread else HOLDS
 
@@ -148,16 +152,16 @@ def review_design(given: ReviewInput, terms: Terms | None = None) -> Review:
         advice = "split the resources that share a root across several smaller reviews"
         raise UnusableInput(given.files[0], None, str(error), "fewer pairs", advice) from error
     undecided = (*analysis.undecided, *unclear)
-    touched = dict.fromkeys(name for pair in undecided for name in pair.resources)
+    affected = dict.fromkeys(name for pair in undecided for name in pair.resources)
     failovers, assumed = simulate_failovers(given.exported(), given.registries, terms.rules)
     return Review(
-        given=replace(given, unreadable=(*given.unreadable, *_unclear_owners(given, touched))),
+        given=replace(given, unreadable=(*given.unreadable, *_unclear_owners(given, affected))),
         terms=terms,
         findings=find_findings(cluster, analysis, terms),
         advice=find_advice(given, terms, failovers),
         failures=find_failures(cluster, analysis, terms.failed),
         undecided=undecided,
-        free=tuple(name for name in analysis.free if name not in touched),
+        free=tuple(name for name in analysis.free if name not in affected),
         assumptions=(*_assumptions(given, analysis), *assumed),
         not_known=tuple(find_missing(given, analysis)),
         failovers=failovers,
@@ -166,12 +170,12 @@ def review_design(given: ReviewInput, terms: Terms | None = None) -> Review:
 
 def _unclear_owners(given: ReviewInput, undecided: Iterable[str]) -> Iterator[Unreadable]:
     """Report the undecided resources whose owner lists are in a file but cannot be used."""
-    found: dict[tuple[str, str], list[str]] = {}
+    by_reason: dict[tuple[str, str], list[str]] = {}
     for name in undecided:
         if why := given.unclear_owners.get(fold(name)):
-            found.setdefault(why, []).append(name)
+            by_reason.setdefault(why, []).append(name)
     yield from (
-        Unreadable(path, None, listed(names), reason) for (path, reason), names in found.items()
+        Unreadable(path, None, listed(names), reason) for (path, reason), names in by_reason.items()
     )
 
 
@@ -198,16 +202,18 @@ def _assumptions(given: ReviewInput, analysis: Analysis) -> Iterator[str]:
             f"The input does not show which nodes can host {listed(groups)}, so node failures are "
             "not simulated."
         )
-    concerned = {
-        fold(entry.group) for one in analysis.conflicts for entry in (one.first, one.second)
+    involved = {
+        fold(entry.group)
+        for conflict in analysis.conflicts
+        for entry in (conflict.first, conflict.second)
     }
-    silent = [
+    without_owner = [
         group.name
         for group in given.cluster.groups
-        if group.owner is None and fold(group.name) in concerned
+        if group.owner is None and fold(group.name) in involved
     ]
-    if silent:
+    if without_owner:
         yield (
-            f"The input does not show which node owns {listed(silent)}. Each may be on any of its "
+            f"The input does not show which node owns {listed(without_owner)}. Each may be on any of its "
             "possible owners, so its conflicts count as able to lose data now."
         )

@@ -72,19 +72,19 @@ _PARTS = {
 
 def witness_text(witness: Witness) -> RenderableType:
     """Render a witness as a table, and highlight the last step as the data loss."""
-    drawn = table("step", "call", "status", "what changed")
+    grid = table("step", "call", "status", "what changed")
     # A fixed width keeps the table from breaking a call in the middle of a word.
     words = (word for step in witness.steps for word in step.call.split())
-    drawn.columns[1].width = min(max(map(len, words), default=0), MAX_CALL_WIDTH) or None
+    grid.columns[1].width = min(max(map(len, words), default=0), MAX_CALL_WIDTH) or None
     for number, one in enumerate(witness.steps, 1):
         changed = plain("\n".join(map(change_text, one.changed)), lines=True)
         style = "bold red" if number == len(witness.steps) else ""
-        drawn.add_row(*map(plain, (str(number), one.call, one.status)), changed, style=style)
+        grid.add_row(*map(plain, (str(number), one.call, one.status)), changed, style=style)
     title = (
         f"Witness: {witness.replacing} overwrites the data of {witness.replaced} in {witness.key}"
     )
     return Group(
-        plain(title, "bold"), drawn, plain(f"{witness.story[:1].upper()}{witness.story[1:]}.")
+        plain(title, "bold"), grid, plain(f"{witness.story[:1].upper()}{witness.story[1:]}.")
     )
 
 
@@ -116,14 +116,14 @@ def show_review(console: Console, review: ReviewDocument) -> None:
 
 def review_text(review: ReviewDocument) -> RenderableType:
     """Render the whole review."""
-    new = [one for one in review.findings if one.accepted is None]
-    whole = told_whole(new)
+    new = [finding for finding in review.findings if finding.accepted is None]
+    detailed = told_whole(new)
     parts: list[RenderableType] = [plain(_counted(review), "bold")]
-    for title, told in since(review):
-        parts += section(title, told)
-    for number, finding in enumerate(whole, 1):
+    for title, lines in since(review):
+        parts += section(title, lines)
+    for number, finding in enumerate(detailed, 1):
         parts += ["", *_finding(finding, number, review)]
-    others = new[len(whole) :]
+    others = new[len(detailed) :]
     parts += section("More findings", map(_in_a_line, others[:MOST_LINES]))
     parts += map(indented, left_out(len(others) - MOST_LINES))
     parts += _advice(review)
@@ -133,7 +133,7 @@ def review_text(review: ReviewDocument) -> RenderableType:
     parts += _not_known(review)
     parts += _open(review)
     parts += section(NO_COLLISION, review.free)
-    rules = {one.rule: f'{one.rule}: "{one.sentence}"' for one in new}
+    rules = {finding.rule: f'{finding.rule}: "{finding.sentence}"' for finding in new}
     parts += section("Rules", rules.values())
     if is_long(review):
         parts += ["", plain(f"For the complete lists, run: {command(review, '--format json')}")]
@@ -142,9 +142,9 @@ def review_text(review: ReviewDocument) -> RenderableType:
 
 def _counted(review: ReviewDocument) -> str:
     warnings = sum(advice.level == "warning" for advice in review.advice)
-    counted = (
-        (sum(one.accepted is None for one in review.findings), "finding", "findings"),
-        (sum(one.accepted is not None for one in review.findings), "accepted", "accepted"),
+    counts = (
+        (sum(finding.accepted is None for finding in review.findings), "finding", "findings"),
+        (sum(finding.accepted is not None for finding in review.findings), "accepted", "accepted"),
         (warnings, "warning", "warnings"),
         (len(review.advice) - warnings, "note", "notes"),
         (len(review.undecided), "pair undecided", "pairs undecided"),
@@ -154,18 +154,24 @@ def _counted(review: ReviewDocument) -> str:
         (len(review.free), "resource without key collision", "resources without key collision"),
     )
     nothing = "nothing is proved" if review.not_known else "nothing to review"
-    told = [f"{number} {one if number == 1 else many}" for number, one, many in counted if number]
-    return f"Review of {review.cluster}: {'; '.join((*alerts(review), ', '.join(told) or nothing))}"
+    phrases = [
+        f"{number} {singular if number == 1 else plural}"
+        for number, singular, plural in counts
+        if number
+    ]
+    return (
+        f"Review of {review.cluster}: {'; '.join((*alerts(review), ', '.join(phrases) or nothing))}"
+    )
 
 
-def _few(names: Sequence[str], what: str, word: str = "and", most: int = MOST_TOLD) -> str:
+def _few(names: Sequence[str], what: str, word: str = "and", limit: int = MOST_TOLD) -> str:
     """Join names for a sentence, or return their count if there are too many."""
-    return alternatives(names, word) if len(names) <= most else counted(len(names), what)
+    return alternatives(names, word) if len(names) <= limit else counted(len(names), what)
 
 
 def _in_a_line(finding: Finding) -> str:
-    who, key = _few(finding.resources, "resource"), min(finding.roots, key=len)
-    return f"{finding.fingerprint}  {WHEN[finding.severity]}: {who} share {key}"
+    subject, key = _few(finding.resources, "resource"), min(finding.roots, key=len)
+    return f"{finding.fingerprint}  {WHEN[finding.severity]}: {subject} share {key}"
 
 
 def _finding(finding: Finding, number: int, review: ReviewDocument) -> Iterator[RenderableType]:
@@ -200,25 +206,25 @@ def _crowd(finding: Finding) -> Iterator[RenderableType]:
     """Render a finding with many resources: the keys, and the resources on each node."""
     yield from map(indented, (*map(plain, first(finding.roots)), *rest(finding.roots)))
     nodes = table("node", "current resources")
-    for one in first(finding.hosted, MOST_NAMES):
-        nodes.add_row(plain(one.node or "unknown"), plain(some(one.resources)))
+    for host in first(finding.hosted, MOST_NAMES):
+        nodes.add_row(plain(host.node or "unknown"), plain(some(host.resources)))
     yield indented(nodes)
     yield from map(indented, rest(finding.hosted, MOST_NAMES))
 
 
 def _live(finding: Finding) -> Iterator[str]:
     """Yield when data is lost, in one sentence for resources that all collide on the same nodes."""
-    meetings: dict[tuple[str, ...], list[PairOfRoots]] = {}
-    for one in finding.conflicts:
-        meetings.setdefault(one.nodes, []).append(one)
-    for nodes, pairs in meetings.items():
-        met = {frozenset(root.resource for root in one.roots) for one in pairs}
+    by_nodes: dict[tuple[str, ...], list[PairOfRoots]] = {}
+    for conflict in finding.conflicts:
+        by_nodes.setdefault(conflict.nodes, []).append(conflict)
+    for nodes, pairs in by_nodes.items():
+        met = {frozenset(root.resource for root in pair.roots) for pair in pairs}
         names = sorted(frozenset().union(*met), key=natural)
         if len(met) > 1 and len(met) == comb(len(names), 2):
-            who, where = alternatives(names), one_of(nodes)
-            yield f"when {who} comes online on {where} while another of them is online there"
+            subject, where = alternatives(names), one_of(nodes)
+            yield f"when {subject} comes online on {where} while another of them is online there"
         else:
-            yield from dict.fromkeys(one.live for one in pairs if one.live)
+            yield from dict.fromkeys(pair.live for pair in pairs if pair.live)
 
 
 def _by_key(finding: Finding) -> Iterator[tuple[str, str, str]]:
@@ -265,13 +271,13 @@ def _repair(repair: Repair) -> Iterator[RenderableType]:
 
 
 def _advice(review: ReviewDocument) -> Iterator[RenderableType]:
-    for one in review.advice:
-        if one.accepted is None:
+    for advice in review.advice:
+        if advice.accepted is None:
             yield ""
-            level = "WARNING" if one.level == "warning" else "NOTE"
-            yield plain(f"{level}  {one.fingerprint}  {one.title}", "bold blue")
-            yield from section("Applies to", one.places, indent=2)
-            yield indented(plain(f"{one.reason} {one.advice} ({one.source})"))
+            level = "WARNING" if advice.level == "warning" else "NOTE"
+            yield plain(f"{level}  {advice.fingerprint}  {advice.title}", "bold blue")
+            yield from section("Applies to", advice.places, indent=2)
+            yield indented(plain(f"{advice.reason} {advice.advice} ({advice.source})"))
 
 
 def _failovers(review: ReviewDocument) -> Iterator[RenderableType]:
@@ -292,47 +298,47 @@ def _failures(review: ReviewDocument) -> Iterator[RenderableType]:
         return
     yield ""
     yield plain("If nodes fail", "bold")
-    drawn = table("failed nodes", "group moves", "collisions")
-    most = MOST_TOGETHER if is_small(review.findings) else MOST_TOLD
-    for one in first(review.failures):
-        moves, live = "; ".join(_moves(one, most)), "; ".join(_together(one, most))
-        drawn.add_row(*map(plain, (", ".join(one.failed), moves or "none", live or "none")))
-    yield indented(drawn)
+    grid = table("failed nodes", "group moves", "collisions")
+    limit = MOST_TOGETHER if is_small(review.findings) else MOST_TOLD
+    for failure in first(review.failures):
+        moves, live = "; ".join(_moves(failure, limit)), "; ".join(_together(failure, limit))
+        grid.add_row(*map(plain, (", ".join(failure.failed), moves or "none", live or "none")))
+    yield indented(grid)
     yield from map(indented, rest(review.failures))
 
 
-def _moves(failure: Failure, most: int) -> Iterator[str]:
+def _moves(failure: Failure, limit: int) -> Iterator[str]:
     """Describe the moves after a failure, combining groups that have the same targets."""
     groups: dict[tuple[str, ...], list[str]] = {}
-    for one in failure.moves:
-        groups.setdefault(one.nodes, []).append(one.group)
+    for move in failure.moves:
+        groups.setdefault(move.nodes, []).append(move.group)
     for nodes, names in groups.items():
-        where = _few(nodes, "node", "or", most) if nodes else "no node"
-        yield f"{_few(names, 'group', most=most)} to {where}"
+        where = _few(nodes, "node", "or", limit) if nodes else "no node"
+        yield f"{_few(names, 'group', most=limit)} to {where}"
 
 
-def _together(failure: Failure, most: int) -> Iterator[str]:
+def _together(failure: Failure, limit: int) -> Iterator[str]:
     """Describe which resources of each finding share a node after a failure, or may do so."""
-    found: dict[tuple[str, tuple[str, ...], bool], dict[str, None]] = {}
+    by_finding: dict[tuple[str, tuple[str, ...], bool], dict[str, None]] = {}
     for one in sorted(failure.live, key=lambda one: natural(one.resources[0])):
-        names = found.setdefault((one.fingerprint, one.nodes, one.certain), {})
+        names = by_finding.setdefault((one.fingerprint, one.nodes, one.certain), {})
         names |= dict.fromkeys(one.resources)
-    if len(found) > most:
-        every = {name for names in found.values() for name in names}
-        nodes = dict.fromkeys(node for one in failure.live for node in one.nodes)
-        yield f"some of {len(every)} resources on {_few([*nodes], 'node', 'or')}"
+    if len(by_finding) > limit:
+        resources = {name for names in by_finding.values() for name in names}
+        nodes = dict.fromkeys(node for live in failure.live for node in live.nodes)
+        yield f"some of {len(resources)} resources on {_few([*nodes], 'node', 'or')}"
         return
-    for (_, met_on, certain), names in found.items():
-        who = _few(sorted(names, key=natural), "resource", most=most)
-        yield f"{who} on {_few(met_on, 'node', 'or', most)}{'' if certain else ' (possible)'}"
+    for (_, met_on, certain), names in by_finding.items():
+        subject = _few(sorted(names, key=natural), "resource", most=limit)
+        yield f"{subject} on {_few(met_on, 'node', 'or', limit)}{'' if certain else ' (possible)'}"
 
 
 def _beside(review: ReviewDocument) -> Iterator[RenderableType]:
     """Render the problems in logs and the pending restores."""
     seen = (
-        f"{one.file}{'' if one.line is None else f':{one.line}'}: {one.when}: {one.sentence} "
-        f"{one.advice} ({one.source})"
-        for one in review.seen
+        f"{problem.file}{'' if problem.line is None else f':{problem.line}'}: {problem.when}: {problem.sentence} "
+        f"{problem.advice} ({problem.source})"
+        for problem in review.seen
     )
     yield from section("Problems in logs", seen)
     for restore in review.restores:
@@ -345,11 +351,11 @@ def _beside(review: ReviewDocument) -> Iterator[RenderableType]:
             )
         if not restore.whole:
             yield indented(plain("Part of the registry export could not be read."))
-        drawn = table("key", "value", "current value", "after the restore")
-        for one in first(restore.changes):
-            drawn.add_row(*map(plain, (one.key, one.value, one.now, one.then)))
+        grid = table("key", "value", "current value", "after the restore")
+        for change in first(restore.changes):
+            grid.add_row(*map(plain, (change.key, change.value, change.now, change.then)))
         yield indented(
-            drawn if restore.changes else plain("nothing: the export matches the stored copy")
+            grid if restore.changes else plain("nothing: the export matches the stored copy")
         )
         yield from map(indented, rest(restore.changes))
     if any(restore.changes for restore in review.restores):
@@ -360,8 +366,8 @@ def _not_known(review: ReviewDocument) -> Iterator[RenderableType]:
     """Render what is not proved, with the commands that collect the missing information."""
     yield from section("Not proved: missing information", map(missing_text, review.not_known))
     undecided = (
-        f"{' and '.join(root.resource for root in one.roots)} at {one.key}: {one.reason}"
-        for one in review.undecided
+        f"{' and '.join(root.resource for root in pair.roots)} at {pair.key}: {pair.reason}"
+        for pair in review.undecided
     )
     yield from section("Undecided", undecided)
     if lines := deciding_lines(review):
@@ -370,17 +376,17 @@ def _not_known(review: ReviewDocument) -> Iterator[RenderableType]:
 
 
 def _open(review: ReviewDocument) -> Iterator[RenderableType]:
-    found: tuple[Finding | Advice, ...] = (*review.findings, *review.advice)
+    findings: tuple[Finding | Advice, ...] = (*review.findings, *review.advice)
     accepted = (
-        f"{one.fingerprint} until {one.accepted.until}: {one.accepted.reason}"
-        for one in found
-        if one.accepted is not None
+        f"{item.fingerprint} until {item.accepted.until}: {item.accepted.reason}"
+        for item in findings
+        if item.accepted is not None
     )
     yield from section("Accepted", accepted)
     unreadable = (
-        f"{one.file}{'' if one.line is None else f':{one.line}'}: {one.reason}"
-        f"{one.text and ': '}{' '.join(one.text.split())}"
-        for one in review.unreadable
+        f"{part.file}{'' if part.line is None else f':{part.line}'}: {part.reason}"
+        f"{part.text and ': '}{' '.join(part.text.split())}"
+        for part in review.unreadable
     )
     yield from section("Could not be read", unreadable)
     yield from section("Assumptions", review.assumptions)

@@ -29,7 +29,7 @@ _T = TypeVar("_T")
 
 def is_small(findings: Sequence[Finding]) -> bool:
     """Return whether the findings involve few enough resources to print all in detail."""
-    return sum(len(one.resources) for one in findings) <= MOST_TOGETHER
+    return sum(len(finding.resources) for finding in findings) <= MOST_TOGETHER
 
 
 def told_whole(findings: Sequence[Finding]) -> Sequence[Finding]:
@@ -39,13 +39,18 @@ def told_whole(findings: Sequence[Finding]) -> Sequence[Finding]:
 
 def is_long(review: ReviewDocument) -> bool:
     """Return whether the report may abbreviate any list of this review."""
-    resources = [name for one in review.findings for name in one.resources]
+    resources = [name for finding in review.findings for name in finding.resources]
     lists = (resources, review.failures, review.free, review.undecided, review.unreadable)
-    places = (one.places for one in review.advice)
-    changes = [one.changes for one in review.restores] + [m.changes for m in review.failovers]
+    places = (advice.places for advice in review.advice)
+    changes = [restore.changes for restore in review.restores] + [
+        m.changes for m in review.failovers
+    ]
     return any(
-        len(one) > MOST_LINES for one in (*lists, review.seen, review.failovers, *places, *changes)
-    ) or any(max(len(one.resources), len(one.nodes)) > MOST_NAMES for one in review.findings)
+        len(item) > MOST_LINES
+        for item in (*lists, review.seen, review.failovers, *places, *changes)
+    ) or any(
+        max(len(finding.resources), len(finding.nodes)) > MOST_NAMES for finding in review.findings
+    )
 
 
 def command(review: ReviewDocument, options: str) -> str:
@@ -53,18 +58,18 @@ def command(review: ReviewDocument, options: str) -> str:
     return f"clusckpt review {options} {typed(review.files)}"
 
 
-def first(every: Sequence[_T], most: int = MOST_LINES) -> Sequence[_T]:
+def first(items: Sequence[_T], limit: int = MOST_LINES) -> Sequence[_T]:
     """Return a short list in full, or the beginning of a long one.
 
     >>> len(first(range(20))), len(first(range(21)))
     (20, 3)
     """
-    return every if len(every) <= most else every[:FIRST_LINES]
+    return items if len(items) <= limit else items[:FIRST_LINES]
 
 
-def rest(every: Sequence[object], most: int = MOST_LINES) -> Iterator[Text]:
+def rest(items: Sequence[object], limit: int = MOST_LINES) -> Iterator[Text]:
     """Yield a line that counts the items that `visible_items` omits, if any."""
-    yield from left_out(len(every) - len(first(every, most)))
+    yield from left_out(len(items) - len(first(items, limit)))
 
 
 def left_out(number: int) -> Iterator[Text]:
@@ -77,23 +82,23 @@ def section(
     title: str, lines: Iterable[str], advice: Iterable[str] = (), indent: int = 0
 ) -> Iterator[RenderableType]:
     """Yield a titled list followed by advice, or nothing if the list is empty."""
-    told = list(lines)
-    if not told:
+    items = list(lines)
+    if not items:
         return
     if not indent:
         yield ""
     yield indented(plain(title, "bold"), indent)
-    yield from (indented(plain(line), indent + 2) for line in first(told))
-    yield from (indented(line, indent + 2) for line in rest(told))
+    yield from (indented(plain(line), indent + 2) for line in first(items))
+    yield from (indented(line, indent + 2) for line in rest(items))
     yield from (indented(plain(line, "dim"), indent + 2) for line in advice)
 
 
 def table(*columns: str) -> Table:
     """Return a table whose cells wrap."""
-    drawn = Table(box=None, pad_edge=False, header_style="dim")
+    grid = Table(box=None, pad_edge=False, header_style="dim")
     for column in columns:
-        drawn.add_column(column, overflow="fold")
-    return drawn
+        grid.add_column(column, overflow="fold")
+    return grid
 
 
 def indented(part: RenderableType, by: int = 2) -> Padding:

@@ -84,8 +84,8 @@ def design_map(review: ReviewDocument, cluster: Cluster, findings: Iterable[Find
 def _by_turns(finding: Finding) -> Iterator[str]:
     """Yield a finding's resources, one from each node in turn, those most at risk first."""
     near = (root.resource for pair in finding.conflicts for root in pair.roots)
-    order = {name: at for at, name in enumerate(dict.fromkeys((*near, *finding.resources)))}
-    by_node = (sorted(one.resources, key=order.__getitem__) for one in finding.hosted)
+    order = {name: index for index, name in enumerate(dict.fromkeys((*near, *finding.resources)))}
+    by_node = (sorted(host.resources, key=order.__getitem__) for host in finding.hosted)
     yield from (name for turn in zip_longest(*by_node) for name in turn if name is not None)
 
 
@@ -95,9 +95,9 @@ class _Mapping:
     def __init__(self, review: ReviewDocument, cluster: Cluster) -> None:
         """Index the design. Resources get their indexes as findings are added."""
         self.review = review
-        self.nodes = {fold(node): place for place, node in enumerate(cluster.nodes)}
-        self.groups = {fold(one.name): one for one in cluster.groups}
-        self.designed = {fold(one.name): one for one in cluster.resources}
+        self.nodes = {fold(node): index for index, node in enumerate(cluster.nodes)}
+        self.groups = {fold(group.name): group for group in cluster.groups}
+        self.designed = {fold(resource.name): resource for resource in cluster.resources}
         self.resources: dict[Folded, int] = {}
 
     def map(self, findings: tuple[Finding, ...]) -> DesignMap:
@@ -112,14 +112,16 @@ class _Mapping:
 
     def _shared(self, finding: Finding) -> Shared:
         shown = sorted(islice(_by_turns(finding), MOST_RESOURCES), key=natural)
-        places = tuple(self.resources.setdefault(fold(name), len(self.resources)) for name in shown)
+        indexes = tuple(
+            self.resources.setdefault(fold(name), len(self.resources)) for name in shown
+        )
         return Shared(
             id=finding.fingerprint,
             key=shortened(min(finding.roots, key=len)),
             roots=len(finding.roots),
             severity=finding.severity,
             accepted=finding.accepted is not None,
-            resources=places,
+            resources=indexes,
             nodes=self._places(finding.nodes),
             live=self._live(
                 root.resource
@@ -139,13 +141,13 @@ class _Mapping:
 
     def _failure(self, failure: Failure) -> MappedFailure:
         live: dict[str, tuple[int, ...]] = {}
-        for one in failure.live:
-            live[one.fingerprint] = live.get(one.fingerprint, ()) + self._live(one.resources)
-        gone = {fold(one.group): self._places(one.nodes) for one in failure.moves}
+        for item in failure.live:
+            live[item.fingerprint] = live.get(item.fingerprint, ()) + self._live(item.resources)
+        targets = {fold(move.group): self._places(move.nodes) for move in failure.moves}
         moves = {
-            place: gone[fold(self.designed[name].group)]
-            for name, place in self.resources.items()
-            if fold(self.designed[name].group) in gone
+            index: targets[fold(self.designed[name].group)]
+            for name, index in self.resources.items()
+            if fold(self.designed[name].group) in targets
         }
         return MappedFailure(self._places(failure.failed), moves, live)
 

@@ -50,8 +50,8 @@ def diff(review: ReviewDocument, files: Sequence[str]) -> str:
         review: the review.
         files: the files that its design was read from.
     """
-    repairs = [one.repair for one in open_findings(review) if one.repair is not None]
-    if not any(one.names or one.owners for one in repairs):
+    repairs = [item.repair for item in open_findings(review) if item.repair is not None]
+    if not any(repair.names or repair.owners for repair in repairs):
         return ""
     raw = read_source(files[0])
     if len(files) > 1 or CLUSTER_FORMAT.encode() not in raw or encoding_of(raw) != "utf-8-sig":
@@ -65,10 +65,10 @@ def diff(review: ReviewDocument, files: Sequence[str]) -> str:
 
 
 def _no_file(files: Iterable[str]) -> str:
-    told = " ".join(map(escaped, files))
+    arguments = " ".join(map(escaped, files))
     return (
         f"A diff needs a design that was read from a single UTF-8 file in the {CLUSTER_FORMAT} "
-        f"format. To convert this design:\n  clusckpt export {told} --to cluster --output "
+        f"format. To convert this design:\n  clusckpt export {arguments} --to cluster --output "
         "design.json\n  clusckpt review design.json --format diff\nTo repair the cluster itself, "
         "generate a script with --format powershell.\n"
     )
@@ -105,8 +105,8 @@ def _edits(text: str, path: str, repairs: Iterable[Repair]) -> Iterator[Edit]:
     renamed: dict[tuple[str, str], str] = {}
     kept: dict[str, set[str]] = {}
     for repair in repairs:
-        renamed |= {(fold(one.resource), one.before): one.after for one in repair.names}
-        kept |= {fold(one.resource): set(map(fold, one.after)) for one in repair.owners}
+        renamed |= {(fold(change.resource), change.before): change.after for change in repair.names}
+        kept |= {fold(change.resource): set(map(fold, change.after)) for change in repair.owners}
     owners: dict[str, list[Step]] = {}
     for location, step in values.items():
         match location:
@@ -139,14 +139,14 @@ def _rewritten(text: str, step: Step, new: str) -> Edit:
 
 def _shortened(text: str, listed: Sequence[Step], kept: Container[str]) -> Iterator[Edit]:
     """Yield the edits that remove list items not in `kept`. At least one item remains."""
-    stays = [fold(str(one.value)) in kept for one in listed]
-    for place, one in enumerate(listed):
-        if stays[place]:
+    stays = [fold(str(item.value)) in kept for item in listed]
+    for index, item in enumerate(listed):
+        if stays[index]:
             continue
-        if text[: one.start].rstrip().endswith("-"):  # each has a line of its own
-            line = text.rfind("\n", 0, one.start) + 1
-            yield Edit(line, text.find("\n", one.end) + 1 or len(text), "")
-        elif any(stays[place:]):
-            yield Edit(one.start, listed[place + 1].start, "")
+        if text[: item.start].rstrip().endswith("-"):  # each has a line of its own
+            line = text.rfind("\n", 0, item.start) + 1
+            yield Edit(line, text.find("\n", item.end) + 1 or len(text), "")
+        elif any(stays[index:]):
+            yield Edit(item.start, listed[index + 1].start, "")
         else:
-            yield Edit(listed[place - 1].end, one.end, "")
+            yield Edit(listed[index - 1].end, item.end, "")

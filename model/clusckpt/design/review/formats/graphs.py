@@ -53,23 +53,25 @@ def dot(review: ReviewDocument, cluster: Cluster) -> str:
 
 
 def _statements(review: ReviewDocument, graph: NamedGraph) -> Iterator[str]:
-    concerned = [
+    involved = [
         vertex
-        for vertex, told in graph.nodes(data=True)
-        if told["finding"] or told["kind"] == "node"
+        for vertex, attributes in graph.nodes(data=True)
+        if attributes["finding"] or attributes["kind"] == "node"
     ]
-    drawn = set(concerned)
+    drawn = set(involved)
     yield f"digraph {_quoted(review.cluster)} {{"
     yield "  rankdir=LR;"
-    for vertex in concerned:
-        told = graph.nodes[vertex]
-        severity = told["severity"]
-        label = _quoted(f"{SYMBOLS[severity]} {told['name']}" if severity else told["name"])
+    for vertex in involved:
+        attributes = graph.nodes[vertex]
+        severity = attributes["severity"]
+        label = _quoted(
+            f"{SYMBOLS[severity]} {attributes['name']}" if severity else attributes["name"]
+        )
         width = 3 if severity else 1
-        yield f"  {vertex} [label={label}, shape={SHAPES[told['kind']]}, penwidth={width}];"
-    for start, end, told in graph.edges(data=True):
+        yield f"  {vertex} [label={label}, shape={SHAPES[attributes['kind']]}, penwidth={width}];"
+    for start, end, attributes in graph.edges(data=True):
         if start in drawn and end in drawn:
-            yield f"  {start} -> {end} [style={STYLES[told['relation']]}];"
+            yield f"  {start} -> {end} [style={STYLES[attributes['relation']]}];"
     yield "}"
 
 
@@ -88,7 +90,9 @@ def named_graph(review: ReviewDocument, cluster: Cluster) -> NamedGraph:
     """
     graph = collision_graph(cluster)
     shared = _shared(review, graph)
-    concerned = {fold(name): one for one in reversed(review.findings) for name in one.resources}
+    involved = {
+        fold(name): finding for finding in reversed(review.findings) for name in finding.resources
+    }
     import networkx as nx  # noqa: PLC0415 - slow to import, and most reviews need no graph
 
     named: NamedGraph = nx.DiGraph()
@@ -97,7 +101,7 @@ def named_graph(review: ReviewDocument, cluster: Cluster) -> NamedGraph:
         finding = shared.get(vertex)
         severity = finding.severity if finding else ""
         if isinstance(vertex, ResourceVertex):
-            finding = concerned.get(vertex.name)
+            finding = involved.get(vertex.name)
         named.add_node(
             id_,
             kind=graph.nodes[vertex]["kind"],
@@ -105,25 +109,27 @@ def named_graph(review: ReviewDocument, cluster: Cluster) -> NamedGraph:
             finding=finding.fingerprint if finding else "",
             severity=severity,
         )
-    for start, end, told in graph.edges(data=True):
-        named.add_edge(ids[start], ids[end], relation=str(told["relation"]))
+    for start, end, attributes in graph.edges(data=True):
+        named.add_edge(ids[start], ids[end], relation=str(attributes["relation"]))
     return named
 
 
 def _entries(graph: CollisionGraph) -> Iterator[tuple[Vertex, CheckpointedRoot]]:
     """Yield each root with each of its checkpoints."""
-    for _, root, told in graph.edges(data=True):
-        if told["relation"] is Relation.CHECKPOINTS:
-            yield root, told["entry"]
+    for _, root, attributes in graph.edges(data=True):
+        if attributes["relation"] is Relation.CHECKPOINTS:
+            yield root, attributes["entry"]
 
 
 def _shared(review: ReviewDocument, graph: CollisionGraph) -> Mapping[Vertex, Finding]:
     """Map each root that is part of a finding to that finding."""
-    found: dict[tuple[str, Folded], Finding] = {
-        (kind_of(one), fold(text)): one for one in review.findings for text in one.roots
+    by_key: dict[tuple[str, Folded], Finding] = {
+        (kind_of(finding), fold(text)): finding
+        for finding in review.findings
+        for text in finding.roots
     }
     return {
-        root: found[graph.nodes[root]["kind"], fold(entry.text)]
+        root: by_key[graph.nodes[root]["kind"], fold(entry.text)]
         for root, entry in _entries(graph)
-        if (graph.nodes[root]["kind"], fold(entry.text)) in found
+        if (graph.nodes[root]["kind"], fold(entry.text)) in by_key
     }

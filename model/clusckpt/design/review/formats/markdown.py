@@ -58,9 +58,9 @@ def code(text: str) -> str:
 
 def block(language: str, lines: Iterable[str]) -> Iterator[str]:
     """Yield a code block, indented so that it belongs to the preceding list item."""
-    told = list(map(escaped, lines))
-    fence = "`" * max(3, _longest_run("\n".join(told)) + 1)
-    yield from (f"  {line}" for line in (f"{fence}{language}", *told, fence))
+    items = list(map(escaped, lines))
+    fence = "`" * max(3, _longest_run("\n".join(items)) + 1)
+    yield from (f"  {line}" for line in (f"{fence}{language}", *items, fence))
 
 
 def _longest_run(text: str) -> int:
@@ -72,14 +72,14 @@ def _lines(review: ReviewDocument) -> Iterator[str]:
     yield from (f"# Checkpoint review of {code(review.cluster)}", "")
     yield from (f"**{summary.symbol} {summary.headline}**", "")
     findings = open_findings(review)
-    whole = told_whole(findings)
-    for finding in whole:
+    detailed = told_whole(findings)
+    for finding in detailed:
         yield from _finding(finding)
-    yield from map(_in_a_line, findings[len(whole) : MOST_FINDINGS])
+    yield from map(_in_a_line, findings[len(detailed) : MOST_FINDINGS])
     yield from _rest(len(findings) - MOST_FINDINGS)
-    for title, told in since(review):
-        yield from _section(code(title), map(code, told))
-    advice = (one for one in review.advice if one.accepted is None)
+    for title, items in since(review):
+        yield from _section(code(title), map(code, items))
+    advice = (advice for advice in review.advice if advice.accepted is None)
     yield from _section("Warnings and notes", map(_advice, advice))
     yield from _section(NEXT_FAILOVER, map(_failover, failovers_by_urgency(review)))
     yield from _section("Problems in logs", (code(seen.sentence) for seen in review.seen))
@@ -89,13 +89,13 @@ def _lines(review: ReviewDocument) -> Iterator[str]:
         for change in restore.changes
     )
     yield from _section("What the next restore overwrites", overwrites)
-    missing = (code(missing_text(one)) for one in review.not_known)
+    missing = (code(missing_text(entry)) for entry in review.not_known)
     yield from _section("Not proved: missing information", missing)
     yield from _section(
         "Undecided",
         (
-            f"{_names(r.resource for r in one.roots)} at {code(one.key)}: {code(one.reason)}"
-            for one in review.undecided
+            f"{_names(r.resource for r in pair.roots)} at {code(pair.key)}: {code(pair.reason)}"
+            for pair in review.undecided
         ),
     )
     if lines := deciding_lines(review):
@@ -103,8 +103,8 @@ def _lines(review: ReviewDocument) -> Iterator[str]:
     yield from _section(
         "Could not be read",
         (
-            f"{code(one.file)}{'' if one.line is None else f' line {one.line}'}: {code(one.reason)}"
-            for one in review.unreadable
+            f"{code(part.file)}{'' if part.line is None else f' line {part.line}'}: {code(part.reason)}"
+            for part in review.unreadable
         ),
     )
     yield from _section(NO_COLLISION, map(code, review.free))
@@ -120,8 +120,8 @@ def _finding(finding: Finding) -> Iterator[str]:
     yield _in_a_line(finding)
     if len(finding.resources) > MOST_NAMES:
         yield from (
-            f"  - {code(one.node or 'unknown node')}: {_names(one.resources)}"
-            for one in finding.hosted[:MOST_LISTED]
+            f"  - {code(host.node or 'unknown node')}: {_names(host.resources)}"
+            for host in finding.hosted[:MOST_LISTED]
         )
     if finding.repair is not None:
         yield from _repair(finding.repair)
@@ -131,9 +131,9 @@ def _finding(finding: Finding) -> Iterator[str]:
 def _in_a_line(finding: Finding) -> str:
     """Return the list item that summarizes a finding."""
     number = len(finding.resources)
-    who = f"{number} resources" if number > MOST_NAMES else _names(finding.resources)
+    subject = f"{number} resources" if number > MOST_NAMES else _names(finding.resources)
     return (
-        f"- {SYMBOLS[finding.severity]} {who} share {_names(finding.roots)}: "
+        f"- {SYMBOLS[finding.severity]} {subject} share {_names(finding.roots)}: "
         f"{WHEN[finding.severity]}.\n  Rule {finding.rule}, fingerprint `{finding.fingerprint}`."
     )
 
@@ -141,30 +141,30 @@ def _in_a_line(finding: Finding) -> str:
 def _repair(repair: Repair) -> Iterator[str]:
     if repair.refusal:
         yield f"  No repair: {code(repair.refusal)}"
-        yield from (f"  - {code(one)}" for one in repair.choices)
+        yield from (f"  - {code(choice)}" for choice in repair.choices)
         return
     changed = [
         line
-        for one in first(repair.names, MOST_NAMES)
-        for line in (f"  {one.resource}", f"- {one.before}", f"+ {one.after}")
+        for item in first(repair.names, MOST_NAMES)
+        for line in (f"  {item.resource}", f"- {item.before}", f"+ {item.after}")
     ]
     changed += [
         line
-        for one in first(repair.owners, MOST_NAMES)
+        for item in first(repair.owners, MOST_NAMES)
         for line in (
-            f"  possible owners of {one.resource}",
-            f"- {', '.join(one.before)}",
-            f"+ {', '.join(one.after)}",
+            f"  possible owners of {item.resource}",
+            f"- {', '.join(item.before)}",
+            f"+ {', '.join(item.after)}",
         )
     ]
     yield from ("", *block("diff", changed))
     yield from (f"\n  {line}" for line in rest(repair.names or repair.owners, MOST_NAMES))
-    yield from (f"  - {code(one)}" for one in repair.costs)
+    yield from (f"  - {code(cost)}" for cost in repair.costs)
 
 
-def _advice(one: Advice) -> str:
-    places = _names(one.places)
-    return f"**{one.title}**: {places}. {one.reason} {one.advice} ({one.source})"
+def _advice(advice: Advice) -> str:
+    places = _names(advice.places)
+    return f"**{advice.title}**: {places}. {advice.reason} {advice.advice} ({advice.source})"
 
 
 def _failover(move: Failover) -> str:
@@ -175,17 +175,17 @@ def _failover(move: Failover) -> str:
 
 
 def _names(names: Iterable[str]) -> str:
-    every = list(names)
-    rest = f" and {len(every) - MOST_LISTED} more" if len(every) > MOST_LISTED else ""
-    return ", ".join(map(code, every[:MOST_LISTED])) + rest
+    items = list(names)
+    suffix = f" and {len(items) - MOST_LISTED} more" if len(items) > MOST_LISTED else ""
+    return ", ".join(map(code, items[:MOST_LISTED])) + suffix
 
 
 def _section(title: str, entries: Iterable[str]) -> Iterator[str]:
-    told = list(entries)
-    if told:
+    items = list(entries)
+    if items:
         yield from (f"## {title}", "")
-        yield from (f"- {one}" for one in told[:MOST_LISTED])
-        yield from _rest(len(told) - MOST_LISTED)
+        yield from (f"- {item}" for item in items[:MOST_LISTED])
+        yield from _rest(len(items) - MOST_LISTED)
         yield ""
 
 

@@ -72,11 +72,11 @@ def _concerned_cluster(cluster: Cluster, roots: tuple[Root, Root]) -> Cluster:
     return msgspec.structs.replace(
         cluster,
         nodes=tuple(node for node in cluster.nodes if fold(node) in owners),
-        groups=tuple(Group(one.name, one.owner) for one in cluster.groups),
+        groups=tuple(Group(group.name, group.owner) for group in cluster.groups),
         resources=tuple(
-            _with_one_root(one, given[fold(one.name)])
-            for one in cluster.resources
-            if fold(one.name) in given
+            _with_one_root(resource, given[fold(resource.name)])
+            for resource in cluster.resources
+            if fold(resource.name) in given
         ),
     )
 
@@ -87,9 +87,11 @@ def _with_one_root(resource: Resource, given: Folded) -> Resource:
         possible_owners=None,
         dependencies=(),
         registry_checkpoints=tuple(
-            one for one in resource.registry_checkpoints if fold(one.key) == given
+            entry for entry in resource.registry_checkpoints if fold(entry.key) == given
         ),
-        crypto_checkpoints=tuple(one for one in resource.crypto_checkpoints if fold(one) == given),
+        crypto_checkpoints=tuple(
+            container for container in resource.crypto_checkpoints if fold(container) == given
+        ),
     )
 
 
@@ -115,11 +117,11 @@ def page(review: ReviewDocument, cluster: Cluster, rules: Rulebook) -> str:
         scripts=[SCRIPT, LIBRARY, "map.js", "review.js"],
         review=review,
         summary=summary_of(review),
-        findings=[(one, run_of(one, rules)) for one in shown],
+        findings=[(finding, run_of(finding, rules)) for finding in shown],
         picture=picture_of(review, cluster),
         map=msgspec.to_builtins(design_map(review, cluster, shown), str_keys=True)
         | {"symbols": SYMBOLS},
-        counts=Counter(one.severity for one in shown),
+        counts=Counter(finding.severity for finding in shown),
         contents=tuple(_contents(review)),
         severities=SEVERITIES,
         symbols=SYMBOLS,

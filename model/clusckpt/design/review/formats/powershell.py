@@ -31,57 +31,66 @@ Data = str | Sequence["Data"] | Mapping[str, "Data"]
 
 def plans(findings: Iterable[Finding], cluster: Cluster) -> Iterator[Mapping[str, Data]]:
     """Yield the script data for each group that a repair changes, in design order."""
-    repairs = {one.fingerprint: one.repair for one in findings if one.repair is not None}
-    members = {fold(one.name): fold(one.group) for one in cluster.resources}
-    concerned: dict[str, dict[str, Repair]] = {}
+    repairs = {
+        finding.fingerprint: finding.repair for finding in findings if finding.repair is not None
+    }
+    members = {fold(resource.name): fold(resource.group) for resource in cluster.resources}
+    affected: dict[str, dict[str, Repair]] = {}
     for fingerprint, repair in repairs.items():
-        changed = {one.resource for one in repair.names} | {one.resource for one in repair.owners}
+        changed = {item.resource for item in repair.names} | {
+            item.resource for item in repair.owners
+        }
         for name in changed:
-            concerned.setdefault(members[fold(name)], {})[fingerprint] = repair
+            affected.setdefault(members[fold(name)], {})[fingerprint] = repair
     owners = (
-        NarrowedOwners(one.resource, one.group, one.before, one.after)
+        NarrowedOwners(item.resource, item.group, item.before, item.after)
         for repair in repairs.values()
-        for one in repair.owners
+        for item in repair.owners
     )
     repaired = changed_cluster(cluster, narrowed=owners)
     for group in cluster.groups:
-        if own := concerned.get(fold(group.name)):
+        if own := affected.get(fold(group.name)):
             yield _plan_of_group(group, own, cluster, repaired)
 
 
 def _plan_of_group(
     group: Group, repairs: Mapping[str, Repair], before: Cluster, after: Cluster
 ) -> Mapping[str, Data]:
-    members = [one for one in before.resources if fold(one.group) == fold(group.name)]
-    names = {fold(one.name) for one in members}
+    members = [
+        resource for resource in before.resources if fold(resource.group) == fold(group.name)
+    ]
+    names = {fold(resource.name) for resource in members}
     changes = [
         one for repair in repairs.values() for one in repair.names if fold(one.resource) in names
     ]
     owners = [one for repair in repairs.values() for one in repair.owners]
     keep = {fold(one.resource): one.after for one in owners}
-    concerned = {fold(one.resource) for one in changes} | keep.keys()
+    affected = {fold(change.resource) for change in changes} | keep.keys()
     nodes = hosts_of_groups(after)[fold(group.name)].at_least
     moves = names & keep.keys() and fold(group.owner or "") not in nodes
-    unseen = {fold(one.name) for one in members if "view" in one.not_known}
+    unseen = {fold(resource.name) for resource in members if "view" in resource.not_known}
     data: dict[str, Data] = {
         "Group": group.name,
         "Node": group.owner or "",
         "Findings": ", ".join(repairs),
         "Resources": [
             {
-                "Name": one.name,
-                "Owners": () if "possible_owners" in one.not_known else one.possible_owners or (),
-                "Keep": keep.get(fold(one.name), ()),
+                "Name": resource.name,
+                "Owners": ()
+                if "possible_owners" in resource.not_known
+                else resource.possible_owners or (),
+                "Keep": keep.get(fold(resource.name), ()),
                 "Checkpoints": [
-                    *(entry.key for entry in one.registry_checkpoints),
-                    *one.crypto_checkpoints,
+                    *(entry.key for entry in resource.registry_checkpoints),
+                    *resource.crypto_checkpoints,
                 ],
             }
-            for one in members
-            if fold(one.name) in concerned
+            for resource in members
+            if fold(resource.name) in affected
         ],
         "Changes": [
-            _change(one, before.platform, unseen=fold(one.resource) in unseen) for one in changes
+            _change(change, before.platform, unseen=fold(change.resource) in unseen)
+            for change in changes
         ],
         "Nodes": [node for node in before.nodes if moves and fold(node) in nodes],
         "Apart": sorted({one.group for one in owners if moves} - {group.name}),
@@ -89,27 +98,27 @@ def _plan_of_group(
     return data | {"Id": hashlib.sha256(json.dumps(data).encode()).hexdigest()[:12]}
 
 
-def _change(one: NewName, platform: Platform, *, unseen: bool) -> Data:
+def _change(change: NewName, platform: Platform, *, unseen: bool) -> Data:
     """Return the script data for one renamed checkpoint.
 
     `Listed` is the name in the cluster's checkpoint list. `From` and `To` are the old and new
     locations of the data. If the view is unknown, `Twin` is the location in the 32-bit view (A12).
     """
-    registry = one.kind == "registry"
+    registry = change.kind == "registry"
     now, then = (
-        physical_key(given, one.view, platform) if registry else given
-        for given in (one.before, one.after)
+        physical_key(given, change.view, platform) if registry else given
+        for given in (change.before, change.after)
     )
     twin = ""
-    if registry and unseen and one.view == "native":
-        twin = join_path(in_32bit_view(parse_path(one.before)))
+    if registry and unseen and change.view == "native":
+        twin = join_path(in_32bit_view(parse_path(change.before)))
     return {
-        "Resource": one.resource,
-        "Kind": one.kind,
-        "Listed": one.before,
+        "Resource": change.resource,
+        "Kind": change.kind,
+        "Listed": change.before,
         "From": now,
         "To": then,
-        "Twin": "" if twin == one.before else twin,
+        "Twin": "" if twin == change.before else twin,
     }
 
 
@@ -151,8 +160,8 @@ def _lines(review: ReviewDocument, cluster: Cluster) -> Iterator[str]:
 
 def _finding(finding: Finding) -> Iterator[str]:
     """Yield comments that describe a finding and its impact, or the alternatives to a repair."""
-    who = ", ".join(map(escaped, finding.resources))
-    yield from ("#", f"# {finding.fingerprint}: {who} share {escaped(finding.roots[0])}")
+    names = ", ".join(map(escaped, finding.resources))
+    yield from ("#", f"# {finding.fingerprint}: {names} share {escaped(finding.roots[0])}")
     repair = finding.repair
     if repair is None:
         yield from _comment(
@@ -178,16 +187,16 @@ def _plan(data: Mapping[str, Data]) -> Iterator[str]:
 
 def _comment(*sentences: str) -> Iterator[str]:
     for sentence in sentences:
-        told = wrap(escaped(sentence), WIDTH - 4, break_long_words=False, break_on_hyphens=False)
-        yield from (f"{'#   ' if place else '# - '}{line}" for place, line in enumerate(told))
+        lines = wrap(escaped(sentence), WIDTH - 4, break_long_words=False, break_on_hyphens=False)
+        yield from (f"{'#   ' if index else '# - '}{line}" for index, line in enumerate(lines))
 
 
 def _texts(data: Data) -> Iterator[str]:
     if isinstance(data, str):
         yield data
     else:
-        for one in data.values() if isinstance(data, Mapping) else data:
-            yield from _texts(one)
+        for item in data.values() if isinstance(data, Mapping) else data:
+            yield from _texts(item)
 
 
 def _is_plain(text: str) -> bool:
@@ -202,7 +211,7 @@ def _written(data: Data) -> str:
     if isinstance(data, Mapping):
         opening, separator, parts = "@{", "; ", [f"{k} = {_written(v)}" for k, v in data.items()]
     else:
-        opening, separator, parts = "@(", ", ", [_written(one) for one in data]
+        opening, separator, parts = "@(", ", ", [_written(item) for item in data]
     closing = "}" if isinstance(data, Mapping) else ")"
     line = separator.join(parts)
     if len(line) <= WIDTH and "\n" not in line:

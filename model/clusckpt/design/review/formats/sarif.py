@@ -88,7 +88,9 @@ class _Log:
         """Store the review, and find the folder that file URIs are relative to."""
         self.review = review
         self.origins = origins
-        self.places = {f"{resource}: {given}": at for (resource, given), at in origins.items()}
+        self.places = {
+            f"{resource}: {given}": origin for (resource, given), origin in origins.items()
+        }
         self.root = _source_root()
         self.hashes: Counter[str] = Counter()
 
@@ -115,8 +117,10 @@ class _Log:
         an alert whose result has disappeared.
         """
         review = self.review
-        yield from (self._finding(one) for one in review.findings if one.accepted is None)
-        yield from (self._advice(one) for one in review.advice if one.accepted is None)
+        yield from (
+            self._finding(finding) for finding in review.findings if finding.accepted is None
+        )
+        yield from (self._advice(advice) for advice in review.advice if advice.accepted is None)
         yield from map(self._undecided, review.undecided)
         yield from map(self._missing, review.not_known)
         yield from (self._unknown_move(move) for move in review.failovers if move.unknown)
@@ -124,50 +128,57 @@ class _Log:
 
     def _left_out(self) -> Iterator[Object]:
         """Yield a notification with the reason for each accepted finding."""
-        found: tuple[Finding | Advice, ...] = (*self.review.findings, *self.review.advice)
-        for one in found:
-            if one.accepted is not None:
-                told = f"{one.fingerprint} is accepted until {one.accepted.until}:"
-                yield {"level": "note", "message": _text(told, one.accepted.reason)}
+        findings: tuple[Finding | Advice, ...] = (*self.review.findings, *self.review.advice)
+        for finding in findings:
+            if finding.accepted is not None:
+                text = f"{finding.fingerprint} is accepted until {finding.accepted.until}:"
+                yield {"level": "note", "message": _text(text, finding.accepted.reason)}
 
     def _result(
-        self, rule_id: str, level: str, told: Sequence[str], places: Sequence[Object], known: str
+        self,
+        rule_id: str,
+        level: str,
+        sentences: Sequence[str],
+        places: Sequence[Object],
+        fingerprint: str,
     ) -> Object:
         """Return a result at the first location, with links to the others in its message."""
         first, *others = places
         related = [place | {"id": number} for number, place in enumerate(others, 1)]
-        links = ", ".join(f"[{one['id']}]({one['id']})" for one in related)
-        self.hashes[known] += 1
-        text = _text(*told)["text"]
+        links = ", ".join(f"[{location['id']}]({location['id']})" for location in related)
+        self.hashes[fingerprint] += 1
+        text = _text(*sentences)["text"]
         return {
             "ruleId": rule_id,
             "level": level,
             "message": {"text": f"{text} See also {links}." if links else text},
             "locations": [first],
             "relatedLocations": related,
-            "partialFingerprints": {LINE_HASH: f"{known}:{self.hashes[known]}"},
+            "partialFingerprints": {LINE_HASH: f"{fingerprint}:{self.hashes[fingerprint]}"},
         }
 
-    def _finding(self, one: Finding) -> Object:
-        pairs = (*one.conflicts, *one.apart)
+    def _finding(self, finding: Finding) -> Object:
+        pairs = (*finding.conflicts, *finding.apart)
         roots = dict.fromkeys(root for pair in pairs for root in pair.roots)
-        told = f"{some(one.resources)} share {some(one.roots)}: this design {WHEN[one.severity]}."
+        sentence = f"{some(finding.resources)} share {some(finding.roots)}: this design {WHEN[finding.severity]}."
         places = [*map(self._place, islice(roots, MOST_RELATED))]
-        message = (told, *_repair(one))
-        result = self._result(one.rule, LEVELS[one.severity], message, places, one.fingerprint)
-        result["partialFingerprints"][FINGERPRINT] = one.fingerprint
-        return result | {"codeFlows": [*_run(one, places[0])]}
+        message = (sentence, *_repair(finding))
+        result = self._result(
+            finding.rule, LEVELS[finding.severity], message, places, finding.fingerprint
+        )
+        result["partialFingerprints"][FINGERPRINT] = finding.fingerprint
+        return result | {"codeFlows": [*_run(finding, places[0])]}
 
-    def _advice(self, one: Advice) -> Object:
-        evidence = [*islice(self._evidence(one), MOST_RELATED)]
+    def _advice(self, advice: Advice) -> Object:
+        evidence = [*islice(self._evidence(advice), MOST_RELATED)]
         details = [text for _, text in evidence[:MOST_NAMES]]
-        message = f"{one.title}: {some(one.places)}.", *details, one.advice
+        message = f"{advice.title}: {some(advice.places)}.", *details, advice.advice
         places = [self._at(origin, text) for origin, text in evidence] or [
             self._at(self.places.get(fold(place), self._somewhere()), place)
-            for place in one.places[:MOST_RELATED]
+            for place in advice.places[:MOST_RELATED]
         ]
-        result = self._result(one.id, one.level, message, places, one.fingerprint)
-        result["partialFingerprints"][FINGERPRINT] = one.fingerprint
+        result = self._result(advice.id, advice.level, message, places, advice.fingerprint)
+        result["partialFingerprints"][FINGERPRINT] = advice.fingerprint
         return result
 
     def _evidence(self, advice: Advice) -> Iterator[tuple[Origin, str]]:
@@ -188,30 +199,36 @@ class _Log:
                     yield self._somewhere(), text
 
     def _unknown_move(self, move: Failover) -> Object:
-        known = fingerprint_of(NOT_KNOWN, *map(fold, (move.group, move.source, move.target)))
+        fingerprint = fingerprint_of(NOT_KNOWN, *map(fold, (move.group, move.source, move.target)))
         message = f"{failover_text(move)}.", f"{some(move.unknown)}."
         place = self._at(self._somewhere(), move.group)
-        return self._result(NOT_KNOWN, "note", message, [place], known)
+        return self._result(NOT_KNOWN, "note", message, [place], fingerprint)
 
-    def _undecided(self, one: UndecidedPair) -> Object:
-        names = [root.resource for root in one.roots]
-        message = f"Undecided for {' and '.join(names)} at {one.key}: {one.reason}."
-        known = fingerprint_of(NOT_KNOWN, sorted(map(fold, names)), fold(one.key))
-        return self._result(NOT_KNOWN, "note", [message], [*map(self._place, one.roots)], known)
-
-    def _missing(self, one: NotKnown) -> Object:
-        message = f"Not proved, because information is missing: {missing_text(one)}."
-        known = fingerprint_of(NOT_KNOWN, one.missing)
-        command = f"To collect it, run: {one.command}"
+    def _undecided(self, pair: UndecidedPair) -> Object:
+        names = [root.resource for root in pair.roots]
+        message = f"Undecided for {' and '.join(names)} at {pair.key}: {pair.reason}."
+        fingerprint = fingerprint_of(NOT_KNOWN, sorted(map(fold, names)), fold(pair.key))
         return self._result(
-            NOT_KNOWN, "note", (message, command), [self._at(self._somewhere(), one.missing)], known
+            NOT_KNOWN, "note", [message], [*map(self._place, pair.roots)], fingerprint
         )
 
-    def _unreadable(self, one: Unread) -> Object:
-        place = self._at(Origin(one.file or self.review.files[0], one.line), one.text)
-        known = fingerprint_of(NOT_KNOWN, one.reason, one.text)
+    def _missing(self, entry: NotKnown) -> Object:
+        message = f"Not proved, because information is missing: {missing_text(entry)}."
+        fingerprint = fingerprint_of(NOT_KNOWN, entry.missing)
+        command = f"To collect it, run: {entry.command}"
         return self._result(
-            NOT_KNOWN, "note", [f"Could not be read: {one.reason}."], [place], known
+            NOT_KNOWN,
+            "note",
+            (message, command),
+            [self._at(self._somewhere(), entry.missing)],
+            fingerprint,
+        )
+
+    def _unreadable(self, part: Unread) -> Object:
+        place = self._at(Origin(part.file or self.review.files[0], part.line), part.text)
+        fingerprint = fingerprint_of(NOT_KNOWN, part.reason, part.text)
+        return self._result(
+            NOT_KNOWN, "note", [f"Could not be read: {part.reason}."], [place], fingerprint
         )
 
     def _place(self, root: Root) -> Object:
@@ -234,7 +251,7 @@ class _Log:
 def _source_root() -> Path:
     """Return the repository root, which code hosts use as URI base, or the working directory."""
     here = Path.cwd()
-    return next((one for one in (here, *here.parents) if (one / ".git").exists()), here)
+    return next((folder for folder in (here, *here.parents) if (folder / ".git").exists()), here)
 
 
 @lru_cache
@@ -269,9 +286,9 @@ def _rules(review: ReviewDocument) -> Iterator[Object]:
         "clusckpt export --to script"
     )
     yield _rule("note", NOT_KNOWN, title, sentence, more, "very-high")
-    for one in review.advice:
-        more = f"{one.advice} Source: {one.source}"
-        yield _rule(one.level, one.id, one.title, one.reason, more, "high")
+    for advice in review.advice:
+        more = f"{advice.advice} Source: {advice.source}"
+        yield _rule(advice.level, advice.id, advice.title, advice.reason, more, "high")
 
 
 def _rule(level: str, name: str, title: str, sentence: str, more: str, precision: str) -> Object:
@@ -305,14 +322,14 @@ def _repair(finding: Finding) -> Iterator[str]:
     """Yield sentences that describe the repair, abbreviated if it has many changes."""
     if finding.repair is not None:
         changes = [
-            f"Repair: change the checkpoint of {one.resource} from {one.before} to {one.after}."
-            for one in finding.repair.names
+            f"Repair: change the checkpoint of {change.resource} from {change.before} to {change.after}."
+            for change in finding.repair.names
         ]
         changes += [
-            f"Repair: restrict {one.resource} to {', '.join(one.after)}."
-            for one in finding.repair.owners
+            f"Repair: restrict {change.resource} to {', '.join(change.after)}."
+            for change in finding.repair.owners
         ]
-        told = first(changes, MOST_NAMES)
-        yield from told
-        if len(told) < len(changes):
-            yield f"The repair has {counted(len(changes) - len(told), 'more change')}."
+        shown = first(changes, MOST_NAMES)
+        yield from shown
+        if len(shown) < len(changes):
+            yield f"The repair has {counted(len(changes) - len(shown), 'more change')}."

@@ -76,12 +76,12 @@ def summary_of(review: ReviewDocument) -> Summary:
 
 def open_findings(review: ReviewDocument) -> tuple[Finding, ...]:
     """Return the findings that no baseline accepts, most severe first."""
-    return tuple(one for one in review.findings if one.accepted is None)
+    return tuple(finding for finding in review.findings if finding.accepted is None)
 
 
 def _verdict(review: ReviewDocument, new: tuple[Finding, ...]) -> Verdict:
     if new:
-        return min((one.severity for one in new), key=SEVERITIES.index)
+        return min((finding.severity for finding in new), key=SEVERITIES.index)
     if review.undecided or review.unreadable or review.not_known:
         return "undecided"
     return "accepted" if review.findings else "holds"
@@ -90,17 +90,17 @@ def _verdict(review: ReviewDocument, new: tuple[Finding, ...]) -> Verdict:
 def _sentences(review: ReviewDocument, new: tuple[Finding, ...]) -> Iterator[str]:
     if new:
         shared = _shared(new[0]) if len(new) == 1 else _several(new)
-        who = "they" if len(new) == 1 and len(new[0].resources) == 2 else "two of them"  # noqa: PLR2004 - a pair
+        subject = "they" if len(new) == 1 and len(new[0].resources) == 2 else "two of them"  # noqa: PLR2004 - a pair
         yield (
-            f"{shared}. When {who} run on the same node, the one that comes online last "
+            f"{shared}. When {subject} run on the same node, the one that comes online last "
             "overwrites the other's data."
         )
     yield from _repairs(new)
     yield from _beside(review)
-    found = {name for one in new for name in one.resources}
-    if free := sum(name not in found for name in review.free):
-        told = counted(free, "other resource" if new else "resource")
-        yield f"{told} {'is' if free == 1 else 'are'} proved to have no key collision."
+    affected = {name for finding in new for name in finding.resources}
+    if free := sum(name not in affected for name in review.free):
+        count = counted(free, "other resource" if new else "resource")
+        yield f"{count} {'is' if free == 1 else 'are'} proved to have no key collision."
 
 
 def _beside(review: ReviewDocument) -> Iterator[str]:
@@ -134,14 +134,14 @@ def _beside(review: ReviewDocument) -> Iterator[str]:
 def _shared(finding: Finding) -> str:
     *others, last = map(shortened, finding.resources)
     named = f"{', '.join(others)} and {last}"
-    who = named if len(others) < MOST_NAMES else f"{len(finding.resources)} resources"
+    subject = named if len(others) < MOST_NAMES else f"{len(finding.resources)} resources"
     if len(finding.roots) == 1:
-        return f"{who} checkpoint the same {kind_of(finding)}, {shortened(finding.roots[0])}"
-    return f"{who} checkpoint nested {kind_of(finding)}s"
+        return f"{subject} checkpoint the same {kind_of(finding)}, {shortened(finding.roots[0])}"
+    return f"{subject} checkpoint nested {kind_of(finding)}s"
 
 
 def _several(new: tuple[Finding, ...]) -> str:
-    resources = {name for one in new for name in one.resources}
+    resources = {name for finding in new for name in finding.resources}
     return f"{len(resources)} resources share {len(new)} keys or containers"
 
 
@@ -152,9 +152,13 @@ def kind_of(finding: Finding) -> str:
 
 
 def _repairs(new: tuple[Finding, ...]) -> Iterator[str]:
-    repairs = [one.repair for one in new if one.repair is not None and not one.repair.refusal]
-    names = [name for one in repairs for name in one.names]
-    owners = [name for one in repairs for name in one.owners]
+    repairs = [
+        finding.repair
+        for finding in new
+        if finding.repair is not None and not finding.repair.refusal
+    ]
+    names = [name for repair in repairs for name in repair.names]
+    owners = [name for repair in repairs for name in repair.owners]
     changes = []
     if len(names) == 1:
         changes.append(f"give {shortened(names[0].resource)} its own {kind_of(new[0])}")
@@ -163,6 +167,6 @@ def _repairs(new: tuple[Finding, ...]) -> Iterator[str]:
     if owners:
         changes.append(f"restrict the possible owners of {counted(len(owners), 'resource')}")
     if changes:
-        needed = sum(one.repair is not None for one in new)
-        most = "" if len(repairs) == needed else f" for {len(repairs)} of {needed} findings"
-        yield f"Repair{most}: {' and '.join(changes)}."
+        needed = sum(finding.repair is not None for finding in new)
+        scope = "" if len(repairs) == needed else f" for {len(repairs)} of {needed} findings"
+        yield f"Repair{scope}: {' and '.join(changes)}."

@@ -109,7 +109,7 @@ def picture_of(review: ReviewDocument, cluster: Cluster) -> Picture:
     map_ = design_map(review, cluster, shown)
     together = 0 < len(map_.resources) <= MOST_TOGETHER
     parts: list[Part] = []
-    for shared in [map_.shared] if together else [(one,) for one in map_.shared]:
+    for shared in [map_.shared] if together else [(finding,) for finding in map_.shared]:
         parts.append(_part(map_, shared, parts[-1].end if parts else MARGIN))
     return Picture(
         height=parts[-1].end if parts else MARGIN,
@@ -122,14 +122,16 @@ def _part(map_: DesignMap, shared: Iterable[Shared], top: float) -> Part:
     """Lay out some findings, starting at the y coordinate `top`."""
     findings = tuple(shared)
     hosts, resources = _hosts(map_, findings, top)
-    middles = [fmean(resources[place].middle for place in one.resources) for one in findings]
+    middles = [
+        fmean(resources[index].middle for index in finding.resources) for finding in findings
+    ]
     boxes: list[Box] = []
     ties: list[Tie] = []
     for middle, one in sorted(zip(middles, findings, strict=True), key=lambda pair: pair[0]):
         boxes.append(_shared(one, middle, boxes[-1].end + PAD if boxes else top))
         ties += (
-            Tie(resources[place], boxes[-1], _kind(one, live=place in one.live))
-            for place in one.resources
+            Tie(resources[index], boxes[-1], _kind(one, live=index in one.live))
+            for index in one.resources
         )
     end = max(box.end for box in (*hosts, *boxes)) + 2 * MARGIN
     return Part(tuple(hosts), (*resources.values(), *boxes), tuple(ties), end)
@@ -140,8 +142,8 @@ def _hosts(
 ) -> tuple[list[Box], dict[int, Box]]:
     """Return vertically stacked node boxes, and the resource boxes inside them."""
     by_node: dict[int | None, list[int]] = {}
-    for place in sorted({place for one in findings for place in one.resources}):
-        by_node.setdefault(map_.resources[place].node, []).append(place)
+    for index in sorted({index for finding in findings for index in finding.resources}):
+        by_node.setdefault(map_.resources[index].node, []).append(index)
     hosts: list[Box] = []
     resources: dict[int, Box] = {}
     for node in sorted(by_node, key=lambda one: (one is None, one)):
@@ -149,9 +151,9 @@ def _hosts(
         y = hosts[-1].end + 2 * MARGIN if hosts else top
         lines = _lines(title, 1, TEXT_SIZE * BOLD)
         hosts.append(Box(MARGIN, y, ROW * len(by_node[node]) + PAD, lines, "host"))
-        for at, place in enumerate(by_node[node]):
-            told = _resource_lines(map_.resources[place])
-            resources[place] = Box(MARGIN, y + PAD + ROW * at, HEIGHT, told, "resource")
+        for row, index in enumerate(by_node[node]):
+            label = _resource_lines(map_.resources[index])
+            resources[index] = Box(MARGIN, y + PAD + ROW * row, HEIGHT, label, "resource")
     return hosts, resources
 
 
@@ -161,17 +163,17 @@ def _resource_lines(resource: MappedResource) -> tuple[str, ...]:
     return (*_lines(resource.name, 1), *_lines(f"in {resource.group}", 1))
 
 
-def _shared(one: Shared, middle: float, top: float) -> Box:
+def _shared(finding: Shared, middle: float, top: float) -> Box:
     """Return the box for a shared key, centred on its resources if there is room."""
-    lines = _lines(f"{SYMBOLS[one.severity]} {one.key}", 3)
+    lines = _lines(f"{SYMBOLS[finding.severity]} {finding.key}", 3)
     height = HEIGHT + LINE * (len(lines) - 1)
     y = max(top, middle - height / 2)
-    return Box(MARGIN + WIDTH + GAP, y, height, lines, _kind(one, live=bool(one.live)))
+    return Box(MARGIN + WIDTH + GAP, y, height, lines, _kind(finding, live=bool(finding.live)))
 
 
-def _kind(one: Shared, *, live: bool) -> str:
-    return f"{one.severity}{' accepted' if one.accepted else ' live' if live else ''}"
+def _kind(finding: Shared, *, live: bool) -> str:
+    return f"{finding.severity}{' accepted' if finding.accepted else ' live' if live else ''}"
 
 
-def _lines(text: str, most: int, size: float = TEXT_SIZE) -> tuple[str, ...]:
-    return tuple(fitted(text, WIDTH - PAD, most, size))
+def _lines(text: str, max_lines: int, size: float = TEXT_SIZE) -> tuple[str, ...]:
+    return tuple(fitted(text, WIDTH - PAD, max_lines, size))
