@@ -8,7 +8,7 @@ import pytest
 from typer.testing import CliRunner
 
 from clusckpt.cli.app import app
-from clusckpt.design.plans import Failure, ImportKey, Property, Step, verify
+from clusckpt.design.plans import Failure, ImportKey, PlanStep, Property, verify
 from clusckpt.design.plans.verifier import good_copies
 from clusckpt.design.review.inputs import read_design
 from clusckpt.explain.diagnosis import Incident, diagnose
@@ -88,8 +88,8 @@ def test_the_victim_of_a_shared_key_is_not_stopped():
     """Going offline would save the wrong value over its stored copy."""
     facts = Facts(then=Then.OTHER_SERVICE, online=True, starts=True, lost=True)
     plan, states, setting = planned(facts, Names("Port"))
-    stop = Step(OfflineClusterResource(setting.goal.resource), "")
-    stop_holder = Step(OfflineClusterResource(setting.topology.holders[0][0]), "")
+    stop = PlanStep(OfflineClusterResource(setting.goal.resource), "")
+    stop_holder = PlanStep(OfflineClusterResource(setting.topology.holders[0][0]), "")
     answer = printed("--setting", "Port", "--online", "yes", "--then", "other-service")
 
     assert verify(plan, states, [setting.goal]) is None

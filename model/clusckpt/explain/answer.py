@@ -6,7 +6,7 @@ from enum import StrEnum
 from typing import Final
 
 from clusckpt.core.state import ClusterState
-from clusckpt.design.plans import Failure, Placeholder, Step, good_copies, literal, render
+from clusckpt.design.plans import Failure, Placeholder, PlanStep, good_copies, literal, render
 from clusckpt.explain.causes import HOW_CHECKPOINTS_WORK, HYPOTHESES, Cause
 from clusckpt.explain.diagnosis import Diagnosis, Incident, diagnose, open_questions
 from clusckpt.explain.facts import QUESTIONS, Facts, Then, as_options
@@ -191,7 +191,7 @@ def _decided(incident: Incident, diagnosis: Diagnosis, *, confirmed: bool) -> An
     )
 
 
-def _instruction(step: Step) -> Instruction:
+def _instruction(step: PlanStep) -> Instruction:
     return Instruction(step.reason, tuple(filter(None, [render(step)])))
 
 

@@ -10,7 +10,7 @@ from clusckpt.design.plans import (
     OwnerOf,
     Placeholder,
     Plan,
-    Step,
+    PlanStep,
     add_checkpoint,
     remove_checkpoint,
     verify,
@@ -21,9 +21,9 @@ from clusckpt.explain.scenarios import ADDED, Setting
 from clusckpt_spec.formats import events
 
 
-def export_step(setting: Setting) -> Step:
+def export_step(setting: Setting) -> PlanStep:
     """Return the step that comes before any change. It changes nothing in the cluster."""
-    return Step(
+    return PlanStep(
         ExportKey(setting.topology.root),
         "Do not start, stop or move the service yet: that can overwrite the last good value. First "
         "export the key on every node, and keep the files.",
@@ -45,30 +45,30 @@ def find_plan(
     return failures[0]
 
 
-def _candidates(cause: Cause, facts: Facts, setting: Setting) -> Iterator[list[Step]]:
+def _candidates(cause: Cause, facts: Facts, setting: Setting) -> Iterator[list[PlanStep]]:
     correct, remove, add = _correct(facts, setting), _remove(setting), _add(setting)
     topology = setting.topology
     changed_on = setting.second if facts.on_owner is False else setting.first
     go_back = [
-        Step(
+        PlanStep(
             events.MoveClusterGroup(topology.group, changed_on),
             "Move the service to the node where the change was made. Without a checkpoint, the "
             "move overwrites nothing. It interrupts the service.",
         ),
         *(correct if facts.starts is False else ()),
     ]
-    wait = Step(
+    wait = PlanStep(
         events.CaptureDelayPasses(),
         "Wait for the cluster to capture the change. Then restart the service if it needs that.",
     )
     if cause is Cause.MACHINE_BOUND:
         reason = "Restore the secret from its backup on the owner, and after a move on each node."
         manual = "Use the tool of the application, with the backup file and its password."
-        yield [*remove, Step(correct[0].action, reason, manual=manual), *correct[1:]]
+        yield [*remove, PlanStep(correct[0].action, reason, manual=manual), *correct[1:]]
         return
     if cause is Cause.NOT_LISTED:
         reason = "Add the checkpoint there. The cluster captures the key as that node has it."
-        yield [*go_back, Step(add_checkpoint(topology.service, topology.key), reason)]
+        yield [*go_back, PlanStep(add_checkpoint(topology.service, topology.key), reason)]
         return
     before = []
     if cause is Cause.SHARED_KEY:
@@ -76,11 +76,11 @@ def _candidates(cause: Cause, facts: Facts, setting: Setting) -> Iterator[list[S
             "Move the other service away, so that it does not capture your correction. Do not stop "
             "or move the affected service: that saves the wrong value over its stored copy."
         )
-        before = [Step(events.MoveClusterGroup(topology.guest), reason)]
+        before = [PlanStep(events.MoveClusterGroup(topology.guest), reason)]
     if facts.restore_failed:
         unblock = events.RegSetKeySecurity(setting.second, topology.root, writable=True)
         manual = "Close programs that have the key open, and let SYSTEM write the key."
-        before = [Step(unblock, "Unblock the key on the node that logged it.", manual=manual)]
+        before = [PlanStep(unblock, "Unblock the key on the node that logged it.", manual=manual)]
     if cause in {Cause.RESTORE_FAILED, Cause.RECREATED}:
         # Other values may be stale too, so prefer the node that has all of them.
         yield [*before, *remove, *go_back, *add]
@@ -90,42 +90,42 @@ def _candidates(cause: Cause, facts: Facts, setting: Setting) -> Iterator[list[S
     yield [*before, *correct, *remove, *add]
 
 
-def _correct(facts: Facts, setting: Setting) -> list[Step]:
+def _correct(facts: Facts, setting: Setting) -> list[PlanStep]:
     owner, key = OwnerOf(setting.topology.service), setting.topology.key
     where = "on the node that owns the service (Get-ClusterGroup shows it)"
     if setting.value is None:
         delete = events.RegDeleteValue(owner, key, setting.name)
-        steps = [Step(delete, f"Delete the value, {where}.", optional=True)]
+        steps = [PlanStep(delete, f"Delete the value, {where}.", optional=True)]
     else:
         write = events.RegSetValueEx(owner, key, setting.name, setting.value)
-        steps = [Step(write, f"Correct the value, {where}. A missing value also needs -Type.")]
+        steps = [PlanStep(write, f"Correct the value, {where}. A missing value also needs -Type.")]
     if facts.starts is False:
         reason = (
             "If a value was added by mistake, delete it there. Importing a good export is not "
             "enough, because an import only merges."
         )
-        steps.append(Step(events.RegDeleteValue(owner, key, ADDED), reason, optional=True))
+        steps.append(PlanStep(events.RegDeleteValue(owner, key, ADDED), reason, optional=True))
     return steps
 
 
-def _remove(setting: Setting) -> list[Step]:
+def _remove(setting: Setting) -> list[PlanStep]:
     reason = "Remove the checkpoint, so that no start restores it. Note its resource and key."
     holders = setting.topology.holders
-    return [Step(remove_checkpoint(name, entry.key), reason) for name, entry in holders]
+    return [PlanStep(remove_checkpoint(name, entry.key), reason) for name, entry in holders]
 
 
-def _add(setting: Setting) -> list[Step]:
+def _add(setting: Setting) -> list[PlanStep]:
     reason = "Add the checkpoint again, now and not earlier: adding captures what the owner has."
     topology = setting.topology
     if isinstance(topology.holders[0][1].key, Placeholder):
         reason += " For a 32-bit program, give the path below Wow6432Node."
     return [
-        Step(add_checkpoint(name, entry.key, entry.view, topology.platform), reason)
+        PlanStep(add_checkpoint(name, entry.key, entry.view, topology.platform), reason)
         for name, entry in topology.holders
     ]
 
 
-def _start(facts: Facts, setting: Setting) -> list[Step]:
+def _start(facts: Facts, setting: Setting) -> list[PlanStep]:
     reason = "Bring the resource online if it is not. That also starts what it depends on."
     names = () if facts.starts else setting.topology.top_resources()
-    return [Step(events.OnlineClusterResource(name), reason) for name in names]
+    return [PlanStep(events.OnlineClusterResource(name), reason) for name in names]

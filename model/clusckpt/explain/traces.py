@@ -309,12 +309,12 @@ def _settled(possible: list[ClusterState]) -> list[ClusterState]:
 
 
 def _is_kept(possible: Iterable[ClusterState], write: _Write) -> bool:
-    """Whether the node where the resource is now may still have what was written."""
+    """Return whether the resource's current owner may still have the written value."""
     return any(_has(state, write) for state in possible)
 
 
 def _likeliest(possible: Sequence[ClusterState], write: _Write) -> ClusterState:
-    """A state in which the resource has not moved, if that is possible."""
+    """Return a state in which the resource has not moved, if there is one."""
     here = fold(write.event.node)
     return next((at for at in possible if at.owner_of(write.resource) == here), possible[0])
 
@@ -322,7 +322,7 @@ def _likeliest(possible: Sequence[ClusterState], write: _Write) -> ClusterState:
 def _writes(
     state: ClusterState, event: RegSetValueEx, deleted: Container[Folded]
 ) -> Iterator[tuple[_Place, _Write]]:
-    """A write as a change of each resource that it concerns."""
+    """Convert a write to one change for each resource that it affects."""
     path = _path(state, event)
     for name, resource in sorted(state.resources.items()):
         for checkpoint in resource.checkpoints.values():
@@ -334,17 +334,17 @@ def _writes(
 
 
 def _path(state: ClusterState, event: RegSetValueEx) -> FoldedPath:
-    """The key that a write names, as it is compared."""
+    """Return the key of a write, normalized for comparison."""
     return fold_path(canonical(parse_path(event.key), event.view, platform=state.platform))
 
 
 def _continues_failover(event: AnyEvent) -> bool:
-    """Whether an event still belongs to the failover after a crash."""
+    """Return whether an event still belongs to the failover after a crash."""
     return not isinstance(event, OnlineClusterResource | MoveClusterGroup | CaptureDelayPasses)
 
 
 def _has(state: ClusterState, write: _Write) -> bool:
-    """Whether the node where the resource is now has the value; or that of a write elsewhere."""
+    """Return whether the current owner has the value; for a write on another node, that node."""
     if write.resource not in state.resources:
         return True  # nothing is restored any more
     node = fold(write.event.node) if write.is_elsewhere else state.owner_of(write.resource)

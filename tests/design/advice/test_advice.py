@@ -7,7 +7,7 @@ import pytest
 from msgspec import structs
 
 from clusckpt.design.advice import EVERY_ADVICE, Advice, places_of_advice
-from clusckpt.design.advice.definitions import design
+from clusckpt.design.advice.definitions import example_design
 from clusckpt.files.cluster_file import load_cluster
 from clusckpt.files.key_checks import key_fault
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint
@@ -71,22 +71,26 @@ def test_texts(advice: Advice) -> None:
 @pytest.mark.parametrize(
     ("cluster", "expected"),
     [
-        pytest.param(design(rf"{SERVICES}\MSExchangeSA"), "service-root-key", id="RC01"),
+        pytest.param(example_design(rf"{SERVICES}\MSExchangeSA"), "service-root-key", id="RC01"),
         pytest.param(
-            design(rf"{SERVICES}\MSExchangeIS\ParametersPrivate"), "edited-while-offline", id="RC03"
+            example_design(rf"{SERVICES}\MSExchangeIS\ParametersPrivate"),
+            "edited-while-offline",
+            id="RC03",
         ),
-        pytest.param(design(rf"{SERVICES}\MSExchangeSA"), "uncovered-key", id="RC05"),
-        pytest.param(design(rf"{SQL_SERVER}\Cluster"), "uncovered-key", id="RC11"),
+        pytest.param(example_design(rf"{SERVICES}\MSExchangeSA"), "uncovered-key", id="RC05"),
+        pytest.param(example_design(rf"{SQL_SERVER}\Cluster"), "uncovered-key", id="RC11"),
         pytest.param(
-            design(r"SOFTWARE\IBM\ADSM\CurrentVersion\BackupClient\Nodes\VIRTUAL1\SERVER1"),
+            example_design(r"SOFTWARE\IBM\ADSM\CurrentVersion\BackupClient\Nodes\VIRTUAL1\SERVER1"),
             "edited-while-offline",
             id="RC13",
         ),
         pytest.param(
-            design(PROVIDER, type="SQL Server", instances=BOTH), "machine-wide-key", id="RC17"
+            example_design(PROVIDER, type="SQL Server", instances=BOTH),
+            "machine-wide-key",
+            id="RC17",
         ),
-        pytest.param(design(DTC), "cluster-database-key", id="RC19"),
-        pytest.param(design(rf"{SERVICES}\CertSvc"), "service-root-key", id="RC21"),
+        pytest.param(example_design(DTC), "cluster-database-key", id="RC19"),
+        pytest.param(example_design(rf"{SERVICES}\CertSvc"), "service-root-key", id="RC21"),
     ],
 )
 def test_incidents(cluster: Cluster, expected: str) -> None:
@@ -106,7 +110,7 @@ def test_names_are_refused_by_readers() -> None:
     ("cluster", "expected"),
     [
         pytest.param(
-            design(
+            example_design(
                 *(
                     rf"{SQL_SERVER}\{key}"
                     for key in ("MSSQLServer", "Cluster", "Replication", "Providers", "CPE")
@@ -117,14 +121,16 @@ def test_names_are_refused_by_readers() -> None:
             set(),
             id="SQL Server with key management",
         ),
-        pytest.param(design(rf"{SQL_SERVER}\SQLServerAgent"), set(), id="SQL Server Agent"),
+        pytest.param(example_design(rf"{SQL_SERVER}\SQLServerAgent"), set(), id="SQL Server Agent"),
         pytest.param(
-            design(*(rf"{SERVICES}\MSExchange{part}" for part in ("SA", "DS", "IS", "MTA"))),
+            example_design(
+                *(rf"{SERVICES}\MSExchange{part}" for part in ("SA", "DS", "IS", "MTA"))
+            ),
             {"service-root-key", "edited-while-offline", "uncovered-key"},
             id="Exchange 5.5",
         ),
         pytest.param(
-            design(
+            example_design(
                 rf"{SERVICES}\MSExchangeSA\Diagnostics",
                 rf"{SERVICES}\MSExchangeSA\Parameters",
                 rf"{SERVICES}\MSExchangeIS\Diagnostics",
@@ -134,10 +140,10 @@ def test_names_are_refused_by_readers() -> None:
             {"edited-while-offline"},
             id="Exchange 5.5, corrected",
         ),
-        pytest.param(design(r"SOFTWARE\MICROSOFT\MSMQ", type="MSMQ"), set(), id="MSMQ"),
-        pytest.param(design(rf"{SERVICES}\CertSvc"), {"service-root-key"}, id="AD CS"),
+        pytest.param(example_design(r"SOFTWARE\MICROSOFT\MSMQ", type="MSMQ"), set(), id="MSMQ"),
+        pytest.param(example_design(rf"{SERVICES}\CertSvc"), {"service-root-key"}, id="AD CS"),
         pytest.param(
-            design(
+            example_design(
                 rf"{VMM}\DRAdapter\Registration",
                 rf"{VMM}\DRAdapter\ProxySettings",
                 r"software\Microsoft\Hyper-V Recovery Manager",
@@ -146,7 +152,7 @@ def test_names_are_refused_by_readers() -> None:
             id="Virtual Machine Manager",
         ),
         pytest.param(
-            design(
+            example_design(
                 r"software\clusname",
                 crypto=(
                     r"1\Microsoft Enhanced Cryptographic Provider v1.0\b5a571f2-c28b-48fa-b82f",
@@ -178,15 +184,23 @@ def test_bundled_clusters(name: str, expected: set[str]) -> None:
 @pytest.mark.parametrize(
     "cluster",
     [
-        design(rf"{SERVICES}\Acme\Parameters"),
-        design(r"SOFTWARE\Clusters", r"SOFTWARE\Microsoft\Acme", r"SOFTWARE\Acme\Performance"),
-        design(RegistryCheckpoint(r"Software\Acme", "32"), r"Software\Acme", r"Software\Classes\X"),
-        design("SOFTWARE" + r"\A name that is long" * 7),
-        design(PROVIDER, type="Generic Service", instances=BOTH),
-        design(rf"{SQL_SERVER}\Cluster", SQL_SERVER),
-        design(rf"{SERVICES}\MSExchangeSA\Parameters", type="Microsoft Exchange System Attendant"),
-        design(rf"{SERVICES}\MSExchangeIS\Parameters", type="Microsoft Exchange Information Store"),
-        design(crypto=(r"1\Microsoft Strong Cryptographic Provider\Card",)),
+        example_design(rf"{SERVICES}\Acme\Parameters"),
+        example_design(
+            r"SOFTWARE\Clusters", r"SOFTWARE\Microsoft\Acme", r"SOFTWARE\Acme\Performance"
+        ),
+        example_design(
+            RegistryCheckpoint(r"Software\Acme", "32"), r"Software\Acme", r"Software\Classes\X"
+        ),
+        example_design("SOFTWARE" + r"\A name that is long" * 7),
+        example_design(PROVIDER, type="Generic Service", instances=BOTH),
+        example_design(rf"{SQL_SERVER}\Cluster", SQL_SERVER),
+        example_design(
+            rf"{SERVICES}\MSExchangeSA\Parameters", type="Microsoft Exchange System Attendant"
+        ),
+        example_design(
+            rf"{SERVICES}\MSExchangeIS\Parameters", type="Microsoft Exchange Information Store"
+        ),
+        example_design(crypto=(r"1\Microsoft Strong Cryptographic Provider\Card",)),
     ],
 )
 def test_near_misses(cluster: Cluster) -> None:
@@ -196,7 +210,7 @@ def test_near_misses(cluster: Cluster) -> None:
 
 def test_instances_on_different_nodes() -> None:
     """A key that all instances on a node share matters only if a node can host two of them."""
-    together = design(PROVIDER, type="SQL Server", instances=BOTH)
+    together = example_design(PROVIDER, type="SQL Server", instances=BOTH)
     apart = cluster_with_owners(together, ("N1",), ("N2",))
     unknown = cluster_with_owners(together, None, ("N2",))
 
@@ -218,7 +232,7 @@ def cluster_with_owners(cluster: Cluster, *owners: tuple[str, ...] | None) -> Cl
 
 def test_only_one_instance_has_the_key() -> None:
     """No conflict is needed: another instance that only reads the key is enough."""
-    both = design(PROVIDER, type="SQL Server", instances=BOTH)
+    both = example_design(PROVIDER, type="SQL Server", instances=BOTH)
     first, second = both.resources
     reader = structs.replace(second, registry_checkpoints=())
 
@@ -230,10 +244,10 @@ def test_only_one_instance_has_the_key() -> None:
 
 def test_missing_checkpoints_of_a_design_in_part() -> None:
     """That a checkpoint is missing is said only if the whole design could be read."""
-    cluster = design(rf"{SQL_SERVER}\Cluster", "Software")
+    cluster = example_design(rf"{SQL_SERVER}\Cluster", "Software")
 
-    assert found(design(rf"{SQL_SERVER}\Cluster")) == {"uncovered-key"}
-    assert found(design(rf"{SQL_SERVER}\Cluster"), whole=False) == set()
+    assert found(example_design(rf"{SQL_SERVER}\Cluster")) == {"uncovered-key"}
+    assert found(example_design(rf"{SQL_SERVER}\Cluster"), whole=False) == set()
     assert found(cluster) == {"shared-branch"}
 
 

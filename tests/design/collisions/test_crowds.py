@@ -14,7 +14,7 @@ from tests.designs import clusters
 def as_a_crowd(cluster: Cluster) -> Analysis:
     """The analysis with every shared root treated as one that very many share."""
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(crowds, "MOST_PAIRS", 0)
+        patch.setattr(crowds, "MAX_PAIRS", 0)
         return find_conflicts(cluster)
 
 

@@ -3,7 +3,7 @@
 from hypothesis import given, settings
 
 from clusckpt.design.collisions import Conflict, find_conflicts
-from clusckpt.design.collisions.failures import Failover, Failures, failures_until_live
+from clusckpt.design.collisions.failures import Failover, FailureSimulator, failures_until_live
 from clusckpt.design.collisions.hosts import owners_of_groups
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
 from tests.designs import colliding_clusters
@@ -18,9 +18,9 @@ def design(*groups: Group, owners: tuple[str, ...] = NODES) -> Cluster:
     return Cluster("clusckpt-cluster/1", NODES, groups, resources)
 
 
-def failures(cluster: Cluster) -> Failures:
+def failures(cluster: Cluster) -> FailureSimulator:
     """The failures of a design, with all its conflicts."""
-    return Failures(cluster, find_conflicts(cluster).conflicts)
+    return FailureSimulator(cluster, find_conflicts(cluster).conflicts)
 
 
 def test_without_a_preference() -> None:
@@ -62,7 +62,7 @@ def test_the_count_is_right(cluster: Cluster) -> None:
         cluster.resources,
     )
     conflicts = find_conflicts(plain).conflicts
-    found = Failures(plain, conflicts)
+    found = FailureSimulator(plain, conflicts)
     singles = {one: [found.after([node]) for node in plain.nodes] for one in conflicts}
     for one in conflicts:
         needed = failures_until_live(one, owners_of_groups(plain))
@@ -73,5 +73,5 @@ def test_the_count_is_right(cluster: Cluster) -> None:
             assert not any(one in [live.conflict for live in after.live] for after in singles[one])
 
 
-def _is_live(conflict: Conflict, found: Failures, failed: tuple[str, ...]) -> bool:
+def _is_live(conflict: Conflict, found: FailureSimulator, failed: tuple[str, ...]) -> bool:
     return conflict in [live.conflict for live in found.after(failed).live]

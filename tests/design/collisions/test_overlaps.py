@@ -6,7 +6,7 @@ from hypothesis import given
 from clusckpt.design.collisions import Root, find_conflicts, roots_of
 from clusckpt.design.collisions import conflicts as analysis
 from clusckpt.design.collisions.conflicts import TooManyOverlaps
-from clusckpt.design.collisions.overlaps import compared_root, meetings
+from clusckpt.design.collisions.overlaps import comparison_key, overlap_sets
 from clusckpt.design.collisions.roots import canonical_root, checkpoint_of, entries_of
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
 from tests.designs import clusters
@@ -26,7 +26,7 @@ def design(*resources: Resource) -> Cluster:
 
 def overlaps(cluster: Cluster) -> list[tuple[str, str, str]]:
     """Every pair that meets: the upper resource and its root, and the lower resource."""
-    pairs = (pair for one in meetings(cluster) for pair in one.overlaps())
+    pairs = (pair for one in overlap_sets(cluster) for pair in one.overlaps())
     return sorted((upper.resource, upper.text, lower.resource) for upper, lower in pairs)
 
 
@@ -51,7 +51,7 @@ def test_every_overlap(cluster: Cluster) -> None:
     }
     found = [
         frozenset([(upper.resource, upper.root), (lower.resource, lower.root)])
-        for one in meetings(cluster)
+        for one in overlap_sets(cluster)
         for upper, lower in one.overlaps()
     ]
 
@@ -66,7 +66,7 @@ def test_text_stands_for_the_root(cluster: Cluster) -> None:
     for one in cluster.resources:
         for entry in entries_of(one):
             root = canonical_root(checkpoint_of(entry, cluster.platform))
-            assert texts.setdefault(compared_root(entry, cluster.platform), root) == root
+            assert texts.setdefault(comparison_key(entry, cluster.platform), root) == root
 
     assert len(set(texts.values())) == len(texts)
 
@@ -75,7 +75,7 @@ def test_many_roots_without_pairing() -> None:
     """Forty thousand roots below one root and beside each other are compared with few others."""
     keys = [rf"Software\Vendor\{place:05}" for place in range(20_000)]
     resources = [resource("A", "Software", *keys), resource("B", r"System\X")]
-    found = meetings(design(*resources, resource("C", *(f"{key}x" for key in keys))))
+    found = overlap_sets(design(*resources, resource("C", *(f"{key}x" for key in keys))))
 
     assert sum(one.size for one in found) == 20_000
 

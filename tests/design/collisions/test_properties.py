@@ -9,7 +9,7 @@ from hypothesis import given, settings
 
 from clusckpt.core.rules import rulebook
 from clusckpt.design.collisions import Root, conflict, find_conflicts, find_witness, roots_of
-from clusckpt.design.collisions.witness_schedule import MOST_EVENTS
+from clusckpt.design.collisions.witness_schedule import MAX_EVENTS
 from clusckpt.files.trace_checks import header_faults
 from clusckpt.oracle import VerdictKind, replay
 from clusckpt_spec.formats.cluster import Cluster, Group
@@ -126,7 +126,7 @@ def test_every_conflict_has_a_witness(cluster: Cluster, reading: Reading) -> Non
 
         events = [one for one in witness.steps if one.event != CaptureDelayPasses()]
 
-        assert len(events) <= MOST_EVENTS
+        assert len(events) <= MAX_EVENTS
         assert {witness.replaced, witness.replacing} == set(one.resources)
         assert list(header_faults(trace.header)) == []
         assert replay(trace.header, trace.lines, rules).kind is VerdictKind.CONFORMS

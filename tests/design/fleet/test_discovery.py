@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from clusckpt.design.fleet import discovery as clusters
-from clusckpt.design.fleet.discovery import clusters_in, place_of, read_cluster
+from clusckpt.design.fleet.discovery import clusters_in, read_cluster, relative_name
 from clusckpt.design.fleet.task import Task
 from clusckpt.design.review.options import FailOn
 from clusckpt.files.errors import UnusableInput
@@ -41,7 +41,7 @@ def folder(tmp_path: Path) -> Path:
 )
 def test_every_entry_is_a_cluster(folder: Path, pattern: str, places: list[str]) -> None:
     """Files and folders that a pattern names are clusters, with all that lies in them."""
-    assert [place_of(folder, path) for path in clusters_in(folder, pattern)] == places
+    assert [relative_name(folder, path) for path in clusters_in(folder, pattern)] == places
 
 
 def test_the_files_of_a_folder_belong_together(folder: Path) -> None:
@@ -81,7 +81,7 @@ def test_results_are_no_cluster(folder: Path) -> None:
     """The folder for the results may lie in that of the fleet, and is left out alone."""
     found = clusters_in(folder, results=folder / "site" / "." / ".." / "site")
 
-    assert [place_of(folder, path) for path in found] == ["a.json", "b.json"]
+    assert [relative_name(folder, path) for path in found] == ["a.json", "b.json"]
 
 
 def test_links_are_told_and_not_followed(folder: Path) -> None:
@@ -93,7 +93,7 @@ def test_links_are_told_and_not_followed(folder: Path) -> None:
     found = clusters_in(folder, "*/*")
     read = read_cluster(folder, folder / "site", Task())
 
-    assert [place_of(folder, path) for path in found] == [
+    assert [relative_name(folder, path) for path in found] == [
         "link",
         "site/back",
         "site/one",
@@ -108,7 +108,7 @@ def test_the_folder_itself_may_be_a_link(folder: Path, tmp_path: Path) -> None:
     link = tmp_path / "link"
     link.symlink_to(folder)
 
-    assert [place_of(link, path) for path in clusters_in(link)] == ["a.json", "b.json", "site"]
+    assert [relative_name(link, path) for path in clusters_in(link)] == ["a.json", "b.json", "site"]
 
 
 def test_what_is_no_file_is_not_opened(folder: Path) -> None:
@@ -164,6 +164,6 @@ def test_a_fingerprint_tells_of_every_change(folder: Path) -> None:
 def test_a_name_that_is_no_text(folder: Path) -> None:
     """A name that no text can hold is shown with its bytes written out."""
     (folder / os.fsdecode(b"\xff.json")).write_text("")
-    places = [place_of(folder, path) for path in clusters_in(folder, "*.json")]
+    places = [relative_name(folder, path) for path in clusters_in(folder, "*.json")]
 
     assert places == ["a.json", "b.json", r"\udcff.json"]

@@ -5,14 +5,14 @@ import sys
 
 import pytest
 
-from clusckpt.design.fleet.processes import LEAST
+from clusckpt.design.fleet.processes import MIN_ADDRESS_SPACE
 
 TAKES = f"""
 from mmap import MAP_ANONYMOUS, MAP_PRIVATE, mmap
 from clusckpt.design.fleet.processes import bound_memory
 {{}}
 try:
-    print(len(mmap(-1, {LEAST}, MAP_PRIVATE | MAP_ANONYMOUS)))
+    print(len(mmap(-1, {MIN_ADDRESS_SPACE}, MAP_PRIVATE | MAP_ANONYMOUS)))
 except OSError as error:
     print(error.strerror)
 """
@@ -20,7 +20,7 @@ except OSError as error:
 
 @pytest.mark.parametrize(
     ("before", "told"),
-    [("", str(LEAST)), ("bound_memory(jobs=1_000_000)", "Cannot allocate memory")],
+    [("", str(MIN_ADDRESS_SPACE)), ("bound_memory(jobs=1_000_000)", "Cannot allocate memory")],
 )
 def test_a_process_has_its_share(before: str, told: str) -> None:
     """A process that may have its share cannot take more, which it could otherwise."""

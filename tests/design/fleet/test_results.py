@@ -9,8 +9,8 @@ import pytest
 from clusckpt.design.fleet import results as module
 from clusckpt.design.fleet.discovery import ClusterFiles, clusters_in
 from clusckpt.design.fleet.results import FILE_NAME, Results, open_results
-from clusckpt.design.fleet.rows import Reviewed, too_late
-from clusckpt.design.fleet.run import Answers, review_fleet
+from clusckpt.design.fleet.rows import ClusterResult, timed_out
+from clusckpt.design.fleet.run import ResultStream, review_fleet
 from clusckpt.design.fleet.task import Task
 from clusckpt.design.fleet.worker import review_cluster
 from clusckpt.design.review.options import FailOn
@@ -27,7 +27,7 @@ def run(folder: Path, results: Results, task: Task = Task(), most: int = 100) ->
     """Bring results up to date, in this process; the places of the clusters that were reviewed."""
     reviewed: list[str] = []
 
-    def here(clusters: Iterator[ClusterFiles]) -> Answers:
+    def here(clusters: Iterator[ClusterFiles]) -> ResultStream:
         for one in clusters:
             if len(reviewed) == most:
                 raise KeyboardInterrupt
@@ -74,7 +74,7 @@ def test_what_did_not_end_is_tried_again(tmp_path: Path) -> None:
     """A cluster whose review did not end is among the results, and new for the next run."""
     folder = written(tmp_path / "fleet", a=sound())
     with open_results(tmp_path) as results:
-        results.add(too_late(cluster("a", sound())))
+        results.add(timed_out(cluster("a", sound())))
 
         assert [row.error for row in results.clusters()] == [
             "a: the review timed out (increase --timeout)"
@@ -92,7 +92,7 @@ def test_results_are_on_the_disk_after_a_second(
     with open_results(tmp_path) as results:
         results.add(reviewed)
         monkeypatch.setattr(module, "SAVED_AFTER_S", 60)
-        results.add(Reviewed(msgspec.structs.replace(reviewed.cluster, cluster="b")))
+        results.add(ClusterResult(msgspec.structs.replace(reviewed.cluster, cluster="b")))
         # What stands in the file now, as a copy of it after a crash shows.
         (tmp_path / "copy").mkdir()
         (tmp_path / "copy" / FILE_NAME).write_bytes((tmp_path / FILE_NAME).read_bytes())
@@ -146,6 +146,6 @@ def test_half_a_surrogate_pair_is_replaced(tmp_path: Path) -> None:
     reviewed = review_cluster(cluster("a", sound()), Task())
     odd = msgspec.structs.replace(reviewed.cluster, name="half \ud800")
     with open_results(tmp_path) as results:
-        results.add(Reviewed(odd))
+        results.add(ClusterResult(odd))
 
         assert [row.name for row in results.clusters()] == ["half \ufffd"]

@@ -12,7 +12,7 @@ from distributed import Client, LocalCluster
 from clusckpt.design.fleet import scheduler
 from clusckpt.design.fleet import worker as reviewing
 from clusckpt.design.fleet.discovery import ClusterFiles
-from clusckpt.design.fleet.rows import Reviewed
+from clusckpt.design.fleet.rows import ClusterResult
 from clusckpt.design.fleet.scheduler import review_on_scheduler
 from clusckpt.design.fleet.task import VERSION, Task
 from clusckpt.design.fleet.worker import review_cluster
@@ -47,7 +47,7 @@ def address() -> Iterator[str]:
         yield found.scheduler_address
 
 
-def rows(answers: list[Reviewed]) -> list[tuple[str, int, tuple[FindingRow, ...]]]:
+def rows(answers: list[ClusterResult]) -> list[tuple[str, int, tuple[FindingRow, ...]]]:
     """What is the same every time in answers, in the order of their clusters."""
     ordered = sorted(answers, key=lambda one: one.cluster.cluster)
     return [(one.cluster.cluster, one.cluster.status, one.findings) for one in ordered]
@@ -81,7 +81,7 @@ def test_waiting_is_not_reviewing(monkeypatch: pytest.MonkeyPatch) -> None:
     """A review that takes too long is ended, and those that waited for it have all their time."""
     at_once = reviewing._reviewed  # noqa: SLF001 - a review without an end, which no input has
 
-    def reviewed(files: ClusterFiles, task: Task) -> Reviewed:
+    def reviewed(files: ClusterFiles, task: Task) -> ClusterResult:
         while files.place == "endless":
             time.sleep(0.01)
         return at_once(files, task)

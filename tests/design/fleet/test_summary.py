@@ -133,9 +133,9 @@ def test_a_key_counts_once_in_a_cluster() -> None:
 
 def test_what_is_listed_has_an_end(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """A summary lists so many clusters and keys, and counts all of them."""
-    for name in ("MOST_CLUSTERS", "MOST_TOLD"):
+    for name in ("MAX_CLUSTERS", "MAX_DETAILED"):
         monkeypatch.setattr(module, name, 1)
-    monkeypatch.setattr(module, "MOST_KEYS", 0)
+    monkeypatch.setattr(module, "MAX_KEYS", 0)
     found = fleet(tmp_path)
 
     assert (found.fail, found.keys) == (3, ())

@@ -7,7 +7,7 @@ from clusckpt.design.advice import EVERY_ADVICE, Advice
 from clusckpt.design.fleet import worker as reviewing
 from clusckpt.design.fleet.discovery import ClusterFiles
 from clusckpt.design.fleet.task import VERSION, Task
-from clusckpt.design.fleet.worker import review_cluster, review_elsewhere
+from clusckpt.design.fleet.worker import review_cluster, review_on_worker
 from clusckpt.importers.reader import Contents
 from clusckpt_spec.formats.fleet import FLEET_FORMAT, ClusterRow, FindingRow
 from clusckpt_spec.formats.review import Acceptance
@@ -174,7 +174,7 @@ def test_a_review_that_breaks_is_an_answer(
 def test_another_version_reviews_nothing() -> None:
     """A machine with another version refuses, because it might come to something else."""
     with pytest.raises(RuntimeError) as refusal:
-        review_elsewhere(cluster("a.json", sound()), Task(version="0"), timeout_s=600)
+        review_on_worker(cluster("a.json", sound()), Task(version="0"), timeout_s=600)
 
     assert str(refusal.value) == f"the worker has clusckpt {VERSION}, but the client has clusckpt 0"
-    assert review_elsewhere(cluster("a.json", sound()), Task(), timeout_s=600).cluster.status == 0
+    assert review_on_worker(cluster("a.json", sound()), Task(), timeout_s=600).cluster.status == 0

@@ -3,7 +3,7 @@
 import pytest
 
 from clusckpt.design import plans
-from clusckpt.design.plans import Step, render
+from clusckpt.design.plans import PlanStep, render
 from clusckpt_spec.formats import events
 from tests.powershell.check import faults
 
@@ -29,7 +29,7 @@ def test_commands_parse(name):
         plans.add_crypto_checkpoint(name, f"1\\P\\{name}"),
         plans.remove_crypto_checkpoint(name, f"1\\P\\{name}"),
     ]
-    commands = [render(Step(action, "")) for action in actions]
+    commands = [render(PlanStep(action, "")) for action in actions]
 
     assert [(command, fault) for command in commands for fault in faults(command)] == []
     assert all(command.isprintable() for command in commands)
@@ -40,18 +40,18 @@ def test_32_bit_view_is_named_by_its_path():
     add = plans.add_checkpoint("SQL", r"Software\X", "32")
     write = events.RegSetValueEx("N1", r"Software\X", "", 10, "32")
 
-    assert render(Step(add, "")).endswith(r"-RegistryCheckpoint 'Software\Wow6432Node\X'")
-    assert render(Step(write, "")).endswith(
+    assert render(PlanStep(add, "")).endswith(r"-RegistryCheckpoint 'Software\Wow6432Node\X'")
+    assert render(PlanStep(write, "")).endswith(
         r"'HKLM:\Software\Wow6432Node\X' -Name '(default)' -Value 0xa -Type DWord"
     )
 
 
 def test_what_cannot_run_is_a_comment_or_a_placeholder():
     """A manual step, an unsafe key name and an unknown name never run."""
-    assert render(Step(None, "", manual="Ask\nthem")).splitlines() == ["# Ask\\u000athem"]
-    assert render(Step(events.RegDeleteTree("N1", 'Software\\a"b'), "")).startswith("# ")
-    assert render(Step(plans.ExportKey(plans.Placeholder("KEY")), "")).startswith(
+    assert render(PlanStep(None, "", manual="Ask\nthem")).splitlines() == ["# Ask\\u000athem"]
+    assert render(PlanStep(events.RegDeleteTree("N1", 'Software\\a"b'), "")).startswith("# ")
+    assert render(PlanStep(plans.ExportKey(plans.Placeholder("KEY")), "")).startswith(
         "reg export <HKLM\\KEY> "
     )
     with pytest.raises(ValueError, match="no PowerShell command"):
-        render(Step(events.NodeCrash("N1"), ""))
+        render(PlanStep(events.NodeCrash("N1"), ""))

@@ -11,9 +11,9 @@ from clusckpt.design.plans import (
     Goal,
     ImportKey,
     OwnerOf,
+    PlanStep,
     Property,
     SetOwners,
-    Step,
     add_checkpoint,
     add_crypto_checkpoint,
     good_copies,
@@ -59,7 +59,7 @@ def states(*history, resources=(SQL,), first=BAD, second=BAD, key=KEY):
 
 def violated(actions, starts, goal=GOAL):
     """Return the property that a plan of these actions violates, or None."""
-    failure = verify(tuple(Step(action, "") for action in actions), starts, [goal])
+    failure = verify(tuple(PlanStep(action, "") for action in actions), starts, [goal])
     return failure and failure.violated
 
 

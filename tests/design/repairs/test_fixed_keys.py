@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from clusckpt.design.advice import EVERY_ADVICE, Advice
-from clusckpt.design.advice.definitions import design
+from clusckpt.design.advice.definitions import example_design
 from clusckpt.design.collisions import find_conflicts
 from clusckpt.design.repairs import RenamedRoot, repair_design
 from clusckpt.design.repairs.new_names import FIXED_KEYS, FixedKey
@@ -43,10 +43,10 @@ def test_advice_and_repairs_agree(advice: Advice) -> None:
 @pytest.mark.parametrize("fixed", FIXED_KEYS, ids=lambda one: one.key)
 def test_nothing_in_the_table_is_renamed(fixed: FixedKey) -> None:
     """Neither a key of the table nor one below it gets another name; one beside it does."""
-    beside = design(r"SOFTWARE\Contoso", instances=("A", "B"))
+    beside = example_design(r"SOFTWARE\Contoso", instances=("A", "B"))
 
     for key in (fixed.key, rf"{fixed.key}\Settings"):
-        assert new_names(design(key, instances=("A", "B"))) == []
+        assert new_names(example_design(key, instances=("A", "B"))) == []
     assert new_names(beside) == [
         RenamedRoot("B", r"SOFTWARE\Contoso", r"SOFTWARE\Contoso (B)"),
     ]

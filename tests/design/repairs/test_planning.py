@@ -7,7 +7,7 @@ from clusckpt.design.collisions import find_conflicts
 from clusckpt.design.plans import CopyKey, Property, SetOwners, render
 from clusckpt.design.repairs import Means, repair_design
 from clusckpt.design.repairs import repair as repair_module
-from clusckpt.design.repairs.planning import Layout, narrowing_plan, renaming_plan
+from clusckpt.design.repairs.planning import DesignIndex, narrowing_plan, renaming_plan
 from clusckpt.design.repairs.verification import violation
 from clusckpt.design.review import ReviewInput, document_of, review_design
 from clusckpt.design.review.formats.powershell import powershell
@@ -173,7 +173,7 @@ def copied_last(steps):
 def test_replay_rejects_a_faulty_plan(means, owners, fault, violated):
     """Each step is needed, at its place."""
     cluster = design(*PAIR, WEB, owners=owners)
-    layout, conflicts = Layout(cluster), find_conflicts(cluster).conflicts
+    layout, conflicts = DesignIndex(cluster), find_conflicts(cluster).conflicts
     repair = repair_of(cluster, means)
     if means is Means.NAMES:
         steps = list(renaming_plan(layout, repair.renamed, conflicts))

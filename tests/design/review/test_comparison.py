@@ -55,7 +55,7 @@ def invoke(new: Cluster, *options: str, since: str = "old.json") -> str:
     return CliRunner().invoke(app, arguments, catch_exceptions=False).output
 
 
-def told(new: Cluster, *options: str, since: str = "old.json") -> str:
+def comparison_output(new: Cluster, *options: str, since: str = "old.json") -> str:
     """The same up to its first finding."""
     output = invoke(new, *options, since=since)
     return "\n".join(line.rstrip() for line in output.partition("\n1  ")[0].split("\n")).rstrip()
@@ -70,18 +70,18 @@ def test_what_became_of_each() -> None:
     """One ended, one is new, one is there as it was."""
     new = design(A=SHARED, B="Software\\B", C=OTHER, D=OTHER, E="Software\\E", F="Software\\E")
 
-    assert told(new) == TOLD
+    assert comparison_output(new) == TOLD
 
 
 def test_one_more_resource() -> None:
     """If others share the key as well, the finding has another fingerprint, and did not end."""
     new = design(A=SHARED, B=SHARED, C=OTHER, E=SHARED)
 
-    assert ENDED in told(new)
+    assert ENDED in comparison_output(new)
     assert (
         "\nStill present since old.json\n  bb704429acd2  A and B share Software\\Shared, "
         "new fingerprint 4bf43297b552: can lose data now"
-    ) in told(new)
+    ) in comparison_output(new)
 
 
 def without(what: str) -> Cluster:
@@ -107,7 +107,7 @@ def without(what: str) -> Cluster:
 )
 def test_what_is_missing_has_not_ended(what: str, reason: str) -> None:
     """What the new files do not suffice to tell is called not known; what they do has ended."""
-    text = " ".join(told(without(what)).split())
+    text = " ".join(comparison_output(without(what)).split())
 
     assert (
         r"Unknown whether resolved since old.json bb704429acd2 A and B share Software\Shared: "
@@ -122,13 +122,13 @@ def test_a_stored_review_is_as_good() -> None:
     CliRunner().invoke(app, arguments)
     new = design(A=SHARED, B="Software\\B", C=OTHER, D=OTHER, E="Software\\E", F="Software\\E")
 
-    assert told(new, since="review.json") == TOLD.replace("old.json", "review.json")
+    assert comparison_output(new, since="review.json") == TOLD.replace("old.json", "review.json")
 
 
 def test_json_and_markdown() -> None:
     """Programs find it in a field of its own, and people below the findings."""
     new = design(A=SHARED, B="Software\\B", C=OTHER, D=OTHER)
-    since = json.loads(told(new, "--format", "json"))["since"]
+    since = json.loads(comparison_output(new, "--format", "json"))["since"]
 
     assert [(one["fingerprint"], one["became"]) for one in since["earlier"]] == [
         ("bb704429acd2", "ended"),
@@ -136,7 +136,7 @@ def test_json_and_markdown() -> None:
     ]
     assert (
         "## `Resolved since old.json`\n\n- `bb704429acd2  A and B share Software\\Shared`\n"
-    ) in told(new, "--format", "markdown")
+    ) in comparison_output(new, "--format", "markdown")
 
 
 def test_another_cluster() -> None:

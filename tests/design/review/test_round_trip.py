@@ -21,7 +21,7 @@ resources:
 """
 
 
-def told(review: Review) -> tuple[object, ...]:
+def conclusions(review: Review) -> tuple[object, ...]:
     """What a review says of resources."""
     found = [(one.fingerprint, one.severity) for one in review.findings]
     open_pairs = [one.resources for one in review.undecided]
@@ -44,7 +44,7 @@ def test_round_trip(files: list[Path], tmp_path: Path) -> None:
     exported = tmp_path / "cluster.json"
     exported.write_text(dump_cluster(given.cluster), encoding="utf-8")
 
-    assert told(review_design(read_design([exported]))) == told(review_design(given))
+    assert conclusions(review_design(read_design([exported]))) == conclusions(review_design(given))
 
 
 def test_owners_online_only() -> None:
@@ -81,4 +81,4 @@ def test_lists_of_two_clusters(tmp_path: Path) -> None:
     exported.write_text(dump_cluster(read_design(files).cluster), encoding="utf-8")
 
     for given in (files, [exported]):
-        assert told(review_design(read_design(given)))[:2] == (3, ())
+        assert conclusions(review_design(read_design(given)))[:2] == (3, ())

@@ -23,7 +23,7 @@ def test_nothing_is_passed_over(cluster: Cluster) -> None:
     }
     of = ReviewInput(cluster, ("a",), (), frozenset(listed))
     analysis = find_conflicts(cluster)
-    quick = views.perhaps_in_32bit_view(of, analysis)
+    quick = views.view_dependent_pairs(of, analysis)
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(views, "has_32bit_keys", lambda _cluster: True)
-        assert views.perhaps_in_32bit_view(of, analysis) == quick
+        assert views.view_dependent_pairs(of, analysis) == quick

@@ -8,7 +8,7 @@ from typing import Final
 
 from clusckpt.core.names import SEPARATOR, fold
 from clusckpt.design.advice import coverage
-from clusckpt.design.advice.definitions import Advice, Place, design
+from clusckpt.design.advice.definitions import Advice, Place, example_design
 from clusckpt.design.collisions.hosts import hosts_of_groups
 from clusckpt.design.repairs.new_names import INSTANCES, KEY_PROVIDERS
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint
@@ -23,7 +23,7 @@ CLUSTER_DATABASE_KEY = Advice(
     ),
     advice="Remove the checkpoint. The key reaches every node without it.",
     source='MsCS "Cluster Database"; SQL FineBuild script (the line is disabled)',
-    example=design(
+    example=example_design(
         r"Cluster\Resources\{3D0208AE-E09D-56B8-83E6-E4FB7DC93CD0}\MSDTCPRIVATE\MSDTC",
         type="Distributed Transaction Coordinator",
     ),
@@ -52,7 +52,7 @@ EDITED_WHILE_OFFLINE = Advice(
     source=(
         "KB278464; KB188674; KB912397; field report, Tivoli Storage Manager on a server cluster"
     ),
-    example=design(r"SYSTEM\CurrentControlSet\Services\MSExchangeIS\ParametersPrivate"),
+    example=example_design(r"SYSTEM\CurrentControlSet\Services\MSExchangeIS\ParametersPrivate"),
     roots=(
         r"SYSTEM\\CURRENTCONTROLSET\\SERVICES\\MSEXCHANGE(?:DS|IS|MTA)(?:\\PARAMETERS.*)?|"
         r"SOFTWARE\\IBM\\ADSM\\CURRENTVERSION\\BACKUPCLIENT\\NODES(?:\\.*)?"
@@ -80,7 +80,7 @@ INSTALLED_PROGRAMS = Advice(
         'Windows Installer "Uninstall Registry Key"; '
         "field report, Windows Admin Center with high availability"
     ),
-    example=design(r"SOFTWARE\Microsoft\Windows\CurrentVersion\Uninstall\Acme"),
+    example=example_design(r"SOFTWARE\Microsoft\Windows\CurrentVersion\Uninstall\Acme"),
     roots=(
         r"SOFTWARE\\(?:WOW6432NODE\\)?MICROSOFT\\WINDOWS\\CURRENTVERSION\\"
         r"(?:INSTALLER|UNINSTALL)(?:\\.*)?"
@@ -103,7 +103,7 @@ LONG_PATH = Advice(
     ),
     advice="Install Service Pack 4 or later on the nodes, or checkpoint a key with a shorter path.",
     source="KB188652",
-    example=design("SOFTWARE" + r"\A name that is long" * 7, platform="x86"),
+    example=example_design("SOFTWARE" + r"\A name that is long" * 7, platform="x86"),
     roots=r"[^\\].{128,}",
     among=_on_old_systems,
     level="note",
@@ -113,11 +113,11 @@ LONG_PATH = Advice(
 # A SQL Server instance checkpoints a key that all instances on a node share (incident RC17). If
 # several instances do, that is also a conflict, but one is enough to overwrite what the others
 # read.
-_INSTANCE = fold("SQL Server")
+_SQL_SERVER_TYPE = fold("SQL Server")
 """The resource type of a SQL Server instance."""
 
 
-def _beside_another_instance(cluster: Cluster, places: Sequence[Place]) -> Iterable[Place]:
+def _sharing_node_with_instance(cluster: Cluster, places: Sequence[Place]) -> Iterable[Place]:
     """Keep the places whose resource can run on a node that can host several instances."""
     every_node = frozenset(map(fold, cluster.nodes))
     nodes = {
@@ -127,7 +127,7 @@ def _beside_another_instance(cluster: Cluster, places: Sequence[Place]) -> Itera
     instances = Counter(
         node
         for resource in cluster.resources
-        if fold(resource.type) == _INSTANCE
+        if fold(resource.type) == _SQL_SERVER_TYPE
         for node in nodes[fold(resource.group)]
     )
     return [
@@ -150,13 +150,13 @@ MACHINE_WIDE_KEY = Advice(
         "instances on different nodes."
     ),
     source=f'{KEY_PROVIDERS.source}; MsCS "Checkpointing"',
-    example=design(
+    example=example_design(
         KEY_PROVIDERS.key,
         type="SQL Server",
         instances=("SQL Server (A)", "SQL Server (B)"),
     ),
     roots=rf"{re.escape(fold(KEY_PROVIDERS.key))}(?:\\.*)?|{re.escape(fold(INSTANCES.key))}",
-    among=_beside_another_instance,
+    among=_sharing_node_with_instance,
 )
 
 
@@ -174,7 +174,7 @@ NODE_SPECIFIC_KEY = Advice(
     source=(
         'KB290651; Performance Counters "Adding Counter Names and Descriptions to the Registry"'
     ),
-    example=design(r"SYSTEM\CurrentControlSet\Services\MSExchangeIS\Performance"),
+    example=example_design(r"SYSTEM\CurrentControlSet\Services\MSExchangeIS\Performance"),
     roots=(
         r"SYSTEM\\CURRENTCONTROLSET\\SERVICES\\[^\\]++\\PERFORMANCE|"
         r"SOFTWARE\\MICROSOFT\\WINDOWS NT\\CURRENTVERSION\\PERFLIB(?:\\.*)?"
@@ -196,7 +196,7 @@ NON_EXPORTABLE_KEY = Advice(
         "the cluster, and test a move to every node."
     ),
     source='MsCS "CLUSCTL_RESOURCE_ADD_CRYPTO_CHECKPOINT"; KB311799',
-    example=design(crypto=(r"1\Acme Hardware Cryptographic Provider\Service",)),
+    example=example_design(crypto=(r"1\Acme Hardware Cryptographic Provider\Service",)),
     roots=r"\\[0-9]+\\(?!MICROSOFT (?!BASE SMART CARD))[^\\]+\\.*",
     level="note",
 )
@@ -215,7 +215,7 @@ READ_ON_OTHER_NODES = Advice(
         "field report, Windows Admin Center with high availability; sqldbadiaries.com, 25 October "
         "2010"
     ),
-    example=design(r"SOFTWARE\Microsoft\ServerManagementGateway"),
+    example=example_design(r"SOFTWARE\Microsoft\ServerManagementGateway"),
     roots=r"SOFTWARE\\MICROSOFT\\SERVERMANAGEMENTGATEWAY(?:\\.*)?",
     level="note",
 )
@@ -236,7 +236,7 @@ SERVICE_ROOT_KEY = Advice(
         "(CertSvc)."
     ),
     source="KB290651; Microsoft directory services blog (AskDS), clustered certification authority",
-    example=design(r"SYSTEM\CurrentControlSet\Services\MSExchangeSA"),
+    example=example_design(r"SYSTEM\CurrentControlSet\Services\MSExchangeSA"),
     roots=r"SYSTEM\\CURRENTCONTROLSET\\SERVICES\\[^\\]++",
 )
 
@@ -252,7 +252,7 @@ SHARED_BRANCH = Advice(
     ),
     advice="Checkpoint only keys that belong to the resource's application.",
     source="KB310327; KB316772; RegRestoreKey page (sdk-api, winreg)",
-    example=design(r"SOFTWARE\Microsoft"),
+    example=example_design(r"SOFTWARE\Microsoft"),
     roots=(
         r"SOFTWARE(?:\\WOW6432NODE)?"
         r"(?:\\CLASSES|\\MICROSOFT(?:\\WINDOWS(?: NT)?(?:\\CURRENTVERSION)?)?)?|"
@@ -262,7 +262,7 @@ SHARED_BRANCH = Advice(
 
 
 # A resource checkpoints one key under two names: `Software\X` of the 32-bit view is the other.
-def _twins(_cluster: Cluster, places: Sequence[Place]) -> Iterable[Place]:
+def _duplicates(_cluster: Cluster, places: Sequence[Place]) -> Iterable[Place]:
     """Keep the places that have the same resource and canonical root as another place."""
     counts = Counter((place.resource.name, place.root) for place in places)
     return [place for place in places if counts[place.resource.name, place.root] > 1]
@@ -281,9 +281,11 @@ TWO_NAMES = Advice(
         "[MS-RRP] 3.1.1.4; [MS-CMRP] 3.1.1.1.1.1; "
         'MsCS "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT_32BIT"'
     ),
-    example=design(RegistryCheckpoint(r"Software\Acme", view="32"), r"Software\Wow6432Node\Acme"),
+    example=example_design(
+        RegistryCheckpoint(r"Software\Acme", view="32"), r"Software\Wow6432Node\Acme"
+    ),
     roots=r"SOFTWARE\\WOW6432NODE\\.*",
-    among=_twins,
+    among=_duplicates,
 )
 
 
@@ -293,7 +295,7 @@ TWO_NAMES = Advice(
 _BACKUP_RECORD = r"SOFTWARE\Microsoft\Exchange\Backupinformation"
 
 
-def _needed(checkpoint: Place) -> str:
+def _required_key(checkpoint: Place) -> str:
     """Return another key that an application with this checkpoint needs, or an empty string."""
     if checkpoint.root.startswith("SYSTEM"):
         return _BACKUP_RECORD if fold(checkpoint.resource.type) == "GENERIC SERVICE" else ""
@@ -307,7 +309,7 @@ def _uncovered(_cluster: Cluster, places: Sequence[Place]) -> Iterable[Place]:
     roots = {place.root for place in places}
     missing: dict[tuple[str, str], Place] = {}
     for place in places:
-        root = fold(needed := _needed(place))
+        root = fold(needed := _required_key(place))
         if needed and roots.isdisjoint(_at_or_above(root)):
             entry = RegistryCheckpoint(needed)
             missing.setdefault((place.resource.name, root), Place(place.resource, entry, root))
@@ -332,7 +334,7 @@ UNCOVERED_KEY = Advice(
         "again."
     ),
     source="KB245211; KB912397; field report, CSS SQL Server engineers",
-    example=design(
+    example=example_design(
         r"Software\Microsoft\Microsoft SQL Server\MSSQL10.I03\Cluster",
         r"Software\Microsoft\Microsoft SQL Server\MSSQL10.I03\Replication",
         type="SQL Server",

@@ -4,7 +4,7 @@ from typing import Final
 
 from msgspec.structs import replace
 
-from clusckpt.design.advice.definitions import Advice, design
+from clusckpt.design.advice.definitions import Advice, example_design
 from clusckpt.design.coverage.gaps import Gap
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint
 
@@ -13,7 +13,9 @@ _SQL: Final = r"SOFTWARE\Microsoft\Microsoft SQL Server\MSSQL"
 
 def _instances(**keys: tuple[str, ...]) -> Cluster:
     """Return a design with one SQL Server instance per argument."""
-    cluster = design(type="SQL Server", instances=tuple(f"SQL Server ({name})" for name in keys))
+    cluster = example_design(
+        type="SQL Server", instances=tuple(f"SQL Server ({name})" for name in keys)
+    )
     resources = tuple(
         replace(resource, registry_checkpoints=tuple(RegistryCheckpoint(_SQL + k) for k in own))
         for resource, own in zip(cluster.resources, keys.values(), strict=True)

@@ -30,7 +30,7 @@ class Place:
         return f"{self.resource.name}: {self.checkpoint}{named}"
 
 
-def _all_of_them(_cluster: Cluster, places: Sequence[Place]) -> Iterable[Place]:
+def _keep_all(_cluster: Cluster, places: Sequence[Place]) -> Iterable[Place]:
     return places
 
 
@@ -64,11 +64,11 @@ class Advice(AdviceText):
 
     example: Cluster
     roots: str = "(?!)"
-    among: Callable[[Cluster, Sequence[Place]], Iterable[Place]] = _all_of_them
+    among: Callable[[Cluster, Sequence[Place]], Iterable[Place]] = _keep_all
     on_absence: bool = False
 
 
-def design(
+def example_design(
     *keys: str | RegistryCheckpoint,
     type: str = "Generic Service",  # noqa: A002 - the word of the format
     crypto: tuple[str, ...] = (),

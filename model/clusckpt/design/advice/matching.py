@@ -6,7 +6,7 @@ from collections.abc import Iterable, Mapping
 from clusckpt.core.names import fold, join_path
 from clusckpt.design.advice.catalog import EVERY_ADVICE, UNCOVERED_KEY
 from clusckpt.design.advice.definitions import Advice, Place
-from clusckpt.design.collisions.overlaps import compared_root
+from clusckpt.design.collisions.overlaps import comparison_key
 from clusckpt.design.collisions.roots import entries_of
 from clusckpt.design.coverage.gaps import coverage_gaps
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint
@@ -23,9 +23,9 @@ def places_of_advice(
         whole: whether the design lists every checkpoint of the cluster. The coverage check uses
             `not_known` instead, which gives this per group.
 
-    >>> from clusckpt.design.advice.definitions import design
+    >>> from clusckpt.design.advice.definitions import example_design
     >>> service = r"System\CurrentControlSet\Services\Acme"
-    >>> [str(place) for place in places_of_advice(design(service))["service-root-key"]]
+    >>> [str(place) for place in places_of_advice(example_design(service))["service-root-key"]]
     ['Service: System\\CurrentControlSet\\Services\\Acme']
     """
     applicable = [advice for advice in every if whole or not advice.on_absence]
@@ -34,9 +34,9 @@ def places_of_advice(
         Place(resource, entry, root)
         for resource in cluster.resources
         for entry in entries_of(resource)
-        if combined.fullmatch(root := compared_root(entry, cluster.platform))
+        if combined.fullmatch(root := comparison_key(entry, cluster.platform))
     ]
-    places = {advice.id: tuple(_places(advice, cluster, candidates)) for advice in applicable}
+    places = {advice.id: tuple(_matches(advice, cluster, candidates)) for advice in applicable}
     reported = {place.root for place in places.get(UNCOVERED_KEY.id, ())}
     gaps: dict[str, dict[tuple[str, str], Place]] = {}
     for gap, key in coverage_gaps(cluster):
@@ -48,7 +48,7 @@ def places_of_advice(
     return {name: matches for name, matches in places.items() if matches}
 
 
-def _places(advice: Advice, cluster: Cluster, candidates: Iterable[Place]) -> Iterable[Place]:
+def _matches(advice: Advice, cluster: Cluster, candidates: Iterable[Place]) -> Iterable[Place]:
     roots = re.compile(advice.roots)
     matches = [place for place in candidates if roots.fullmatch(place.root)]
     return advice.among(cluster, matches) if matches else ()

@@ -12,14 +12,13 @@ from clusckpt.design.collisions.conflicts import Analysis, Cause, TooManyOverlap
 from clusckpt.design.collisions.definition import conflict, covers
 from clusckpt.design.collisions.graph import CollisionGraph, Relation, collision_graph
 from clusckpt.design.collisions.hosts import Hosts, hosts_of_resources
-from clusckpt.design.collisions.pairs import Apart, Conflict, Undecided
+from clusckpt.design.collisions.pairs import Conflict, Separated, Undecided
 from clusckpt.design.collisions.roots import CheckpointedRoot, Root, roots_of
 from clusckpt.design.collisions.witness import ModelBug, Witness, WitnessStep, find_witness
 from clusckpt.design.collisions.witness_schedule import Effect
 
 __all__ = [
     "Analysis",
-    "Apart",
     "Cause",
     "CheckpointedRoot",
     "CollisionGraph",
@@ -29,6 +28,7 @@ __all__ = [
     "ModelBug",
     "Relation",
     "Root",
+    "Separated",
     "TooManyOverlaps",
     "Undecided",
     "Witness",

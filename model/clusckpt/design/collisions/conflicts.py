@@ -12,24 +12,24 @@ from itertools import islice
 from operator import attrgetter
 
 from clusckpt.core.names import Folded, fold
-from clusckpt.design.collisions.containers import perhaps_one_container
-from clusckpt.design.collisions.hosts import NO_NODES, Hosts, both, hosts_of_resources
-from clusckpt.design.collisions.overlaps import Overlap, meetings, pairs_to_judge
+from clusckpt.design.collisions.containers import possibly_same_containers
+from clusckpt.design.collisions.hosts import NO_NODES, Hosts, common_hosts, hosts_of_resources
+from clusckpt.design.collisions.overlaps import Overlap, overlap_sets, pairs_to_classify
 from clusckpt.design.collisions.pairs import (
     PROVIDER_LEFT_OUT,
-    Apart,
     Conflict,
-    Judge,
     Pair,
+    PairClassifier,
+    Separated,
     Undecided,
 )
 from clusckpt.design.collisions.roots import entries_of
 from clusckpt_spec.formats.cluster import Cluster, Resource
 
-_LISTS = {"registry_checkpoints", "crypto_checkpoints"}
+_CHECKPOINT_LISTS = {"registry_checkpoints", "crypto_checkpoints"}
 
 
-def not_known(cluster: Cluster) -> frozenset[str]:
+def incompletely_known(cluster: Cluster) -> frozenset[str]:
     r"""Return the resources for which missing checkpoint lists could hide a collision.
 
     These are the resources whose own lists may be incomplete, and the resources with checkpoints
@@ -40,30 +40,30 @@ def not_known(cluster: Cluster) -> frozenset[str]:
     >>> known = Resource("A", "G", possible_owners=("N1",), registry_checkpoints=keys)
     >>> other = Resource("B", "G", possible_owners=("N1",), not_known=("registry_checkpoints",))
     >>> design = Cluster("clusckpt-cluster/1", ("N1",), (Group("G"),), (known, other))
-    >>> sorted(not_known(design))
+    >>> sorted(incompletely_known(design))
     ['A', 'B']
     """
-    unlisted = [resource for resource in cluster.resources if not has_whole_lists(resource)]
+    unlisted = [resource for resource in cluster.resources if not has_complete_lists(resource)]
     resources_missing = "resources" in cluster.not_known
     if not unlisted and not resources_missing:
         return frozenset()
     hosts = hosts_of_resources(cluster)
-    nodes = None if resources_missing else _together(hosts, unlisted)
+    nodes = None if resources_missing else _possible_nodes(hosts, unlisted)
     names = {resource.name for resource in unlisted}
     return frozenset(names) | {
         resource.name
         for resource in cluster.resources
         if entries_of(resource)
-        and not both(hosts[fold(resource.name)], Hosts(NO_NODES, nodes)).nowhere
+        and not common_hosts(hosts[fold(resource.name)], Hosts(NO_NODES, nodes)).nowhere
     }
 
 
-def has_whole_lists(resource: Resource) -> bool:
+def has_complete_lists(resource: Resource) -> bool:
     """Return whether the design lists every checkpoint of a resource."""
-    return _LISTS.isdisjoint(resource.not_known)
+    return _CHECKPOINT_LISTS.isdisjoint(resource.not_known)
 
 
-def _together(
+def _possible_nodes(
     hosts: Mapping[Folded, Hosts], resources: Iterable[Resource]
 ) -> frozenset[Folded] | None:
     """Return the nodes that may host any of the resources, or None if that could be any node."""
@@ -90,7 +90,7 @@ class Cause:
 
     resources: tuple[str, ...]
     conflicts: tuple[Conflict, ...]
-    apart: tuple[Apart, ...] = ()
+    apart: tuple[Separated, ...] = ()
 
 
 @dataclass(frozen=True, slots=True)
@@ -129,18 +129,18 @@ def find_conflicts(cluster: Cluster) -> Analysis:
     >>> find_conflicts(design).causes[0].resources
     ('A', 'B')
     """
-    classifier = Judge(cluster)
-    unclear = _bounded(perhaps_one_container(cluster))
+    classifier = PairClassifier(cluster)
+    unclear = _bounded(possibly_same_containers(cluster))
     classified = [
-        *map(classifier.overlapping, _bounded(_overlaps(cluster, classifier))),
-        *classifier.perhaps_one(unclear, PROVIDER_LEFT_OUT),
+        *map(classifier.classify, _bounded(_overlaps(cluster, classifier))),
+        *classifier.undecided_pairs(unclear, PROVIDER_LEFT_OUT),
     ]
-    classified.sort(key=attrgetter("place"))
+    classified.sort(key=attrgetter("sort_key"))
     undecided = tuple(pair for pair in classified if isinstance(pair, Undecided))
-    causes = _causes(classified)
+    causes = _group_by_cause(classified)
     affected = {name for cause in causes if cause.conflicts for name in cause.resources}
     affected |= {name for pair in undecided for name in pair.resources}
-    unknown = not_known(cluster)
+    unknown = incompletely_known(cluster)
     remaining = [resource.name for resource in cluster.resources if resource.name not in affected]
     return Analysis(
         causes=tuple(cause for cause in causes if cause.conflicts),
@@ -151,11 +151,11 @@ def find_conflicts(cluster: Cluster) -> Analysis:
     )
 
 
-def _overlaps(cluster: Cluster, classifier: Judge) -> Iterator[Overlap]:
+def _overlaps(cluster: Cluster, classifier: PairClassifier) -> Iterator[Overlap]:
     """Yield enough pairs of overlapping roots to classify every resource."""
     nodes = [fold(node) for node in cluster.nodes]
-    for overlap_set in meetings(cluster):
-        yield from pairs_to_judge(overlap_set, nodes, classifier.rank, classifier.owner)
+    for overlap_set in overlap_sets(cluster):
+        yield from pairs_to_classify(overlap_set, nodes, classifier.rank, classifier.owner)
 
 
 def _bounded(pairs: Iterator[Overlap]) -> Iterator[Overlap]:
@@ -165,14 +165,14 @@ def _bounded(pairs: Iterator[Overlap]) -> Iterator[Overlap]:
         raise TooManyOverlaps(message)
 
 
-def _causes(classified: Iterable[Pair]) -> list[Cause]:
+def _group_by_cause(classified: Iterable[Pair]) -> list[Cause]:
     """Group pairs by the connected components of their roots, in order of first appearance.
 
     A separated pair never merges components that have conflicts. It joins the component of one of
     its roots.
     """
     conflicts = [pair for pair in classified if isinstance(pair, Conflict)]
-    apart = [pair for pair in classified if isinstance(pair, Apart)]
+    apart = [pair for pair in classified if isinstance(pair, Separated)]
     edges = [(conflict.first.root, conflict.second.root) for conflict in conflicts]
     conflicting = {root for edge in edges for root in edge}
     edges += [
@@ -186,15 +186,15 @@ def _causes(classified: Iterable[Pair]) -> list[Cause]:
 
     components = nx.connected_components(nx.from_edgelist(dict.fromkeys(edges)))
     component_of = {root: index for index, roots in enumerate(components) for root in roots}
-    grouped: dict[int, tuple[list[Conflict], list[Apart]]] = {}
-    for one in conflicts:
-        grouped.setdefault(component_of[one.first.root], ([], []))[0].append(one)
-    for other in apart:
-        root = other.first.root if other.first.root in component_of else other.second.root
-        grouped.setdefault(component_of[root], ([], []))[1].append(other)
+    grouped: dict[int, tuple[list[Conflict], list[Separated]]] = {}
+    for conflict in conflicts:
+        grouped.setdefault(component_of[conflict.first.root], ([], []))[0].append(conflict)
+    for pair in apart:
+        root = pair.first.root if pair.first.root in component_of else pair.second.root
+        grouped.setdefault(component_of[root], ([], []))[1].append(pair)
     return [_cause(*pairs) for pairs in grouped.values()]
 
 
-def _cause(conflicts: list[Conflict], apart: list[Apart]) -> Cause:
+def _cause(conflicts: list[Conflict], apart: list[Separated]) -> Cause:
     names = {name for pair in conflicts or apart for name in pair.resources}
     return Cause(tuple(sorted(names, key=fold)), tuple(conflicts), tuple(apart))

@@ -16,9 +16,9 @@ from clusckpt_spec.formats.cluster import Cluster, Resource
 Entries = list[CheckpointedRoot]
 
 
-def perhaps_one_container(cluster: Cluster) -> Iterator[Overlap]:
+def possibly_same_containers(cluster: Cluster) -> Iterator[Overlap]:
     """Yield pairs of containers of two resources that differ only in an omitted provider."""
-    for without, named in _alike(cluster):
+    for without, named in _group_by_type_and_key(cluster):
         for entry in without:
             for other in named:
                 if other.resource != entry.resource and other.root != entry.root:
@@ -38,18 +38,18 @@ def container_parts(root: Root) -> tuple[str, str, str]:
     return kind, provider, key
 
 
-def _alike(cluster: Cluster) -> Iterator[tuple[Entries, Entries]]:
+def _group_by_type_and_key(cluster: Cluster) -> Iterator[tuple[Entries, Entries]]:
     """Yield the containers of each type and key name, as (without provider, with provider)."""
     alike: dict[tuple[str, str], tuple[Entries, Entries]] = {}
     for resource in cluster.resources:
-        for entry, names_provider in _each_once(resource):
+        for entry, names_provider in _distinct_containers(resource):
             kind, _, key = container_parts(entry.root)
             without, named = alike.setdefault((kind, key), ([], []))
             (named if names_provider else without).append(entry)
     yield from alike.values()
 
 
-def _each_once(resource: Resource) -> Iterator[tuple[CheckpointedRoot, bool]]:
+def _distinct_containers(resource: Resource) -> Iterator[tuple[CheckpointedRoot, bool]]:
     """Yield each distinct pair of a container and whether its name includes the provider."""
     seen: set[tuple[Root, bool]] = set()
     for given in resource.crypto_checkpoints:

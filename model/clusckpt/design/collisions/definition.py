@@ -5,7 +5,7 @@ both cover k, and both can be hosted by n. The collision theorem is about this r
 """
 
 from clusckpt.core.names import fold
-from clusckpt.design.collisions.hosts import needs_of_resources
+from clusckpt.design.collisions.hosts import dependency_closures
 from clusckpt.design.collisions.roots import Root, roots_of
 from clusckpt_spec.formats.cluster import Cluster, Platform, Resource
 
@@ -21,14 +21,17 @@ def can_be_hosted(cluster: Cluster, resource: Resource, node: str) -> bool:
     The group's current owner only has to be a possible owner of the resource and its dependencies.
     """
     group = fold(resource.group)
-    owned = any(fold(other.name) == group and _is(other.owner, node) for other in cluster.groups)
+    owned = any(
+        fold(other.name) == group and _same_node(other.owner, node) for other in cluster.groups
+    )
     members = [resource for resource in cluster.resources if fold(resource.group) == group]
-    needs = needs_of_resources(cluster)[fold(resource.name)]
+    needs = dependency_closures(cluster)[fold(resource.name)]
     needed = (
         [resource for resource in members if fold(resource.name) in needs] if owned else members
     )
     return all(
-        any(_is(owner, node) for owner in resource.possible_owners or ()) for resource in needed
+        any(_same_node(owner, node) for owner in resource.possible_owners or ())
+        for resource in needed
     )
 
 
@@ -43,5 +46,5 @@ def conflict(cluster: Cluster, r: Resource, q: Resource, key: Root, node: str) -
     )
 
 
-def _is(owner: str | None, node: str) -> bool:
+def _same_node(owner: str | None, node: str) -> bool:
     return owner is not None and fold(owner) == fold(node)

@@ -54,7 +54,7 @@ class Failure:
     live: tuple[LiveConflict, ...]
 
 
-class Failures:
+class FailureSimulator:
     """Computes the effect of node failures on a given set of conflicts."""
 
     def __init__(self, cluster: Cluster, conflicts: Iterable[Conflict]) -> None:
@@ -76,7 +76,7 @@ class Failures:
     def after(self, failed: Iterable[str]) -> Failure:
         """Return the result of a failure of these nodes. Names are case-insensitive."""
         down = {fold(node) for node in failed}
-        locations = {fold(group.name): self._places(group, down) for group in self._groups}
+        locations = {fold(group.name): self._nodes_after(group, down) for group in self._groups}
         return Failure(
             failed=tuple(node for folded, node in self._nodes.items() if folded in down),
             moved=tuple(
@@ -84,10 +84,14 @@ class Failures:
                 for group in self._groups
                 if fold(group.owner or "") in down
             ),
-            live=tuple(live for conflict in self._conflicts for live in _live(conflict, locations)),
+            live=tuple(
+                live
+                for conflict in self._conflicts
+                for live in _live_conflicts(conflict, locations)
+            ),
         )
 
-    def _places(self, group: Group, down: set[Folded]) -> tuple[str, ...]:
+    def _nodes_after(self, group: Group, down: set[Folded]) -> tuple[str, ...]:
         """Return the current owner of a group if it is up, otherwise the possible targets."""
         owner = fold(group.owner or "")
         if owner not in down:
@@ -100,7 +104,7 @@ class Failures:
         return tuple(preferred[:1] or available.values())
 
 
-def _live(
+def _live_conflicts(
     conflict: Conflict, locations: Mapping[Folded, tuple[str, ...]]
 ) -> Iterator[LiveConflict]:
     groups = fold(conflict.first.group), fold(conflict.second.group)

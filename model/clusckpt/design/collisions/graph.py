@@ -125,11 +125,11 @@ def checkpoint_graph(entries: Iterable[CheckpointedRoot]) -> CollisionGraph:
             roots.append(entry.root)
         if not graph.has_edge(resource, entry.root):
             graph.add_edge(resource, entry.root, relation=Relation.CHECKPOINTS, entry=entry)
-    graph.add_edges_from(_nearest_above(roots), relation=Relation.LIES_UNDER)
+    graph.add_edges_from(_parent_edges(roots), relation=Relation.LIES_UNDER)
     return graph
 
 
-def _nearest_above(roots: Iterable[Root]) -> Iterator[tuple[Root, Root]]:
+def _parent_edges(roots: Iterable[Root]) -> Iterator[tuple[Root, Root]]:
     """Yield each registry root with its nearest ancestor root. Containers do not nest."""
     keys = [root for root in roots if root.kind is CheckpointKind.REGISTRY]
     tree = PrefixTree(root.folded for root in keys)

@@ -18,7 +18,7 @@ from clusckpt_spec.formats import cluster as written
 from clusckpt_spec.formats.cluster import Cluster
 
 
-def needs_of_resources(cluster: Cluster) -> Mapping[Folded, frozenset[Folded]]:
+def dependency_closures(cluster: Cluster) -> Mapping[Folded, frozenset[Folded]]:
     """Map each resource to itself and its transitive dependencies (MsCS/resource-dependencies)."""
     direct = {
         fold(resource.name): [*map(fold, resource.dependencies)] for resource in cluster.resources
@@ -65,11 +65,11 @@ class Hosts:
         return self.at_most is None or node in self.at_most
 
 
-def both(first: Hosts, second: Hosts) -> Hosts:
+def common_hosts(first: Hosts, second: Hosts) -> Hosts:
     """Return the intersection of two sets of hosts.
 
     >>> n1, n2 = (Hosts(nodes, nodes) for nodes in (frozenset({"N1"}), frozenset({"N2"})))
-    >>> both(n1, n2).nowhere, both(n1, Hosts(NO_NODES, None)).nowhere
+    >>> common_hosts(n1, n2).nowhere, common_hosts(n1, Hosts(NO_NODES, None)).nowhere
     (True, False)
     """
     bounds = [hosts.at_most for hosts in (first, second) if hosts.at_most is not None]
@@ -95,13 +95,13 @@ def hosts_of_groups(cluster: written.Cluster) -> Mapping[Folded, Hosts]:
 def hosts_of_resources(cluster: written.Cluster) -> Mapping[Folded, Hosts]:
     """Map each resource to the nodes that can host it."""
     alone = {fold(resource.name): possible_owners(resource) for resource in cluster.resources}
-    needs = needs_of_resources(cluster)
+    needs = dependency_closures(cluster)
     groups, owners = hosts_of_groups(cluster), owners_of_groups(cluster)
     return {
-        fold(resource.name): _hosts(
+        fold(resource.name): _resource_hosts(
             groups[fold(resource.group)],
             owners.get(fold(resource.group)),
-            reduce(both, (alone[needed] for needed in needs[fold(resource.name)])),
+            reduce(common_hosts, (alone[needed] for needed in needs[fold(resource.name)])),
         )
         for resource in cluster.resources
     }
@@ -111,10 +111,10 @@ def _hosts_of_groups(members: Iterable[tuple[Folded, Hosts]]) -> dict[Folded, Ho
     groups: dict[Folded, list[Hosts]] = {}
     for group, hosts in members:
         groups.setdefault(group, []).append(hosts)
-    return {group: reduce(both, hosts) for group, hosts in groups.items()}
+    return {group: reduce(common_hosts, hosts) for group, hosts in groups.items()}
 
 
-def _hosts(group: Hosts, owner: Folded | None, own: Hosts) -> Hosts:
+def _resource_hosts(group: Hosts, owner: Folded | None, own: Hosts) -> Hosts:
     """Combine the hosts of a group with its current owner, if `own` allows that node."""
     if owner is None:
         return Hosts(NO_NODES, own.at_most) if group.nowhere else group

@@ -30,19 +30,19 @@ from clusckpt_spec.formats.cluster import Cluster, Platform
 Overlap = tuple[CheckpointedRoot, CheckpointedRoot]
 """Roots of two different resources; the first equals the second or is its ancestor."""
 
-_ROOT_WITH_NAMES = fold("System\\ControlSet")
+_ALIASED_PREFIX = fold("System\\ControlSet")
 """Outside the 32-bit view, only keys with this prefix have an alias (see `registry.canonical`)."""
 
 
 @dataclass(frozen=True, slots=True)
-class Meeting:
+class OverlapSet:
     """The checkpoints of one root (`lowers`) and of the same root or one ancestor (`uppers`)."""
 
     uppers: tuple[CheckpointedRoot, ...]
     lowers: tuple[CheckpointedRoot, ...]
 
     @property
-    def one_root(self) -> bool:
+    def same_root(self) -> bool:
         """Whether both sides are the same root."""
         return self.uppers is self.lowers
 
@@ -50,17 +50,19 @@ class Meeting:
     def size(self) -> int:
         """An upper bound on the number of pairs."""
         count = len(self.lowers)
-        return count * (count - 1) // 2 if self.one_root else count * len(self.uppers)
+        return count * (count - 1) // 2 if self.same_root else count * len(self.uppers)
 
     def overlaps(self) -> Iterator[Overlap]:
         """Yield every (upper, lower) pair that belongs to two different resources."""
-        pairs = combinations(self.lowers, 2) if self.one_root else product(self.uppers, self.lowers)
+        pairs = (
+            combinations(self.lowers, 2) if self.same_root else product(self.uppers, self.lowers)
+        )
         return ((upper, lower) for upper, lower in pairs if upper.resource != lower.resource)
 
 
-def meetings(cluster: Cluster) -> Iterator[Meeting]:
+def overlap_sets(cluster: Cluster) -> Iterator[OverlapSet]:
     """Yield an `OverlapSet` for each shared root and for each pair of nested roots."""
-    shared = _crowded(cluster)
+    shared = _shared_roots(cluster)
     if not shared:
         return
     import networkx as nx  # noqa: PLC0415 - slow to import, and many designs share no key
@@ -69,7 +71,7 @@ def meetings(cluster: Cluster) -> Iterator[Meeting]:
         checkpointed_root(cluster.resources[index], entry, cluster.platform)
         for index in sorted(set().union(*shared.values()))
         for entry in entries_of(cluster.resources[index])
-        if compared_root(entry, cluster.platform) in shared
+        if comparison_key(entry, cluster.platform) in shared
     )
     holders = {
         root: tuple(
@@ -80,20 +82,20 @@ def meetings(cluster: Cluster) -> Iterator[Meeting]:
     }
     for root, lowers in holders.items():
         if len(lowers) > 1:
-            yield Meeting(lowers, lowers)
+            yield OverlapSet(lowers, lowers)
         # The only edges that leave a root are those to the root above it.
         for _, above in nx.dfs_edges(graph, root):
-            yield Meeting(holders[cast("Root", above)], lowers)
+            yield OverlapSet(holders[cast("Root", above)], lowers)
 
 
-def compared_root(entry: Entry, platform: Platform = "x64") -> str:
+def comparison_key(entry: Entry, platform: Platform = "x64") -> str:
     r"""Return a string that is equal for two checkpoints exactly if their canonical roots are.
 
     Raises:
         InvalidPath: the key path is invalid.
 
     >>> from clusckpt_spec.formats.cluster import RegistryCheckpoint
-    >>> compared_root(RegistryCheckpoint(r"software\x", view="32"))
+    >>> comparison_key(RegistryCheckpoint(r"software\x", view="32"))
     'SOFTWARE\\WOW6432NODE\\X'
     """
     if isinstance(entry, str):
@@ -101,18 +103,18 @@ def compared_root(entry: Entry, platform: Platform = "x64") -> str:
     folded = fold(entry.key)
     plain = SEPARATOR + folded + SEPARATOR
     ordinary = SEPARATOR * 2 not in plain and "\0" not in folded
-    if entry.view != "32" and ordinary and not folded.startswith(_ROOT_WITH_NAMES):
+    if entry.view != "32" and ordinary and not folded.startswith(_ALIASED_PREFIX):
         return folded
     return join_path(fold_path(canonical(parse_path(entry.key), entry.view, platform=platform)))
 
 
-def _crowded(cluster: Cluster) -> dict[str, set[int]]:
+def _shared_roots(cluster: Cluster) -> dict[str, set[int]]:
     """Map each root that may overlap another resource's root to the indexes of its resources."""
     first: dict[str, int] = {}
     shared: dict[str, set[int]] = {}
     for index, resource in enumerate(cluster.resources):
         for entry in entries_of(resource):
-            compared = compared_root(entry, cluster.platform)
+            compared = comparison_key(entry, cluster.platform)
             before = first.setdefault(compared, index)
             if before != index:
                 shared.setdefault(compared, {before}).add(index)
@@ -142,10 +144,10 @@ def _nested(roots: Collection[str]) -> Iterator[tuple[str, str]]:
                     yield root, above
 
 
-MOST_PAIRS = 5_000
+MAX_PAIRS = 5_000
 """The largest overlap set whose pairs are all classified: about 100 resources on one root."""
 
-SOMEWHERE_ELSE = Folded("")
+UNLISTED_NODE = Folded("")
 """A node missing from the design, which could host resources whose possible owners are unknown."""
 
 Rank = Callable[[CheckpointedRoot, Folded], int | None]
@@ -155,44 +157,44 @@ Owner = Callable[[CheckpointedRoot], Folded | None]
 """Returns the current owner of a resource, if known."""
 
 
-def pairs_to_judge(
-    overlap_set: Meeting, nodes: Iterable[Folded], rank: Rank, owner: Owner
+def pairs_to_classify(
+    overlap_set: OverlapSet, nodes: Iterable[Folded], rank: Rank, owner: Owner
 ) -> Iterator[Overlap]:
     """Yield all pairs of a small overlap set, or a sufficient subset per node of a large one."""
-    if overlap_set.size <= MOST_PAIRS:
+    if overlap_set.size <= MAX_PAIRS:
         yield from overlap_set.overlaps()
         return
     yielded: set[tuple[str, str]] = set()
-    by_owner = list(_by_owner(overlap_set, owner))
-    for node in (*nodes, SOMEWHERE_ELSE):
+    by_owner = list(_split_by_owner(overlap_set, owner))
+    for node in (*nodes, UNLISTED_NODE):
         # Two resources with the same owner can meet after one failure; others may need two.
-        together = (islice(_each_with_one(part, node, rank), 1) for part in by_owner)
-        for upper, lower in chain(_each_with_one(overlap_set, node, rank), *together):
+        together = (islice(_pair_with_nearest(part, node, rank), 1) for part in by_owner)
+        for upper, lower in chain(_pair_with_nearest(overlap_set, node, rank), *together):
             pair = upper.resource, lower.resource
-            if pair not in yielded and not (overlap_set.one_root and pair[::-1] in yielded):
+            if pair not in yielded and not (overlap_set.same_root and pair[::-1] in yielded):
                 yielded.add(pair)
                 yield upper, lower
 
 
-def _by_owner(overlap_set: Meeting, owner: Owner) -> Iterator[Meeting]:
+def _split_by_owner(overlap_set: OverlapSet, owner: Owner) -> Iterator[OverlapSet]:
     """Yield, for each node, the part of an overlap set that the node currently owns."""
     for node in dict.fromkeys(filter(None, map(owner, overlap_set.lowers))):
         uppers, lowers = (
             tuple(entry for entry in side if owner(entry) == node)
             for side in (overlap_set.uppers, overlap_set.lowers)
         )
-        yield Meeting(lowers if overlap_set.one_root else uppers, lowers)
+        yield OverlapSet(lowers if overlap_set.same_root else uppers, lowers)
 
 
-def _each_with_one(overlap_set: Meeting, node: Folded, rank: Rank) -> Iterator[Overlap]:
+def _pair_with_nearest(overlap_set: OverlapSet, node: Folded, rank: Rank) -> Iterator[Overlap]:
     """Pair each resource that can run on a node with the best-ranked other resource."""
     uppers, lowers = (
         _by_rank(side, node, rank) for side in (overlap_set.uppers, overlap_set.lowers)
     )
     for lower in lowers:
-        yield from ((upper, lower) for upper in _another(uppers, lower))
-    for upper in () if overlap_set.one_root else uppers:
-        yield from ((upper, lower) for lower in _another(lowers, upper))
+        yield from ((upper, lower) for upper in _first_other(uppers, lower))
+    for upper in () if overlap_set.same_root else uppers:
+        yield from ((upper, lower) for lower in _first_other(lowers, upper))
 
 
 def _by_rank(
@@ -202,6 +204,6 @@ def _by_rank(
     return [entry for _, entry in sorted(ranked, key=lambda pair: pair[0])]
 
 
-def _another(entries: list[CheckpointedRoot], own: CheckpointedRoot) -> list[CheckpointedRoot]:
+def _first_other(entries: list[CheckpointedRoot], own: CheckpointedRoot) -> list[CheckpointedRoot]:
     """Return the first entry of a different resource, if any. No resource appears twice."""
     return [entry for entry in entries[:2] if entry.resource != own.resource][:1]

@@ -11,7 +11,7 @@ from itertools import islice
 from clusckpt.core.names import Folded, fold
 from clusckpt.design.collisions.hosts import (
     Hosts,
-    both,
+    common_hosts,
     hosts_of_groups,
     hosts_of_resources,
     owners_of_groups,
@@ -42,7 +42,7 @@ class Pair:
         return self.first.resource, self.second.resource
 
     @property
-    def place(self) -> tuple[Folded, Folded, Root, Root]:
+    def sort_key(self) -> tuple[Folded, Folded, Root, Root]:
         """The key that orders pairs by resources, then by roots."""
         first, second = self.first, self.second
         return fold(first.resource), fold(second.resource), first.root, second.root
@@ -68,11 +68,11 @@ class Undecided(Pair):
 
 
 @dataclass(frozen=True, slots=True)
-class Apart(Pair):
+class Separated(Pair):
     """Two resources that cover the same key but have no common host."""
 
 
-MOST_NAMED = 4
+MAX_NAMES = 4
 """The maximum number of resources named in a reason."""
 
 PROVIDER_LEFT_OUT = (
@@ -81,7 +81,7 @@ PROVIDER_LEFT_OUT = (
 )
 
 
-class Judge:
+class PairClassifier:
     """Classifies the pairs of one design, and caches their common hosts."""
 
     def __init__(self, cluster: Cluster) -> None:
@@ -92,18 +92,18 @@ class Judge:
         self._nodes = cluster.nodes
         hosts = hosts_of_resources(cluster)
         self._hosts = {resource.name: hosts[fold(resource.name)] for resource in cluster.resources}
-        self._place = {name: index for index, name in enumerate(sorted(self._hosts, key=fold))}
+        self._order = {name: index for index, name in enumerate(sorted(self._hosts, key=fold))}
         self._group = {resource.name: fold(resource.group) for resource in cluster.resources}
         self._groups = hosts_of_groups(cluster)
-        self._owned = owners_of_groups(cluster)
-        self._silent: dict[Folded, list[str]] = {}
-        self._unsaid = frozenset(
+        self._owners = owners_of_groups(cluster)
+        self._unknown_by_group: dict[Folded, list[str]] = {}
+        self._unknown_owners = frozenset(
             resource.name
             for resource in cluster.resources
             if possible_owners(resource).at_most is None
         )
-        for name in sorted(self._unsaid, key=fold):
-            self._silent.setdefault(self._group[name], []).append(name)
+        for name in sorted(self._unknown_owners, key=fold):
+            self._unknown_by_group.setdefault(self._group[name], []).append(name)
         self._shared: dict[tuple[Hosts, Hosts], Hosts] = {}
         self._spelled: dict[frozenset[Folded], tuple[str, ...]] = {}
 
@@ -122,35 +122,35 @@ class Judge:
 
     def owner(self, entry: CheckpointedRoot) -> Folded | None:
         """Return the current owner of the resource's group, if known."""
-        return self._owned.get(self._group[entry.resource])
+        return self._owners.get(self._group[entry.resource])
 
-    def overlapping(self, overlap: Overlap) -> Pair:
+    def classify(self, overlap: Overlap) -> Pair:
         """Classify two roots that are known to overlap."""
-        first, second = self._by_name(overlap)
+        first, second = self._order_by_name(overlap)
         hosts = self._hosts_of_both(first, second)
         if hosts.at_least:
             different = self._group[first.resource] != self._group[second.resource]
             return Conflict(first, second, self._spelled_nodes(hosts.at_least), different)
         if hosts.nowhere:
-            return Apart(first, second)
-        return Undecided(first, second, self._not_known(first, second))
+            return Separated(first, second)
+        return Undecided(first, second, self._undecided_reason(first, second))
 
-    def perhaps_one(self, pairs: Iterable[Overlap], reason: str) -> Iterator[Undecided]:
+    def undecided_pairs(self, pairs: Iterable[Overlap], reason: str) -> Iterator[Undecided]:
         """Yield an `Undecided` for each pair of possibly equal roots that may share a node."""
         for pair in pairs:
-            first, second = self._by_name(pair)
+            first, second = self._order_by_name(pair)
             if not self._hosts_of_both(first, second).nowhere:
                 yield Undecided(first, second, reason)
 
-    def _by_name(self, pair: Overlap) -> Overlap:
+    def _order_by_name(self, pair: Overlap) -> Overlap:
         left, right = pair
-        in_order = self._place[left.resource] < self._place[right.resource]
+        in_order = self._order[left.resource] < self._order[right.resource]
         return (left, right) if in_order else (right, left)
 
     def _hosts_of_both(self, first: CheckpointedRoot, second: CheckpointedRoot) -> Hosts:
         pair = self._hosts[first.resource], self._hosts[second.resource]
         if pair not in self._shared:
-            self._shared[pair] = both(*pair)
+            self._shared[pair] = common_hosts(*pair)
         return self._shared[pair]
 
     def _spelled_nodes(self, known: frozenset[Folded]) -> tuple[str, ...]:
@@ -158,19 +158,21 @@ class Judge:
             self._spelled[known] = tuple(node for node in self._nodes if fold(node) in known)
         return self._spelled[known]
 
-    def _not_known(self, first: CheckpointedRoot, second: CheckpointedRoot) -> str:
+    def _undecided_reason(self, first: CheckpointedRoot, second: CheckpointedRoot) -> str:
         """Describe which possible owners, in either group, are missing from the design."""
         groups = {self._group[entry.resource]: entry.group for entry in (first, second)}
         for group, name in groups.items():
-            if self._groups[group].nowhere and group not in self._owned:
+            if self._groups[group].nowhere and group not in self._owners:
                 return (
                     f"no node is a possible owner of every resource in the group {quoted(name)}, "
                     "and its current owner is unknown"
                 )
-        pair = [one.resource for one in (first, second) if one.resource in self._unsaid]
-        unknown = [self._silent.get(group, []) for group in groups]
+        pair = [
+            entry.resource for entry in (first, second) if entry.resource in self._unknown_owners
+        ]
+        unknown = [self._unknown_by_group.get(group, []) for group in groups]
         others = (name for names in unknown for name in names if name not in pair)
-        named = [*pair, *islice(others, MOST_NAMED - len(pair))]
+        named = [*pair, *islice(others, MAX_NAMES - len(pair))]
         shown = ", ".join(map(quoted, named))
         left_out = sum(map(len, unknown)) - len(named)
         more = f" and {left_out} more" if left_out else ""

@@ -17,7 +17,7 @@ from clusckpt.core.steps import step
 from clusckpt.design.collisions.pairs import Conflict
 from clusckpt.design.collisions.witness_schedule import (
     Effect,
-    Seen,
+    Snapshot,
     effects,
     observation,
     schedule,
@@ -88,7 +88,7 @@ def find_witness(
     Raises:
         ModelBug: the schedule cannot run, or does not end in data loss.
     """
-    cluster = _concerned(cluster, conflict)
+    cluster = _involved_groups_only(cluster, conflict)
     roles = cast(cluster, conflict)
     header = opening(cluster, roles)
     state, replaced_at = initial_state(header), 0
@@ -102,7 +102,7 @@ def find_witness(
             changed = effects(*history[-2:])
             watched = observation(state, roles)
             steps.append(WitnessStep(len(steps) + 1, event, Status.ERROR_SUCCESS, changed, watched))
-    recaptured = _recaptured(roles, rules)
+    recaptured = _restore_is_recaptured(roles, rules)
     _check_loss(history, replaced_at, roles, recaptured=recaptured)
     return Witness(
         header=header,
@@ -112,11 +112,11 @@ def find_witness(
         replacing=roles.replacing.resource,
         node=roles.node,
         key=roles.key.text,
-        story=_story(roles, replaced_at, stored_at=len(steps) if recaptured else None),
+        story=_describe_loss(roles, replaced_at, stored_at=len(steps) if recaptured else None),
     )
 
 
-def _concerned(cluster: Cluster, conflict: Conflict) -> Cluster:
+def _involved_groups_only(cluster: Cluster, conflict: Conflict) -> Cluster:
     """Return the design with only the groups of the conflict, to keep the witness short and fast.
 
     Groups affect each other only through shared roots.
@@ -135,14 +135,14 @@ def _run(
     state: ClusterState, event: AnyEvent, rules: Rulebook
 ) -> Iterator[tuple[AnyEvent, ClusterState]]:
     """Yield an event and the state after it, then a wait if a delayed capture is pending (A1)."""
-    after = _after(state, event, rules)
+    after = _successful_state(state, event, rules)
     yield event, after
     wait = CaptureDelayPasses()
-    if (captured := _after(after, wait, rules)) != after:
+    if (captured := _successful_state(after, wait, rules)) != after:
         yield wait, captured
 
 
-def _after(state: ClusterState, event: AnyEvent, rules: Rulebook) -> ClusterState:
+def _successful_state(state: ClusterState, event: AnyEvent, rules: Rulebook) -> ClusterState:
     """Return the single state in which the event has succeeded."""
     states = {
         outcome.state
@@ -155,13 +155,13 @@ def _after(state: ClusterState, event: AnyEvent, rules: Rulebook) -> ClusterStat
     return states.pop()
 
 
-def _recaptured(roles: Roles, rules: Rulebook) -> bool:
+def _restore_is_recaptured(roles: Roles, rules: Rulebook) -> bool:
     """Return whether the overwritten resource captures the restored data as its own (A24)."""
     registry = roles.key.root.kind is CheckpointKind.REGISTRY
     return registry and rules.reading.restore_triggers_capture
 
 
-def _check_loss(history: list[Seen], loss_step: int, roles: Roles, *, recaptured: bool) -> None:
+def _check_loss(history: list[Snapshot], loss_step: int, roles: Roles, *, recaptured: bool) -> None:
     """Raise `ModelBug` unless the given step loses data as the collision theorem predicts."""
     registry = roles.key.root.kind is CheckpointKind.REGISTRY
     location = (Part.REGISTRY if registry else Part.CONTAINER), roles.node
@@ -187,7 +187,7 @@ def _check_loss(history: list[Seen], loss_step: int, roles: Roles, *, recaptured
             raise ModelBug(message)
 
 
-def _story(roles: Roles, loss_step: int, stored_at: int | None) -> str:
+def _describe_loss(roles: Roles, loss_step: int, stored_at: int | None) -> str:
     replaced, replacing = roles.replaced.resource, roles.replacing.resource
     sentence = (
         f"at step {loss_step}, restoring {roles.replacing.text} for {replacing} on {roles.node} "

@@ -15,7 +15,7 @@ from clusckpt.core.registry import EMPTY_KEY, RegistryKey, find
 from clusckpt.core.rules import Part
 from clusckpt.core.state import CheckpointKind, ClusterState, Container, Copy
 from clusckpt.design.collisions.roots import CheckpointedRoot
-from clusckpt.design.collisions.witness_setup import VALUE, Roles, keys_of, left_by
+from clusckpt.design.collisions.witness_setup import MARKER_VALUE, Roles, keys_of, left_by
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.api.states import state_label
 from clusckpt_spec.formats.events import (
@@ -29,7 +29,7 @@ from clusckpt_spec.formats.events import (
 )
 from clusckpt_spec.formats.trace import Observation, ObservedKey, ObservedTree
 
-MOST_EVENTS = 8
+MAX_EVENTS = 8
 """The collision theorem's bound on the length of a witness."""
 
 
@@ -38,7 +38,7 @@ def schedule(roles: Roles) -> tuple[AnyEvent, ...]:
     crypto = roles.key.root.kind is CheckpointKind.CRYPTO
     if roles.elsewhere is not None:
         return tuple(_across_nodes(roles, roles.elsewhere, with_writes=not crypto))
-    return tuple(_keys_in_turn(roles) if crypto else _writes_in_turn(roles))
+    return tuple(_containers_in_turn(roles) if crypto else _writes_in_turn(roles))
 
 
 def _across_nodes(roles: Roles, other_node: str, *, with_writes: bool) -> Iterator[AnyEvent]:
@@ -63,7 +63,7 @@ def _writes_in_turn(roles: Roles) -> Iterator[AnyEvent]:
     yield OnlineClusterResource(roles.replacing.resource)
 
 
-def _keys_in_turn(roles: Roles) -> Iterator[AnyEvent]:
+def _containers_in_turn(roles: Roles) -> Iterator[AnyEvent]:
     """Generate and capture the overwritten resource's own keys, then bring both online."""
     name, given = roles.replaced.resource, roles.replaced.given
     yield CryptGenKey(roles.node, given, keys_of(roles.replaced))
@@ -74,10 +74,10 @@ def _keys_in_turn(roles: Roles) -> Iterator[AnyEvent]:
 
 
 def _write(roles: Roles, writer: CheckpointedRoot, node: str) -> AnyEvent:
-    return RegSetValueEx(node, roles.key.text, VALUE, left_by(writer))
+    return RegSetValueEx(node, roles.key.text, MARKER_VALUE, left_by(writer))
 
 
-Seen = dict[tuple[Part, str], str | None]
+Snapshot = dict[tuple[Part, str], str | None]
 """Observed values by state part and subject (node, resource or group); None means absent."""
 
 
@@ -91,10 +91,10 @@ class Effect:
     after: str | None
 
 
-def seen(state: ClusterState, roles: Roles) -> Seen:
+def seen(state: ClusterState, roles: Roles) -> Snapshot:
     """Return the values that the witness observes in a state."""
     entries = roles.replaced, roles.replacing
-    values: Seen = {}
+    values: Snapshot = {}
     for entry in entries:
         values[Part.OWNER, entry.group] = state.nodes[state.groups[fold(entry.group)].owner].name
     for entry in entries:
@@ -103,17 +103,17 @@ def seen(state: ClusterState, roles: Roles) -> Seen:
         )
     for node in roles.nodes:
         if roles.key.root.kind is CheckpointKind.REGISTRY:
-            values[Part.REGISTRY, node] = _value_of(_key(state, roles, node))
+            values[Part.REGISTRY, node] = _value_of(_contested_key(state, roles, node))
         else:
             container = state.nodes[fold(node)].containers.get(container_id(roles.key.given))
             values[Part.CONTAINER, node] = None if container is None else container.keys
     for entry in entries:
         copy = state.copies.get((fold(entry.resource), entry.checkpoint))
-        values[Part.COPY, entry.resource] = _in_copy(copy, entry, roles.key)
+        values[Part.COPY, entry.resource] = _value_in_copy(copy, entry, roles.key)
     return values
 
 
-def effects(before: Seen, after: Seen) -> tuple[Effect, ...]:
+def effects(before: Snapshot, after: Snapshot) -> tuple[Effect, ...]:
     """Return the differences between two snapshots."""
     return tuple(
         Effect(part, subject, before[part, subject], now)
@@ -126,7 +126,7 @@ def observation(state: ClusterState, roles: Roles) -> Observation:
     """Return the observed values in the format of a trace."""
     values = seen(state, roles)
     registry: dict[str, ObservedTree] = {
-        node: {roles.key.text: _observed(_key(state, roles, node), value)}
+        node: {roles.key.text: _observed_key(_contested_key(state, roles, node), value)}
         for (part, node), value in values.items()
         if part is Part.REGISTRY
     }
@@ -140,32 +140,34 @@ def observation(state: ClusterState, roles: Roles) -> Observation:
             if part is Part.CONTAINER
         },
         stored={
-            entry.resource: {entry.given: _stored(state, roles, entry)}
+            entry.resource: {entry.given: _observed_copy(state, roles, entry)}
             for entry in (roles.replaced, roles.replacing)
             if entry.root.kind is CheckpointKind.REGISTRY
         },
     )
 
 
-def _stored(state: ClusterState, roles: Roles, entry: CheckpointedRoot) -> ObservedTree | None:
+def _observed_copy(
+    state: ClusterState, roles: Roles, entry: CheckpointedRoot
+) -> ObservedTree | None:
     """Return the contested key in a stored copy, named in the view of its checkpoint."""
     copy = state.copies.get((fold(entry.resource), entry.checkpoint))
     if not isinstance(copy, RegistryKey):
         return None
     below = roles.key.path[len(entry.path) :]
     key = find(copy, below)
-    return {join_path((entry.given, *below)): _observed(key, _value_of(key))}
+    return {join_path((entry.given, *below)): _observed_key(key, _value_of(key))}
 
 
-def _observed(key: RegistryKey | None, value: str | None) -> ObservedKey:
-    return None if key is None else {VALUE: value}
+def _observed_key(key: RegistryKey | None, value: str | None) -> ObservedKey:
+    return None if key is None else {MARKER_VALUE: value}
 
 
-def _key(state: ClusterState, roles: Roles, node: str) -> RegistryKey | None:
+def _contested_key(state: ClusterState, roles: Roles, node: str) -> RegistryKey | None:
     return find(state.nodes[fold(node)].registry, roles.key.path)
 
 
-def _in_copy(copy: Copy | None, entry: CheckpointedRoot, key: CheckpointedRoot) -> str | None:
+def _value_in_copy(copy: Copy | None, entry: CheckpointedRoot, key: CheckpointedRoot) -> str | None:
     """Return the value that a stored copy holds at the contested key."""
     if copy is None or isinstance(copy, Container):
         return None if copy is None else copy.keys
@@ -174,7 +176,7 @@ def _in_copy(copy: Copy | None, entry: CheckpointedRoot, key: CheckpointedRoot) 
 
 
 def _value_of(key: RegistryKey | None) -> str | None:
-    value = None if key is None else key.values.get(fold(VALUE))
+    value = None if key is None else key.values.get(fold(MARKER_VALUE))
     if value is None:
         return None
     return value.content.decode("utf-16-le", "surrogatepass").removesuffix("\0")

@@ -9,9 +9,9 @@ from clusckpt.core.containers import container_id
 from clusckpt.core.names import fold
 from clusckpt.core.state import CheckpointKind
 from clusckpt.design.collisions.hosts import (
+    dependency_closures,
     hosts_of_groups,
     hosts_of_resources,
-    needs_of_resources,
     owners_of_groups,
 )
 from clusckpt.design.collisions.pairs import Conflict
@@ -58,7 +58,7 @@ def cast(cluster: Cluster, conflict: Conflict) -> Roles:
     if across is not None:
         return across
     replaced, replacing = conflict.first, conflict.second
-    needs = needs_of_resources(cluster)
+    needs = dependency_closures(cluster)
     if fold(replacing.resource) in needs[fold(replaced.resource)]:
         replaced, replacing = replacing, replaced
     replaced_first = fold(replaced.resource) in needs[fold(replacing.resource)]
@@ -86,7 +86,7 @@ def _owner_or_first(cluster: Cluster, entry: CheckpointedRoot, nodes: Sequence[s
     return next((node for node in nodes if fold(node) == owner), nodes[0])
 
 
-MOST_NESTED = 6
+MAX_NESTED_ROOTS = 6
 """Limit on the other roots of a resource that overlap the contested root in a witness.
 
 The model explores every order in which overlapping roots can be restored (A22), so the work doubles
@@ -94,7 +94,7 @@ with each root. The stored copies of one resource agree where they overlap, so o
 roots does not affect the contested key.
 """
 
-VALUE = "LeftBy"
+MARKER_VALUE = "LeftBy"
 """The registry value in which each resource writes its own name at the contested key."""
 
 
@@ -116,21 +116,21 @@ def opening(cluster: Cluster, roles: Roles) -> Header:
     there.
     """
     title = f"{roles.replacing.resource} overwrites the data of {roles.replaced.resource}"
-    start = _start(cluster, roles)
+    start = _initial_cluster(cluster, roles)
     header = Header("clusckpt-trace/1", start, title, "witness of a conflict (CKPT-INSTANCES)")
-    needs = needs_of_resources(start)
+    needs = dependency_closures(start)
     needed = {
         name for entry in (roles.replaced, roles.replacing) for name in needs[fold(entry.resource)]
     }
     involved = [resource for resource in start.resources if fold(resource.name) in needed]
     return msgspec.structs.replace(
         header,
-        registry=_registry(roles, involved, cluster.platform),
-        containers=_containers(roles, involved),
+        registry=_initial_registry(roles, involved, cluster.platform),
+        containers=_initial_containers(roles, involved),
     )
 
 
-def _registry(
+def _initial_registry(
     roles: Roles, resources: Iterable[Resource], platform: Platform
 ) -> dict[str, WrittenTree]:
     """Create every root, because a resource without a stored copy may not come online (A27)."""
@@ -140,14 +140,14 @@ def _registry(
     return {node: {text: {} for text in roots.values()} for node in roles.nodes if roots}
 
 
-def _containers(roles: Roles, resources: Iterable[Resource]) -> dict[str, dict[str, str]]:
+def _initial_containers(roles: Roles, resources: Iterable[Resource]) -> dict[str, dict[str, str]]:
     """Return the keys of the contested container and all other needed containers, by node."""
     others = {
         container_id(given): given
         for resource in resources
         for given in resource.crypto_checkpoints
     }
-    contested = _contested(roles) if roles.key.root.kind is CheckpointKind.CRYPTO else {}
+    contested = _contested_containers(roles) if roles.key.root.kind is CheckpointKind.CRYPTO else {}
     for given in (given for containers in contested.values() for given in containers):
         others.pop(container_id(given), None)
     uncontested = dict.fromkeys(others.values(), "keys")
@@ -155,7 +155,7 @@ def _containers(roles: Roles, resources: Iterable[Resource]) -> dict[str, dict[s
     return {node: containers for node, containers in by_node.items() if containers}
 
 
-def _contested(roles: Roles) -> dict[str, dict[str, str]]:
+def _contested_containers(roles: Roles) -> dict[str, dict[str, str]]:
     if roles.elsewhere is None:
         return {roles.node: {roles.replacing.given: keys_of(roles.replacing)}}
     return {
@@ -164,7 +164,7 @@ def _contested(roles: Roles) -> dict[str, dict[str, str]]:
     }
 
 
-def _start(cluster: Cluster, roles: Roles) -> Cluster:
+def _initial_cluster(cluster: Cluster, roles: Roles) -> Cluster:
     owners = {
         fold(roles.replacing.group): roles.elsewhere or roles.node,
         fold(roles.replaced.group): roles.node,
@@ -177,7 +177,7 @@ def _start(cluster: Cluster, roles: Roles) -> Cluster:
             for group in cluster.groups
         ),
         resources=tuple(
-            _playing(resource, entries[fold(resource.name)], cluster.platform)
+            _simplified(resource, entries[fold(resource.name)], cluster.platform)
             if fold(resource.name) in entries
             else resource
             for resource in cluster.resources
@@ -185,14 +185,14 @@ def _start(cluster: Cluster, roles: Roles) -> Cluster:
     )
 
 
-def _playing(resource: Resource, entry: CheckpointedRoot, platform: Platform) -> Resource:
+def _simplified(resource: Resource, entry: CheckpointedRoot, platform: Platform) -> Resource:
     """Return the resource without the checkpoints that would complicate the witness."""
     if entry.root.kind is CheckpointKind.CRYPTO:
-        return _with_one_name(resource, entry)
-    return _with_few_nested(resource, entry, platform)
+        return _without_aliases(resource, entry)
+    return _without_excess_nested(resource, entry, platform)
 
 
-def _with_one_name(resource: Resource, entry: CheckpointedRoot) -> Resource:
+def _without_aliases(resource: Resource, entry: CheckpointedRoot) -> Resource:
     """Drop other names for the contested container, whose copies could hold other keys."""
     kept = tuple(
         given
@@ -202,7 +202,9 @@ def _with_one_name(resource: Resource, entry: CheckpointedRoot) -> Resource:
     return msgspec.structs.replace(resource, crypto_checkpoints=kept)
 
 
-def _with_few_nested(resource: Resource, entry: CheckpointedRoot, platform: Platform) -> Resource:
+def _without_excess_nested(
+    resource: Resource, entry: CheckpointedRoot, platform: Platform
+) -> Resource:
     """Drop the resource's other overlapping roots if there are more than `MAX_NESTED_ROOTS`."""
     roots = [
         (entry, canonical_root(checkpoint_of(entry, platform)))
@@ -213,7 +215,7 @@ def _with_few_nested(resource: Resource, entry: CheckpointedRoot, platform: Plat
         for _, root in roots
         if root != entry.root and (root.covers(entry.root) or entry.root.covers(root))
     }
-    if len(nested) <= MOST_NESTED:
+    if len(nested) <= MAX_NESTED_ROOTS:
         return resource
     kept = tuple(checkpoint for checkpoint, root in roots if root not in nested)
     return msgspec.structs.replace(resource, registry_checkpoints=kept)

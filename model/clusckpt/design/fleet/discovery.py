@@ -58,7 +58,7 @@ def clusters_in(
         raise UnusableInput(str(folder), None, "no such folder", "a folder of clusters", advice)
     clusters: dict[Path, None] = {}
     for path in _matching(folder, pattern):
-        entry = _link_above(folder, path) or path
+        entry = _first_symlink(folder, path) or path
         if not any(parent in clusters for parent in entry.parents):
             clusters[entry] = None
     if results is not None:
@@ -88,7 +88,7 @@ def read_cluster(folder: Path, path: Path, task: Task) -> ClusterFiles:
     remaining_bytes = FILE_LIMIT
     paths = list(islice(_files(path), MOST_FILES + 1))
     for file in paths[:MOST_FILES]:
-        name = place_of(folder, file)
+        name = relative_name(folder, file)
         try:
             files.append(Contents(name, _read(file, remaining_bytes)))
         except UnusableInput as error:
@@ -98,13 +98,13 @@ def read_cluster(folder: Path, path: Path, task: Task) -> ClusterFiles:
     if len(paths) > MOST_FILES:
         came, allowed = "too many files", f"at most {MOST_FILES} files per cluster"
         advice = "review this cluster separately: clusckpt review FILE…"
-        refused.append(UnusableInput(place_of(folder, path), None, came, allowed, advice))
+        refused.append(UnusableInput(relative_name(folder, path), None, came, allowed, advice))
     read = [(item.path, sha256(item.raw).hexdigest()) for item in files]
     fingerprint = task.fingerprint(read, [str(error) for error in refused])
-    return ClusterFiles(place_of(folder, path), tuple(files), tuple(refused), fingerprint)
+    return ClusterFiles(relative_name(folder, path), tuple(files), tuple(refused), fingerprint)
 
 
-def place_of(folder: Path, path: Path) -> str:
+def relative_name(folder: Path, path: Path) -> str:
     """Return a path relative to the folder, with slashes and unprintable characters escaped."""
     return escaped(path.relative_to(folder).as_posix())
 
@@ -119,7 +119,7 @@ def _matching(folder: Path, pattern: str) -> list[Path]:
         return []
 
 
-def _link_above(folder: Path, path: Path) -> Path | None:
+def _first_symlink(folder: Path, path: Path) -> Path | None:
     """Return the first symbolic link between the folder and a path, if any."""
     between = reversed(path.relative_to(folder).parents[:-1])
     return next((folder / parent for parent in between if (folder / parent).is_symlink()), None)
@@ -130,14 +130,14 @@ def _files(path: Path) -> Iterator[Path]:
     pending = [path]
     while pending:
         entry = pending.pop()
-        children = _below(entry)
+        children = _children(entry)
         if children is None:
             yield entry
         else:
             pending += children
 
 
-def _below(path: Path) -> list[Path] | None:
+def _children(path: Path) -> list[Path] | None:
     """Return the entries of a folder in reverse order, or None if it is not a listable folder."""
     try:
         if path.is_symlink() or not path.is_dir():

@@ -5,7 +5,7 @@ from itertools import groupby
 from typing import Final
 
 from clusckpt.design.fleet.rows import GRADES
-from clusckpt.design.fleet.summary import SAYS, standing
+from clusckpt.design.fleet.summary import GRADE_TEXT, status_line
 from clusckpt.design.review.report import FOUND, HOLDS, NOT_DECIDED
 from clusckpt.pages.html_frame import PAGE_STYLES, rendered
 from clusckpt_spec.formats.fleet import FindingRow, FleetSummary
@@ -27,16 +27,16 @@ def fleet_page(summary: FleetSummary) -> str:
         styles=[*PAGE_STYLES, "fleet.css"],
         scripts=["fleet.js"],
         summary=summary,
-        standing=standing(summary),
+        standing=status_line(summary),
         verdict=VERDICTS[summary.status or (NOT_DECIDED if summary.alerts else HOLDS)],
-        parts=[part for part in _parts(summary) if part[2]],
+        parts=[part for part in _sections(summary) if part[2]],
         findings=_by_cluster(summary.findings),
-        says=SAYS,
+        says=GRADE_TEXT,
         grades=GRADES,
     )
 
 
-def _parts(summary: FleetSummary) -> Iterator[tuple[str, str, Sequence[object]]]:
+def _sections(summary: FleetSummary) -> Iterator[tuple[str, str, Sequence[object]]]:
     """Yield the ID, title and rows of each section of the report."""
     worst = [row for row in summary.listed if row.worst]
     left_open = [row for row in summary.listed if row.error or row.reasons]

@@ -13,7 +13,7 @@ from clusckpt.design.fleet.results import Results
 from clusckpt.files.atomic_write import replaced
 from clusckpt_spec.formats.fleet import ClusterRow, FindingRow
 
-ROWS_AT_ONCE: Final = 10_000
+BATCH_SIZE: Final = 10_000
 """The number of rows held in memory at a time."""
 
 _TYPES: Final = {int: pa.int64(), float: pa.float64(), tuple[str, ...]: pa.list_(pa.string())}
@@ -33,7 +33,7 @@ def write_parquet(folder: Path, results: Results) -> None:
 def _write(path: Path, kind: type[msgspec.Struct], rows: Iterator[msgspec.Struct]) -> None:
     columns = columns_of(kind)
     with replaced(path) as stream, ParquetWriter(stream, columns) as writer:
-        while batch := [msgspec.to_builtins(row) for row in islice(rows, ROWS_AT_ONCE)]:
+        while batch := [msgspec.to_builtins(row) for row in islice(rows, BATCH_SIZE)]:
             writer.write_table(pa.Table.from_pylist(batch, columns))
 
 

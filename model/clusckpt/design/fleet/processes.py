@@ -16,7 +16,7 @@ from multiprocessing.context import SpawnProcess
 from time import monotonic
 
 from clusckpt.design.fleet.discovery import ClusterFiles
-from clusckpt.design.fleet.rows import Reviewed, too_late, unfinished
+from clusckpt.design.fleet.rows import ClusterResult, timed_out, unfinished
 from clusckpt.design.fleet.task import Task
 from clusckpt.design.fleet.worker import review_cluster
 from clusckpt.files.errors import UnusableInput
@@ -25,7 +25,7 @@ from clusckpt_spec.system.workers import ignore_interrupts, side_by_side, uninte
 if sys.platform != "win32":
     import resource
 
-LEAST = 4 * 1024**3
+MIN_ADDRESS_SPACE = 4 * 1024**3
 """The smallest address space limit, in bytes. The largest clusters need half of it."""
 
 
@@ -37,20 +37,20 @@ def bound_memory(jobs: int) -> None:
     """
     if sys.platform != "win32":
         memory = os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
-        share = max(LEAST, memory // jobs)
+        share = max(MIN_ADDRESS_SPACE, memory // jobs)
         hard_limit = resource.getrlimit(resource.RLIMIT_AS)[1]
         # Some systems define this limit but refuse to set it.
         with suppress(OSError, ValueError):
             resource.setrlimit(resource.RLIMIT_AS, (share, hard_limit))
 
 
-LAST_WORDS_S = 5.0
+EXIT_TIMEOUT_S = 5.0
 """Seconds to wait for a process to exit after it closes its pipe."""
 
 
 def review_in_processes(
     clusters: Iterator[ClusterFiles], task: Task, jobs: int, timeout_s: float
-) -> Generator[Reviewed, None, None]:
+) -> Generator[ClusterResult, None, None]:
     """Review clusters in worker processes, and yield the results as they complete.
 
     Args:
@@ -69,23 +69,23 @@ def review_in_processes(
                 len(workers) < side_by_side(jobs) and (cluster := next(clusters, None)) is not None
             ):
                 with uninterrupted():
-                    workers.append(_started(cluster, task, jobs))
+                    workers.append(_start_worker(cluster, task, jobs))
             if not workers:
                 return
-            for worker in _heard(workers):
-                result = worker.answer()
+            for worker in _wait_for_workers(workers):
+                result = worker.receive()
                 if result is None:
-                    worker.take(worker.cluster, timeout_s)
+                    worker.assign(worker.cluster, timeout_s)
                     continue
                 if worker.lost or (cluster := next(clusters, None)) is None:
                     workers.remove(worker)
-                    worker.end()
+                    worker.stop()
                 else:
-                    worker.take(cluster, timeout_s)
+                    worker.assign(cluster, timeout_s)
                 yield result
     finally:
         for worker in workers:
-            worker.end()
+            worker.stop()
 
 
 @dataclass(slots=True, eq=False)
@@ -98,13 +98,13 @@ class _Worker:
     deadline: float = inf
     lost: bool = False
 
-    def take(self, cluster: ClusterFiles, timeout_s: float) -> None:
+    def assign(self, cluster: ClusterFiles, timeout_s: float) -> None:
         """Send a cluster. If the process has just died, `receive` detects that."""
         self.cluster, self.deadline = cluster, monotonic() + timeout_s
         with suppress(OSError):
             self.pipe.send(cluster)
 
-    def answer(self) -> Reviewed | None:
+    def receive(self) -> ClusterResult | None:
         """Return the result for the current cluster, or None for the startup message.
 
         Raises:
@@ -112,32 +112,32 @@ class _Worker:
         """
         try:
             if self.pipe.poll():
-                result: Reviewed | None = self.pipe.recv()
+                result: ClusterResult | None = self.pipe.recv()
                 return result
         except (EOFError, OSError):
-            self.process.join(LAST_WORDS_S)
+            self.process.join(EXIT_TIMEOUT_S)
             if self.deadline == inf:
-                raise _not_begun(self.process) from None
+                raise _startup_error(self.process) from None
             self.lost = True
             why = f"the worker process exited with status {self.process.exitcode}"
             return unfinished(self.cluster, why, "run the same command again")
         self.lost = True
-        return too_late(self.cluster)
+        return timed_out(self.cluster)
 
-    def end(self) -> None:
+    def stop(self) -> None:
         """Kill the process and close its pipe."""
         self.process.kill()
         self.process.join()
         self.pipe.close()
 
 
-def _not_begun(process: SpawnProcess) -> UnusableInput:
+def _startup_error(process: SpawnProcess) -> UnusableInput:
     came = f"a worker process that exited with status {process.exitcode} during startup"
     allowed, advice = "a running worker process", "see its output above, or try --jobs 1"
     return UnusableInput(sys.executable, None, came, allowed, advice)
 
 
-def _heard(workers: Sequence[_Worker]) -> list[_Worker]:
+def _wait_for_workers(workers: Sequence[_Worker]) -> list[_Worker]:
     """Wait until some workers have a message or have timed out, and return them."""
     soonest = min(worker.deadline for worker in workers)
     pipes = [worker.pipe for worker in workers]
@@ -145,17 +145,17 @@ def _heard(workers: Sequence[_Worker]) -> list[_Worker]:
     return [worker for worker in workers if worker.pipe in ready or worker.deadline <= monotonic()]
 
 
-def _started(cluster: ClusterFiles, task: Task, jobs: int) -> _Worker:
+def _start_worker(cluster: ClusterFiles, task: Task, jobs: int) -> _Worker:
     # A forked child would inherit locks without the threads that hold them.
     context = get_context("spawn")
     ours, theirs = context.Pipe()
-    process = context.Process(target=_work, args=(theirs, task, jobs), daemon=True)
+    process = context.Process(target=_worker_main, args=(theirs, task, jobs), daemon=True)
     process.start()
     theirs.close()
     return _Worker(process, ours, cluster)
 
 
-def _work(pipe: Connection, task: Task, jobs: int) -> None:
+def _worker_main(pipe: Connection, task: Task, jobs: int) -> None:
     """Review the clusters received on the pipe until it closes."""
     ignore_interrupts()
     bound_memory(jobs)

@@ -13,7 +13,7 @@ from time import monotonic
 
 import msgspec
 
-from clusckpt.design.fleet.rows import Reviewed
+from clusckpt.design.fleet.rows import ClusterResult
 from clusckpt.files.atomic_write import replaced
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.syntax import SURROGATE
@@ -26,7 +26,7 @@ SAVED_AFTER_S = 1.0
 
 _CLUSTER = msgspec.json.Decoder(ClusterRow)
 _FINDING = msgspec.json.Decoder(FindingRow)
-_LAYOUT = (
+_SETUP_STATEMENTS = (
     # Keep other writers out from the first write until the connection closes.
     "PRAGMA locking_mode = EXCLUSIVE",
     "BEGIN EXCLUSIVE",
@@ -44,21 +44,22 @@ class Results:
         """Lock the database and create any missing tables."""
         self._connection = connection
         self._saved = monotonic()
-        for statement in _LAYOUT:
+        for statement in _SETUP_STATEMENTS:
             connection.execute(statement)
 
     def fingerprints(self) -> dict[str, str]:
         """Map each cluster to the fingerprint of the inputs of its last review."""
         return dict(self._connection.execute("SELECT cluster, fingerprint FROM clusters"))
 
-    def add(self, reviewed: Reviewed) -> None:
+    def add(self, reviewed: ClusterResult) -> None:
         """Insert or replace the rows of a cluster."""
         row = reviewed.cluster
         self._remove([row.cluster])
-        values = row.cluster, row.fingerprint, _written(row)
+        values = row.cluster, row.fingerprint, _to_json(row)
         self._connection.execute("INSERT INTO clusters VALUES (?, ?, ?)", values)
         findings = (
-            (row.cluster, number, _written(one)) for number, one in enumerate(reviewed.findings)
+            (row.cluster, number, _to_json(finding))
+            for number, finding in enumerate(reviewed.findings)
         )
         self._connection.executemany("INSERT INTO findings VALUES (?, ?, ?)", findings)
         if monotonic() - self._saved > SAVED_AFTER_S:
@@ -105,7 +106,7 @@ def open_results(folder: Path) -> Iterator[Results]:
     try:
         folder.mkdir(parents=True, exist_ok=True)
     except OSError as error:
-        raise _refusal(folder, error) from error
+        raise _storage_error(folder, error) from error
     try:
         with closing(sqlite3.connect(path, timeout=1)) as connection:
             results = Results(connection)
@@ -114,10 +115,10 @@ def open_results(folder: Path) -> Iterator[Results]:
             finally:
                 results.save()
     except sqlite3.Error as error:
-        raise _refusal(path, error) from error
+        raise _storage_error(path, error) from error
 
 
-def _refusal(path: Path, error: Exception) -> UnusableInput:
+def _storage_error(path: Path, error: Exception) -> UnusableInput:
     return UnusableInput(
         str(path),
         None,
@@ -127,7 +128,7 @@ def _refusal(path: Path, error: Exception) -> UnusableInput:
     )
 
 
-def _written(row: ClusterRow | FindingRow) -> str:
+def _to_json(row: ClusterRow | FindingRow) -> str:
     """Encode a row as JSON, replacing lone surrogates, which registry names can contain."""
     text = json.dumps(msgspec.to_builtins(row), ensure_ascii=False)
     return SURROGATE.sub("\N{REPLACEMENT CHARACTER}", text)

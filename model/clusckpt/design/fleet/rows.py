@@ -14,25 +14,27 @@ from clusckpt_spec.formats.review import SEVERITIES, Advice, Finding, ReviewDocu
 GRADES: Final[tuple[Graded, ...]] = (*SEVERITIES, "advice", "note")
 """The severities followed by the advice levels, most severe first."""
 
-MOST_FINDINGS = 1_000
+MAX_FINDINGS = 1_000
 """Limit on the finding rows of one cluster, most severe first. Counts include all findings."""
 
-MOST_NAMES = 100
+MAX_NAMES = 100
 """Limit on the resources, keys and commands in a row."""
 
-MOST_REASONS = 3
+MAX_REASONS = 3
 """Limit on the reasons in a row that say why a review is inconclusive."""
 
 
 @dataclass(frozen=True, slots=True)
-class Reviewed:
+class ClusterResult:
     """The rows for one cluster. If its review failed, the cluster row holds the error."""
 
     cluster: ClusterRow
     findings: tuple[FindingRow, ...] = ()
 
 
-def rows_of(cluster: ClusterFiles, name: str, review: ReviewDocument, seconds: float) -> Reviewed:
+def rows_of(
+    cluster: ClusterFiles, name: str, review: ReviewDocument, seconds: float
+) -> ClusterResult:
     """Return the rows for a completed review.
 
     Args:
@@ -48,7 +50,7 @@ def rows_of(cluster: ClusterFiles, name: str, review: ReviewDocument, seconds: f
         format=FLEET_FORMAT,
         cluster=cluster.place,
         name=name,
-        files=review.files[:MOST_NAMES],
+        files=review.files[:MAX_NAMES],
         status=review.status,
         worst=next((grade for grade in GRADES if counts[grade]), ""),
         now=counts["now"],
@@ -60,24 +62,24 @@ def rows_of(cluster: ClusterFiles, name: str, review: ReviewDocument, seconds: f
         accepted=len(findings) - counts.total(),
         undecided=len(review.undecided),
         unreadable=len(review.unreadable),
-        reasons=tuple(reasons)[:MOST_REASONS],
+        reasons=tuple(reasons)[:MAX_REASONS],
         seconds=round(seconds, 4),
         fingerprint=cluster.fingerprint,
         not_known=len(not_known_names(review)),
         alerts=alerts(review),
     )
-    return Reviewed(
-        row, tuple(_row(cluster.place, finding) for finding in findings[:MOST_FINDINGS])
+    return ClusterResult(
+        row, tuple(_finding_row(cluster.place, finding) for finding in findings[:MAX_FINDINGS])
     )
 
 
-def unusable(cluster: ClusterFiles, error: str, seconds: float = 0.0) -> Reviewed:
+def unusable(cluster: ClusterFiles, error: str, seconds: float = 0.0) -> ClusterResult:
     """Return the error row for a cluster that cannot be reviewed."""
-    return Reviewed(
+    return ClusterResult(
         ClusterRow(
             format=FLEET_FORMAT,
             cluster=cluster.place,
-            files=tuple(file.path for file in cluster.files[:MOST_NAMES]),
+            files=tuple(file.path for file in cluster.files[:MAX_NAMES]),
             unreadable=len(cluster.files) + len(cluster.refused),
             error=error,
             seconds=round(seconds, 4),
@@ -86,12 +88,12 @@ def unusable(cluster: ClusterFiles, error: str, seconds: float = 0.0) -> Reviewe
     )
 
 
-def unfinished(cluster: ClusterFiles, why: str, advice: str) -> Reviewed:
+def unfinished(cluster: ClusterFiles, why: str, advice: str) -> ClusterResult:
     """Return the error row for an interrupted review, which the next run retries."""
     return unusable(replace(cluster, fingerprint=""), f"{cluster.place}: {why} ({advice})")
 
 
-def too_late(cluster: ClusterFiles) -> Reviewed:
+def timed_out(cluster: ClusterFiles) -> ClusterResult:
     """Return the error row for a review that timed out."""
     return unfinished(cluster, "the review timed out", "increase --timeout")
 
@@ -113,7 +115,7 @@ def _undecided(review: ReviewDocument) -> Iterator[str]:
     yield from (reason for move in review.failovers for reason in move.unknown)
 
 
-def _row(place: str, finding: Finding | Advice) -> FindingRow:
+def _finding_row(place: str, finding: Finding | Advice) -> FindingRow:
     accepted = "" if finding.accepted is None else finding.accepted.reason
     if isinstance(finding, Advice):
         return FindingRow(
@@ -123,7 +125,7 @@ def _row(place: str, finding: Finding | Advice) -> FindingRow:
             _grade(finding),
             rule=finding.id,
             title=finding.title,
-            resources=finding.places[:MOST_NAMES],
+            resources=finding.places[:MAX_NAMES],
             accepted=accepted,
         )
     commands = finding.repair.commands if finding.repair else ()
@@ -134,10 +136,10 @@ def _row(place: str, finding: Finding | Advice) -> FindingRow:
         finding.severity,
         rule=finding.rule,
         title=finding.title,
-        resources=finding.resources[:MOST_NAMES],
-        keys=finding.roots[:MOST_NAMES],
+        resources=finding.resources[:MAX_NAMES],
+        keys=finding.roots[:MAX_NAMES],
         nodes=finding.nodes,
         conflicts=finding.conflict_count,
         accepted=accepted,
-        repair=tuple(command.text for command in commands[:MOST_NAMES]),
+        repair=tuple(command.text for command in commands[:MAX_NAMES]),
     )

@@ -4,15 +4,15 @@ from collections.abc import Callable, Generator, Iterable, Iterator
 from contextlib import closing
 from pathlib import Path
 
-from clusckpt.design.fleet.discovery import ClusterFiles, place_of, read_cluster
+from clusckpt.design.fleet.discovery import ClusterFiles, read_cluster, relative_name
 from clusckpt.design.fleet.results import Results
-from clusckpt.design.fleet.rows import Reviewed
+from clusckpt.design.fleet.rows import ClusterResult
 from clusckpt.design.fleet.task import Task
 
-Answers = Generator[Reviewed, None, None]
+ResultStream = Generator[ClusterResult, None, None]
 """Cluster results in any order. Closing the generator stops the remaining workers."""
 
-Reviewers = Callable[[Iterator[ClusterFiles]], Answers]
+Reviewers = Callable[[Iterator[ClusterFiles]], ResultStream]
 """A function that consumes clusters lazily and reviews them."""
 
 
@@ -34,7 +34,7 @@ def review_fleet(
         reviewers: runs the reviews.
         done: called after each cluster.
     """
-    paths = {place_of(folder, path): path for path in clusters}
+    paths = {relative_name(folder, path): path for path in clusters}
     results.keep(paths)
     known = results.fingerprints()
 

@@ -17,15 +17,15 @@ import dask
 from distributed import Client, Future, KilledWorker
 
 from clusckpt.design.fleet.discovery import ClusterFiles
-from clusckpt.design.fleet.rows import Reviewed, unfinished
+from clusckpt.design.fleet.rows import ClusterResult, unfinished
 from clusckpt.design.fleet.task import VERSION, Task
-from clusckpt.design.fleet.worker import review_elsewhere
+from clusckpt.design.fleet.worker import review_on_worker
 from clusckpt.files.errors import UnusableInput
 
-MOST_SENT = 1_000
+MAX_IN_FLIGHT = 1_000
 """The maximum number of clusters submitted at a time."""
 
-CLUSTERS_OF_A_THREAD = 2
+CLUSTERS_PER_THREAD = 2
 """Clusters submitted per worker thread, so that the next is ready when one finishes."""
 
 CONNECTED_AFTER_S = 20
@@ -34,7 +34,7 @@ CONNECTED_AFTER_S = 20
 
 def review_on_scheduler(
     clusters: Iterator[ClusterFiles], task: Task, address: str, timeout_s: float
-) -> Generator[Reviewed, None, None]:
+) -> Generator[ClusterResult, None, None]:
     """Review clusters on Dask workers, and yield the results as they complete.
 
     Args:
@@ -47,11 +47,11 @@ def review_on_scheduler(
         UnusableInput: the scheduler or its workers are unavailable or cannot run a review.
     """
     # One thread waits per cluster, because a result lost with a dead worker must be recomputed.
-    with ThreadPoolExecutor(MOST_SENT) as threads, _connected(address) as client:
+    with ThreadPoolExecutor(MAX_IN_FLIGHT) as threads, _connected(address) as client:
         review = partial(_review, client, address, task, timeout_s)
-        sent: set[Waiting[Reviewed]] = set()
+        sent: set[Waiting[ClusterResult]] = set()
         while True:
-            wanted = max(1, CLUSTERS_OF_A_THREAD * sum(client.nthreads().values()))
+            wanted = max(1, CLUSTERS_PER_THREAD * sum(client.nthreads().values()))
             batch = islice(clusters, max(0, wanted - len(sent)))
             sent |= {threads.submit(review, resource) for resource in batch}
             if not sent:
@@ -88,16 +88,18 @@ def _connected(address: str) -> Iterator[Client]:
 
 def _review(
     client: Client, address: str, task: Task, timeout_s: float, cluster: ClusterFiles
-) -> Reviewed:
+) -> ClusterResult:
     """Submit a cluster and wait for its result, however long it is queued.
 
     Raises:
         TimeoutError: no worker is left.
         UnusableInput: a worker's installation cannot run reviews.
     """
-    sent: Future[Reviewed] = client.submit(review_elsewhere, cluster, task, timeout_s, pure=False)
+    sent: Future[ClusterResult] = client.submit(
+        review_on_worker, cluster, task, timeout_s, pure=False
+    )
     try:
-        return _answer(client, sent)
+        return _wait_for_result(client, sent)
     except KilledWorker:
         return unfinished(
             cluster, "every worker that tried to review it died", "see the worker logs"
@@ -114,7 +116,7 @@ def _review(
         ) from error
 
 
-def _answer(client: Client, sent: "Future[Reviewed]") -> Reviewed:
+def _wait_for_result(client: Client, sent: "Future[ClusterResult]") -> ClusterResult:
     while True:
         try:
             return sent.result(CONNECTED_AFTER_S)

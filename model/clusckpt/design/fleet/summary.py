@@ -12,7 +12,7 @@ from rich.console import Group, RenderableType
 from clusckpt.core.names import Folded, fold
 from clusckpt.design.fleet.results import Results
 from clusckpt.design.fleet.rows import GRADES
-from clusckpt.design.review.descriptions import WHEN
+from clusckpt.design.review.descriptions import SEVERITY_TEXT
 from clusckpt.design.review.report import FOUND, HOLDS, NOT_DECIDED
 from clusckpt.design.review.text_layout import indented, plain, section, table
 from clusckpt_spec.formats.fleet import (
@@ -27,22 +27,22 @@ from clusckpt_spec.formats.fleet import (
 )
 from clusckpt_spec.formats.review import SEVERITIES
 
-MOST_CLUSTERS = 1_000
+MAX_CLUSTERS = 1_000
 """Limit on the clusters listed in a summary, worst first. The tables have all of them."""
 
 UNLISTED = ("", "note")
 """A passing cluster is not listed if its worst grade is one of these."""
 
-MOST_TOLD = 100
+MAX_DETAILED = 100
 """The number of leading clusters whose findings the summary includes."""
 
-MOST_FINDINGS = 20
+MAX_FINDINGS = 20
 """Limit on the findings included for each of those clusters, most severe first."""
 
-MOST_KEYS = 100
+MAX_KEYS = 100
 """Limit on the shared keys listed, most widespread first."""
 
-MOST_EXAMPLES = 5
+MAX_EXAMPLES = 5
 """Limit on the example clusters named for a key."""
 
 
@@ -55,7 +55,7 @@ def summarised(folder: str, results: Results) -> FleetSummary:
     """
     statuses = Counter(row.status for row in results.clusters())
     listed = worst_first(results.clusters())
-    detailed = (results.findings_of(row.cluster) for row in listed[:MOST_TOLD] if row.worst)
+    detailed = (results.findings_of(row.cluster) for row in listed[:MAX_DETAILED] if row.worst)
     return FleetSummary(
         format=FLEET_FORMAT,
         folder=folder,
@@ -67,9 +67,9 @@ def summarised(folder: str, results: Results) -> FleetSummary:
         unusable=sum(bool(row.error) for row in results.clusters()),
         severities=severities(results.clusters()),
         keys=shared_keys(results.findings()),
-        names=same_names(results.clusters()),
+        names=duplicate_names(results.clusters()),
         listed=listed,
-        findings=tuple(chain.from_iterable(islice(rows, MOST_FINDINGS) for rows in detailed)),
+        findings=tuple(chain.from_iterable(islice(rows, MAX_FINDINGS) for rows in detailed)),
         alerts=dict(Counter(alert for row in results.clusters() for alert in row.alerts)),
     )
 
@@ -95,16 +95,16 @@ def shared_keys(rows: Iterable[FindingRow]) -> tuple[SharedKey, ...]:
     Args:
         rows: finding rows, grouped by cluster.
     """
-    tallies: dict[Folded, _Key] = {}
+    tallies: dict[Folded, _KeyTally] = {}
     for row in rows:
         for key in () if row.accepted else row.keys:
-            tallies.setdefault(fold(key), _Key(key)).add(row.cluster)
+            tallies.setdefault(fold(key), _KeyTally(key)).add(row.cluster)
     several = (tally for tally in tallies.values() if tally.clusters > 1)
-    top = nsmallest(MOST_KEYS, several, key=lambda tally: (-tally.clusters, tally.text))
+    top = nsmallest(MAX_KEYS, several, key=lambda tally: (-tally.clusters, tally.text))
     return tuple(SharedKey(tally.text, tally.clusters, tuple(tally.examples)) for tally in top)
 
 
-def same_names(rows: Iterable[ClusterRow]) -> tuple[SameName, ...]:
+def duplicate_names(rows: Iterable[ClusterRow]) -> tuple[SameName, ...]:
     """Return each name that several clusters have, with those clusters."""
     named: dict[Folded, list[ClusterRow]] = {}
     for row in rows:
@@ -120,11 +120,11 @@ def same_names(rows: Iterable[ClusterRow]) -> tuple[SameName, ...]:
 def worst_first(rows: Iterable[ClusterRow]) -> tuple[ClusterRow, ...]:
     """Return the clusters that need attention, worst first."""
     noted = (row for row in rows if row.status != HOLDS or row.worst not in UNLISTED)
-    return tuple(nsmallest(MOST_CLUSTERS, noted, key=_rank))
+    return tuple(nsmallest(MAX_CLUSTERS, noted, key=_rank))
 
 
 @dataclass(slots=True)
-class _Key:
+class _KeyTally:
     """Counts the clusters in which a key collides; `last` is the latest one counted."""
 
     text: str
@@ -136,7 +136,7 @@ class _Key:
         if cluster != self.last:
             self.last = cluster
             self.clusters += 1
-            self.examples += [cluster] if self.clusters <= MOST_EXAMPLES else []
+            self.examples += [cluster] if self.clusters <= MAX_EXAMPLES else []
 
 
 def _counts(row: ClusterRow) -> tuple[int, ...]:
@@ -152,11 +152,11 @@ def _rank(row: ClusterRow) -> tuple[object, ...]:
     return *collisions, -len(row.alerts), not row.error, *left_open, advice, notes, row.cluster
 
 
-MOST_ROWS = 20
+MAX_ROWS = 20
 """Limit on the printed rows of a table. The rest are counted."""
 
-SAYS: Final[dict[Graded, str]] = {
-    **{severity: WHEN[severity] for severity in SEVERITIES},
+GRADE_TEXT: Final[dict[Graded, str]] = {
+    **{severity: SEVERITY_TEXT[severity] for severity in SEVERITIES},
     "advice": "has a warning",
     "note": "has a note",
 }
@@ -166,21 +166,22 @@ SAYS: Final[dict[Graded, str]] = {
 def fleet_text(summary: FleetSummary) -> RenderableType:
     """Render the summary for a terminal."""
     severities = [
-        (SAYS[row.severity], str(row.clusters), str(row.findings)) for row in summary.severities
+        (GRADE_TEXT[row.severity], str(row.clusters), str(row.findings))
+        for row in summary.severities
     ]
     keys = [(row.key, str(row.clusters), ", ".join(row.examples)) for row in summary.keys]
     worst = [
-        (row.cluster, row.name, "; ".join((SAYS[row.worst], *row.alerts)))
+        (row.cluster, row.name, "; ".join((GRADE_TEXT[row.worst], *row.alerts)))
         for row in summary.listed
         if row.worst
     ]
     left_open = (reason for row in summary.listed for reason in open_reasons(row))
     names = (f"{row.name}: {', '.join(row.clusters)}" for row in summary.names)
     return Group(
-        plain(f"Fleet {summary.folder}: {standing(summary)}", "bold"),
-        *_rows("Findings", ("result", "clusters", "findings"), severities),
-        *_rows("Keys shared in several clusters", ("key", "clusters", "examples"), keys),
-        *_rows("Worst clusters", ("cluster", "name", "worst finding"), worst),
+        plain(f"Fleet {summary.folder}: {status_line(summary)}", "bold"),
+        *_titled_table("Findings", ("result", "clusters", "findings"), severities),
+        *_titled_table("Keys shared in several clusters", ("key", "clusters", "examples"), keys),
+        *_titled_table("Worst clusters", ("cluster", "name", "worst finding"), worst),
         *section("Open", left_open),
         *section(
             "Duplicate cluster names (possibly one cluster exported on different days)", names
@@ -188,10 +189,11 @@ def fleet_text(summary: FleetSummary) -> RenderableType:
     )
 
 
-def standing(summary: FleetSummary) -> str:
+def status_line(summary: FleetSummary) -> str:
     """Return one line that counts the clusters by result.
 
-    >>> standing(FleetSummary("clusckpt-fleet/1", "all", 3, 5, fail=0, open=2, hold=3, unusable=1))
+    >>> summary = FleetSummary("clusckpt-fleet/1", "all", 3, 5, fail=0, open=2, hold=3, unusable=1)
+    >>> status_line(summary)
     '5 clusters: 2 are open (1 could not be read), 3 hold'
     """
     unusable = f" ({summary.unusable} could not be read)" if summary.unusable else ""
@@ -211,7 +213,7 @@ def open_reasons(row: ClusterRow) -> Iterator[str]:
         yield reason if reason.startswith(row.cluster) else f"{row.cluster}: {reason}"
 
 
-def _rows(
+def _titled_table(
     title: str, columns: Sequence[str], rows: Sequence[Sequence[str]]
 ) -> Iterator[RenderableType]:
     """Yield a table with a title, or nothing if there are no rows."""
@@ -220,8 +222,8 @@ def _rows(
     yield ""
     yield plain(title, "bold")
     grid = table(*columns)
-    for row in rows[:MOST_ROWS]:
+    for row in rows[:MAX_ROWS]:
         grid.add_row(*map(plain, row))
     yield indented(grid)
-    if len(rows) > MOST_ROWS:
-        yield indented(plain(f"and {len(rows) - MOST_ROWS} more; use --format json to list them"))
+    if len(rows) > MAX_ROWS:
+        yield indented(plain(f"and {len(rows) - MAX_ROWS} more; use --format json to list them"))

@@ -11,7 +11,7 @@ from threading import Lock, Timer, get_ident
 from time import perf_counter
 
 from clusckpt.design.fleet.discovery import ClusterFiles
-from clusckpt.design.fleet.rows import Reviewed, rows_of, too_late, unfinished, unusable
+from clusckpt.design.fleet.rows import ClusterResult, rows_of, timed_out, unfinished, unusable
 from clusckpt.design.fleet.task import VERSION, Task
 from clusckpt.design.review import ReviewInput, document_of, review_design
 from clusckpt.design.review.inputs import design_of, empty_folder
@@ -20,28 +20,28 @@ from clusckpt.files.messages import cut
 from clusckpt.importers.detection import facts_of
 from clusckpt.importers.facts import Facts
 
-_ONE_AT_A_TIME = Lock()
+_REVIEW_LOCK = Lock()
 """A Dask worker has several threads, but only one at a time may use z3, which finds repairs."""
 
 
-def review_cluster(cluster: ClusterFiles, task: Task) -> Reviewed:
+def review_cluster(cluster: ClusterFiles, task: Task) -> ClusterResult:
     """Review one cluster. Errors are reported in the result."""
-    with _ONE_AT_A_TIME:
+    with _REVIEW_LOCK:
         return _reviewed(cluster, task)
 
 
-class TooLate(BaseException):
+class ReviewTimeout(BaseException):
     """A review timed out. This is a `BaseException` so that `except Exception` lets it pass."""
 
 
 @contextmanager
-def at_most(seconds: float) -> Iterator[None]:
+def time_limit(seconds: float) -> Iterator[None]:
     """Interrupt the current thread with an asynchronous exception after a timeout.
 
     Raises:
-        TooLate: the block did not finish in time.
+        ReviewTimeout: the block did not finish in time.
     """
-    thread, late = ctypes.c_ulong(get_ident()), ctypes.py_object(TooLate)
+    thread, late = ctypes.c_ulong(get_ident()), ctypes.py_object(ReviewTimeout)
     timer = Timer(seconds, ctypes.pythonapi.PyThreadState_SetAsyncExc, (thread, late))
     timer.start()
     try:
@@ -52,7 +52,7 @@ def at_most(seconds: float) -> Iterator[None]:
         timer.join()
 
 
-def review_elsewhere(cluster: ClusterFiles, task: Task, timeout_s: float) -> Reviewed:
+def review_on_worker(cluster: ClusterFiles, task: Task, timeout_s: float) -> ClusterResult:
     """Review a cluster on a Dask worker, with a time limit that starts with the review.
 
     A Dask worker thread cannot be killed from outside, and would block all threads waiting for it.
@@ -63,18 +63,18 @@ def review_elsewhere(cluster: ClusterFiles, task: Task, timeout_s: float) -> Rev
     if task.version != VERSION:
         message = f"the worker has clusckpt {VERSION}, but the client has clusckpt {task.version}"
         raise RuntimeError(message)
-    with _ONE_AT_A_TIME:
+    with _REVIEW_LOCK:
         try:
-            with at_most(timeout_s):
+            with time_limit(timeout_s):
                 return _reviewed(cluster, task)
-        except TooLate:
-            return too_late(cluster)
+        except ReviewTimeout:
+            return timed_out(cluster)
 
 
-def _reviewed(cluster: ClusterFiles, task: Task) -> Reviewed:
+def _reviewed(cluster: ClusterFiles, task: Task) -> ClusterResult:
     began = perf_counter()
     try:
-        given = _given(cluster)
+        given = _merge_files(cluster)
         document = document_of(review_design(given, task.terms()))
     except UnusableInput as error:
         return unusable(cluster, error.message, perf_counter() - began)
@@ -89,7 +89,7 @@ def _reviewed(cluster: ClusterFiles, task: Task) -> Reviewed:
     return rows_of(cluster, given.cluster.name, document, perf_counter() - began)
 
 
-def _given(cluster: ClusterFiles) -> ReviewInput:
+def _merge_files(cluster: ClusterFiles) -> ReviewInput:
     """Merge the files of a cluster into one design, and record those that are unusable.
 
     Raises:

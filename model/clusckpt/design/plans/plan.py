@@ -72,7 +72,7 @@ Action = AnyEvent | ExportKey | ImportKey | CopyKey | SetOwners
 
 
 @dataclass(frozen=True, slots=True)
-class Step:
+class PlanStep:
     """One step of a plan.
 
     Attributes:
@@ -90,7 +90,7 @@ class Step:
     optional: bool = False
 
 
-Plan = tuple[Step, ...]
+Plan = tuple[PlanStep, ...]
 
 
 def physical_key(key: str, view: View, platform: Platform = "x64") -> str:

@@ -15,8 +15,8 @@ from clusckpt.design.plans.plan import (
     ExportKey,
     ImportKey,
     Placeholder,
+    PlanStep,
     SetOwners,
-    Step,
     physical_key,
 )
 from clusckpt.files.messages import escaped
@@ -31,7 +31,7 @@ CAPTURE_WAIT_SECONDS: Final = 60
 _WILDCARDS: Final = re.compile(r"[*?\[\]`]")
 
 
-def render(step: Step) -> str:
+def render(step: PlanStep) -> str:
     """Return the command for a step: one line, a comment if it is manual, or empty.
 
     Registry commands act on the node where they run, so the step's reason must name the node.
@@ -53,7 +53,7 @@ def render(step: Step) -> str:
     return command
 
 
-def _target(step: Step) -> str:
+def _target(step: PlanStep) -> str:
     return step.action.target if isinstance(step.action, CopyKey) else ""
 
 

@@ -13,7 +13,7 @@ from clusckpt.core.registry import RegistryKey, find
 from clusckpt.core.rules import WINDOWS_OBSERVED_RULES, Rulebook
 from clusckpt.core.state import Backup, ClusterState, Container, Node
 from clusckpt.core.steps.elementary import can_host
-from clusckpt.design.plans.plan import Plan, Step
+from clusckpt.design.plans.plan import Plan, PlanStep
 from clusckpt.design.plans.replay import (
     Run,
     StepRefused,
@@ -187,7 +187,7 @@ def _lost(number: int, goal: Goal) -> Failure:
     return Failure(Property.KEEPS_GOOD_COPY, number, detail)
 
 
-def _results(run: Run, step: Step, rules: Rulebook) -> set[Run]:
+def _results(run: Run, step: PlanStep, rules: Rulebook) -> set[Run]:
     try:
         return {run} if step.action is None else perform(run, step.action, rules)
     except StepRefused:

@@ -4,9 +4,9 @@ from collections.abc import Iterable, Iterator
 from typing import Final
 
 from clusckpt.design.collisions import Cause
-from clusckpt.design.repairs.changes import NODES_LEFT
+from clusckpt.design.repairs.changes import MIN_NODES
 
-MOST_NAMES: Final = 4
+MAX_NAMES: Final = 4
 """The maximum number of names in a sentence; a longer list is shown as a count."""
 
 
@@ -20,26 +20,26 @@ def choices(cause: Cause, *, parted: bool = False) -> Iterator[str]:
     groups = dict.fromkeys(
         entry.group for conflict in cause.conflicts for entry in (conflict.first, conflict.second)
     )
-    group_names = named(groups, "groups")
+    names = names_or_count(groups, "groups")
     nodes = {node for conflict in cause.conflicts for node in conflict.nodes}
     separable = all(conflict.cross_node for conflict in cause.conflicts) and len(groups) <= len(
         nodes
     )
     if separable and not parted:
         yield (
-            f"Possible owners: give {group_names} separate nodes, so that no node can host two of them. A "
-            f"group with fewer than {NODES_LEFT} possible owners cannot fail over."
+            f"Possible owners: give {names} separate nodes, so that no node can host two of them. "
+            f"A group with fewer than {MIN_NODES} possible owners cannot fail over."
         )
     if separable:
         yield (
-            f"Anti-affinity: give {group_names} a common name in AntiAffinityClassNames, so that the "
+            f"Anti-affinity: give {names} a common name in AntiAffinityClassNames, so that the "
             "cluster prefers different nodes for them. This is not a guarantee: two of them can "
             "still share a node after a manual move, or when no other node is available."
         )
     if not any(conflict.cross_node for conflict in cause.conflicts):
         yield (
-            f"One checkpoint: the resources in {group_names} always run on the same node, so one of them "
-            "can checkpoint the key for all. Choose the resource that the others depend on."
+            f"One checkpoint: the resources in {names} always run on the same node, so one of "
+            "them can checkpoint the key for all. Choose the resource that the others depend on."
         )
     yield (
         "Identical contents: if all copies are the same, it does not matter which is restored. "
@@ -52,13 +52,13 @@ def choices(cause: Cause, *, parted: bool = False) -> Iterator[str]:
     )
 
 
-def named(names: Iterable[str], kind: str) -> str:
+def names_or_count(names: Iterable[str], kind: str) -> str:
     """Join names for a sentence, or return their count if there are too many.
 
-    >>> named(["A", "B", "C"], "groups"), named("ABCDE", "groups")
+    >>> names_or_count(["A", "B", "C"], "groups"), names_or_count("ABCDE", "groups")
     ('A, B and C', 'the 5 groups')
     """
     *others, last = names
-    if len(others) >= MOST_NAMES:
+    if len(others) >= MAX_NAMES:
         return f"the {len(others) + 1} {kind}"
     return f"{', '.join(others)} and {last}" if others else last

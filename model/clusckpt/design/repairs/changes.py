@@ -48,8 +48,8 @@ def changed_cluster(
 ) -> Cluster:
     """Return the design with the changes applied."""
     names: dict[Folded, dict[str, str]] = {}
-    for one in renamed:
-        names.setdefault(fold(one.resource), {})[one.before] = one.after
+    for change in renamed:
+        names.setdefault(fold(change.resource), {})[change.before] = change.after
     owners = {fold(change.resource): change.after for change in narrowed}
     resources = tuple(
         _with_owners(
@@ -79,18 +79,18 @@ def _with_owners(resource: Resource, owners: tuple[str, ...] | None) -> Resource
 
 Change = TypeVar("Change", bound=Hashable)
 
-MOST_STEPS = 20_000_000
+MAX_SOLVER_STEPS = 20_000_000
 """The z3 resource limit (`rlimit`), which corresponds to a few seconds."""
 
-FEWER_FIRST = 1_000_000
+COST_SCALE = 1_000_000
 """The factor that makes one unit of cost outweigh the tie-breaking order of changes."""
 
 
-def fewest(
+def cheapest_changes(
     demands: Collection[Sequence[Collection[Change]]],
     costs: Mapping[Change, int],
     limits: Sequence[tuple[Collection[Change], int]] = (),
-    most_steps: int = MOST_STEPS,
+    most_steps: int = MAX_SOLVER_STEPS,
 ) -> frozenset[Change] | None:
     """Return the cheapest set of changes that meets all demands. Ties favour later changes.
 
@@ -103,11 +103,11 @@ def fewest(
     Returns:
         The changes, or None if no set exists or none was proved to be the cheapest.
 
-    >>> sorted(fewest([[{"a"}, {"b"}], [{"b"}, {"c"}]], {"a": 1, "b": 1, "c": 1}))
+    >>> sorted(cheapest_changes([[{"a"}, {"b"}], [{"b"}, {"c"}]], {"a": 1, "b": 1, "c": 1}))
     ['b']
     """
     weights = {
-        change: cost * FEWER_FIRST + len(costs) - index
+        change: cost * COST_SCALE + len(costs) - index
         for index, (change, cost) in enumerate(costs.items())
     }
     if len(demands) == 1 and not limits:
@@ -139,10 +139,10 @@ def fewest(
     return frozenset(change for change, term in made.items() if z3.is_true(model[term]))
 
 
-Withdrawal = tuple[Folded, Folded]
+RemovedOwner = tuple[Folded, Folded]
 """A group and a node that it may no longer use."""
 
-NODES_LEFT = 2
+MIN_NODES = 2
 """The minimum number of nodes that a group keeps."""
 
 OWNER_COST = 3
@@ -174,13 +174,15 @@ def narrower_owners(
     costs = {
         removal: OWNER_COST if owners.get(removal[0]) == removal[1] else 1 for removal in candidates
     }
-    removed = fewest(demands, costs, list(_limits(cluster, conflicts, candidates)))
+    removed = cheapest_changes(
+        demands, costs, list(_removal_limits(cluster, conflicts, candidates))
+    )
     return None if removed is None else tuple(_narrowed(cluster, conflicts, removed))
 
 
-def _limits(
-    cluster: Cluster, conflicts: Iterable[Conflict], candidates: Iterable[Withdrawal]
-) -> Iterator[tuple[list[Withdrawal], int]]:
+def _removal_limits(
+    cluster: Cluster, conflicts: Iterable[Conflict], candidates: Iterable[RemovedOwner]
+) -> Iterator[tuple[list[RemovedOwner], int]]:
     """Yield how many nodes each group can lose, given its hosts and each resource's owners."""
     affected = {name for conflict in conflicts for name in conflict.resources}
     lists = [(group, hosts.at_least) for group, hosts in hosts_of_groups(cluster).items()]
@@ -194,11 +196,11 @@ def _limits(
             removal for removal in candidates if removal[0] == group and removal[1] in nodes
         ]
         if removable:
-            yield removable, max(len(nodes) - NODES_LEFT, 0)
+            yield removable, max(len(nodes) - MIN_NODES, 0)
 
 
 def _narrowed(
-    cluster: Cluster, conflicts: Iterable[Conflict], removed: frozenset[Withdrawal]
+    cluster: Cluster, conflicts: Iterable[Conflict], removed: frozenset[RemovedOwner]
 ) -> Iterable[NarrowedOwners]:
     """Yield the new possible owners of each conflicting resource whose group loses a node."""
     affected = {name for conflict in conflicts for name in conflict.resources}

@@ -38,9 +38,9 @@ from clusckpt.core.registry import ALTERNATE, CURRENT_CONTROL_SET, LONGEST_KEY_N
 from clusckpt.core.state import Checkpoint, CheckpointKind
 from clusckpt.design.collisions import Cause, CheckpointedRoot
 from clusckpt.design.collisions.containers import container_parts
-from clusckpt.design.collisions.overlaps import MOST_PAIRS, compared_root
+from clusckpt.design.collisions.overlaps import MAX_PAIRS, comparison_key
 from clusckpt.design.collisions.roots import Entry, Root, canonical_root, checkpoint_of, entries_of
-from clusckpt.design.repairs.changes import RenamedRoot, fewest
+from clusckpt.design.repairs.changes import RenamedRoot, cheapest_changes
 from clusckpt_spec.formats.cluster import Cluster, Platform, Resource, View
 
 _CONTROL_SET = re.compile("CONTROLSET[0-9]{3}")
@@ -108,7 +108,7 @@ def why_fixed(root: FoldedPath) -> str:
     >>> why_fixed(("SOFTWARE",)), why_fixed(("SOFTWARE", "ACME"))
     ('many programs keep their keys under it', '')
     """
-    named = _under_one_name(root)
+    named = _without_aliases(root)
     overlapping = [(path, fixed) for path, fixed in _PATHS if all(map(str.__eq__, path, named))]
     for path, fixed in overlapping:
         if len(path) <= len(named):
@@ -116,7 +116,7 @@ def why_fixed(root: FoldedPath) -> str:
     return "many programs keep their keys under it" if overlapping else ""
 
 
-def _under_one_name(key: FoldedPath) -> FoldedPath:
+def _without_aliases(key: FoldedPath) -> FoldedPath:
     """Return the corresponding key in the native view and the current control set."""
     if key[:2] == fold_path(("Software", ALTERNATE)):
         return (key[0], *key[2:])
@@ -125,18 +125,18 @@ def _under_one_name(key: FoldedPath) -> FoldedPath:
     return key
 
 
-class FixedName(Exception):
+class CannotRename(Exception):
     """A root cannot be renamed."""
 
 
-class NewNames:
+class NameAllocator:
     """Allocates checkpoint names that differ from existing and previously allocated names."""
 
     def __init__(self, cluster: Cluster) -> None:
         """Index the existing checkpoints of the design."""
         self._platform = cluster.platform
         self._keys = sorted(
-            compared_root(entry, cluster.platform)
+            comparison_key(entry, cluster.platform)
             for resource in cluster.resources
             for entry in resource.registry_checkpoints
         )
@@ -157,13 +157,13 @@ class NewNames:
             met: the roots of other resources that the new name must not overlap.
 
         Raises:
-            FixedName: the checkpoint cannot be renamed.
+            CannotRename: the checkpoint cannot be renamed.
         """
         if isinstance(entry, str):
             return self._renamed_container(resource.name, entry)
         checkpoint = checkpoint_of(entry, self._platform)
         level = min(len(checkpoint.root), *(len(root.folded) for root in met)) - 1
-        _refuse_fixed_name(resource.name, checkpoint.root, level)
+        _check_renamable(resource.name, checkpoint.root, level)
         return self._renamed_key(resource, checkpoint, level, entry.view)
 
     def _renamed_key(
@@ -174,11 +174,11 @@ class NewNames:
         index = level - (len(checkpoint.root) - len(given))
         owner = fold(resource.name)
         own = self._given.setdefault(owner, {fold(e.key) for e in resource.registry_checkpoints})
-        for name in variants(given[index], resource.name):
+        for name in candidate_names(given[index], resource.name):
             path = (*given[:index], name)
             place = join_path(fold_path(canonical(path, view, platform=self._platform)))
             after = join_path((*path, *given[index + 1 :]))
-            mine = self._places.get(place) == owner or not self._reached(place)
+            mine = self._places.get(place) == owner or not self._is_taken(place)
             if mine and fold(after) not in own:
                 break
         self._places[place] = owner
@@ -186,7 +186,7 @@ class NewNames:
         insort(self._keys, place)
         return after
 
-    def _reached(self, place: str) -> bool:
+    def _is_taken(self, place: str) -> bool:
         """Return whether any root is at or under a path."""
         index, below = (bisect_left(self._keys, text) for text in (place, place + SEPARATOR))
         return self._keys[index : index + 1] == [place] or any(
@@ -200,9 +200,9 @@ class NewNames:
                 f"{given} of {resource} cannot be renamed: the input does not show its provider "
                 "type, which is required to add a checkpoint"
             )
-            raise FixedName(message)
+            raise CannotRename(message)
         before, _, key = given.rpartition(SEPARATOR)
-        for name in variants(key, resource):
+        for name in candidate_names(key, resource):
             after = f"{before}{SEPARATOR}{name}"
             if _type_and_key(after) not in self._containers:
                 break
@@ -210,10 +210,10 @@ class NewNames:
         return after
 
 
-def variants(name: str, resource: str) -> Iterator[str]:
+def candidate_names(name: str, resource: str) -> Iterator[str]:
     r"""Yield the name with a resource suffix, then numbered, within the key name length limit.
 
-    >>> endless = variants("X", "SQL Server\\B")
+    >>> endless = candidate_names("X", "SQL Server\\B")
     >>> next(endless), next(endless)
     ('X (SQL Server-B)', 'X (SQL Server-B 2)')
     """
@@ -226,18 +226,18 @@ def variants(name: str, resource: str) -> Iterator[str]:
         yield name[: LONGEST_KEY_NAME - len(suffix)] + suffix
 
 
-def _refuse_fixed_name(resource: str, root: Path, level: int) -> None:
+def _check_renamable(resource: str, root: Path, level: int) -> None:
     """Raise `CannotRename` if the root's path cannot be changed at this level."""
     for place in (root, root[: level + 1]):
         if reason := why_fixed(fold_path(place)):
             message = f"{join_path(place)} of {resource} cannot be renamed: {reason}"
-            raise FixedName(message)
+            raise CannotRename(message)
     if level == 0:
         message = (
             f"{join_path(root)} of {resource} would need a new name directly under "
             "HKEY_LOCAL_MACHINE, where keys cannot be created"
         )
-        raise FixedName(message)
+        raise CannotRename(message)
 
 
 def _type_and_key(given: str) -> tuple[str, str]:
@@ -245,23 +245,23 @@ def _type_and_key(given: str) -> tuple[str, str]:
     return kind, key
 
 
-Holding = tuple[Folded, Root]
+ResourceRoot = tuple[Folded, Root]
 """A resource and one of its roots."""
 
-Escapes = Mapping[Holding, AbstractSet[Root]]
+RootsToRename = Mapping[ResourceRoot, AbstractSet[Root]]
 """The roots to rename, each with the roots that it must no longer overlap."""
 
 
 def renames(
-    cause: Cause, resources: Mapping[Folded, Resource], names: NewNames, platform: Platform
+    cause: Cause, resources: Mapping[Folded, Resource], names: NameAllocator, platform: Platform
 ) -> tuple[tuple[RenamedRoot, ...], bool]:
     """Return renames that remove all conflicts of a cause, and whether they are proved minimal.
 
     Raises:
-        FixedName: a root that must be renamed cannot be.
+        CannotRename: a root that must be renamed cannot be.
     """
-    minimal = _fewest(cause)
-    to_rename = _in_turn(cause) if minimal is None else minimal
+    minimal = _minimal_renames(cause)
+    to_rename = _greedy_renames(cause) if minimal is None else minimal
     renamed: list[RenamedRoot] = []
     for name in sorted({name for name, _ in to_rename}):
         resource = resources[name]
@@ -279,34 +279,35 @@ def _renamed(resource: str, entry: Entry, after: str) -> RenamedRoot:
     return RenamedRoot(resource, entry.key, after, entry.view)
 
 
-def _fewest(cause: Cause) -> Escapes | None:
+def _minimal_renames(cause: Cause) -> RootsToRename | None:
     """Return a minimum set of roots that hits every conflict, or None if it cannot be computed.
 
     For a very large cause, not all conflicts are listed, so hitting the listed ones is not enough.
     """
-    if len(cause.resources) ** 2 > MOST_PAIRS:
+    if len(cause.resources) ** 2 > MAX_PAIRS:
         return None
     conflicts = [
-        (_holding(conflict.first), _holding(conflict.second)) for conflict in cause.conflicts
+        (_resource_root(conflict.first), _resource_root(conflict.second))
+        for conflict in cause.conflicts
     ]
     costs = dict.fromkeys(sorted(first for pair in conflicts for first in pair), 1)
-    chosen = fewest([[{first}, {second}] for first, second in conflicts], costs)
+    chosen = cheapest_changes([[{first}, {second}] for first, second in conflicts], costs)
     if chosen is None:
         return None
-    to_rename: dict[Holding, set[Root]] = {item: set() for item in chosen}
+    to_rename: dict[ResourceRoot, set[Root]] = {item: set() for item in chosen}
     for first, second in (*conflicts, *((second, first) for first, second in conflicts)):
         if first in chosen and second not in chosen:
             to_rename[first].add(second[1])
     return to_rename
 
 
-def _in_turn(cause: Cause) -> Escapes:
+def _greedy_renames(cause: Cause) -> RootsToRename:
     """Go through the resources, and rename each root that still overlaps one not yet renamed."""
     unchanged: dict[Root, set[Folded]] = {}
     for conflict in cause.conflicts:
-        for name, root in map(_holding, (conflict.first, conflict.second)):
+        for name, root in map(_resource_root, (conflict.first, conflict.second)):
             unchanged.setdefault(root, set()).add(name)
-    to_rename: dict[Holding, set[Root]] = {}
+    to_rename: dict[ResourceRoot, set[Root]] = {}
     for name in [*map(fold, cause.resources[1:]), fold(cause.resources[0])]:
         own = [root for root, holders in unchanged.items() if name in holders]
         for root in own:
@@ -322,5 +323,5 @@ def _in_turn(cause: Cause) -> Escapes:
     return to_rename
 
 
-def _holding(entry: CheckpointedRoot) -> Holding:
+def _resource_root(entry: CheckpointedRoot) -> ResourceRoot:
     return fold(entry.resource), entry.root

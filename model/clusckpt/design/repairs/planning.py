@@ -20,14 +20,14 @@ from clusckpt.design import plans
 from clusckpt.design.collisions import CheckpointedRoot, Conflict
 from clusckpt.design.collisions.hosts import Hosts, hosts_of_groups, owners_of_groups
 from clusckpt.design.collisions.roots import Root, canonical_root, checkpoint_of
-from clusckpt.design.collisions.witness_setup import VALUE, left_by
-from clusckpt.design.plans import OwnerOf, Step, literal, physical_key
+from clusckpt.design.collisions.witness_setup import MARKER_VALUE, left_by
+from clusckpt.design.plans import OwnerOf, PlanStep, literal, physical_key
 from clusckpt.design.repairs.changes import NarrowedOwners, RenamedRoot
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
 from clusckpt_spec.register import RuleID
 
-ScopedStep = tuple[Hashable, Step]
+ScopedStep = tuple[Hashable, PlanStep]
 """A step and its scope, which selects the conflicts whose replay includes it (see `scopes`)."""
 
 
@@ -44,7 +44,7 @@ def scopes(conflict: Conflict) -> set[Hashable]:
     return result
 
 
-class Layout:
+class DesignIndex:
     """Lookup tables for a design, built once for all of its repairs."""
 
     def __init__(self, cluster: Cluster) -> None:
@@ -85,7 +85,7 @@ class Layout:
 
 
 @dataclass(frozen=True, slots=True)
-class Data:
+class ResourceData:
     """Where one resource of a conflict keeps its contested data, before and after a repair.
 
     `renamed` has two entries if the resource lists the root under two names.
@@ -106,7 +106,7 @@ class Data:
 class Renames:
     """The new names of a repair, by resource and root."""
 
-    def __init__(self, index: Layout, renamed: Iterable[RenamedRoot]) -> None:
+    def __init__(self, index: DesignIndex, renamed: Iterable[RenamedRoot]) -> None:
         """Index the new names."""
         self._platform = index.cluster.platform
         self._renamed: dict[tuple[str, Root], tuple[RenamedRoot, ...]] = {}
@@ -114,30 +114,32 @@ class Renames:
             identity = change.resource, index.root_of(change)
             self._renamed[identity] = (*self._renamed.get(identity, ()), change)
 
-    def data(self, conflict: Conflict) -> tuple[Data, Data]:
+    def data(self, conflict: Conflict) -> tuple[ResourceData, ResourceData]:
         """Return the data of both resources of a conflict."""
         return self._data(conflict.first, conflict.key), self._data(conflict.second, conflict.key)
 
-    def _data(self, entry: CheckpointedRoot, key: CheckpointedRoot) -> Data:
+    def _data(self, entry: CheckpointedRoot, key: CheckpointedRoot) -> ResourceData:
         renamed = self._renamed.get((entry.resource, entry.root), ())
         if entry.root.kind is CheckpointKind.CRYPTO:
             after = renamed[0].after if renamed else entry.given
-            return Data(entry, key, renamed, entry.given, after)
+            return ResourceData(entry, key, renamed, entry.given, after)
         if not renamed:
-            return Data(entry, key, (), key.text, key.text)
+            return ResourceData(entry, key, (), key.text, key.text)
         root = parse_path(physical_key(renamed[0].after, renamed[0].view, self._platform))
-        return Data(entry, key, renamed, key.text, join_path((*root, *key.path[len(entry.path) :])))
+        return ResourceData(
+            entry, key, renamed, key.text, join_path((*root, *key.path[len(entry.path) :]))
+        )
 
 
 def renaming_plan(
-    index: Layout, renamed: Sequence[RenamedRoot], conflicts: Iterable[Conflict]
+    index: DesignIndex, renamed: Sequence[RenamedRoot], conflicts: Iterable[Conflict]
 ) -> Iterator[ScopedStep]:
     """Yield the steps that give checkpoints new names, resource by resource."""
     doubtful = _doubtful_data(index, Renames(index, renamed), conflicts)
     changes: dict[str, list[RenamedRoot]] = {}
     for change in renamed:
         changes.setdefault(change.resource, []).append(change)
-    copies: dict[str, list[Data]] = {}
+    copies: dict[str, list[ResourceData]] = {}
     for data in doubtful:
         if data.renamed:
             copies.setdefault(data.entry.resource, []).append(data)
@@ -147,7 +149,9 @@ def renaming_plan(
     yield from _online_checks([data for data in doubtful if not data.renamed])
 
 
-def _doubtful_data(index: Layout, renames: Renames, conflicts: Iterable[Conflict]) -> list[Data]:
+def _doubtful_data(
+    index: DesignIndex, renames: Renames, conflicts: Iterable[Conflict]
+) -> list[ResourceData]:
     """Return the data that a restore for another resource on the same node may have overwritten."""
     by_scope = {
         _scope_of(data): data
@@ -158,7 +162,7 @@ def _doubtful_data(index: Layout, renames: Renames, conflicts: Iterable[Conflict
     return list(by_scope.values())
 
 
-def _backup(doubtful: Sequence[Data]) -> Iterator[ScopedStep]:
+def _backup(doubtful: Sequence[ResourceData]) -> Iterator[ScopedStep]:
     if doubtful:
         reason = (
             "If two of the resources are on the same node, the stored copy may be the only copy "
@@ -169,15 +173,21 @@ def _backup(doubtful: Sequence[Data]) -> Iterator[ScopedStep]:
             "Back up the cluster database and its checkpoints, for example with a system state "
             "backup."
         )
-        yield "all", Step(events.BackupClusterDatabase("backup"), reason, RuleID.IN_BACKUP, manual)
+        yield (
+            "all",
+            PlanStep(events.BackupClusterDatabase("backup"), reason, RuleID.IN_BACKUP, manual),
+        )
 
 
-def _scope_of(data: Data) -> Hashable:
+def _scope_of(data: ResourceData) -> Hashable:
     return "data", data.entry.resource, data.entry.root, data.key.root
 
 
 def _rename(
-    index: Layout, resource: str, changes: Sequence[RenamedRoot], doubtful: Sequence[Data]
+    index: DesignIndex,
+    resource: str,
+    changes: Sequence[RenamedRoot],
+    doubtful: Sequence[ResourceData],
 ) -> Iterator[ScopedStep]:
     resource_scope = "resource", resource
     reason = (
@@ -186,20 +196,23 @@ def _rename(
     )
     yield (
         resource_scope,
-        Step(events.OfflineClusterResource(resource), reason, RuleID.KB_SAVE_AT_OFFLINE),
+        PlanStep(events.OfflineClusterResource(resource), reason, RuleID.KB_SAVE_AT_OFFLINE),
     )
     scoped = [(("root", resource, index.root_of(change)), change) for change in changes]
     for data in doubtful:
         if data.is_container:
             # The application needs its old keys to encrypt its data again.
-            yield _scope_of(data), _check(replace(data, after=data.before), "")
+            yield _scope_of(data), _manual_check(replace(data, after=data.before), "")
     # Two names of one root can get the same new key, which is copied and added once.
     yield from dict.fromkeys(
         (scope, step) for scope, change in scoped for step in _new_data(index, change)
     )
     for data in doubtful:
         if not data.is_container:
-            yield _scope_of(data), _check(data, "Correct the data now, before the first capture.")
+            yield (
+                _scope_of(data),
+                _manual_check(data, "Correct the data now, before the first capture."),
+            )
     yield from dict.fromkeys(
         (scope, step) for scope, change in scoped for step in _new_checkpoint(index, change)
     )
@@ -209,22 +222,22 @@ def _rename(
     )
     yield (
         resource_scope,
-        Step(events.OnlineClusterResource(resource), reason, RuleID.RESTORE_BEFORE_ONLINE),
+        PlanStep(events.OnlineClusterResource(resource), reason, RuleID.RESTORE_BEFORE_ONLINE),
     )
     for dependent in index.dependents(resource):
         reason = (
             f"This resource went offline with {resource}. Skip this step if it was already offline."
         )
         start = events.OnlineClusterResource(dependent)
-        yield resource_scope, Step(start, reason, RuleID.RESTORE_BEFORE_ONLINE)
+        yield resource_scope, PlanStep(start, reason, RuleID.RESTORE_BEFORE_ONLINE)
 
 
-def _new_data(index: Layout, change: RenamedRoot) -> Iterator[Step]:
+def _new_data(index: DesignIndex, change: RenamedRoot) -> Iterator[PlanStep]:
     """Yield the steps that create the key or container for the new checkpoint."""
     resource, owner = literal(change.resource), OwnerOf(change.resource)
     if change.kind is CheckpointKind.CRYPTO:
         container = literal(change.after.split(SEPARATOR, 2)[2])
-        yield Step(
+        yield PlanStep(
             # The application encrypts its data again, so the new keys are as good as the old.
             events.CryptGenKey(owner, change.after, f"keys of {change.resource}"),
             "The container must exist and have exportable keys before it can be checkpointed.",
@@ -237,13 +250,13 @@ def _new_data(index: Layout, change: RenamedRoot) -> Iterator[Step]:
         physical_key(key, change.view, index.cluster.platform)
         for key in (change.before, change.after)
     )
-    yield Step(
+    yield PlanStep(
         plans.CopyKey(owner, before, after),
         "Copy the data on the node that owns the group. The old key remains for the other "
         "resources that share it.",
         RuleID.OFFLINE_OVERWRITTEN,
     )
-    yield Step(
+    yield PlanStep(
         None,
         "Do this before the resource starts: the cluster will stop capturing and restoring the "
         "old key for it.",
@@ -252,7 +265,7 @@ def _new_data(index: Layout, change: RenamedRoot) -> Iterator[Step]:
     )
 
 
-def _new_checkpoint(index: Layout, change: RenamedRoot) -> Iterator[Step]:
+def _new_checkpoint(index: DesignIndex, change: RenamedRoot) -> Iterator[PlanStep]:
     add = (
         "Add the new checkpoint while the group is still on this node, because adding it captures "
         "the first stored copy."
@@ -261,8 +274,10 @@ def _new_checkpoint(index: Layout, change: RenamedRoot) -> Iterator[Step]:
     name = change.resource
     if change.kind is CheckpointKind.REGISTRY:
         added = plans.add_checkpoint(name, change.after, change.view, index.cluster.platform)
-        yield Step(added, add, RuleID.KB_CAPTURE_AT_ADD)
-        yield Step(plans.remove_checkpoint(name, change.before), remove, RuleID.OFFLINE_OVERWRITTEN)
+        yield PlanStep(added, add, RuleID.KB_CAPTURE_AT_ADD)
+        yield PlanStep(
+            plans.remove_checkpoint(name, change.before), remove, RuleID.OFFLINE_OVERWRITTEN
+        )
         return
     # The cmdlet selects containers by provider: it must run before the new one is added, and only
     # if it selects no other.
@@ -275,11 +290,11 @@ def _new_checkpoint(index: Layout, change: RenamedRoot) -> Iterator[Step]:
     )
     removed = plans.remove_crypto_checkpoint(name, change.before)
     alone = provider and providers.count(provider) == 1
-    yield Step(removed, remove, RuleID.OFFLINE_OVERWRITTEN, "" if alone else manual)
-    yield Step(plans.add_crypto_checkpoint(name, change.after), add, RuleID.KB_CAPTURE_AT_ADD)
+    yield PlanStep(removed, remove, RuleID.OFFLINE_OVERWRITTEN, "" if alone else manual)
+    yield PlanStep(plans.add_crypto_checkpoint(name, change.after), add, RuleID.KB_CAPTURE_AT_ADD)
 
 
-def _check(data: Data, when: str) -> Step:
+def _manual_check(data: ResourceData, when: str) -> PlanStep:
     """Return the step in which the operator verifies or corrects the resource's data."""
     resource, owner = data.entry.resource, OwnerOf(data.entry.resource)
     doubt = (
@@ -287,14 +302,14 @@ def _check(data: Data, when: str) -> Step:
         "other's data may survive only in the backup, or on a node where it ran alone."
     )
     if data.is_container:
-        return Step(
+        return PlanStep(
             events.CryptGenKey(owner, data.after, left_by(data.entry)),
             doubt,
             RuleID.INSTANCES,
             f"Check that {literal(data.after)} holds the keys of {literal(resource)}.",
         )
-    return Step(
-        events.RegSetValueEx(owner, data.after, VALUE, left_by(data.entry)),
+    return PlanStep(
+        events.RegSetValueEx(owner, data.after, MARKER_VALUE, left_by(data.entry)),
         f"{doubt} {when}",
         RuleID.INSTANCES,
         f"Check that {_hklm(data.after)} holds the data of {literal(resource)}, and correct it if "
@@ -302,16 +317,16 @@ def _check(data: Data, when: str) -> Step:
     )
 
 
-def _online_checks(doubtful: Iterable[Data]) -> Iterator[ScopedStep]:
+def _online_checks(doubtful: Iterable[ResourceData]) -> Iterator[ScopedStep]:
     when = "Correct the data while the resource is online, and before its group moves again."
-    return ((_scope_of(data), _check(data, when)) for data in doubtful)
+    return ((_scope_of(data), _manual_check(data, when)) for data in doubtful)
 
 
 def _hklm(key: str) -> str:
     return literal(f"HKLM{SEPARATOR}{key}")
 
 
-def placement(index: Layout, conflicts: Iterable[Conflict]) -> dict[Folded, Folded]:
+def placement(index: DesignIndex, conflicts: Iterable[Conflict]) -> dict[Folded, Folded]:
     """Return the owner of each group in conflict; an unknown one is a node where they can meet."""
     return {
         fold(entry.group): index.owners.get(fold(entry.group), fold(conflict.nodes[0]))
@@ -321,7 +336,7 @@ def placement(index: Layout, conflicts: Iterable[Conflict]) -> dict[Folded, Fold
 
 
 def narrowing_plan(
-    index: Layout, narrowed: Sequence[NarrowedOwners], conflicts: Sequence[Conflict]
+    index: DesignIndex, narrowed: Sequence[NarrowedOwners], conflicts: Sequence[Conflict]
 ) -> Iterator[ScopedStep]:
     """Yield the steps that move groups off the nodes that they lose, and shorten the lists."""
     doubtful = _doubtful_data(index, Renames(index, ()), conflicts)
@@ -330,20 +345,20 @@ def narrowing_plan(
     for root, key in keys.items():
         reason = "A move overwrites the key on the target node, which may have the last good copy."
         manual = f"On every node, export {_hklm(key)} to a file, with reg export /reg:64."
-        yield ("key", root), Step(plans.ExportKey(key), reason, RuleID.INSTANCES, manual)
+        yield ("key", root), PlanStep(plans.ExportKey(key), reason, RuleID.INSTANCES, manual)
     yield from _moves(index, narrowed, conflicts)
     for change in narrowed:
         reason = (
             "Restrict the possible owners, so that the group never runs on a node that can host "
             "the other resource."
         )
-        step = Step(plans.SetOwners(change.resource, change.after), reason, RuleID.FAILOVER)
+        step = PlanStep(plans.SetOwners(change.resource, change.after), reason, RuleID.FAILOVER)
         yield ("resource", change.resource), step
     yield from _online_checks(doubtful)
 
 
 def _moves(
-    index: Layout, narrowed: Iterable[NarrowedOwners], conflicts: Sequence[Conflict]
+    index: DesignIndex, narrowed: Iterable[NarrowedOwners], conflicts: Sequence[Conflict]
 ) -> Iterator[ScopedStep]:
     """Yield the moves, groups with a free node first: joining a rival overwrites its key."""
     places = placement(index, conflicts)
@@ -387,4 +402,4 @@ def _moves(
             "Move the group to one of its remaining possible owners that does not host the other "
             "resource."
         )
-        yield ("group", fold(group)), Step(move, reason, RuleID.MOVE_GROUP, manual)
+        yield ("group", fold(group)), PlanStep(move, reason, RuleID.MOVE_GROUP, manual)

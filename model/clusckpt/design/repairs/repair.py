@@ -11,28 +11,28 @@ from clusckpt.core.components import connected
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import CheckpointKind
 from clusckpt.design.collisions import Analysis, Cause, ModelBug, find_conflicts
-from clusckpt.design.collisions.hosts import hosts_of_groups, needs_of_resources, owners_of_groups
+from clusckpt.design.collisions.hosts import dependency_closures, hosts_of_groups, owners_of_groups
 from clusckpt.design.plans import Plan
-from clusckpt.design.repairs.alternatives import choices, named
+from clusckpt.design.repairs.alternatives import choices, names_or_count
 from clusckpt.design.repairs.changes import (
-    NODES_LEFT,
+    MIN_NODES,
     NarrowedOwners,
     RenamedRoot,
     changed_cluster,
     narrower_owners,
 )
-from clusckpt.design.repairs.new_names import FixedName, NewNames, renames
-from clusckpt.design.repairs.planning import Layout, narrowing_plan, renaming_plan
+from clusckpt.design.repairs.new_names import CannotRename, NameAllocator, renames
+from clusckpt.design.repairs.planning import DesignIndex, narrowing_plan, renaming_plan
 from clusckpt.design.repairs.verification import violation
 from clusckpt_spec.formats.cluster import Cluster
 
 NO_OWNERS = (
     "no restriction of possible owners separates the resources and leaves each group "
-    f"{NODES_LEFT} nodes"
+    f"{MIN_NODES} nodes"
 )
 OWNERS_NOT_KNOWN = "the possible owners cannot be restricted, because they are unknown"
 
-MOST_TRIED = 50
+MAX_CAUSES_TRIED = 50
 """Limit on the causes tried one at a time when no choice of owners repairs all of them."""
 
 
@@ -83,7 +83,7 @@ def repair_design(
         refusal = f"{repairs[index].refusal}; {other.refusal}" if other.refusal else ""
         instead = () if other.renamed else choices(analysis.causes[index], parted=not refusal)
         repairs[index] = replace(other, refusal=refusal, choices=tuple(instead))
-    _check(cluster, analysis.causes, repairs)
+    _check_repaired(cluster, analysis.causes, repairs)
     return tuple(repairs)
 
 
@@ -101,7 +101,7 @@ def _with_plans(
     cluster: Cluster, causes: Sequence[Cause], repairs: Sequence[Repair]
 ) -> list[Repair]:
     """Attach a plan to each repair, or reject the repair if the replay of its plan fails."""
-    design_index = Layout(cluster)
+    design_index = DesignIndex(cluster)
 
     def planned(cause: Cause, repair: Repair) -> Repair:
         if repair.refusal:
@@ -119,13 +119,13 @@ def _with_plans(
 
 
 def _by_names(cluster: Cluster, causes: Iterable[Cause]) -> list[Repair]:
-    names = NewNames(cluster)
+    names = NameAllocator(cluster)
     resources = {fold(resource.name): resource for resource in cluster.resources}
     repairs = []
     for cause in causes:
         try:
             renamed, proved = renames(cause, resources, names, cluster.platform)
-        except FixedName as refusal:
+        except CannotRename as refusal:
             repairs.append(Repair(refusal=str(refusal)))
         else:
             repairs.append(Repair(renamed, fewest=proved))
@@ -144,7 +144,7 @@ def _by_owners(cluster: Cluster, causes: Iterable[Cause]) -> list[Repair]:
         members = tuple(resource for resource in cluster.resources if fold(resource.group) in part)
         alone = msgspec.structs.replace(cluster, resources=members)
         for place, repair in zip(
-            own, _parted(alone, [causes[index] for index in own]), strict=True
+            own, _separate(alone, [causes[index] for index in own]), strict=True
         ):
             repairs[place] = repair
     return repairs
@@ -158,12 +158,12 @@ def _groups(cause: Cause) -> list[Folded]:
     ]
 
 
-def _parted(cluster: Cluster, causes: list[Cause]) -> Iterator[Repair]:
+def _separate(cluster: Cluster, causes: list[Cause]) -> Iterator[Repair]:
     """Separate the resources of all causes at once or, failing that, of as many as possible."""
     separated, narrowed = causes, _narrowed(cluster, causes)
     if narrowed is None:
         separated, narrowed = [], ()
-        for cause in causes if 1 < len(causes) <= MOST_TRIED else ():
+        for cause in causes if 1 < len(causes) <= MAX_CAUSES_TRIED else ():
             more = _narrowed(cluster, [*separated, cause])
             if more is not None:
                 separated, narrowed = [*separated, cause], more
@@ -181,7 +181,7 @@ def _narrowed(cluster: Cluster, causes: Iterable[Cause]) -> tuple[NarrowedOwners
     return narrower_owners(cluster, (conflict for cause in causes for conflict in cause.conflicts))
 
 
-def _check(cluster: Cluster, causes: Iterable[Cause], repairs: Iterable[Repair]) -> None:
+def _check_repaired(cluster: Cluster, causes: Iterable[Cause], repairs: Iterable[Repair]) -> None:
     """Analyse the repaired design again. Only causes without a repair may still have conflicts."""
     refused = [
         frozenset(cause.resources)
@@ -194,7 +194,7 @@ def _check(cluster: Cluster, causes: Iterable[Cause], repairs: Iterable[Repair])
             raise ModelBug(message)
 
 
-_BY_HAND: Final = {
+_MANUAL_WORK: Final = {
     CheckpointKind.REGISTRY: (
         "You must configure {} to use the new names. If there is no setting for that, this repair "
         "does not work: see --repair owners."
@@ -211,26 +211,30 @@ def costs(cluster: Cluster, repair: Repair) -> Iterator[str]:
     """Yield sentences that describe the impact of a repair, for planning the maintenance."""
     offline = {fold(change.resource): change.resource for change in repair.renamed}
     if offline:
-        yield _offline(cluster, offline)
-    for kind, template in _BY_HAND.items():
+        yield _describe_downtime(cluster, offline)
+    for kind, template in _MANUAL_WORK.items():
         changed = dict.fromkeys(change.resource for change in repair.renamed if change.kind is kind)
         if changed:
             what = "application" if len(changed) == 1 else "applications"
-            yield template.format(f"the {what} of {named(changed, 'resources')}")
+            yield template.format(f"the {what} of {names_or_count(changed, 'resources')}")
     owners = owners_of_groups(cluster)
     for group, remaining in {change.group: change.after for change in repair.narrowed}.items():
         if (owner := owners.get(fold(group))) and owner not in map(fold, remaining):
             yield f"{group} must move first, and is offline during the move."
-        yield f"{group} has fewer nodes to fail over to: {named(remaining, 'nodes')}."
+        yield f"{group} has fewer nodes to fail over to: {names_or_count(remaining, 'nodes')}."
 
 
-def _offline(cluster: Cluster, offline: dict[Folded, str]) -> str:
+def _describe_downtime(cluster: Cluster, offline: dict[Folded, str]) -> str:
     """Describe which resources go offline, including their dependents."""
-    needs = needs_of_resources(cluster)
+    needs = dependency_closures(cluster)
     dependents = [
         resource.name
         for resource in cluster.resources
         if fold(resource.name) not in offline and not needs[fold(resource.name)].isdisjoint(offline)
     ]
-    suffix = f", and as a result {named(dependents, 'dependent resources')}" if dependents else ""
-    return f"Offline during the repair: {named(offline.values(), 'resources')}{suffix}."
+    suffix = (
+        f", and as a result {names_or_count(dependents, 'dependent resources')}"
+        if dependents
+        else ""
+    )
+    return f"Offline during the repair: {names_or_count(offline.values(), 'resources')}{suffix}."

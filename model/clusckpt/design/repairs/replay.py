@@ -55,16 +55,18 @@ def replay_witness(
 
 def _in_repaired(roles: Roles, cluster: Cluster, repaired: Cluster) -> Roles:
     """Adapt the roles to the names and nodes of the repaired design."""
-    replaced = _now(roles.replaced, cluster, repaired)
-    replacing = _now(roles.replacing, cluster, repaired)
-    node = _still(roles.node, replaced, repaired)
-    elsewhere = roles.elsewhere and _still(roles.elsewhere, replacing, repaired)
+    replaced = _repaired_root(roles.replaced, cluster, repaired)
+    replacing = _repaired_root(roles.replacing, cluster, repaired)
+    node = _allowed_node(roles.node, replaced, repaired)
+    elsewhere = roles.elsewhere and _allowed_node(roles.elsewhere, replacing, repaired)
     return replace(
         roles, replaced=replaced, replacing=replacing, key=replaced, node=node, elsewhere=elsewhere
     )
 
 
-def _now(entry: CheckpointedRoot, cluster: Cluster, repaired: Cluster) -> CheckpointedRoot:
+def _repaired_root(
+    entry: CheckpointedRoot, cluster: Cluster, repaired: Cluster
+) -> CheckpointedRoot:
     """Return the checkpoint at the same list position in the repaired design."""
     place = next(
         index for index, written in enumerate(cluster.resources) if written.name == entry.resource
@@ -78,7 +80,7 @@ def _now(entry: CheckpointedRoot, cluster: Cluster, repaired: Cluster) -> Checkp
     return checkpointed_root(resource, now, repaired.platform)
 
 
-def _still(node: str, entry: CheckpointedRoot, repaired: Cluster) -> str:
+def _allowed_node(node: str, entry: CheckpointedRoot, repaired: Cluster) -> str:
     """Return the node if it can still host the resource, otherwise the first node that can."""
     hosts = hosts_of_resources(repaired)[fold(entry.resource)].at_least
     nodes = [name for name in repaired.nodes if fold(name) in hosts]

@@ -20,10 +20,17 @@ from clusckpt.core.names import SEPARATOR, Folded, fold
 from clusckpt.core.registry import key_from_written
 from clusckpt.core.state import ClusterState, Container
 from clusckpt.design.collisions import Conflict
-from clusckpt.design.collisions.witness_setup import VALUE, left_by
-from clusckpt.design.plans import Goal, OwnerOf, Plan, Property, Step, successors, verify
+from clusckpt.design.collisions.witness_setup import MARKER_VALUE, left_by
+from clusckpt.design.plans import Goal, OwnerOf, Plan, PlanStep, Property, successors, verify
 from clusckpt.design.repairs.changes import RenamedRoot
-from clusckpt.design.repairs.planning import Data, Layout, Renames, ScopedStep, placement, scopes
+from clusckpt.design.repairs.planning import (
+    DesignIndex,
+    Renames,
+    ResourceData,
+    ScopedStep,
+    placement,
+    scopes,
+)
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
@@ -55,11 +62,11 @@ class _Case:
     shape: Hashable
     plan: Plan = field(compare=False)
     cluster: Cluster = field(compare=False)
-    pair: tuple[Data, Data] = field(compare=False)
+    pair: tuple[ResourceData, ResourceData] = field(compare=False)
 
 
 def violation(
-    layout: Layout,
+    layout: DesignIndex,
     steps: Sequence[ScopedStep],
     conflicts: Sequence[Conflict],
     renamed: Sequence[RenamedRoot],
@@ -67,7 +74,7 @@ def violation(
     """Return a property that a plan violates, or None if it safely ends every conflict.
 
     Args:
-        layout: the design.
+        layout: the lookup tables of the design.
         steps: the plan.
         conflicts: the conflicts of one finding.
         renamed: the new names; none if the plan shortens lists of possible owners.
@@ -89,14 +96,14 @@ def violation(
         else:
             clusters = [_on_own_nodes(layout, conflict, pair, plan, places)]
         for cluster in clusters:
-            replayed = _within(cluster, plan)
+            replayed = _without_omitted_dependents(cluster, plan)
             shape = _shape((cluster, keys, [step.action for step in replayed]), {})
             if violated := _replay(_Case(shape, replayed, cluster, pair)):
                 return violated
     return None
 
 
-def _within(cluster: Cluster, plan: Plan) -> Plan:
+def _without_omitted_dependents(cluster: Cluster, plan: Plan) -> Plan:
     """Return the plan without the steps that start dependents omitted from the replay."""
     names = {resource.name for resource in cluster.resources}
     return tuple(
@@ -107,7 +114,9 @@ def _within(cluster: Cluster, plan: Plan) -> Plan:
     )
 
 
-def _on_two_nodes(index: Layout, conflict: Conflict, pair: Sequence[Data]) -> list[Cluster]:
+def _on_two_nodes(
+    index: DesignIndex, conflict: Conflict, pair: Sequence[ResourceData]
+) -> list[Cluster]:
     """Return clusters with the two resources apart, and together if they may share a node now."""
     groups = {fold(data.entry.group): data.entry.group for data in pair}.values()
     resources = tuple(_resources(index, pair))
@@ -119,9 +128,9 @@ def _on_two_nodes(index: Layout, conflict: Conflict, pair: Sequence[Data]) -> li
 
 
 def _on_own_nodes(
-    index: Layout,
+    index: DesignIndex,
     conflict: Conflict,
-    pair: Sequence[Data],
+    pair: Sequence[ResourceData],
     plan: Plan,
     places: Mapping[Folded, Folded],
 ) -> Cluster:
@@ -139,7 +148,7 @@ def _on_own_nodes(
     return Cluster(CLUSTER_FORMAT, nodes, groups, (*resources,), platform=index.cluster.platform)
 
 
-def _resources(index: Layout, pair: Sequence[Data]) -> Iterator[Resource]:
+def _resources(index: DesignIndex, pair: Sequence[ResourceData]) -> Iterator[Resource]:
     """Yield the two resources, each with only the contested root, and their dependents."""
     own = {data.entry.resource: data for data in pair}
     offline = {name: index.dependents(name) for name, data in own.items() if data.renamed}
@@ -187,7 +196,7 @@ def _shape(value: object, numbers: dict[str, int]) -> Hashable:
 @lru_cache(maxsize=1024)
 def _replay(case: _Case) -> Property | None:
     first, second = case.pair
-    starts = _starts(case.cluster, first, second) | _starts(case.cluster, second, first)
+    starts = _start_states(case.cluster, first, second) | _start_states(case.cluster, second, first)
     goals = [_goal(first), _goal(second)]
     # Two replays, because a move would start what the plan left offline.
     failure = verify(case.plan, starts, goals)
@@ -196,25 +205,27 @@ def _replay(case: _Case) -> Property | None:
     )
     if not failure and not stay_together:
         goals = [replace(goal, survives_move=False) for goal in goals]
-        failure = verify((*case.plan, *_collision(case.pair)), starts, goals)
+        failure = verify((*case.plan, *_collision_steps(case.pair)), starts, goals)
     return failure.violated if failure else None
 
 
-def _goal(data: Data) -> Goal:
+def _goal(data: ResourceData) -> Goal:
     own, resource = left_by(data.entry), data.entry.resource
     if data.is_container:
         return Goal(resource, data.after, Container(own), old_key=data.before)
-    return Goal(resource, data.after, key_from_written({VALUE: own}), VALUE, data.before)
+    return Goal(
+        resource, data.after, key_from_written({MARKER_VALUE: own}), MARKER_VALUE, data.before
+    )
 
 
-def _starts(cluster: Cluster, first: Data, last: Data) -> set[ClusterState]:
+def _start_states(cluster: Cluster, first: ResourceData, last: ResourceData) -> set[ClusterState]:
     """Return the states after two resources have come online, each with its own stored copy.
 
     If they share a node, `last` overwrites the data of `first` there. The other nodes hold data of
     either resource from an earlier run, so the last good copy is on one of them or is the stored
     copy.
     """
-    state, other = (_initial(cluster, data) for data in (first, last))
+    state, other = (_initial_state(cluster, data) for data in (first, last))
     copies = state.copies
     for key, copy in other.copies.items():
         if key[0] == fold(last.entry.resource):
@@ -226,19 +237,19 @@ def _starts(cluster: Cluster, first: Data, last: Data) -> set[ClusterState]:
     return successors(states, events.CaptureDelayPasses())
 
 
-def _initial(cluster: Cluster, data: Data) -> ClusterState:
+def _initial_state(cluster: Cluster, data: ResourceData) -> ClusterState:
     """Return the initial state with one resource's data on every node."""
     own = left_by(data.entry)
     if data.is_container:
         names = [name for resource in cluster.resources for name in resource.crypto_checkpoints]
         containers = dict.fromkeys(cluster.nodes, dict.fromkeys(names, own))
         return initial_state(Header(TRACE_FORMAT, cluster, containers=containers))
-    tree: WrittenTree = {data.before: {VALUE: own}}
+    tree: WrittenTree = {data.before: {MARKER_VALUE: own}}
     registry = dict.fromkeys(cluster.nodes, tree)
     return initial_state(Header(TRACE_FORMAT, cluster, registry=registry))
 
 
-def _collision(pair: tuple[Data, Data]) -> Iterator[Step]:
+def _collision_steps(pair: tuple[ResourceData, ResourceData]) -> Iterator[PlanStep]:
     """Yield moves of each group to the other's node, which lose data if they still collide.
 
     A renamed resource moves first, because it no longer reads the old key but may still restore it.
@@ -246,4 +257,6 @@ def _collision(pair: tuple[Data, Data]) -> Iterator[Step]:
     """
     first, second = (data.entry for data in sorted(pair, key=lambda data: not data.renamed))
     for mover, host in ((first, second), (second, first)):
-        yield Step(events.MoveClusterGroup(mover.group, OwnerOf(host.resource)), "", optional=True)
+        yield PlanStep(
+            events.MoveClusterGroup(mover.group, OwnerOf(host.resource)), "", optional=True
+        )

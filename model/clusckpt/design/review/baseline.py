@@ -30,7 +30,9 @@ def notes_on(baseline: Baseline, review: Review) -> Iterator[str]:
         if entry.fingerprint not in acceptances:
             yield f"{entry.fingerprint} is accepted but was not found: remove it from the baseline"
         elif acceptances[entry.fingerprint] is None:
-            yield f"the acceptance of {entry.fingerprint} expired after {entry.until}: {entry.reason}"
+            yield (
+                f"the acceptance of {entry.fingerprint} expired after {entry.until}: {entry.reason}"
+            )
 
 
 def baseline_of(review: Review, reason: str, until: date) -> Baseline:

@@ -32,7 +32,7 @@ def compared(path: Path, review: Review, document: ReviewDocument) -> Since:
     Raises:
         UnusableInput: the file cannot be used, or is about another cluster.
     """
-    before = _older(path, review)
+    before = _load_earlier(path, review)
     if before.nodes and document.nodes and not _folded(before.nodes) & _folded(document.nodes):
         came = f"a review of a different cluster, with the nodes {listed(before.nodes)}"
         allowed = f"a review of the cluster with the nodes {listed(document.nodes)}"
@@ -45,13 +45,13 @@ def compared(path: Path, review: Review, document: ReviewDocument) -> Since:
         tuple(
             finding.fingerprint
             for finding in document.findings
-            if finding.fingerprint not in known and not _left_open(finding, before)
+            if finding.fingerprint not in known and not _was_undecided(finding, before)
         ),
-        tuple(_earlier(before.findings, review.given.cluster, document)),
+        tuple(_outcomes(before.findings, review.given.cluster, document)),
     )
 
 
-def _older(path: Path, review: Review) -> ReviewDocument:
+def _load_earlier(path: Path, review: Review) -> ReviewDocument:
     raw = b"" if path.is_dir() else read_source(path)
     if not contains_text(raw, REVIEW_FORMAT):
         return document_of(review_design(read_design([path]), review.terms))
@@ -59,7 +59,7 @@ def _older(path: Path, review: Review) -> ReviewDocument:
     return converted(document.content, ReviewDocument, document)
 
 
-def _left_open(finding: Finding, before: ReviewDocument) -> bool:
+def _was_undecided(finding: Finding, before: ReviewDocument) -> bool:
     """Return whether the earlier review left it open if these resources collide."""
     resources = _folded(finding.resources)
     return any(
@@ -69,24 +69,26 @@ def _left_open(finding: Finding, before: ReviewDocument) -> bool:
     )
 
 
-def _earlier(
+def _outcomes(
     before: Iterable[Finding], cluster: Cluster, document: ReviewDocument
 ) -> Iterator[Earlier]:
     present = {finding.fingerprint for finding in document.findings}
     resources = {fold(resource.name): resource for resource in cluster.resources}
-    for one in before:
-        fields = one.fingerprint, one.resources, one.roots, one.severity
-        if one.fingerprint in present:
-            yield Earlier(*fields, "stayed", one.fingerprint)
-        elif now := _goes_on(one, document.findings):
+    for finding in before:
+        fields = finding.fingerprint, finding.resources, finding.roots, finding.severity
+        if finding.fingerprint in present:
+            yield Earlier(*fields, "stayed", finding.fingerprint)
+        elif now := _successor(finding, document.findings):
             yield Earlier(*fields, "stayed", now)
-        elif reason := _missing(one, cluster, resources) or _undecided(one, document):
+        elif reason := _missing_reason(finding, cluster, resources) or _undecided_reason(
+            finding, document
+        ):
             yield Earlier(*fields, "not-known", reason=reason)
         else:
             yield Earlier(*fields, "ended")
 
 
-def _goes_on(finding: Finding, findings: Iterable[Finding]) -> str:
+def _successor(finding: Finding, findings: Iterable[Finding]) -> str:
     """Return the fingerprint of a new finding with two of the same resources and a common root."""
     resources, roots = _folded(finding.resources), _folded(finding.roots)
     for candidate in findings:
@@ -95,7 +97,9 @@ def _goes_on(finding: Finding, findings: Iterable[Finding]) -> str:
     return ""
 
 
-def _missing(finding: Finding, cluster: Cluster, resources: Mapping[Folded, Resource]) -> str:
+def _missing_reason(
+    finding: Finding, cluster: Cluster, resources: Mapping[Folded, Resource]
+) -> str:
     """Return what the new files lack to show that a finding is resolved, or an empty string."""
     pairs = (*finding.conflicts, *finding.apart)
     lists = {f"{root.kind}_checkpoints" for pair in pairs for root in pair.roots}
@@ -108,7 +112,7 @@ def _missing(finding: Finding, cluster: Cluster, resources: Mapping[Folded, Reso
     return ""
 
 
-def _undecided(finding: Finding, document: ReviewDocument) -> str:
+def _undecided_reason(finding: Finding, document: ReviewDocument) -> str:
     """Return why a pair of the finding's resources is now undecided, or an empty string."""
     for pair in document.undecided:
         if _folded(root.resource for root in pair.roots) <= _folded(finding.resources):

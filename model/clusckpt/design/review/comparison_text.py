@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 from typing import Final
 
-from clusckpt.design.repairs.alternatives import named
-from clusckpt.design.review.descriptions import WHEN
+from clusckpt.design.repairs.alternatives import names_or_count
+from clusckpt.design.review.descriptions import SEVERITY_TEXT
 from clusckpt_spec.formats.review import Earlier, Finding, ReviewDocument
 
 TITLES: Final = {
@@ -14,23 +14,30 @@ TITLES: Final = {
 }
 
 
-def since(review: ReviewDocument) -> Iterator[tuple[str, list[str]]]:
+def comparison_sections(review: ReviewDocument) -> Iterator[tuple[str, list[str]]]:
     """Yield the title and lines for new, resolved, remaining and unknown findings."""
     if review.since is None:
         return
     file = review.since.file
     new = [finding for finding in review.findings if finding.fingerprint in review.since.new]
-    yield f"New since {file}", [f"{_what(finding)}: {WHEN[finding.severity]}" for finding in new]
+    yield (
+        f"New since {file}",
+        [f"{_describe(finding)}: {SEVERITY_TEXT[finding.severity]}" for finding in new],
+    )
     for became, title in TITLES.items():
-        findings = [one for one in review.since.earlier if one.became == became]
-        yield title.format(file), [f"{_what(one)}{_now(one, review)}" for one in findings]
+        findings = [finding for finding in review.since.earlier if finding.became == became]
+        yield (
+            title.format(file),
+            [f"{_describe(finding)}{_current_status(finding, review)}" for finding in findings],
+        )
 
 
-def _what(finding: Finding | Earlier) -> str:
-    return f"{finding.fingerprint}  {named(finding.resources, 'resources')} share {named(finding.roots, 'keys')}"
+def _describe(finding: Finding | Earlier) -> str:
+    resources = names_or_count(finding.resources, "resources")
+    return f"{finding.fingerprint}  {resources} share {names_or_count(finding.roots, 'keys')}"
 
 
-def _now(finding: Earlier, review: ReviewDocument) -> str:
+def _current_status(finding: Earlier, review: ReviewDocument) -> str:
     """Return a suffix with the current severity and fingerprint, or why they are unknown."""
     if finding.reason:
         return f": {finding.reason}"
@@ -38,5 +45,9 @@ def _now(finding: Earlier, review: ReviewDocument) -> str:
     if now is None:
         return ""
     renamed = "" if finding.now == finding.fingerprint else f", new fingerprint {finding.now}"
-    changed = "" if now.severity == finding.severity else f"; previously: {WHEN[finding.severity]}"
-    return f"{renamed}: {WHEN[now.severity]}{changed}"
+    changed = (
+        ""
+        if now.severity == finding.severity
+        else f"; previously: {SEVERITY_TEXT[finding.severity]}"
+    )
+    return f"{renamed}: {SEVERITY_TEXT[now.severity]}{changed}"

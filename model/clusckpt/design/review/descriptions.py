@@ -18,7 +18,7 @@ from clusckpt_spec.formats.review import (
     Severity,
 )
 
-WHEN: Final[dict[Severity, str]] = {
+SEVERITY_TEXT: Final[dict[Severity, str]] = {
     "now": "can lose data now",
     "one-failure": "can lose data after one node fails",
     "two-failures": "can lose data after two nodes fail",
@@ -42,7 +42,7 @@ NO_COLLISION_MEANS: Final = (
 )
 NEXT_FAILOVER: Final = "What the next failover changes"
 
-MOST_NAMES: Final = 8
+MAX_NAMES: Final = 8
 """The maximum number of names that are listed individually."""
 
 
@@ -91,10 +91,14 @@ def missing_text(entry: NotKnown) -> str:
     >>> missing_text(NotKnown(("A", "B"), "their lists of checkpoints", ""))
     'A, B: their lists of checkpoints'
     """
-    return f"{some(entry.resources)}: {entry.missing}" if entry.resources else entry.missing
+    return (
+        f"{abbreviated_list(entry.resources)}: {entry.missing}"
+        if entry.resources
+        else entry.missing
+    )
 
 
-def deciding_lines(review: ReviewDocument) -> tuple[str, ...]:
+def collection_commands(review: ReviewDocument) -> tuple[str, ...]:
     """Return PowerShell lines that collect the missing information, if any command can."""
     asked = [entry.command for entry in review.not_known] + [
         pair.command for pair in review.undecided
@@ -110,10 +114,10 @@ def deciding_lines(review: ReviewDocument) -> tuple[str, ...]:
     )
 
 
-def natural(name: str) -> list[tuple[int, str]]:
+def natural_key(name: str) -> list[tuple[int, str]]:
     """Return a case-insensitive sort key that compares digit sequences as numbers.
 
-    >>> sorted(["I10", "i2", "I1"], key=natural)
+    >>> sorted(["I10", "i2", "I1"], key=natural_key)
     ['I1', 'i2', 'I10']
     """
     text_and_digits = re.split("([0-9]+)", fold(name))
@@ -124,10 +128,10 @@ def natural(name: str) -> list[tuple[int, str]]:
     ]
 
 
-def alternatives(names: Iterable[str], word: str = "or") -> str:
+def join_names(names: Iterable[str], word: str = "or") -> str:
     """Join names with commas and a final conjunction.
 
-    >>> alternatives(["N1"]), alternatives(["N1", "N2", "N3"]), alternatives(["A", "B"], "and")
+    >>> join_names(["N1"]), join_names(["N1", "N2", "N3"]), join_names(["A", "B"], "and")
     ('N1', 'N1, N2 or N3', 'A and B')
     """
     *others, last = names
@@ -140,26 +144,26 @@ def one_of(nodes: Sequence[str]) -> str:
     >>> one_of(["N1", "N2"]), one_of(["N1"] * 64)
     ('N1 or N2', 'one of 64 nodes')
     """
-    return alternatives(nodes) if len(nodes) <= MOST_NAMES else f"one of {len(nodes)} nodes"
+    return join_names(nodes) if len(nodes) <= MAX_NAMES else f"one of {len(nodes)} nodes"
 
 
-def some(names: Sequence[str]) -> str:
+def abbreviated_list(names: Sequence[str]) -> str:
     """Join the first `MAX_NAMES` names with commas, and count the rest.
 
-    >>> some(["A", "B"]), some("ABCDEFGHIJ")
+    >>> abbreviated_list(["A", "B"]), abbreviated_list("ABCDEFGHIJ")
     ('A, B', 'A, B, C, D, E, F, G, H and 2 more')
     """
-    more = len(names) - MOST_NAMES
-    return f"{', '.join(names[:MOST_NAMES])}{f' and {more} more' if more > 0 else ''}"
+    more = len(names) - MAX_NAMES
+    return f"{', '.join(names[:MAX_NAMES])}{f' and {more} more' if more > 0 else ''}"
 
 
-def live_when(conflict: Conflict) -> str:
+def loss_condition(conflict: Conflict) -> str:
     """Describe what has to happen for one resource to overwrite the other's data."""
     first, second = conflict.resources
     where = one_of(conflict.nodes)
     if not conflict.cross_node:
         return f"when {first} or {second} comes online on {where} while the other is online"
-    groups = alternatives((conflict.first.group, conflict.second.group))
+    groups = join_names((conflict.first.group, conflict.second.group))
     return (
         f"when {first} or {second} comes online on {where} while the other is online there, for "
         f"example after a move or failover of {groups}"

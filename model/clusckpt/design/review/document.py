@@ -9,7 +9,7 @@ from clusckpt.design.collisions.pairs import Pair
 from clusckpt.design.plans import render
 from clusckpt.design.repairs import RenamedRoot, Repair
 from clusckpt.design.repairs.repair import costs
-from clusckpt.design.review.descriptions import event_text, live_when, natural
+from clusckpt.design.review.descriptions import event_text, loss_condition, natural_key
 from clusckpt.design.review.findings import Finding, FoundAdvice
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.design.review.merging import Unreadable
@@ -91,11 +91,12 @@ def _finding(finding: Finding, review: Review, witness: written.Witness | None) 
         title=record.title,
         sentence=record.sentence,
         severity=finding.severity,
-        resources=tuple(sorted(finding.cause.resources, key=natural)),
+        resources=tuple(sorted(finding.cause.resources, key=natural_key)),
         roots=tuple(_roots(pairs)),
         nodes=tuple(node for node in review.given.cluster.nodes if node in nodes),
         conflicts=tuple(
-            _conflict(failures, one) for failures, one in finding.conflicts[:MOST_CONFLICTS]
+            _conflict(failures, conflict)
+            for failures, conflict in finding.conflicts[:MOST_CONFLICTS]
         ),
         conflict_count=len(finding.conflicts),
         apart=tuple(_pair(pair) for pair in finding.cause.apart[:MOST_CONFLICTS]),
@@ -109,7 +110,7 @@ def _finding(finding: Finding, review: Review, witness: written.Witness | None) 
 def _hosted(finding: Finding, nodes: Iterable[str]) -> Iterator[written.Hosted]:
     """Yield the resources grouped by current owner, with unknown owners last."""
     by_node: dict[str | None, list[str]] = {}
-    for name in sorted(finding.cause.resources, key=natural):
+    for name in sorted(finding.cause.resources, key=natural_key):
         by_node.setdefault(finding.owners[name], []).append(name)
     for folded, node in (*((fold(node), node) for node in nodes), (None, "")):
         if folded in by_node:
@@ -131,7 +132,7 @@ def _pair(pair: Pair) -> written.PairOfRoots:
 
 def _conflict(failures: int, conflict: Conflict) -> written.PairOfRoots:
     roots = _root(conflict.first), _root(conflict.second)
-    live = live_when(conflict)
+    live = loss_condition(conflict)
     return written.PairOfRoots(roots, conflict.key.text, conflict.nodes, failures, live)
 
 
@@ -168,7 +169,7 @@ def _change(effect: Effect) -> written.Change:
 
 
 def _repair(repair: Repair, review: Review) -> written.Repair:
-    renamed = sorted(repair.renamed, key=lambda change: natural(change.resource))
+    renamed = sorted(repair.renamed, key=lambda change: natural_key(change.resource))
     return written.Repair(
         tuple(map(_new_name, renamed)),
         tuple(written.NewOwners(n.resource, n.group, n.before, n.after) for n in repair.narrowed),

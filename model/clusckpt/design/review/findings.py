@@ -13,12 +13,12 @@ from clusckpt.core.names import Folded, fold
 from clusckpt.design.advice import EVERY_ADVICE, places_of_advice
 from clusckpt.design.advice.definitions import AdviceText
 from clusckpt.design.collisions import Analysis, Cause, Conflict
-from clusckpt.design.collisions.conflicts import not_known
+from clusckpt.design.collisions.conflicts import incompletely_known
 from clusckpt.design.collisions.failures import failures_until_live
 from clusckpt.design.collisions.hosts import owners_of_groups
 from clusckpt.design.collisions.pairs import Pair
 from clusckpt.design.repairs import Repair, repair_design
-from clusckpt.design.review.descriptions import natural
+from clusckpt.design.review.descriptions import natural_key
 from clusckpt.design.review.evidence import evidence_warnings
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.design.review.options import Terms
@@ -80,19 +80,19 @@ def find_findings(cluster: Cluster, analysis: Analysis, terms: Terms) -> tuple[F
         for cause, repair in zip(analysis.causes, repairs, strict=True)
     ]
     findings += [_finding(cause, None, owners, terms) for cause in analysis.latent]
-    return tuple(sorted(findings, key=_place))
+    return tuple(sorted(findings, key=_sort_key))
 
 
-def _place(finding: Finding) -> tuple[int, list[tuple[int, str]]]:
+def _sort_key(finding: Finding) -> tuple[int, list[tuple[int, str]]]:
     """Order findings by severity, then by first resource."""
-    return SEVERITIES.index(finding.severity), natural(finding.cause.resources[0])
+    return SEVERITIES.index(finding.severity), natural_key(finding.cause.resources[0])
 
 
 def find_advice(
     given: ReviewInput, terms: Terms, failovers: Sequence[Failover] = ()
 ) -> tuple[FoundAdvice, ...]:
     """Return the warnings from evidence, then the advice about the design."""
-    whole = not given.unreadable and not not_known(given.cluster)
+    whole = not given.unreadable and not incompletely_known(given.cluster)
     places = places_of_advice(given.exported(), whole=whole)
     matches = []
     for warning, where in evidence_warnings(given, failovers):

@@ -10,7 +10,7 @@ from pathlib import Path
 from msgspec.structs import replace
 
 from clusckpt.core.names import Folded, fold
-from clusckpt.design.review.merging import ListedKey, Merging, Unreadable
+from clusckpt.design.review.merging import DesignMerger, ListedKey, Unreadable
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import listed, quoted
 from clusckpt.importers.detection import read_facts
@@ -103,8 +103,8 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
     if not files:
         message = "no files to review; expected one or more files that describe one cluster"
         raise ValueError(message)
-    _refuse_another_cluster(files)
-    merging = Merging(files)
+    _check_same_cluster(files)
+    merging = DesignMerger(files)
     cluster = merging.design()
     keys = [key for facts in files.values() for key in facts.keys]
     exports = dict(exported_registries(keys, cluster.nodes))
@@ -112,7 +112,7 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
     return ReviewInput(
         cluster=cluster,
         files=tuple(files),
-        unreadable=(*merging.unreadable, *map(_unread, refused)),
+        unreadable=(*merging.unreadable, *map(_as_unreadable, refused)),
         listed=merging.listed(),
         facts=tuple(files.values()),
         unclear_owners=merging.unclear_owners,
@@ -149,12 +149,12 @@ def _unused(
             yield Unreadable(file.text, file.line, "", reason)
 
 
-def _unread(refused: UnusableInput) -> Unreadable:
+def _as_unreadable(refused: UnusableInput) -> Unreadable:
     """Convert the error for an unusable file to an `Unreadable` entry."""
     return Unreadable(refused.path, refused.line, "", refused.description)
 
 
-def _refuse_another_cluster(files: Mapping[str, Facts]) -> None:
+def _check_same_cluster(files: Mapping[str, Facts]) -> None:
     """Raise `UnusableInput` if two files share no nodes or resources where they should."""
     ordered = sorted(files.items(), key=lambda facts: facts[1].nodes is None)
     with_nodes = [(path, facts) for path, facts in ordered if _nodes(facts)]
@@ -162,7 +162,7 @@ def _refuse_another_cluster(files: Mapping[str, Facts]) -> None:
         first, known = with_nodes[0]
         named = facts.cluster and known.cluster and fold(facts.cluster) != fold(known.cluster)
         if named or (facts.nodes and known.nodes):
-            _refuse_apart((first, _nodes(known)), (path, _nodes(facts)), "nodes")
+            _check_names_intersect((first, _nodes(known)), (path, _nodes(facts)), "nodes")
     complete = [
         (path, facts)
         for path, facts in ordered
@@ -172,7 +172,7 @@ def _refuse_another_cluster(files: Mapping[str, Facts]) -> None:
         first, known = complete[0]
         keyed = [entry.name for entry in facts.resources if entry.registry_checkpoints]
         if facts.whole and keyed:
-            _refuse_apart(
+            _check_names_intersect(
                 (first, [entry.name for entry in known.resources]), (path, keyed), "resources"
             )
 
@@ -182,7 +182,7 @@ def _nodes(facts: Facts) -> Sequence[str]:
     return facts.nodes or [group.owner for group in facts.groups if group.owner]
 
 
-def _refuse_apart(
+def _check_names_intersect(
     first: tuple[str, Sequence[str]], second: tuple[str, Sequence[str]], what: str
 ) -> None:
     """Raise `UnusableInput` for the second file if it shares no name with the first."""

@@ -12,7 +12,7 @@ from itertools import groupby
 from clusckpt.core.components import connected
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import CheckpointKind
-from clusckpt.design.review.partial_objects import GrowingGroup, GrowingResource, Known
+from clusckpt.design.review.partial_objects import PartialGroup, PartialObject, PartialResource
 from clusckpt.files.messages import quoted
 from clusckpt.importers.facts import (
     EVERY_KIND,
@@ -57,21 +57,25 @@ class Unreadable:
     decides: bool = field(default=True, compare=False)
 
 
-class Merging:
+class DesignMerger:
     """Accumulates the facts of several files into one design."""
 
     def __init__(self, files: Mapping[str, Facts]) -> None:
         """Merge all files, after first resolving GUIDs to names."""
         all_facts = files.values()
-        self.names = dict(_names(resource for facts in all_facts for resource in facts.resources))
-        self.group_names = dict(_names(group for facts in all_facts for group in facts.groups))
-        self.cluster = Known("the cluster")
-        self.groups: dict[Folded, GrowingGroup] = {}
-        self.resources: dict[Folded, GrowingResource] = {}
+        self.names = dict(
+            _names_by_id(resource for facts in all_facts for resource in facts.resources)
+        )
+        self.group_names = dict(
+            _names_by_id(group for facts in all_facts for group in facts.groups)
+        )
+        self.cluster = PartialObject("the cluster")
+        self.groups: dict[Folded, PartialGroup] = {}
+        self.resources: dict[Folded, PartialResource] = {}
         self.unreadable: list[Unreadable] = []
         self.unclear_owners: dict[Folded, tuple[str, str]] = {}
         self.whole = NO_KIND.union(*(facts.whole for facts in all_facts))
-        self._first_said: dict[Folded, str] = {}
+        self._first_file: dict[Folded, str] = {}
         # Add files that list the nodes first: they describe a whole cluster, so their spelling
         # wins.
         for path, facts in sorted(files.items(), key=lambda item: item[1].nodes is None):
@@ -82,7 +86,7 @@ class Merging:
             Unreadable(path, part.line, part.text, part.reason, part.decides)
             for path, facts in files.items()
             for part in facts.unread
-            if not self._made_up_for(part)
+            if not self._is_covered_elsewhere(part)
         )
         self.every_resource = any(self._has_every_resource(facts) for facts in all_facts)
         self.group_of = self._groups_of_resources()
@@ -92,20 +96,20 @@ class Merging:
             for _, owners in groupby(facts.owner_lists, lambda item: item.table or item):
                 self._add_owners(path, tuple(owners), groups, every_group=every_group)
 
-        self.unreadable += self._strangers()
+        self.unreadable += self._unknown_owners()
 
-    def _strangers(self) -> Iterator[Unreadable]:
+    def _unknown_owners(self) -> Iterator[Unreadable]:
         """Report possible owners that are not nodes: they are misread or from another cluster."""
-        nodes = {_short(node) for node in self.cluster.every("nodes") or ()}
+        nodes = {_short_name(node) for node in self.cluster.get_list("nodes") or ()}
         reported = set[str]()
         for name, resource in self.resources.items():
-            for node in resource.every("possible owners") or ():
-                if nodes and _short(node) not in nodes | reported:
-                    reported.add(_short(node))
+            for node in resource.get_list("possible owners") or ():
+                if nodes and _short_name(node) not in nodes | reported:
+                    reported.add(_short_name(node))
                     reason = (
                         f"a possible owner of {quoted(resource.name)} is not in the list of nodes"
                     )
-                    yield Unreadable(self._first_said.get(name, ""), None, node, reason)
+                    yield Unreadable(self._first_file.get(name, ""), None, node, reason)
 
     def design(self) -> Cluster:
         """Return the merged design."""
@@ -113,13 +117,13 @@ class Merging:
         groups = {fold(partial.name): partial for partial in map(_group, self.groups.values())}
         for resource in resources:
             groups.setdefault(fold(resource.group), Group(resource.group))
-        platform = self.cluster.one("platform")
+        platform = self.cluster.get_text("platform")
         return Cluster(
             format=CLUSTER_FORMAT,
             nodes=tuple(self._nodes(groups.values(), resources)),
             groups=tuple(groups.values()),
             resources=resources,
-            name=self.cluster.one("name"),
+            name=self.cluster.get_text("name"),
             platform="x86" if platform == "x86" else "x64",
             not_known=tuple(self._not_known()),
         )
@@ -134,28 +138,28 @@ class Merging:
         self.cluster.learn("name", facts.cluster)
         self.cluster.learn("nodes", facts.nodes)
         self.cluster.learn("platform", facts.platform)
-        self._dispute(path, self.cluster)
+        self._report_disputes(path, self.cluster)
         for group_facts in facts.groups:
             name = self.group_names.get(
-                _identity(group_facts.id), group_facts.name or group_facts.id
+                _normalized_guid(group_facts.id), group_facts.name or group_facts.id
             )
-            group = self.groups.setdefault(fold(name), GrowingGroup(name))
+            group = self.groups.setdefault(fold(name), PartialGroup(name))
             group.add(group_facts)
-            self._dispute(path, group)
+            self._report_disputes(path, group)
         for resource_facts in facts.resources:
             name = self.names.get(
-                _identity(resource_facts.id), resource_facts.name or resource_facts.id
+                _normalized_guid(resource_facts.id), resource_facts.name or resource_facts.id
             )
-            resource = self.resources.setdefault(fold(name), GrowingResource(name))
+            resource = self.resources.setdefault(fold(name), PartialResource(name))
             resource.add(resource_facts)
-            self._first_said.setdefault(fold(name), path)
-            self._dispute(path, resource)
+            self._first_file.setdefault(fold(name), path)
+            self._report_disputes(path, resource)
 
-    def _dispute(self, path: str, known: Known) -> None:
+    def _report_disputes(self, path: str, known: PartialObject) -> None:
         self.unreadable += (Unreadable(path, None, "", dispute) for dispute in known.disputes)
         known.disputes.clear()
 
-    def _made_up_for(self, unread: Unread) -> bool:
+    def _is_covered_elsewhere(self, unread: Unread) -> bool:
         """Return whether other complete lists cover the checkpoints that could not be read."""
         resource = self.resources.get(fold(unread.resource))
         whole = self.whole | (resource.whole if resource else NO_KIND)
@@ -164,14 +168,14 @@ class Merging:
     def _has_every_resource(self, facts: Facts) -> bool:
         """Return whether a file claims to list all resources and no other file names more."""
         named = {
-            fold(self.names.get(_identity(resource.id), resource.name))
+            fold(self.names.get(_normalized_guid(resource.id), resource.name))
             for resource in facts.resources
         }
         return facts.every_resource and named >= self.resources.keys()
 
     def _not_known(self) -> Iterator[UnknownOfCluster]:
         """Yield the cluster-level lists that may be incomplete."""
-        if self.cluster.every("nodes") is None:
+        if self.cluster.get_list("nodes") is None:
             yield "nodes"
         if not self.every_resource and self.whole != EVERY_KIND:
             yield "resources"
@@ -192,7 +196,7 @@ class Merging:
         """
         names = {fold(owner_list.name) for owner_list in owners}
         every_resource = self.every_resource and names >= self.resources.keys()
-        every_group |= every_resource and all(map(self._said_group, self.resources.values()))
+        every_group |= every_resource and all(map(self._declared_group, self.resources.values()))
         only_resources = self.resources.keys() - groups if every_group else set()
         only_groups = groups - self.resources.keys() if self.every_resource else set()
         if names & only_resources and not names & only_groups:
@@ -206,18 +210,18 @@ class Merging:
             elif name in only_resources:
                 self.resources[name].learn("possible owners", owner_list.nodes)
             elif name in only_groups:
-                group = self.groups.setdefault(name, GrowingGroup(owner_list.name))
+                group = self.groups.setdefault(name, PartialGroup(owner_list.name))
                 group.learn("preferred owners", owner_list.nodes)
             else:
                 self.unclear_owners[name] = path, WHOSE
 
-    def _resource(self, resource: GrowingResource) -> Resource:
+    def _resource(self, resource: PartialResource) -> Resource:
         return Resource(
             name=resource.name,
             group=self.group_of[fold(resource.name)],
-            id=resource.one("id"),
-            type=resource.one("type"),
-            possible_owners=resource.every("possible owners") or self._hosts(resource),
+            id=resource.get_text("id"),
+            type=resource.get_text("type"),
+            possible_owners=resource.get_list("possible owners") or self._hosts(resource),
             dependencies=tuple(self._dependencies(resource)),
             registry_checkpoints=resource.keys(),
             crypto_checkpoints=resource.containers(),
@@ -225,18 +229,18 @@ class Merging:
             required_keys=tuple(resource.required_keys),
         )
 
-    def _hosts(self, resource: GrowingResource) -> tuple[str, ...] | None:
+    def _hosts(self, resource: PartialResource) -> tuple[str, ...] | None:
         """Return the nodes known to host a resource: listed as owners, or running it now."""
         group = self.groups.get(fold(self.group_of[fold(resource.name)]))
-        here = group.every("owner") if group is not None and resource.online else None
+        here = group.get_list("owner") if group is not None and resource.online else None
         return (
             tuple({**{fold(node): node for node in here or ()}, **resource.hosts}.values()) or None
         )
 
-    def _not_known_of(self, resource: GrowingResource) -> Iterator[UnknownOfResource]:
+    def _not_known_of(self, resource: PartialResource) -> Iterator[UnknownOfResource]:
         """Yield the lists of a resource that may be incomplete. Call this after `keys`."""
         owners = "possible owners"
-        if owners in resource.disputed or (not resource.every(owners) and self._hosts(resource)):
+        if owners in resource.disputed or (not resource.get_list(owners) and self._hosts(resource)):
             yield "possible_owners"
         whole = self.whole | resource.whole
         if CheckpointKind.REGISTRY not in whole:
@@ -248,11 +252,16 @@ class Merging:
 
     def _groups_of_resources(self) -> dict[Folded, str]:
         """Assign groups. Dependent resources share a group (MsCS/resource-dependencies)."""
-        declared = {name: self._said_group(resource) for name, resource in self.resources.items()}
+        declared = {
+            name: self._declared_group(resource) for name, resource in self.resources.items()
+        }
         edges = (
             (name, needed)
             for name, resource in self.resources.items()
-            for needed in {name, *(self.resources.keys() & map(fold, self._needed(resource)))}
+            for needed in {
+                name,
+                *(self.resources.keys() & map(fold, self._dependency_names(resource))),
+            }
         )
         component_of = {
             name: index for index, names in enumerate(connected(edges)) for name in names
@@ -262,27 +271,27 @@ class Merging:
             group_names.setdefault(component_of[name], self._new_group(resource.name))
         return {name: group or group_names[component_of[name]] for name, group in declared.items()}
 
-    def _said_group(self, resource: GrowingResource) -> str:
-        group = resource.one("group")
-        return self.group_names.get(_identity(group), group)
+    def _declared_group(self, resource: PartialResource) -> str:
+        group = resource.get_text("group")
+        return self.group_names.get(_normalized_guid(group), group)
 
-    def _needed(self, resource: GrowingResource) -> Iterator[str]:
+    def _dependency_names(self, resource: PartialResource) -> Iterator[str]:
         """Yield the declared dependencies of a resource, with GUIDs resolved to names."""
         return (
-            self.names.get(_identity(declared), declared)
-            for declared in resource.every("dependencies") or ()
+            self.names.get(_normalized_guid(declared), declared)
+            for declared in resource.get_list("dependencies") or ()
         )
 
-    def _dependencies(self, resource: GrowingResource) -> Iterator[str]:
+    def _dependencies(self, resource: PartialResource) -> Iterator[str]:
         """Yield the valid dependencies of a resource, and report the invalid ones."""
-        for name in self._needed(resource):
+        for name in self._dependency_names(resource):
             group = self.group_of.get(fold(name))
             if group is not None and fold(group) == fold(self.group_of[fold(resource.name)]):
                 yield name
                 continue
             which = "that appears in no file" if group is None else "in another group"
             reason = f"{quoted(resource.name)} depends on a resource {which}"
-            path = self._first_said.get(fold(resource.name), "")
+            path = self._first_file.get(fold(resource.name), "")
             self.unreadable.append(Unreadable(path, None, name, reason))
 
     def _new_group(self, resource: str) -> str:
@@ -293,7 +302,7 @@ class Merging:
 
     def _nodes(self, groups: Iterable[Group], resources: Iterable[Resource]) -> Iterator[str]:
         """The nodes that are listed, and those that only own something."""
-        named = [*(self.cluster.every("nodes") or ())]
+        named = [*(self.cluster.get_list("nodes") or ())]
         named += [
             node for group in groups for node in (group.owner, *group.preferred_owners) if node
         ]
@@ -304,20 +313,22 @@ class Merging:
         yield from spelled.values()
 
 
-def _group(group: GrowingGroup) -> Group:
-    return Group(group.name, group.one("owner") or None, group.every("preferred owners") or ())
+def _group(group: PartialGroup) -> Group:
+    return Group(
+        group.name, group.get_text("owner") or None, group.get_list("preferred owners") or ()
+    )
 
 
-def _names(declared: Iterable[GroupFacts | ResourceFacts]) -> Iterator[tuple[str, str]]:
+def _names_by_id(declared: Iterable[GroupFacts | ResourceFacts]) -> Iterator[tuple[str, str]]:
     """Yield (GUID, name) for each object that has both."""
-    return ((_identity(item.id), item.name) for item in declared if item.id and item.name)
+    return ((_normalized_guid(item.id), item.name) for item in declared if item.id and item.name)
 
 
-def _short(node: str) -> Folded:
+def _short_name(node: str) -> Folded:
     """Return a node name without its domain."""
     return fold(node.partition(".")[0])
 
 
-def _identity(id_or_name: str) -> str:
+def _normalized_guid(id_or_name: str) -> str:
     """Normalize a GUID for comparison, because exports write it with or without braces."""
     return id_or_name.strip("{}").lower()

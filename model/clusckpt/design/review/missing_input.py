@@ -15,8 +15,8 @@ import msgspec
 from clusckpt.core.names import SEPARATOR, Folded, fold, fold_path
 from clusckpt.core.registry import ALTERNATE
 from clusckpt.design.collisions import Analysis, Undecided, find_conflicts
-from clusckpt.design.collisions.conflicts import has_whole_lists
-from clusckpt.design.collisions.overlaps import compared_root
+from clusckpt.design.collisions.conflicts import has_complete_lists
+from clusckpt.design.collisions.overlaps import comparison_key
 from clusckpt.design.collisions.pairs import PROVIDER_LEFT_OUT
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS, LIST_OWNERS
@@ -32,7 +32,7 @@ VIEW_NOT_KNOWN = (
 )
 
 
-def perhaps_in_32bit_view(given: ReviewInput, analysis: Analysis) -> tuple[Undecided, ...]:
+def view_dependent_pairs(given: ReviewInput, analysis: Analysis) -> tuple[Undecided, ...]:
     """Return the pairs that overlap only if keys of unknown view are in the 32-bit view.
 
     If two such keys overlap in different views, they also overlap with both in the native view or
@@ -57,7 +57,7 @@ def has_32bit_keys(cluster: Cluster) -> bool:
     """
     alternate = SEPARATOR.join(fold_path(("Software", ALTERNATE)))
     return any(
-        compared_root(entry, cluster.platform).startswith(alternate)
+        comparison_key(entry, cluster.platform).startswith(alternate)
         for resource in cluster.resources
         for entry in resource.registry_checkpoints
     )
@@ -89,10 +89,10 @@ EXPORT_DATABASE: Final = r"reg.exe export HKLM\Cluster cluster.reg"
 
 def find_missing(given: ReviewInput, analysis: Analysis) -> Iterator[NotKnown]:
     """Yield each missing item, with the resources that cannot be proved safe without it."""
-    cluster, command = given.cluster, _command(given, LIST_CHECKPOINTS)
+    cluster, command = given.cluster, _supported_command(given, LIST_CHECKPOINTS)
     if not cluster.resources and "resources" in cluster.not_known:
         yield NotKnown((), "the resources of the cluster, with their checkpoints", command)
-    complete = {resource.name for resource in cluster.resources if has_whole_lists(resource)}
+    complete = {resource.name for resource in cluster.resources if has_complete_lists(resource)}
     if unlisted := tuple(name for name in analysis.not_known if name not in complete):
         yield NotKnown(unlisted, "the whole list of their checkpoints", command)
     if listed := tuple(name for name in analysis.not_known if name in complete):
@@ -103,10 +103,10 @@ def find_missing(given: ReviewInput, analysis: Analysis) -> Iterator[NotKnown]:
 def deciding_command(given: ReviewInput, pair: Undecided) -> str:
     """Return the command that collects what an undecided pair lacks, or an empty string."""
     unpublished = pair.reason in {PROVIDER_LEFT_OUT, VIEW_NOT_KNOWN}
-    return "" if unpublished else _command(given, LIST_OWNERS)
+    return "" if unpublished else _supported_command(given, LIST_OWNERS)
 
 
-def _command(given: ReviewInput, cmdlet: str) -> str:
+def _supported_command(given: ReviewInput, cmdlet: str) -> str:
     """Return the cmdlet, or a database export if no file shows that Windows has the cmdlets."""
     older = given.facts and all(facts.platform is None for facts in given.facts)
     # An export of the database that is already there did not help.

@@ -9,7 +9,7 @@ from clusckpt.core.rules import MSCS_PAGE_RULES, Rulebook
 from clusckpt.design.repairs import Means
 from clusckpt_spec.formats.review import SEVERITIES, Acceptance, Severity
 
-_MILDER: Final = (*SEVERITIES, "advice", "note")
+_GRADES: Final = (*SEVERITIES, "advice", "note")
 
 
 class FailOn(StrEnum):
@@ -50,4 +50,4 @@ class Terms:
         """
         if self.fail_on == FailOn.NEVER or accepted is not None:
             return False
-        return _MILDER.index(severity) <= _MILDER.index(self.fail_on)
+        return _GRADES.index(severity) <= _GRADES.index(self.fail_on)

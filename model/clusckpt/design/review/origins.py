@@ -21,16 +21,16 @@ from clusckpt.files.yaml_text import yaml_steps
 from clusckpt.importers.facts import Facts
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT
 
-Name = tuple[Folded, Folded]
+CheckpointId = tuple[Folded, Folded]
 """The case-folded resource name, and the case-folded key or container as written."""
 
-MOST_BETWEEN = 20
+MAX_LINE_DISTANCE = 20
 """The maximum distance in lines between a resource and its key in one record of an export."""
 
-MOST_WORDS = 100
+MAX_WORDS = 100
 """Limit on the words in a value. No name has more, and log lines can be arbitrarily long."""
 
-_ENDS_VALUE = re.compile(r'["\t,;|<>=]|\s{2,}|\s:\s')
+_VALUE_SEPARATOR = re.compile(r'["\t,;|<>=]|\s{2,}|\s:\s')
 """Matches the separators between values in tables, lists, CSV, JSON and XML."""
 
 
@@ -42,24 +42,24 @@ class Origin:
     line: int | None = None
 
 
-def find_origins(given: ReviewInput) -> Mapping[Name, Origin]:
+def find_origins(given: ReviewInput) -> Mapping[CheckpointId, Origin]:
     """Map each checkpoint to its location in the first file that lists it.
 
     Raises:
         UnusableInput: a file is no longer readable.
     """
-    origins: dict[Name, Origin] = {}
+    origins: dict[CheckpointId, Origin] = {}
     for path, facts in zip(given.files, given.facts, strict=False):
-        terms = _told(facts)
+        terms = _search_terms(facts)
         lines = _lines(path, terms) if terms and path != WITHOUT_FILE else {}
         for name in terms:
             origins.setdefault(name, Origin(path, lines.get(name)))
     return origins
 
 
-def _told(facts: Facts) -> Mapping[Name, Folded]:
+def _search_terms(facts: Facts) -> Mapping[CheckpointId, Folded]:
     """Map each checkpoint in a file to the text that identifies it there."""
-    terms: dict[Name, Folded] = {}
+    terms: dict[CheckpointId, Folded] = {}
     for resource in facts.resources:
         keys = [fold(entry.key) for entry in resource.registry_checkpoints]
         containers = [fold(given) for given in resource.crypto_checkpoints]
@@ -72,7 +72,7 @@ def _told(facts: Facts) -> Mapping[Name, Folded]:
     return terms
 
 
-def _lines(path: str, terms: Mapping[Name, Folded]) -> Mapping[Name, int]:
+def _lines(path: str, terms: Mapping[CheckpointId, Folded]) -> Mapping[CheckpointId, int]:
     """Return the line of each checkpoint that can be found. A binary file has no lines."""
     raw = read_source(path)
     try:
@@ -84,7 +84,7 @@ def _lines(path: str, terms: Mapping[Name, Folded]) -> Mapping[Name, int]:
     return dict(_lines_of_export(text, terms))
 
 
-def _lines_of_design(text: str, path: str) -> Mapping[Name, int]:
+def _lines_of_design(text: str, path: str) -> Mapping[CheckpointId, int]:
     """Return the line of each checkpoint in a cluster file."""
     names: dict[int, str] = {}
     checkpoints: list[tuple[int, str, int]] = []
@@ -102,13 +102,15 @@ def _lines_of_design(text: str, path: str) -> Mapping[Name, int]:
     return {(fold(names[place]), fold(given)): line for place, given, line in checkpoints}
 
 
-def _lines_of_export(text: str, terms: Mapping[Name, Folded]) -> Iterator[tuple[Name, int]]:
+def _lines_of_export(
+    text: str, terms: Mapping[CheckpointId, Folded]
+) -> Iterator[tuple[CheckpointId, int]]:
     """Yield the line of each search term that appears near the name of its resource."""
     lines_of: dict[str, list[int]] = {
         term: [] for (resource, _), value in terms.items() for term in (resource, value)
     }
     for number, line in enumerate(text.split("\n"), 1):
-        for value in lines_of.keys() & _values(fold(line)):
+        for value in lines_of.keys() & _candidate_values(fold(line)):
             lines_of[value].append(number)
     for name, value in terms.items():
         nearest = _nearest(lines_of[value], lines_of[name[0]])
@@ -116,11 +118,11 @@ def _lines_of_export(text: str, terms: Mapping[Name, Folded]) -> Iterator[tuple[
             yield name, nearest
 
 
-def _values(line: str) -> Iterator[str]:
+def _candidate_values(line: str) -> Iterator[str]:
     """Yield the possible values on a line. A narrow table separates columns by single spaces."""
-    for part in _ENDS_VALUE.split(line.replace("\\\\", "\\")):
+    for part in _VALUE_SEPARATOR.split(line.replace("\\\\", "\\")):
         words = part.split()
-        for index in range(len(words) if len(words) <= MOST_WORDS else 0):
+        for index in range(len(words) if len(words) <= MAX_WORDS else 0):
             yield " ".join(words[index:])
             yield " ".join(words[: index + 1])
 
@@ -133,5 +135,5 @@ def _nearest(lines: Sequence[int], mentions: Iterable[int]) -> int | None:
         for index in (bisect_left(lines, mention),)
         for line in lines[max(index - 1, 0) : index + 1]
     )
-    distance, line = min(around, default=(MOST_BETWEEN + 1, 0))
-    return line if distance <= MOST_BETWEEN else None
+    distance, line = min(around, default=(MAX_LINE_DISTANCE + 1, 0))
+    return line if distance <= MAX_LINE_DISTANCE else None

@@ -14,20 +14,20 @@ from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
 
 @dataclass(slots=True)
-class Known:
+class PartialObject:
     """The properties known so far of one object, keyed by the names that messages use for them."""
 
     name: str
     disputes: list[str] = field(default_factory=list)
     disputed: set[str] = field(default_factory=set)
-    _said: dict[str, tuple[str, ...]] = field(default_factory=dict)
+    _properties: dict[str, tuple[str, ...]] = field(default_factory=dict)
 
     def learn(self, attribute: str, value: str | Iterable[str] | None) -> None:
         """Record a property. If it already has a different value, record a dispute instead."""
         if value is None or value == "":
             return
         new = (value,) if isinstance(value, str) else tuple(value)
-        known = self._said.setdefault(attribute, new)
+        known = self._properties.setdefault(attribute, new)
         if known is not new and set(map(fold, known)) != set(map(fold, new)):
             difference = (
                 f"{listed(new)} here but {listed(known)} in another file, which takes precedence"
@@ -35,17 +35,17 @@ class Known:
             self.disputed.add(attribute)
             self.disputes.append(f"the {attribute} of {quoted(self.name)}: {difference}")
 
-    def every(self, attribute: str) -> tuple[str, ...] | None:
+    def get_list(self, attribute: str) -> tuple[str, ...] | None:
         """Return all values of a property, or None if no file gives it."""
-        return self._said.get(attribute)
+        return self._properties.get(attribute)
 
-    def one(self, attribute: str) -> str:
+    def get_text(self, attribute: str) -> str:
         """Return the single value of a property, or an empty string if no file gives it."""
-        return next(iter(self._said.get(attribute, ())), "")
+        return next(iter(self._properties.get(attribute, ())), "")
 
 
 @dataclass(slots=True)
-class GrowingGroup(Known):
+class PartialGroup(PartialObject):
     """The properties of a group that are known so far."""
 
     def add(self, facts: GroupFacts) -> None:
@@ -55,7 +55,7 @@ class GrowingGroup(Known):
 
 
 @dataclass(slots=True)
-class GrowingResource(Known):
+class PartialResource(PartialObject):
     """The properties and checkpoints of a resource that are known so far.
 
     `whole` holds the checkpoint kinds whose lists are complete. `online` is true if a file shows

@@ -18,14 +18,14 @@ from clusckpt.design.collisions import (
     Undecided,
     find_conflicts,
 )
-from clusckpt.design.collisions.failures import Failure, Failures
+from clusckpt.design.collisions.failures import Failure, FailureSimulator
 from clusckpt.design.collisions.hosts import hosts_of_groups
 from clusckpt.design.coverage.failover import simulate_failovers
-from clusckpt.design.review.descriptions import some
+from clusckpt.design.review.descriptions import abbreviated_list
 from clusckpt.design.review.findings import Finding, FoundAdvice, find_advice, find_findings
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.design.review.merging import Unreadable
-from clusckpt.design.review.missing_input import ASSUMPTION, find_missing, perhaps_in_32bit_view
+from clusckpt.design.review.missing_input import ASSUMPTION, find_missing, view_dependent_pairs
 from clusckpt.design.review.options import Terms
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.key_checks import KnownNames
@@ -37,7 +37,7 @@ from clusckpt_spec.formats.review import Failover, NotKnown
 MOST_CONFLICTS = 10_000
 """Limit on the conflicts included in the simulation of node failures."""
 
-MOST_PAIRS = 200_000
+MAX_DOUBLE_FAILURE_CHECKS = 200_000
 """Two-node failures are simulated only if node pairs times conflicts is at most this number."""
 
 
@@ -49,23 +49,23 @@ def find_failures(
     The result is empty if the hosts of any group in conflict are unknown.
     """
     conflicts = analysis.conflicts[:MOST_CONFLICTS]
-    if unknown_ways(cluster, analysis):
+    if groups_with_unknown_hosts(cluster, analysis):
         return ()
-    failures = Failures(cluster, conflicts)
+    failures = FailureSimulator(cluster, conflicts)
     if failed:
         return (failures.after(failed),)
     if not conflicts:
         return ()
-    now = _live(failures.after(()))
+    now = _live_conflicts(failures.after(()))
     single = {node: failures.after([node]) for node in cluster.nodes}
-    live = {node: _live(failure) | now for node, failure in single.items()}
+    live = {node: _live_conflicts(failure) | now for node, failure in single.items()}
     reported = [failure for node, failure in single.items() if failure.moved or live[node] - now]
-    if len(cluster.nodes) ** 2 // 2 * len(conflicts) <= MOST_PAIRS:
-        reported += _pairs(failures, live)
+    if len(cluster.nodes) ** 2 // 2 * len(conflicts) <= MAX_DOUBLE_FAILURE_CHECKS:
+        reported += _double_failures(failures, live)
     return tuple(reported)
 
 
-def unknown_ways(cluster: Cluster, analysis: Analysis) -> tuple[str, ...]:
+def groups_with_unknown_hosts(cluster: Cluster, analysis: Analysis) -> tuple[str, ...]:
     """Return the groups in conflict whose possible nodes are not known exactly."""
     hosts = hosts_of_groups(cluster)
     entries = (
@@ -75,15 +75,17 @@ def unknown_ways(cluster: Cluster, analysis: Analysis) -> tuple[str, ...]:
     return tuple(name for folded, name in groups.items() if not hosts[folded].known)
 
 
-def _pairs(failures: Failures, live: dict[str, set[Conflict]]) -> Iterator[Failure]:
+def _double_failures(
+    failures: FailureSimulator, live: dict[str, set[Conflict]]
+) -> Iterator[Failure]:
     """Yield the two-node failures that make a conflict live that neither single failure does."""
     for first, second in combinations(live, 2):
         failure = failures.after([first, second])
-        if _live(failure) - live[first] - live[second]:
+        if _live_conflicts(failure) - live[first] - live[second]:
             yield failure
 
 
-def _live(failure: Failure) -> set[Conflict]:
+def _live_conflicts(failure: Failure) -> set[Conflict]:
     return {live.conflict for live in failure.live}
 
 
@@ -144,10 +146,10 @@ def review_design(given: ReviewInput, terms: Terms | None = None) -> Review:
         UnusableInput: too many roots overlap, or a node to fail is not in the cluster.
     """
     terms, cluster = terms or Terms(), given.cluster
-    _refuse_unknown_nodes(given, terms)
+    _check_failed_nodes(given, terms)
     try:
         analysis = find_conflicts(cluster)
-        unclear = perhaps_in_32bit_view(given, analysis)
+        unclear = view_dependent_pairs(given, analysis)
     except TooManyOverlaps as error:
         advice = "split the resources that share a root across several smaller reviews"
         raise UnusableInput(given.files[0], None, str(error), "fewer pairs", advice) from error
@@ -179,7 +181,7 @@ def _unclear_owners(given: ReviewInput, undecided: Iterable[str]) -> Iterator[Un
     )
 
 
-def _refuse_unknown_nodes(given: ReviewInput, terms: Terms) -> None:
+def _check_failed_nodes(given: ReviewInput, terms: Terms) -> None:
     """Raise `UnusableInput` if a node to fail is not in the cluster."""
     known = KnownNames("node", given.cluster.nodes)
     for _, fault in known.unknown(((), node) for node in terms.failed):
@@ -196,8 +198,8 @@ def _assumptions(given: ReviewInput, analysis: Analysis) -> Iterator[str]:
         files = [
             f"{PurePath(path).name} is from {node}" for path, node in given.node_of_file.items()
         ]
-        yield f"Based on the file and folder names, {some(files)}."
-    if groups := unknown_ways(given.cluster, analysis):
+        yield f"Based on the file and folder names, {abbreviated_list(files)}."
+    if groups := groups_with_unknown_hosts(given.cluster, analysis):
         yield (
             f"The input does not show which nodes can host {listed(groups)}, so node failures are "
             "not simulated."
@@ -214,6 +216,6 @@ def _assumptions(given: ReviewInput, analysis: Analysis) -> Iterator[str]:
     ]
     if without_owner:
         yield (
-            f"The input does not show which node owns {listed(without_owner)}. Each may be on any of its "
-            "possible owners, so its conflicts count as able to lose data now."
+            f"The input does not show which node owns {listed(without_owner)}. Each may be on any "
+            "of its possible owners, so its conflicts count as able to lose data now."
         )

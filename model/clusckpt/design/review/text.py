@@ -9,41 +9,41 @@ from math import comb
 
 from rich.console import Console, Group, RenderableType
 
-from clusckpt.design.review.comparison_text import since
+from clusckpt.design.review.comparison_text import comparison_sections
 from clusckpt.design.review.descriptions import (
-    MOST_NAMES,
+    MAX_NAMES,
     NEXT_FAILOVER,
     NO_COLLISION,
     NOT_CAPTURED,
-    WHEN,
-    alternatives,
+    SEVERITY_TEXT,
+    abbreviated_list,
     change_sentence,
+    collection_commands,
     counted,
-    deciding_lines,
     failover_text,
     failovers_by_urgency,
+    join_names,
     missing_text,
-    natural,
+    natural_key,
     not_known_names,
     one_of,
-    some,
 )
 from clusckpt.design.review.evidence import alerts
 from clusckpt.design.review.text_layout import (
-    MOST_LINES,
-    MOST_TOGETHER,
-    command,
+    MAX_LINES,
+    MAX_SMALL_REVIEW,
     command_line,
-    first,
+    detailed_findings,
     indented,
     is_long,
     is_small,
-    left_out,
+    omitted_note,
+    overflow_note,
     plain,
-    rest,
+    review_command,
     section,
     table,
-    told_whole,
+    visible_items,
 )
 from clusckpt_spec.formats.review import (
     Advice,
@@ -76,10 +76,10 @@ def witness_text(witness: Witness) -> RenderableType:
     # A fixed width keeps the table from breaking a call in the middle of a word.
     words = (word for step in witness.steps for word in step.call.split())
     grid.columns[1].width = min(max(map(len, words), default=0), MAX_CALL_WIDTH) or None
-    for number, one in enumerate(witness.steps, 1):
-        changed = plain("\n".join(map(change_text, one.changed)), lines=True)
+    for number, step in enumerate(witness.steps, 1):
+        changed = plain("\n".join(map(change_text, step.changed)), lines=True)
         style = "bold red" if number == len(witness.steps) else ""
-        grid.add_row(*map(plain, (str(number), one.call, one.status)), changed, style=style)
+        grid.add_row(*map(plain, (str(number), step.call, step.status)), changed, style=style)
     title = (
         f"Witness: {witness.replacing} overwrites the data of {witness.replaced} in {witness.key}"
     )
@@ -98,7 +98,7 @@ def change_text(change: Change) -> str:
     return f"{what}: {change.before or 'nothing'} -> {change.after or 'nothing'}"
 
 
-MOST_TOLD = 4
+MAX_SENTENCE_NAMES = 4
 """Limit on the names in a sentence of a long review; a longer list is shown as a count."""
 
 STYLES: dict[Severity, str] = {
@@ -117,30 +117,33 @@ def show_review(console: Console, review: ReviewDocument) -> None:
 def review_text(review: ReviewDocument) -> RenderableType:
     """Render the whole review."""
     new = [finding for finding in review.findings if finding.accepted is None]
-    detailed = told_whole(new)
-    parts: list[RenderableType] = [plain(_counted(review), "bold")]
-    for title, lines in since(review):
+    detailed = detailed_findings(new)
+    parts: list[RenderableType] = [plain(_headline(review), "bold")]
+    for title, lines in comparison_sections(review):
         parts += section(title, lines)
     for number, finding in enumerate(detailed, 1):
         parts += ["", *_finding(finding, number, review)]
     others = new[len(detailed) :]
-    parts += section("More findings", map(_in_a_line, others[:MOST_LINES]))
-    parts += map(indented, left_out(len(others) - MOST_LINES))
+    parts += section("More findings", map(_finding_line, others[:MAX_LINES]))
+    parts += map(indented, omitted_note(len(others) - MAX_LINES))
     parts += _advice(review)
     parts += _failovers(review)
     parts += _failures(review)
-    parts += _beside(review)
+    parts += _evidence(review)
     parts += _not_known(review)
-    parts += _open(review)
+    parts += _closing_sections(review)
     parts += section(NO_COLLISION, review.free)
     rules = {finding.rule: f'{finding.rule}: "{finding.sentence}"' for finding in new}
     parts += section("Rules", rules.values())
     if is_long(review):
-        parts += ["", plain(f"For the complete lists, run: {command(review, '--format json')}")]
+        parts += [
+            "",
+            plain(f"For the complete lists, run: {review_command(review, '--format json')}"),
+        ]
     return Group(*parts)
 
 
-def _counted(review: ReviewDocument) -> str:
+def _headline(review: ReviewDocument) -> str:
     warnings = sum(advice.level == "warning" for advice in review.advice)
     counts = (
         (sum(finding.accepted is None for finding in review.findings), "finding", "findings"),
@@ -164,64 +167,70 @@ def _counted(review: ReviewDocument) -> str:
     )
 
 
-def _few(names: Sequence[str], what: str, word: str = "and", limit: int = MOST_TOLD) -> str:
+def _names_or_count(
+    names: Sequence[str], what: str, word: str = "and", limit: int = MAX_SENTENCE_NAMES
+) -> str:
     """Join names for a sentence, or return their count if there are too many."""
-    return alternatives(names, word) if len(names) <= limit else counted(len(names), what)
+    return join_names(names, word) if len(names) <= limit else counted(len(names), what)
 
 
-def _in_a_line(finding: Finding) -> str:
-    subject, key = _few(finding.resources, "resource"), min(finding.roots, key=len)
-    return f"{finding.fingerprint}  {WHEN[finding.severity]}: {subject} share {key}"
+def _finding_line(finding: Finding) -> str:
+    subject, key = _names_or_count(finding.resources, "resource"), min(finding.roots, key=len)
+    return f"{finding.fingerprint}  {SEVERITY_TEXT[finding.severity]}: {subject} share {key}"
 
 
 def _finding(finding: Finding, number: int, review: ReviewDocument) -> Iterator[RenderableType]:
-    title = f"{number}  {finding.fingerprint}  {WHEN[finding.severity]}"
+    title = f"{number}  {finding.fingerprint}  {SEVERITY_TEXT[finding.severity]}"
     yield plain(title, STYLES[finding.severity])
-    if len(finding.resources) <= MOST_NAMES:
+    if len(finding.resources) <= MAX_NAMES:
         yield plain(f"{finding.title}: {', '.join(finding.resources)}")
-        yield from _pairs(finding)
+        yield from _small_finding(finding)
     else:
         yield plain(f"{finding.title}: {len(finding.resources)} resources")
-        yield from _crowd(finding)
+        yield from _large_finding(finding)
     if finding.repair is not None:
         yield from map(indented, _repair(finding.repair))
     if finding.witness is not None:
         yield indented(witness_text(finding.witness))
     elif finding.conflicts:
-        yield indented(plain(f"To see a run that loses data: {command(review, '--witness')}"))
+        yield indented(
+            plain(f"To see a run that loses data: {review_command(review, '--witness')}")
+        )
 
 
-def _pairs(finding: Finding) -> Iterator[RenderableType]:
+def _small_finding(finding: Finding) -> Iterator[RenderableType]:
     """Render a finding with few resources: the shared keys, and when data is lost."""
     keys = table("key", "checkpointed by", "common nodes")
     rows = tuple(_by_key(finding))
-    for row in first(rows):
+    for row in visible_items(rows):
         keys.add_row(*map(plain, row))
     yield indented(keys)
-    yield from map(indented, rest(rows))
-    yield from section("Data is lost", _live(finding), indent=2)
+    yield from map(indented, overflow_note(rows))
+    yield from section("Data is lost", _loss_conditions(finding), indent=2)
 
 
-def _crowd(finding: Finding) -> Iterator[RenderableType]:
+def _large_finding(finding: Finding) -> Iterator[RenderableType]:
     """Render a finding with many resources: the keys, and the resources on each node."""
-    yield from map(indented, (*map(plain, first(finding.roots)), *rest(finding.roots)))
+    yield from map(
+        indented, (*map(plain, visible_items(finding.roots)), *overflow_note(finding.roots))
+    )
     nodes = table("node", "current resources")
-    for host in first(finding.hosted, MOST_NAMES):
-        nodes.add_row(plain(host.node or "unknown"), plain(some(host.resources)))
+    for host in visible_items(finding.hosted, MAX_NAMES):
+        nodes.add_row(plain(host.node or "unknown"), plain(abbreviated_list(host.resources)))
     yield indented(nodes)
-    yield from map(indented, rest(finding.hosted, MOST_NAMES))
+    yield from map(indented, overflow_note(finding.hosted, MAX_NAMES))
 
 
-def _live(finding: Finding) -> Iterator[str]:
+def _loss_conditions(finding: Finding) -> Iterator[str]:
     """Yield when data is lost, in one sentence for resources that all collide on the same nodes."""
     by_nodes: dict[tuple[str, ...], list[PairOfRoots]] = {}
     for conflict in finding.conflicts:
         by_nodes.setdefault(conflict.nodes, []).append(conflict)
     for nodes, pairs in by_nodes.items():
         met = {frozenset(root.resource for root in pair.roots) for pair in pairs}
-        names = sorted(frozenset().union(*met), key=natural)
+        names = sorted(frozenset().union(*met), key=natural_key)
         if len(met) > 1 and len(met) == comb(len(names), 2):
-            subject, where = alternatives(names), one_of(nodes)
+            subject, where = join_names(names), one_of(nodes)
             yield f"when {subject} comes online on {where} while another of them is online there"
         else:
             yield from dict.fromkeys(pair.live for pair in pairs if pair.live)
@@ -236,7 +245,7 @@ def _by_key(finding: Finding) -> Iterator[tuple[str, str, str]]:
         nodes |= dict.fromkeys(pair.nodes)
     for key, (holders, nodes) in keys.items():
         met = [node for node in finding.nodes if node in nodes]
-        yield key, "; ".join(sorted(holders, key=natural)), some(met) or "none"
+        yield key, "; ".join(sorted(holders, key=natural_key)), abbreviated_list(met) or "none"
 
 
 def _holder(root: Root, key: str) -> str:
@@ -258,14 +267,16 @@ def _repair(repair: Repair) -> Iterator[RenderableType]:
     fewest = "fewest changes" if repair.fewest else "not proved minimal"
     yield plain(f"Repair ({fewest}, verified by a second analysis):")
     changes = table("resource", "before", "after")
-    for one in first(repair.names, MOST_NAMES):
-        view = _in_view(one.view)
-        changes.add_row(*map(plain, (one.resource, f"{one.before}{view}", f"{one.after}{view}")))
-    for owners in first(repair.owners, MOST_NAMES):
+    for change in visible_items(repair.names, MAX_NAMES):
+        view = _in_view(change.view)
+        changes.add_row(
+            *map(plain, (change.resource, f"{change.before}{view}", f"{change.after}{view}"))
+        )
+    for owners in visible_items(repair.owners, MAX_NAMES):
         lists = (f"possible owners {', '.join(names)}" for names in (owners.before, owners.after))
         changes.add_row(*map(plain, (owners.resource, *lists)))
     yield changes
-    yield from rest(repair.names or repair.owners, MOST_NAMES)
+    yield from overflow_note(repair.names or repair.owners, MAX_NAMES)
     yield from section("Impact", repair.costs, indent=2)
     yield from section("Alternatives", repair.choices, indent=2)
 
@@ -285,11 +296,13 @@ def _failovers(review: ReviewDocument) -> Iterator[RenderableType]:
     moves = failovers_by_urgency(review)
     if moves:
         yield from ("", plain(NEXT_FAILOVER, "bold"))
-    for move in moves[:MOST_LINES]:
+    for move in moves[:MAX_LINES]:
         lines = [*map(change_sentence, move.changes), *move.unknown]
         yield indented(plain(failover_text(move)))
-        yield from (indented(line, 4) for line in (*map(plain, first(lines)), *rest(lines)))
-    yield from map(indented, left_out(len(moves) - MOST_LINES))
+        yield from (
+            indented(line, 4) for line in (*map(plain, visible_items(lines)), *overflow_note(lines))
+        )
+    yield from map(indented, omitted_note(len(moves) - MAX_LINES))
 
 
 def _failures(review: ReviewDocument) -> Iterator[RenderableType]:
@@ -299,12 +312,12 @@ def _failures(review: ReviewDocument) -> Iterator[RenderableType]:
     yield ""
     yield plain("If nodes fail", "bold")
     grid = table("failed nodes", "group moves", "collisions")
-    limit = MOST_TOGETHER if is_small(review.findings) else MOST_TOLD
-    for failure in first(review.failures):
-        moves, live = "; ".join(_moves(failure, limit)), "; ".join(_together(failure, limit))
+    limit = MAX_SMALL_REVIEW if is_small(review.findings) else MAX_SENTENCE_NAMES
+    for failure in visible_items(review.failures):
+        moves, live = "; ".join(_moves(failure, limit)), "; ".join(_collisions(failure, limit))
         grid.add_row(*map(plain, (", ".join(failure.failed), moves or "none", live or "none")))
     yield indented(grid)
-    yield from map(indented, rest(review.failures))
+    yield from map(indented, overflow_note(review.failures))
 
 
 def _moves(failure: Failure, limit: int) -> Iterator[str]:
@@ -313,31 +326,32 @@ def _moves(failure: Failure, limit: int) -> Iterator[str]:
     for move in failure.moves:
         groups.setdefault(move.nodes, []).append(move.group)
     for nodes, names in groups.items():
-        where = _few(nodes, "node", "or", limit) if nodes else "no node"
-        yield f"{_few(names, 'group', most=limit)} to {where}"
+        where = _names_or_count(nodes, "node", "or", limit) if nodes else "no node"
+        yield f"{_names_or_count(names, 'group', limit=limit)} to {where}"
 
 
-def _together(failure: Failure, limit: int) -> Iterator[str]:
+def _collisions(failure: Failure, limit: int) -> Iterator[str]:
     """Describe which resources of each finding share a node after a failure, or may do so."""
     by_finding: dict[tuple[str, tuple[str, ...], bool], dict[str, None]] = {}
-    for one in sorted(failure.live, key=lambda one: natural(one.resources[0])):
-        names = by_finding.setdefault((one.fingerprint, one.nodes, one.certain), {})
-        names |= dict.fromkeys(one.resources)
+    for live in sorted(failure.live, key=lambda live: natural_key(live.resources[0])):
+        names = by_finding.setdefault((live.fingerprint, live.nodes, live.certain), {})
+        names |= dict.fromkeys(live.resources)
     if len(by_finding) > limit:
         resources = {name for names in by_finding.values() for name in names}
         nodes = dict.fromkeys(node for live in failure.live for node in live.nodes)
-        yield f"some of {len(resources)} resources on {_few([*nodes], 'node', 'or')}"
+        yield f"some of {len(resources)} resources on {_names_or_count([*nodes], 'node', 'or')}"
         return
     for (_, met_on, certain), names in by_finding.items():
-        subject = _few(sorted(names, key=natural), "resource", most=limit)
-        yield f"{subject} on {_few(met_on, 'node', 'or', limit)}{'' if certain else ' (possible)'}"
+        subject = _names_or_count(sorted(names, key=natural_key), "resource", limit=limit)
+        where = _names_or_count(met_on, "node", "or", limit)
+        yield f"{subject} on {where}{'' if certain else ' (possible)'}"
 
 
-def _beside(review: ReviewDocument) -> Iterator[RenderableType]:
+def _evidence(review: ReviewDocument) -> Iterator[RenderableType]:
     """Render the problems in logs and the pending restores."""
     seen = (
-        f"{problem.file}{'' if problem.line is None else f':{problem.line}'}: {problem.when}: {problem.sentence} "
-        f"{problem.advice} ({problem.source})"
+        f"{problem.file}{'' if problem.line is None else f':{problem.line}'}: "
+        f"{problem.when}: {problem.sentence} {problem.advice} ({problem.source})"
         for problem in review.seen
     )
     yield from section("Problems in logs", seen)
@@ -352,12 +366,12 @@ def _beside(review: ReviewDocument) -> Iterator[RenderableType]:
         if not restore.whole:
             yield indented(plain("Part of the registry export could not be read."))
         grid = table("key", "value", "current value", "after the restore")
-        for change in first(restore.changes):
+        for change in visible_items(restore.changes):
             grid.add_row(*map(plain, (change.key, change.value, change.now, change.then)))
         yield indented(
             grid if restore.changes else plain("nothing: the export matches the stored copy")
         )
-        yield from map(indented, rest(restore.changes))
+        yield from map(indented, overflow_note(restore.changes))
     if any(restore.changes for restore in review.restores):
         yield indented(plain(NOT_CAPTURED))
 
@@ -370,12 +384,12 @@ def _not_known(review: ReviewDocument) -> Iterator[RenderableType]:
         for pair in review.undecided
     )
     yield from section("Undecided", undecided)
-    if lines := deciding_lines(review):
+    if lines := collection_commands(review):
         yield ""
         yield from (command_line(line, indent=2) for line in lines)
 
 
-def _open(review: ReviewDocument) -> Iterator[RenderableType]:
+def _closing_sections(review: ReviewDocument) -> Iterator[RenderableType]:
     findings: tuple[Finding | Advice, ...] = (*review.findings, *review.advice)
     accepted = (
         f"{item.fingerprint} until {item.accepted.until}: {item.accepted.reason}"

@@ -8,20 +8,20 @@ from rich.padding import Padding
 from rich.table import Table
 from rich.text import Text
 
-from clusckpt.design.review.descriptions import MOST_NAMES
+from clusckpt.design.review.descriptions import MAX_NAMES
 from clusckpt.files.messages import escaped, typed
 from clusckpt_spec.formats.review import Finding, ReviewDocument
 
-MOST_LINES = 20
+MAX_LINES = 20
 """The maximum length of a list that is printed in full."""
 
 FIRST_LINES = 3
 """The number of lines printed from a longer list. The rest are counted, and appear in the JSON."""
 
-MOST_TOGETHER = 20
+MAX_SMALL_REVIEW = 20
 """All findings are printed in detail if they involve at most this many resources in total."""
 
-MOST_WHOLE = 3
+MAX_DETAILED = 3
 """The number of findings printed in detail in a larger review. The others get one line each."""
 
 _T = TypeVar("_T")
@@ -29,12 +29,12 @@ _T = TypeVar("_T")
 
 def is_small(findings: Sequence[Finding]) -> bool:
     """Return whether the findings involve few enough resources to print all in detail."""
-    return sum(len(finding.resources) for finding in findings) <= MOST_TOGETHER
+    return sum(len(finding.resources) for finding in findings) <= MAX_SMALL_REVIEW
 
 
-def told_whole(findings: Sequence[Finding]) -> Sequence[Finding]:
+def detailed_findings(findings: Sequence[Finding]) -> Sequence[Finding]:
     """Return the findings to print in detail."""
-    return findings if is_small(findings) else findings[:MOST_WHOLE]
+    return findings if is_small(findings) else findings[:MAX_DETAILED]
 
 
 def is_long(review: ReviewDocument) -> bool:
@@ -46,33 +46,32 @@ def is_long(review: ReviewDocument) -> bool:
         m.changes for m in review.failovers
     ]
     return any(
-        len(item) > MOST_LINES
-        for item in (*lists, review.seen, review.failovers, *places, *changes)
+        len(item) > MAX_LINES for item in (*lists, review.seen, review.failovers, *places, *changes)
     ) or any(
-        max(len(finding.resources), len(finding.nodes)) > MOST_NAMES for finding in review.findings
+        max(len(finding.resources), len(finding.nodes)) > MAX_NAMES for finding in review.findings
     )
 
 
-def command(review: ReviewDocument, options: str) -> str:
+def review_command(review: ReviewDocument, options: str) -> str:
     """Return the shell command that reviews the same files with other options."""
     return f"clusckpt review {options} {typed(review.files)}"
 
 
-def first(items: Sequence[_T], limit: int = MOST_LINES) -> Sequence[_T]:
+def visible_items(items: Sequence[_T], limit: int = MAX_LINES) -> Sequence[_T]:
     """Return a short list in full, or the beginning of a long one.
 
-    >>> len(first(range(20))), len(first(range(21)))
+    >>> len(visible_items(range(20))), len(visible_items(range(21)))
     (20, 3)
     """
     return items if len(items) <= limit else items[:FIRST_LINES]
 
 
-def rest(items: Sequence[object], limit: int = MOST_LINES) -> Iterator[Text]:
+def overflow_note(items: Sequence[object], limit: int = MAX_LINES) -> Iterator[Text]:
     """Yield a line that counts the items that `visible_items` omits, if any."""
-    yield from left_out(len(items) - len(first(items, limit)))
+    yield from omitted_note(len(items) - len(visible_items(items, limit)))
 
 
-def left_out(number: int) -> Iterator[Text]:
+def omitted_note(number: int) -> Iterator[Text]:
     """Yield a line with the number of omitted items, if it is positive."""
     if number > 0:
         yield plain(f"and {number} more; use --format json to list all")
@@ -88,8 +87,8 @@ def section(
     if not indent:
         yield ""
     yield indented(plain(title, "bold"), indent)
-    yield from (indented(plain(line), indent + 2) for line in first(items))
-    yield from (indented(line, indent + 2) for line in rest(items))
+    yield from (indented(plain(line), indent + 2) for line in visible_items(items))
+    yield from (indented(line, indent + 2) for line in overflow_note(items))
     yield from (indented(plain(line, "dim"), indent + 2) for line in advice)
 
 

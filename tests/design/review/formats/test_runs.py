@@ -4,7 +4,7 @@ from hypothesis import given, settings
 
 from clusckpt.core.rules import MSCS_PAGE_RULES
 from clusckpt.design.review import ReviewInput, document_of, review_design
-from clusckpt.design.review.formats.page import run_of
+from clusckpt.design.review.formats.page import witness_figure
 from clusckpt.pages.diagram import MoveKind
 from clusckpt_spec.formats.cluster import Cluster
 from tests.design.review.formats.designs import sql_server, three_findings
@@ -13,7 +13,7 @@ from tests.designs import clusters
 
 def test_only_the_two_resources_are_drawn() -> None:
     """Of two SQL Servers with 14 keys between them, the shared key alone is drawn."""
-    run = run_of(sql_server().document.findings[0], MSCS_PAGE_RULES)
+    run = witness_figure(sql_server().document.findings[0], MSCS_PAGE_RULES)
 
     assert run is not None
     assert (
@@ -25,7 +25,7 @@ def test_only_the_two_resources_are_drawn() -> None:
 
 def test_without_a_conflict_there_is_no_run() -> None:
     """What only possible owners keep apart has no witness."""
-    assert run_of(three_findings().document.findings[-1], MSCS_PAGE_RULES) is None
+    assert witness_figure(three_findings().document.findings[-1], MSCS_PAGE_RULES) is None
 
 
 @settings(max_examples=25)
@@ -37,7 +37,7 @@ def test_every_run_ends_with_the_loss(cluster: Cluster) -> None:
     """
     review = review_design(ReviewInput(cluster, ("design",)))
     for finding in document_of(review, with_witnesses=True).findings:
-        run = run_of(finding, MSCS_PAGE_RULES)
+        run = witness_figure(finding, MSCS_PAGE_RULES)
         if run is not None:
             assert not any(step.violation for step in run.diagram.steps)
             assert run.marked == len(run.diagram.steps)

@@ -10,12 +10,12 @@ from itertools import islice, zip_longest
 from typing import Final
 
 from clusckpt.core.names import Folded, fold
-from clusckpt.design.review.descriptions import natural
+from clusckpt.design.review.descriptions import natural_key
 from clusckpt.files.messages import shortened
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Failure, Finding, ReviewDocument, Severity
 
-MOST_RESOURCES: Final = 12
+MAX_RESOURCES: Final = 12
 """Limit on the resources of one finding on the map; `more` counts the others."""
 
 
@@ -29,7 +29,7 @@ class MappedResource:
 
 
 @dataclass(frozen=True, slots=True)
-class Shared:
+class MappedFinding:
     """A finding on the map, with the indexes of its resources and nodes.
 
     `key` is the shortest of its roots, and `roots` their number. `more` counts the resources left
@@ -66,7 +66,7 @@ class DesignMap:
 
     nodes: tuple[str, ...]
     resources: tuple[MappedResource, ...]
-    shared: tuple[Shared, ...]
+    shared: tuple[MappedFinding, ...]
     failures: tuple[MappedFailure, ...]
 
 
@@ -78,10 +78,10 @@ def design_map(review: ReviewDocument, cluster: Cluster, findings: Iterable[Find
         cluster: its design, which gives the owners of groups.
         findings: the findings to include, in order.
     """
-    return _Mapping(review, cluster).map(tuple(findings))
+    return _MapBuilder(review, cluster).map(tuple(findings))
 
 
-def _by_turns(finding: Finding) -> Iterator[str]:
+def _round_robin(finding: Finding) -> Iterator[str]:
     """Yield a finding's resources, one from each node in turn, those most at risk first."""
     near = (root.resource for pair in finding.conflicts for root in pair.roots)
     order = {name: index for index, name in enumerate(dict.fromkeys((*near, *finding.resources)))}
@@ -89,7 +89,7 @@ def _by_turns(finding: Finding) -> Iterator[str]:
     yield from (name for turn in zip_longest(*by_node) for name in turn if name is not None)
 
 
-class _Mapping:
+class _MapBuilder:
     """Builds a map, and assigns indexes to nodes and resources by case-folded name."""
 
     def __init__(self, review: ReviewDocument, cluster: Cluster) -> None:
@@ -110,20 +110,20 @@ class _Mapping:
             failures=tuple(map(self._failure, self.review.failures)),
         )
 
-    def _shared(self, finding: Finding) -> Shared:
-        shown = sorted(islice(_by_turns(finding), MOST_RESOURCES), key=natural)
+    def _shared(self, finding: Finding) -> MappedFinding:
+        shown = sorted(islice(_round_robin(finding), MAX_RESOURCES), key=natural_key)
         indexes = tuple(
             self.resources.setdefault(fold(name), len(self.resources)) for name in shown
         )
-        return Shared(
+        return MappedFinding(
             id=finding.fingerprint,
             key=shortened(min(finding.roots, key=len)),
             roots=len(finding.roots),
             severity=finding.severity,
             accepted=finding.accepted is not None,
             resources=indexes,
-            nodes=self._places(finding.nodes),
-            live=self._live(
+            nodes=self._node_indexes(finding.nodes),
+            live=self._resource_indexes(
                 root.resource
                 for pair in finding.conflicts
                 if pair.failures == 0
@@ -142,19 +142,21 @@ class _Mapping:
     def _failure(self, failure: Failure) -> MappedFailure:
         live: dict[str, tuple[int, ...]] = {}
         for item in failure.live:
-            live[item.fingerprint] = live.get(item.fingerprint, ()) + self._live(item.resources)
-        targets = {fold(move.group): self._places(move.nodes) for move in failure.moves}
+            live[item.fingerprint] = live.get(item.fingerprint, ()) + self._resource_indexes(
+                item.resources
+            )
+        targets = {fold(move.group): self._node_indexes(move.nodes) for move in failure.moves}
         moves = {
             index: targets[fold(self.designed[name].group)]
             for name, index in self.resources.items()
             if fold(self.designed[name].group) in targets
         }
-        return MappedFailure(self._places(failure.failed), moves, live)
+        return MappedFailure(self._node_indexes(failure.failed), moves, live)
 
-    def _live(self, names: Iterable[str]) -> tuple[int, ...]:
+    def _resource_indexes(self, names: Iterable[str]) -> tuple[int, ...]:
         """Return the indexes of the named resources that are on the map."""
         folded = dict.fromkeys(map(fold, names))
         return tuple(self.resources[name] for name in folded if name in self.resources)
 
-    def _places(self, nodes: Iterable[str]) -> tuple[int, ...]:
+    def _node_indexes(self, nodes: Iterable[str]) -> tuple[int, ...]:
         return tuple(self.nodes[fold(node)] for node in nodes)

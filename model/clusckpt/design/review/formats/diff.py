@@ -26,7 +26,7 @@ from clusckpt_spec.formats.review import Repair, ReviewDocument
 
 BYTE_ORDER_MARK: Final = "\ufeff"
 
-NOT_PLAIN: Final = re.compile(r"[\[\]{},#:'\"]|^[\s&*!|>%@`?-]|\s$")
+NEEDS_QUOTES: Final = re.compile(r"[\[\]{},#:'\"]|^[\s&*!|>%@`?-]|\s$")
 """Matches text that may be unsafe as an unquoted YAML scalar."""
 
 NO_END_OF_LINE: Final = "\n\\ No newline at end of file\n"
@@ -55,16 +55,16 @@ def diff(review: ReviewDocument, files: Sequence[str]) -> str:
         return ""
     raw = read_source(files[0])
     if len(files) > 1 or CLUSTER_FORMAT.encode() not in raw or encoding_of(raw) != "utf-8-sig":
-        return _no_file(files)
+        return _conversion_help(files)
     before = raw.decode()
     mark = BYTE_ORDER_MARK if before.startswith(BYTE_ORDER_MARK) else ""
     after = before.removeprefix(mark)
     for edit in sorted(_edits(after, files[0], repairs), reverse=True):
         after = after[: edit.start] + edit.text + after[edit.end :]
-    return _unified(before, mark + after, files[0]) or _no_file(files)
+    return _unified(before, mark + after, files[0]) or _conversion_help(files)
 
 
-def _no_file(files: Iterable[str]) -> str:
+def _conversion_help(files: Iterable[str]) -> str:
     arguments = " ".join(map(escaped, files))
     return (
         f"A diff needs a design that was read from a single UTF-8 file in the {CLUSTER_FORMAT} "
@@ -77,12 +77,12 @@ def _no_file(files: Iterable[str]) -> str:
 def _unified(before: str, after: str, path: str) -> str:
     """Return a unified diff in which, as for `patch`, only a line feed ends a line."""
     # A name with spaces in it ends with a tab.
-    name = f"{_named(path)}\t"
+    name = f"{_patch_path(path)}\t"
     lines = unified_diff(_lines(before), _lines(after), name, name)
     return "".join(line if line.endswith("\n") else line + NO_END_OF_LINE for line in lines)
 
 
-def _named(path: str) -> str:
+def _patch_path(path: str) -> str:
     """Make a path relative to the working directory if possible; `patch` rejects absolute paths."""
     here = Path.cwd()
     full = Path(path).absolute()
@@ -116,28 +116,28 @@ def _edits(text: str, path: str, repairs: Iterable[Repair]) -> Iterator[Edit]:
                 "crypto_checkpoints",
                 _,
             ) if new := renamed.get((names[place], without_hive(str(step.value)))):
-                yield _rewritten(text, step, new)
+                yield _replace_value(text, step, new)
             case "resources", place, "possible_owners", _ if names[place] in kept:
                 owners.setdefault(names[place], []).append(step)
     for name, listed in owners.items():
-        yield from _shortened(text, listed, kept[name])
+        yield from _remove_items(text, listed, kept[name])
 
 
-def _rewritten(text: str, step: Step, new: str) -> Edit:
+def _replace_value(text: str, step: Step, new: str) -> Edit:
     """Replace a value, keeping its quoting style unless the new value needs other quotes."""
     old = text[step.start : step.end].rstrip()
     if not new.isprintable():
         written = json.dumps(new)
     elif old.startswith('"'):
         written = json.dumps(new, ensure_ascii=False)
-    elif old.startswith("'") or NOT_PLAIN.search(new):
+    elif old.startswith("'") or NEEDS_QUOTES.search(new):
         written = "'{}'".format(new.replace("'", "''"))
     else:
         written = new
     return Edit(step.start, step.start + len(old), written)
 
 
-def _shortened(text: str, listed: Sequence[Step], kept: Container[str]) -> Iterator[Edit]:
+def _remove_items(text: str, listed: Sequence[Step], kept: Container[str]) -> Iterator[Edit]:
     """Yield the edits that remove list items not in `kept`. At least one item remains."""
     stays = [fold(str(item.value)) in kept for item in listed]
     for index, item in enumerate(listed):

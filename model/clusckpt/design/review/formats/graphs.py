@@ -89,7 +89,7 @@ def named_graph(review: ReviewDocument, cluster: Cluster) -> NamedGraph:
     `relation`.
     """
     graph = collision_graph(cluster)
-    shared = _shared(review, graph)
+    shared = _findings_by_root(review, graph)
     involved = {
         fold(name): finding for finding in reversed(review.findings) for name in finding.resources
     }
@@ -121,7 +121,7 @@ def _entries(graph: CollisionGraph) -> Iterator[tuple[Vertex, CheckpointedRoot]]
             yield root, attributes["entry"]
 
 
-def _shared(review: ReviewDocument, graph: CollisionGraph) -> Mapping[Vertex, Finding]:
+def _findings_by_root(review: ReviewDocument, graph: CollisionGraph) -> Mapping[Vertex, Finding]:
     """Map each root that is part of a finding to that finding."""
     by_key: dict[tuple[str, Folded], Finding] = {
         (kind_of(finding), fold(text)): finding

@@ -8,26 +8,32 @@ import re
 from collections.abc import Iterable, Iterator
 from typing import Final
 
-from clusckpt.design.review.comparison_text import since
+from clusckpt.design.review.comparison_text import comparison_sections
 from clusckpt.design.review.descriptions import (
-    MOST_NAMES,
+    MAX_NAMES,
     NEXT_FAILOVER,
     NO_COLLISION,
-    WHEN,
+    SEVERITY_TEXT,
     change_sentence,
-    deciding_lines,
+    collection_commands,
     failover_text,
     failovers_by_urgency,
     missing_text,
 )
 from clusckpt.design.review.formats.summary import SYMBOLS, open_findings, summary_of
-from clusckpt.design.review.text_layout import command, first, is_long, rest, told_whole
+from clusckpt.design.review.text_layout import (
+    detailed_findings,
+    is_long,
+    overflow_note,
+    review_command,
+    visible_items,
+)
 from clusckpt.files.messages import escaped, shortened
 from clusckpt_spec.formats.review import Advice, Failover, Finding, Repair, ReviewDocument
 
 MAX_CHANGES: Final = 5
 MOST_FINDINGS: Final = 25
-MOST_LISTED: Final = 20
+MAX_LISTED: Final = 20
 """Limit on the items in a list, because a GitHub comment holds at most 65,536 characters."""
 
 
@@ -72,12 +78,12 @@ def _lines(review: ReviewDocument) -> Iterator[str]:
     yield from (f"# Checkpoint review of {code(review.cluster)}", "")
     yield from (f"**{summary.symbol} {summary.headline}**", "")
     findings = open_findings(review)
-    detailed = told_whole(findings)
+    detailed = detailed_findings(findings)
     for finding in detailed:
         yield from _finding(finding)
-    yield from map(_in_a_line, findings[len(detailed) : MOST_FINDINGS])
-    yield from _rest(len(findings) - MOST_FINDINGS)
-    for title, items in since(review):
+    yield from map(_finding_item, findings[len(detailed) : MOST_FINDINGS])
+    yield from _omitted_note(len(findings) - MOST_FINDINGS)
+    for title, items in comparison_sections(review):
         yield from _section(code(title), map(code, items))
     advice = (advice for advice in review.advice if advice.accepted is None)
     yield from _section("Warnings and notes", map(_advice, advice))
@@ -98,12 +104,13 @@ def _lines(review: ReviewDocument) -> Iterator[str]:
             for pair in review.undecided
         ),
     )
-    if lines := deciding_lines(review):
+    if lines := collection_commands(review):
         yield from (*block("powershell", lines), "")
     yield from _section(
         "Could not be read",
         (
-            f"{code(part.file)}{'' if part.line is None else f' line {part.line}'}: {code(part.reason)}"
+            f"{code(part.file)}{'' if part.line is None else f' line {part.line}'}: "
+            f"{code(part.reason)}"
             for part in review.unreadable
         ),
     )
@@ -112,29 +119,30 @@ def _lines(review: ReviewDocument) -> Iterator[str]:
         yield from (
             "For the complete lists, run:",
             "",
-            *block("", [command(review, "--format json")]),
+            *block("", [review_command(review, "--format json")]),
         )
 
 
 def _finding(finding: Finding) -> Iterator[str]:
-    yield _in_a_line(finding)
-    if len(finding.resources) > MOST_NAMES:
+    yield _finding_item(finding)
+    if len(finding.resources) > MAX_NAMES:
         yield from (
             f"  - {code(host.node or 'unknown node')}: {_names(host.resources)}"
-            for host in finding.hosted[:MOST_LISTED]
+            for host in finding.hosted[:MAX_LISTED]
         )
     if finding.repair is not None:
         yield from _repair(finding.repair)
     yield ""
 
 
-def _in_a_line(finding: Finding) -> str:
+def _finding_item(finding: Finding) -> str:
     """Return the list item that summarizes a finding."""
     number = len(finding.resources)
-    subject = f"{number} resources" if number > MOST_NAMES else _names(finding.resources)
+    subject = f"{number} resources" if number > MAX_NAMES else _names(finding.resources)
     return (
         f"- {SYMBOLS[finding.severity]} {subject} share {_names(finding.roots)}: "
-        f"{WHEN[finding.severity]}.\n  Rule {finding.rule}, fingerprint `{finding.fingerprint}`."
+        f"{SEVERITY_TEXT[finding.severity]}.\n"
+        f"  Rule {finding.rule}, fingerprint `{finding.fingerprint}`."
     )
 
 
@@ -145,12 +153,12 @@ def _repair(repair: Repair) -> Iterator[str]:
         return
     changed = [
         line
-        for item in first(repair.names, MOST_NAMES)
+        for item in visible_items(repair.names, MAX_NAMES)
         for line in (f"  {item.resource}", f"- {item.before}", f"+ {item.after}")
     ]
     changed += [
         line
-        for item in first(repair.owners, MOST_NAMES)
+        for item in visible_items(repair.owners, MAX_NAMES)
         for line in (
             f"  possible owners of {item.resource}",
             f"- {', '.join(item.before)}",
@@ -158,7 +166,7 @@ def _repair(repair: Repair) -> Iterator[str]:
         )
     ]
     yield from ("", *block("diff", changed))
-    yield from (f"\n  {line}" for line in rest(repair.names or repair.owners, MOST_NAMES))
+    yield from (f"\n  {line}" for line in overflow_note(repair.names or repair.owners, MAX_NAMES))
     yield from (f"  - {code(cost)}" for cost in repair.costs)
 
 
@@ -171,24 +179,26 @@ def _failover(move: Failover) -> str:
     """Return a list entry with a few nested entries, so that many moves fit in one comment."""
     lines = [*map(change_sentence, move.changes), *move.unknown]
     nested = [f"- {code(line)}" for line in lines[:MAX_CHANGES]]
-    return "\n  ".join((code(failover_text(move)), *nested, *_rest(len(lines) - MAX_CHANGES)))
+    return "\n  ".join(
+        (code(failover_text(move)), *nested, *_omitted_note(len(lines) - MAX_CHANGES))
+    )
 
 
 def _names(names: Iterable[str]) -> str:
     items = list(names)
-    suffix = f" and {len(items) - MOST_LISTED} more" if len(items) > MOST_LISTED else ""
-    return ", ".join(map(code, items[:MOST_LISTED])) + suffix
+    suffix = f" and {len(items) - MAX_LISTED} more" if len(items) > MAX_LISTED else ""
+    return ", ".join(map(code, items[:MAX_LISTED])) + suffix
 
 
 def _section(title: str, entries: Iterable[str]) -> Iterator[str]:
     items = list(entries)
     if items:
         yield from (f"## {title}", "")
-        yield from (f"- {item}" for item in items[:MOST_LISTED])
-        yield from _rest(len(items) - MOST_LISTED)
+        yield from (f"- {item}" for item in items[:MAX_LISTED])
+        yield from _omitted_note(len(items) - MAX_LISTED)
         yield ""
 
 
-def _rest(number: int) -> Iterator[str]:
+def _omitted_note(number: int) -> Iterator[str]:
     if number > 0:
         yield f"- and {number} more; use `--format json` to list all"

@@ -18,8 +18,8 @@ from clusckpt.design.review.descriptions import (
     NO_COLLISION,
     NO_COLLISION_MEANS,
     NOT_CAPTURED,
-    WHEN,
-    deciding_lines,
+    SEVERITY_TEXT,
+    collection_commands,
     failover_text,
     failovers_by_urgency,
     not_known_names,
@@ -39,7 +39,7 @@ from clusckpt_spec.formats.trace import Header
 from clusckpt_spec.register import rule
 
 
-def run_of(finding: Finding, rules: Rulebook) -> Figure | None:
+def witness_figure(finding: Finding, rules: Rulebook) -> Figure | None:
     """Return the diagram of a finding's witness with the loss marked, or None if it has none.
 
     Args:
@@ -49,12 +49,12 @@ def run_of(finding: Finding, rules: Rulebook) -> Figure | None:
     if finding.witness is None:
         return None
     trace = parse_trace(finding.witness.trace, "witness")
-    header = _concerned(trace.header, finding.conflicts[0].roots)
+    header = _reduced_header(trace.header, finding.conflicts[0].roots)
     name, end = f"run-{finding.fingerprint}", len(trace.lines)
     return figure(name, drawn(header, trace.lines, rules), marked=end)
 
 
-def _concerned(header: Header, roots: tuple[Root, Root]) -> Header:
+def _reduced_header(header: Header, roots: tuple[Root, Root]) -> Header:
     """Reduce a trace header to two checkpoints and their resources, keys and nodes."""
     kept = {fold(text) for root in roots for text in (root.root, root.given)}
     registry = {
@@ -62,11 +62,11 @@ def _concerned(header: Header, roots: tuple[Root, Root]) -> Header:
         for node, held in header.registry.items()
     }
     return msgspec.structs.replace(
-        header, cluster=_concerned_cluster(header.cluster, roots), registry=registry
+        header, cluster=_reduced_cluster(header.cluster, roots), registry=registry
     )
 
 
-def _concerned_cluster(cluster: Cluster, roots: tuple[Root, Root]) -> Cluster:
+def _reduced_cluster(cluster: Cluster, roots: tuple[Root, Root]) -> Cluster:
     owners = {fold(group.owner or "") for group in cluster.groups}
     given = {fold(root.resource): fold(root.given) for root in roots}
     return msgspec.structs.replace(
@@ -117,7 +117,7 @@ def page(review: ReviewDocument, cluster: Cluster, rules: Rulebook) -> str:
         scripts=[SCRIPT, LIBRARY, "map.js", "review.js"],
         review=review,
         summary=summary_of(review),
-        findings=[(finding, run_of(finding, rules)) for finding in shown],
+        findings=[(finding, witness_figure(finding, rules)) for finding in shown],
         picture=picture_of(review, cluster),
         map=msgspec.to_builtins(design_map(review, cluster, shown), str_keys=True)
         | {"symbols": SYMBOLS},
@@ -125,8 +125,8 @@ def page(review: ReviewDocument, cluster: Cluster, rules: Rulebook) -> str:
         contents=tuple(_contents(review)),
         severities=SEVERITIES,
         symbols=SYMBOLS,
-        when=WHEN,
-        deciding=deciding_lines(review),
+        when=SEVERITY_TEXT,
+        deciding=collection_commands(review),
         not_captured=NOT_CAPTURED,
         rule=rule,
         alerts=ALERTS,

@@ -61,10 +61,13 @@ def _plan_of_group(
     ]
     names = {fold(resource.name) for resource in members}
     changes = [
-        one for repair in repairs.values() for one in repair.names if fold(one.resource) in names
+        change
+        for repair in repairs.values()
+        for change in repair.names
+        if fold(change.resource) in names
     ]
-    owners = [one for repair in repairs.values() for one in repair.owners]
-    keep = {fold(one.resource): one.after for one in owners}
+    owners = [change for repair in repairs.values() for change in repair.owners]
+    keep = {fold(change.resource): change.after for change in owners}
     affected = {fold(change.resource) for change in changes} | keep.keys()
     nodes = hosts_of_groups(after)[fold(group.name)].at_least
     moves = names & keep.keys() and fold(group.owner or "") not in nodes
@@ -93,7 +96,7 @@ def _plan_of_group(
             for change in changes
         ],
         "Nodes": [node for node in before.nodes if moves and fold(node) in nodes],
-        "Apart": sorted({one.group for one in owners if moves} - {group.name}),
+        "Apart": sorted({change.group for change in owners if moves} - {group.name}),
     }
     return data | {"Id": hashlib.sha256(json.dumps(data).encode()).hexdigest()[:12]}
 
@@ -128,7 +131,7 @@ BYTE_ORDER_MARK: Final = "\ufeff"
 WIDTH: Final = 100
 INDENT: Final = " " * 4
 
-_HEAD: Final = "repair.ps1"
+_TEMPLATE: Final = "repair.ps1"
 
 
 def powershell(review: ReviewDocument, cluster: Cluster) -> str:
@@ -138,7 +141,7 @@ def powershell(review: ReviewDocument, cluster: Cluster) -> str:
         review: the review.
         cluster: its design.
     """
-    head = resources.files("clusckpt.design.review.formats").joinpath("templates", _HEAD)
+    head = resources.files("clusckpt.design.review.formats").joinpath("templates", _TEMPLATE)
     lines = "\n".join(_lines(review, cluster))
     return f"{BYTE_ORDER_MARK}{head.read_text(encoding='utf-8')}\n{lines}\n"
 
@@ -175,8 +178,8 @@ def _finding(finding: Finding) -> Iterator[str]:
 
 def _plan(data: Mapping[str, Data]) -> Iterator[str]:
     """Yield the data for a group, or a request for manual repair if a name is unsafe."""
-    if all(map(_is_plain, _texts(data))):
-        yield from _written(data).split("\n")
+    if all(map(_is_safe, _texts(data))):
+        yield from _literal(data).split("\n")
     else:
         group = escaped(str(data["Group"]))
         yield (
@@ -199,19 +202,19 @@ def _texts(data: Data) -> Iterator[str]:
             yield from _texts(item)
 
 
-def _is_plain(text: str) -> bool:
+def _is_safe(text: str) -> bool:
     """Return whether text is printable and can be passed to reg.exe, which drops double quotes."""
     return text.isprintable() and '"' not in text
 
 
-def _written(data: Data) -> str:
+def _literal(data: Data) -> str:
     """Format data as a PowerShell literal, on one line if it fits, or else one item per line."""
     if isinstance(data, str):
         return quoted_for_powershell(data)
     if isinstance(data, Mapping):
-        opening, separator, parts = "@{", "; ", [f"{k} = {_written(v)}" for k, v in data.items()]
+        opening, separator, parts = "@{", "; ", [f"{k} = {_literal(v)}" for k, v in data.items()]
     else:
-        opening, separator, parts = "@(", ", ", [_written(item) for item in data]
+        opening, separator, parts = "@(", ", ", [_literal(item) for item in data]
     closing = "}" if isinstance(data, Mapping) else ")"
     line = separator.join(parts)
     if len(line) <= WIDTH and "\n" not in line:

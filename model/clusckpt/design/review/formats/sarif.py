@@ -17,18 +17,18 @@ from urllib.parse import quote
 
 from clusckpt.core.names import fold
 from clusckpt.design.review.descriptions import (
-    MOST_NAMES,
-    WHEN,
+    MAX_NAMES,
+    SEVERITY_TEXT,
+    abbreviated_list,
     change_sentence,
     counted,
     failover_text,
     missing_text,
-    some,
 )
 from clusckpt.design.review.evidence import FAILED_RESTORE, FAILOVER_CHANGE, PENDING_OVERWRITE
 from clusckpt.design.review.findings import fingerprint_of
-from clusckpt.design.review.origins import Name, Origin
-from clusckpt.design.review.text_layout import first
+from clusckpt.design.review.origins import CheckpointId, Origin
+from clusckpt.design.review.text_layout import visible_items
 from clusckpt.files.messages import shortened
 from clusckpt_spec.formats.review import (
     Advice,
@@ -62,29 +62,29 @@ NOT_KNOWN: Final = "not-known"
 MOST_RESULTS: Final = 5_000
 """The maximum number of results that GitHub shows for a run."""
 
-MOST_RELATED: Final = 20
+MAX_LOCATIONS: Final = 20
 """Limit on the locations of one result."""
 
-PROBLEMS: Final = {"error": "error", "warning": "warning", "note": "recommendation"}
+PROBLEM_SEVERITIES: Final = {"error": "error", "warning": "warning", "note": "recommendation"}
 """GitHub's `problem.severity` for each SARIF level."""
 
-Object = dict[str, Any]
+JsonObject = dict[str, Any]
 
 
-def sarif(review: ReviewDocument, origins: Mapping[Name, Origin]) -> str:
+def sarif(review: ReviewDocument, origins: Mapping[CheckpointId, Origin]) -> str:
     """Render a review as SARIF.
 
     Args:
         review: the review.
         origins: the locations of checkpoints; any other result points to the first file.
     """
-    return json.dumps(_Log(review, origins).written(), indent=2) + "\n"
+    return json.dumps(_LogBuilder(review, origins).build(), indent=2) + "\n"
 
 
-class _Log:
+class _LogBuilder:
     """Builds the SARIF log for a review."""
 
-    def __init__(self, review: ReviewDocument, origins: Mapping[Name, Origin]) -> None:
+    def __init__(self, review: ReviewDocument, origins: Mapping[CheckpointId, Origin]) -> None:
         """Store the review, and find the folder that file URIs are relative to."""
         self.review = review
         self.origins = origins
@@ -94,7 +94,7 @@ class _Log:
         self.root = _source_root()
         self.hashes: Counter[str] = Counter()
 
-    def written(self) -> Object:
+    def build(self) -> JsonObject:
         """Return the complete log."""
         driver = {
             "name": "clusckpt",
@@ -104,13 +104,16 @@ class _Log:
         run = {
             "tool": {"driver": driver},
             "invocations": [
-                {"executionSuccessful": True, "toolExecutionNotifications": [*self._left_out()]}
+                {
+                    "executionSuccessful": True,
+                    "toolExecutionNotifications": [*self._acceptance_notes()],
+                }
             ],
             "results": [*islice(self._results(), MOST_RESULTS)],
         }
         return {"$schema": SCHEMA, "version": "2.1.0", "runs": [run]}
 
-    def _results(self) -> Iterator[Object]:
+    def _results(self) -> Iterator[JsonObject]:
         """Yield all results, findings first.
 
         Accepted findings are omitted. Not every consumer honours a suppression, but GitHub closes
@@ -126,28 +129,28 @@ class _Log:
         yield from (self._unknown_move(move) for move in review.failovers if move.unknown)
         yield from map(self._unreadable, review.unreadable)
 
-    def _left_out(self) -> Iterator[Object]:
+    def _acceptance_notes(self) -> Iterator[JsonObject]:
         """Yield a notification with the reason for each accepted finding."""
         findings: tuple[Finding | Advice, ...] = (*self.review.findings, *self.review.advice)
         for finding in findings:
             if finding.accepted is not None:
                 text = f"{finding.fingerprint} is accepted until {finding.accepted.until}:"
-                yield {"level": "note", "message": _text(text, finding.accepted.reason)}
+                yield {"level": "note", "message": _message(text, finding.accepted.reason)}
 
     def _result(
         self,
         rule_id: str,
         level: str,
         sentences: Sequence[str],
-        places: Sequence[Object],
+        places: Sequence[JsonObject],
         fingerprint: str,
-    ) -> Object:
+    ) -> JsonObject:
         """Return a result at the first location, with links to the others in its message."""
         first, *others = places
         related = [place | {"id": number} for number, place in enumerate(others, 1)]
         links = ", ".join(f"[{location['id']}]({location['id']})" for location in related)
         self.hashes[fingerprint] += 1
-        text = _text(*sentences)["text"]
+        text = _message(*sentences)["text"]
         return {
             "ruleId": rule_id,
             "level": level,
@@ -157,25 +160,28 @@ class _Log:
             "partialFingerprints": {LINE_HASH: f"{fingerprint}:{self.hashes[fingerprint]}"},
         }
 
-    def _finding(self, finding: Finding) -> Object:
+    def _finding(self, finding: Finding) -> JsonObject:
         pairs = (*finding.conflicts, *finding.apart)
         roots = dict.fromkeys(root for pair in pairs for root in pair.roots)
-        sentence = f"{some(finding.resources)} share {some(finding.roots)}: this design {WHEN[finding.severity]}."
-        places = [*map(self._place, islice(roots, MOST_RELATED))]
+        sentence = (
+            f"{abbreviated_list(finding.resources)} share {abbreviated_list(finding.roots)}: "
+            f"this design {SEVERITY_TEXT[finding.severity]}."
+        )
+        places = [*map(self._checkpoint_location, islice(roots, MAX_LOCATIONS))]
         message = (sentence, *_repair(finding))
         result = self._result(
             finding.rule, LEVELS[finding.severity], message, places, finding.fingerprint
         )
         result["partialFingerprints"][FINGERPRINT] = finding.fingerprint
-        return result | {"codeFlows": [*_run(finding, places[0])]}
+        return result | {"codeFlows": [*_code_flows(finding, places[0])]}
 
-    def _advice(self, advice: Advice) -> Object:
-        evidence = [*islice(self._evidence(advice), MOST_RELATED)]
-        details = [text for _, text in evidence[:MOST_NAMES]]
-        message = f"{advice.title}: {some(advice.places)}.", *details, advice.advice
-        places = [self._at(origin, text) for origin, text in evidence] or [
-            self._at(self.places.get(fold(place), self._somewhere()), place)
-            for place in advice.places[:MOST_RELATED]
+    def _advice(self, advice: Advice) -> JsonObject:
+        evidence = [*islice(self._evidence(advice), MAX_LOCATIONS)]
+        details = [text for _, text in evidence[:MAX_NAMES]]
+        message = f"{advice.title}: {abbreviated_list(advice.places)}.", *details, advice.advice
+        places = [self._location(origin, text) for origin, text in evidence] or [
+            self._location(self.places.get(fold(place), self._default_origin()), place)
+            for place in advice.places[:MAX_LOCATIONS]
         ]
         result = self._result(advice.id, advice.level, message, places, advice.fingerprint)
         result["partialFingerprints"][FINGERPRINT] = advice.fingerprint
@@ -196,23 +202,23 @@ class _Log:
             for move in self.review.failovers:
                 for change in move.changes:
                     text = f"When {move.group} moves to {move.target}, {change_sentence(change)}."
-                    yield self._somewhere(), text
+                    yield self._default_origin(), text
 
-    def _unknown_move(self, move: Failover) -> Object:
+    def _unknown_move(self, move: Failover) -> JsonObject:
         fingerprint = fingerprint_of(NOT_KNOWN, *map(fold, (move.group, move.source, move.target)))
-        message = f"{failover_text(move)}.", f"{some(move.unknown)}."
-        place = self._at(self._somewhere(), move.group)
+        message = f"{failover_text(move)}.", f"{abbreviated_list(move.unknown)}."
+        place = self._location(self._default_origin(), move.group)
         return self._result(NOT_KNOWN, "note", message, [place], fingerprint)
 
-    def _undecided(self, pair: UndecidedPair) -> Object:
+    def _undecided(self, pair: UndecidedPair) -> JsonObject:
         names = [root.resource for root in pair.roots]
         message = f"Undecided for {' and '.join(names)} at {pair.key}: {pair.reason}."
         fingerprint = fingerprint_of(NOT_KNOWN, sorted(map(fold, names)), fold(pair.key))
         return self._result(
-            NOT_KNOWN, "note", [message], [*map(self._place, pair.roots)], fingerprint
+            NOT_KNOWN, "note", [message], [*map(self._checkpoint_location, pair.roots)], fingerprint
         )
 
-    def _missing(self, entry: NotKnown) -> Object:
+    def _missing(self, entry: NotKnown) -> JsonObject:
         message = f"Not proved, because information is missing: {missing_text(entry)}."
         fingerprint = fingerprint_of(NOT_KNOWN, entry.missing)
         command = f"To collect it, run: {entry.command}"
@@ -220,32 +226,32 @@ class _Log:
             NOT_KNOWN,
             "note",
             (message, command),
-            [self._at(self._somewhere(), entry.missing)],
+            [self._location(self._default_origin(), entry.missing)],
             fingerprint,
         )
 
-    def _unreadable(self, part: Unread) -> Object:
-        place = self._at(Origin(part.file or self.review.files[0], part.line), part.text)
+    def _unreadable(self, part: Unread) -> JsonObject:
+        place = self._location(Origin(part.file or self.review.files[0], part.line), part.text)
         fingerprint = fingerprint_of(NOT_KNOWN, part.reason, part.text)
         return self._result(
             NOT_KNOWN, "note", [f"Could not be read: {part.reason}."], [place], fingerprint
         )
 
-    def _place(self, root: Root) -> Object:
-        origin = self.origins.get((fold(root.resource), fold(root.given)), self._somewhere())
+    def _checkpoint_location(self, root: Root) -> JsonObject:
+        origin = self.origins.get((fold(root.resource), fold(root.given)), self._default_origin())
         resource, group = shortened(root.resource), shortened(root.group)
         logical = {"name": resource, "fullyQualifiedName": f"{group}/{resource}"}
-        place = self._at(origin, f"{root.resource} checkpoints {root.given}")
+        place = self._location(origin, f"{root.resource} checkpoints {root.given}")
         return place | {"logicalLocations": [logical]}
 
-    def _somewhere(self) -> Origin:
+    def _default_origin(self) -> Origin:
         return Origin(self.review.files[0])
 
-    def _at(self, origin: Origin, message: str) -> Object:
+    def _location(self, origin: Origin, message: str) -> JsonObject:
         """Return a location. It always has a line, or GitHub would not show the result."""
         region = {"startLine": origin.line or 1}
         physical = {"artifactLocation": _artifact(origin.file, self.root), "region": region}
-        return {"physicalLocation": physical, "message": _text(message)}
+        return {"physicalLocation": physical, "message": _message(message)}
 
 
 def _source_root() -> Path:
@@ -255,14 +261,14 @@ def _source_root() -> Path:
 
 
 @lru_cache
-def _artifact(file: str, root: Path) -> Object:
+def _artifact(file: str, root: Path) -> JsonObject:
     path = Path(file).resolve()
     if path.is_relative_to(root):
         return {"uri": quote(path.relative_to(root).as_posix()), "uriBaseId": "%SRCROOT%"}
     return {"uri": path.as_uri()}
 
 
-def _text(*sentences: str) -> Object:
+def _message(*sentences: str) -> JsonObject:
     """Return a message object in which text from input files cannot form a link."""
     return {"text": _literal(" ".join(map(shortened, sentences)).replace("](", "] ("))}
 
@@ -272,7 +278,7 @@ def _literal(text: str) -> str:
     return text.replace("{", "{{").replace("}", "}}")
 
 
-def _rules(review: ReviewDocument) -> Iterator[Object]:
+def _rules(review: ReviewDocument) -> Iterator[JsonObject]:
     """Yield the rules for collisions, for unknown results, and for each piece of advice."""
     record = rule(RuleID.INSTANCES)
     more = f"Source: {record.source}"
@@ -291,7 +297,9 @@ def _rules(review: ReviewDocument) -> Iterator[Object]:
         yield _rule(advice.level, advice.id, advice.title, advice.reason, more, "high")
 
 
-def _rule(level: str, name: str, title: str, sentence: str, more: str, precision: str) -> Object:
+def _rule(
+    level: str, name: str, title: str, sentence: str, more: str, precision: str
+) -> JsonObject:
     sentence, more = _literal(sentence), _literal(more)
     return {
         "id": name,
@@ -303,33 +311,34 @@ def _rule(level: str, name: str, title: str, sentence: str, more: str, precision
         "properties": {
             "tags": ["reliability", "failover-cluster", "checkpoint"],
             "precision": precision,
-            "problem.severity": PROBLEMS[level],
+            "problem.severity": PROBLEM_SEVERITIES[level],
         },
     }
 
 
-def _run(finding: Finding, place: Object) -> Iterator[Object]:
+def _code_flows(finding: Finding, place: JsonObject) -> Iterator[JsonObject]:
     """Yield the witness as a code flow. Every step uses the location of the finding."""
     if finding.witness is not None:
         steps = [
-            {"location": place | {"message": _text(f"{step.call}: {step.status}")}}
+            {"location": place | {"message": _message(f"{step.call}: {step.status}")}}
             for step in finding.witness.steps
         ]
-        yield {"message": _text(finding.witness.story), "threadFlows": [{"locations": steps}]}
+        yield {"message": _message(finding.witness.story), "threadFlows": [{"locations": steps}]}
 
 
 def _repair(finding: Finding) -> Iterator[str]:
     """Yield sentences that describe the repair, abbreviated if it has many changes."""
     if finding.repair is not None:
         changes = [
-            f"Repair: change the checkpoint of {change.resource} from {change.before} to {change.after}."
+            f"Repair: change the checkpoint of {change.resource} from {change.before} "
+            f"to {change.after}."
             for change in finding.repair.names
         ]
         changes += [
             f"Repair: restrict {change.resource} to {', '.join(change.after)}."
             for change in finding.repair.owners
         ]
-        shown = first(changes, MOST_NAMES)
+        shown = visible_items(changes, MAX_NAMES)
         yield from shown
         if len(shown) < len(changes):
             yield f"The repair has {counted(len(changes) - len(shown), 'more change')}."

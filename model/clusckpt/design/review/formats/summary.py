@@ -7,10 +7,10 @@ from typing import Final, Literal
 
 from clusckpt.design.review.descriptions import (
     NO_COLLISION,
-    WHEN,
-    alternatives,
+    SEVERITY_TEXT,
     change_sentence,
     counted,
+    join_names,
     not_known_names,
 )
 from clusckpt.design.review.evidence import alerts
@@ -32,7 +32,7 @@ SYMBOLS: Final[dict[Verdict, str]] = {
 }
 """A symbol for each verdict, so that colour is never the only indicator."""
 
-MOST_NAMES: Final = 4
+MAX_NAMES: Final = 4
 """The maximum number of resources named in a sentence; a longer list is shown as a count."""
 
 _WITHOUT_FINDING: Final[dict[Verdict, str]] = {
@@ -64,10 +64,10 @@ def summary_of(review: ReviewDocument) -> Summary:
     """
     new = open_findings(review)
     verdict = _verdict(review, new)
-    headline = _WITHOUT_FINDING.get(verdict) or f"This design {WHEN[new[0].severity]}"
+    headline = _WITHOUT_FINDING.get(verdict) or f"This design {SEVERITY_TEXT[new[0].severity]}"
     if warnings := alerts(review):
         joint = ", but" if verdict in {"holds", "accepted"} else ";"
-        headline = f"{headline}{joint} {alternatives(warnings, 'and')}"
+        headline = f"{headline}{joint} {join_names(warnings, 'and')}"
         verdict = verdict if new and verdict != "owner-change" else "warning"
     elif verdict in {"holds", "accepted"} and any(move.unknown for move in review.failovers):
         verdict, headline = "undecided", f"{headline}, but the effect of a failover is unknown"
@@ -89,21 +89,21 @@ def _verdict(review: ReviewDocument, new: tuple[Finding, ...]) -> Verdict:
 
 def _sentences(review: ReviewDocument, new: tuple[Finding, ...]) -> Iterator[str]:
     if new:
-        shared = _shared(new[0]) if len(new) == 1 else _several(new)
+        shared = _describe_finding(new[0]) if len(new) == 1 else _describe_findings(new)
         subject = "they" if len(new) == 1 and len(new[0].resources) == 2 else "two of them"  # noqa: PLR2004 - a pair
         yield (
             f"{shared}. When {subject} run on the same node, the one that comes online last "
             "overwrites the other's data."
         )
     yield from _repairs(new)
-    yield from _beside(review)
+    yield from _evidence_sentences(review)
     affected = {name for finding in new for name in finding.resources}
     if free := sum(name not in affected for name in review.free):
         count = counted(free, "other resource" if new else "resource")
         yield f"{count} {'is' if free == 1 else 'are'} proved to have no key collision."
 
 
-def _beside(review: ReviewDocument) -> Iterator[str]:
+def _evidence_sentences(review: ReviewDocument) -> Iterator[str]:
     """Yield sentences about evidence from the running cluster, and about open questions."""
     changing = [move for move in review.failovers if move.changes]
     for move in changing[:1]:
@@ -131,16 +131,16 @@ def _beside(review: ReviewDocument) -> Iterator[str]:
         yield f"{counted(len(review.unreadable), 'part')} of the files could not be read."
 
 
-def _shared(finding: Finding) -> str:
+def _describe_finding(finding: Finding) -> str:
     *others, last = map(shortened, finding.resources)
     named = f"{', '.join(others)} and {last}"
-    subject = named if len(others) < MOST_NAMES else f"{len(finding.resources)} resources"
+    subject = named if len(others) < MAX_NAMES else f"{len(finding.resources)} resources"
     if len(finding.roots) == 1:
         return f"{subject} checkpoint the same {kind_of(finding)}, {shortened(finding.roots[0])}"
     return f"{subject} checkpoint nested {kind_of(finding)}s"
 
 
-def _several(new: tuple[Finding, ...]) -> str:
+def _describe_findings(new: tuple[Finding, ...]) -> str:
     resources = {name for finding in new for name in finding.resources}
     return f"{len(resources)} resources share {len(new)} keys or containers"
 

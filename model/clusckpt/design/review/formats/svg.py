@@ -8,7 +8,12 @@ from dataclasses import dataclass
 from statistics import fmean
 from typing import Final
 
-from clusckpt.design.review.formats.design_map import DesignMap, MappedResource, Shared, design_map
+from clusckpt.design.review.formats.design_map import (
+    DesignMap,
+    MappedFinding,
+    MappedResource,
+    design_map,
+)
 from clusckpt.design.review.formats.summary import SYMBOLS
 from clusckpt.files.messages import shortened
 from clusckpt.pages.html_frame import COLOURS, rendered
@@ -16,10 +21,10 @@ from clusckpt.pages.text_wrap import BOLD, TEXT_SIZE, fitted
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import ReviewDocument
 
-MOST_FINDINGS: Final = 20
+MAX_FINDINGS: Final = 20
 """Limit on the findings drawn, most severe first."""
 
-MOST_TOGETHER: Final = 14
+MAX_RESOURCES_PER_PANEL: Final = 14
 """With more resources than this, each finding is drawn in its own panel."""
 
 WIDTH: Final = 250
@@ -58,7 +63,7 @@ class Box:
 
 
 @dataclass(frozen=True, slots=True)
-class Tie:
+class Connector:
     """A line from a resource to a key or container that it shares."""
 
     resource: Box
@@ -67,12 +72,12 @@ class Tie:
 
 
 @dataclass(frozen=True, slots=True)
-class Part:
+class Panel:
     """Findings that are drawn together: node boxes, resource and key boxes, and connectors."""
 
     hosts: tuple[Box, ...]
     boxes: tuple[Box, ...]
-    ties: tuple[Tie, ...]
+    ties: tuple[Connector, ...]
     end: float
 
 
@@ -81,7 +86,7 @@ class Picture:
     """The complete image; `left_out` counts the findings that are not drawn."""
 
     height: float
-    parts: tuple[Part, ...]
+    parts: tuple[Panel, ...]
     left_out: int
 
     width = 2 * (WIDTH + MARGIN) + GAP
@@ -105,12 +110,12 @@ def svg(review: ReviewDocument, cluster: Cluster) -> str:
 
 def picture_of(review: ReviewDocument, cluster: Cluster) -> Picture:
     """Lay out the findings in one panel, or in one panel each if there are many resources."""
-    shown = review.findings[:MOST_FINDINGS]
+    shown = review.findings[:MAX_FINDINGS]
     map_ = design_map(review, cluster, shown)
-    together = 0 < len(map_.resources) <= MOST_TOGETHER
-    parts: list[Part] = []
+    together = 0 < len(map_.resources) <= MAX_RESOURCES_PER_PANEL
+    parts: list[Panel] = []
     for shared in [map_.shared] if together else [(finding,) for finding in map_.shared]:
-        parts.append(_part(map_, shared, parts[-1].end if parts else MARGIN))
+        parts.append(_panel(map_, shared, parts[-1].end if parts else MARGIN))
     return Picture(
         height=parts[-1].end if parts else MARGIN,
         parts=tuple(parts),
@@ -118,7 +123,7 @@ def picture_of(review: ReviewDocument, cluster: Cluster) -> Picture:
     )
 
 
-def _part(map_: DesignMap, shared: Iterable[Shared], top: float) -> Part:
+def _panel(map_: DesignMap, shared: Iterable[MappedFinding], top: float) -> Panel:
     """Lay out some findings, starting at the y coordinate `top`."""
     findings = tuple(shared)
     hosts, resources = _hosts(map_, findings, top)
@@ -126,19 +131,19 @@ def _part(map_: DesignMap, shared: Iterable[Shared], top: float) -> Part:
         fmean(resources[index].middle for index in finding.resources) for finding in findings
     ]
     boxes: list[Box] = []
-    ties: list[Tie] = []
-    for middle, one in sorted(zip(middles, findings, strict=True), key=lambda pair: pair[0]):
-        boxes.append(_shared(one, middle, boxes[-1].end + PAD if boxes else top))
+    ties: list[Connector] = []
+    for middle, finding in sorted(zip(middles, findings, strict=True), key=lambda pair: pair[0]):
+        boxes.append(_key_box(finding, middle, boxes[-1].end + PAD if boxes else top))
         ties += (
-            Tie(resources[index], boxes[-1], _kind(one, live=index in one.live))
-            for index in one.resources
+            Connector(resources[index], boxes[-1], _css_class(finding, live=index in finding.live))
+            for index in finding.resources
         )
     end = max(box.end for box in (*hosts, *boxes)) + 2 * MARGIN
-    return Part(tuple(hosts), (*resources.values(), *boxes), tuple(ties), end)
+    return Panel(tuple(hosts), (*resources.values(), *boxes), tuple(ties), end)
 
 
 def _hosts(
-    map_: DesignMap, findings: Iterable[Shared], top: float
+    map_: DesignMap, findings: Iterable[MappedFinding], top: float
 ) -> tuple[list[Box], dict[int, Box]]:
     """Return vertically stacked node boxes, and the resource boxes inside them."""
     by_node: dict[int | None, list[int]] = {}
@@ -146,7 +151,7 @@ def _hosts(
         by_node.setdefault(map_.resources[index].node, []).append(index)
     hosts: list[Box] = []
     resources: dict[int, Box] = {}
-    for node in sorted(by_node, key=lambda one: (one is None, one)):
+    for node in sorted(by_node, key=lambda owner: (owner is None, owner)):
         title = "unknown owner" if node is None else map_.nodes[node]
         y = hosts[-1].end + 2 * MARGIN if hosts else top
         lines = _lines(title, 1, TEXT_SIZE * BOLD)
@@ -163,15 +168,15 @@ def _resource_lines(resource: MappedResource) -> tuple[str, ...]:
     return (*_lines(resource.name, 1), *_lines(f"in {resource.group}", 1))
 
 
-def _shared(finding: Shared, middle: float, top: float) -> Box:
+def _key_box(finding: MappedFinding, middle: float, top: float) -> Box:
     """Return the box for a shared key, centred on its resources if there is room."""
     lines = _lines(f"{SYMBOLS[finding.severity]} {finding.key}", 3)
     height = HEIGHT + LINE * (len(lines) - 1)
     y = max(top, middle - height / 2)
-    return Box(MARGIN + WIDTH + GAP, y, height, lines, _kind(finding, live=bool(finding.live)))
+    return Box(MARGIN + WIDTH + GAP, y, height, lines, _css_class(finding, live=bool(finding.live)))
 
 
-def _kind(finding: Shared, *, live: bool) -> str:
+def _css_class(finding: MappedFinding, *, live: bool) -> str:
     return f"{finding.severity}{' accepted' if finding.accepted else ' live' if live else ''}"
 
 

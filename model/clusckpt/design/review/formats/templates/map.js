@@ -1,8 +1,8 @@
 "use strict";
 // The map: a box for each node with the resources that it owns, and what resources share beside it.
 const clusterMap = (place, map, choose) => {
-  const MOST_RESOURCES = 14;
-  const MOST_HOSTS = 6;
+  const MAX_RESOURCES = 14;
+  const MAX_HOSTS = 6;
   const UNKNOWN = "unknown owner";
   const NOWHERE = "no node left: offline";
   const MARGIN = 24;
@@ -119,7 +119,7 @@ const clusterMap = (place, map, choose) => {
     // A node without a resource is where one may come, if it is known where they are now.
     const free = taken.has(UNKNOWN) ? [] : findings.flatMap((one) => one.nodes.map(String));
     const every = new Set([...taken, ...free]);
-    const hosts = [...(every.size > MOST_HOSTS ? taken : every)];
+    const hosts = [...(every.size > MAX_HOSTS ? taken : every)];
     hosts.sort((one, other) => parseInt(one, 10) - parseInt(other, 10) || one.localeCompare(other));
     return [
       ...hosts.map((id) => hostBox(id, failure)),
@@ -164,7 +164,7 @@ const clusterMap = (place, map, choose) => {
     // Draws all findings if they can be read together, else the chosen one; gives how many it drew.
     show(findings, chosen, failure) {
       const resources = new Set(findings.flatMap((one) => one.resources));
-      const together = resources.size <= MOST_RESOURCES;
+      const together = resources.size <= MAX_RESOURCES;
       const shown = together ? findings : findings.filter((one) => one.id === chosen);
       cy.batch(() => {
         cy.elements().remove();
