@@ -8,13 +8,14 @@ import pytest
 from hypothesis import given, settings
 
 from clusckpt.core.rules import rulebook
-from clusckpt.design.collisions import Root, conflict, find_conflicts, find_witness, roots_of
+from clusckpt.design.collisions import Root, find_conflicts, find_witness, roots_of
 from clusckpt.design.collisions.witness_schedule import MAX_EVENTS
 from clusckpt.files.trace_checks import header_faults
 from clusckpt.oracle import VerdictKind, replay
 from clusckpt_spec.formats.cluster import Cluster, Group
 from clusckpt_spec.formats.events import CaptureDelayPasses
 from clusckpt_spec.readings import KB174070, MS_CMRP, MSCS_PAGE, WINDOWS_OBSERVED, Reading
+from tests.design.collisions.definition import conflict
 from tests.designs import clusters, colliding_clusters
 
 Names = tuple[str, str]

@@ -12,11 +12,11 @@ from clusckpt.design.repairs import (
     Repair,
     repair_design,
     repaired_cluster,
-    replay_witness,
 )
 from clusckpt.design.repairs.repair import NO_OWNERS, OWNERS_NOT_KNOWN
 from clusckpt.files.cluster_checks import cluster_faults
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource, View
+from tests.design.repairs.witness_replay import replay_witness
 from tests.designs import colliding_clusters
 
 KEY = r"Software\X"

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from clusckpt.design.review import Review, ReviewInput, Terms, review_design
-from clusckpt.design.review.baseline import accepted_on, baseline_of, notes_on
+from clusckpt.design.review.baseline import accepted_on, notes_on
 from clusckpt.files.baseline_file import load_baseline
 from clusckpt.files.errors import UnusableInput
 from clusckpt_spec.formats.baseline import BASELINE_FORMAT, Accepted, Baseline
@@ -24,6 +24,13 @@ def reviewed(terms: Terms | None = None, key: str = r"Software\X") -> Review:
     groups = Group("GA", "N1"), Group("GB", "N2")
     cluster = Cluster("clusckpt-cluster/1", nodes, groups, resources)
     return review_design(ReviewInput(cluster, ("a",)), terms)
+
+
+def baseline_of(review: Review, reason: str, until: date) -> Baseline:
+    """Return a baseline that accepts everything in a review for the same reason."""
+    fingerprints = (finding.fingerprint for finding in review.every_finding())
+    entries = (Accepted(fingerprint, reason, until.isoformat()) for fingerprint in fingerprints)
+    return Baseline(BASELINE_FORMAT, tuple(entries))
 
 
 def test_last_day() -> None:

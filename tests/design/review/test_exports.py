@@ -7,7 +7,7 @@ import pytest
 from msgspec.structs import replace
 
 from clusckpt.design.collisions import find_conflicts
-from clusckpt.design.repairs import repaired_cluster, replay_witness
+from clusckpt.design.repairs import repaired_cluster
 from clusckpt.design.review import Review, ReviewInput, document_of, read_design, review_design
 from clusckpt.design.review.formats.page import page
 from clusckpt.design.review.formats.powershell import powershell
@@ -15,6 +15,7 @@ from clusckpt.design.review.inputs import design_of
 from clusckpt.importers.detection import facts_of
 from clusckpt.importers.reader import Contents
 from clusckpt_spec.formats.cluster import Cluster
+from tests.design.repairs.witness_replay import replay_witness
 
 EXPORTS = Path(__file__).resolve().parents[2] / "data" / "exports"
 SQL = EXPORTS / "sql-key-management"

@@ -9,7 +9,6 @@ Start with `conflicts`.
 """
 
 from clusckpt.design.collisions.conflicts import Analysis, Cause, TooManyOverlaps, find_conflicts
-from clusckpt.design.collisions.definition import conflict, covers
 from clusckpt.design.collisions.graph import CollisionGraph, Relation, collision_graph
 from clusckpt.design.collisions.hosts import Hosts, hosts_of_resources
 from clusckpt.design.collisions.pairs import Conflict, Separated, Undecided
@@ -34,8 +33,6 @@ __all__ = [
     "Witness",
     "WitnessStep",
     "collision_graph",
-    "conflict",
-    "covers",
     "find_conflicts",
     "find_witness",
     "hosts_of_resources",

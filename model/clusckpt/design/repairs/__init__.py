@@ -8,7 +8,6 @@ repair that fails the replay is rejected. Start with `repair`.
 
 from clusckpt.design.repairs.changes import NarrowedOwners, RenamedRoot
 from clusckpt.design.repairs.repair import Means, Repair, repair_design, repaired_cluster
-from clusckpt.design.repairs.replay import replay_witness
 
 __all__ = [
     "Means",
@@ -17,5 +16,4 @@ __all__ = [
     "Repair",
     "repair_design",
     "repaired_cluster",
-    "replay_witness",
 ]

@@ -4,13 +4,14 @@ from collections.abc import Iterator, Mapping
 from datetime import date
 
 from clusckpt.design.review.report import Review
-from clusckpt_spec.formats.baseline import BASELINE_FORMAT, Accepted, Baseline
+from clusckpt_spec.formats.baseline import Baseline
 from clusckpt_spec.formats.review import Acceptance
 
 
 def accepted_on(baseline: Baseline, today: date) -> Mapping[str, Acceptance]:
     """Return the acceptances that are valid on a date, by fingerprint.
 
+    >>> from clusckpt_spec.formats.baseline import BASELINE_FORMAT, Accepted
     >>> entry = Accepted("c2e76f07c10f", "never written", "2027-06-30")
     >>> baseline = Baseline(BASELINE_FORMAT, (entry,))
     >>> [len(accepted_on(baseline, date(2027, 7, day))) for day in (1,)]
@@ -33,11 +34,3 @@ def notes_on(baseline: Baseline, review: Review) -> Iterator[str]:
             yield (
                 f"the acceptance of {entry.fingerprint} expired after {entry.until}: {entry.reason}"
             )
-
-
-def baseline_of(review: Review, reason: str, until: date) -> Baseline:
-    """A baseline with everything that a review found, each for the same reason."""
-    acceptances = (finding.fingerprint for finding in review.every_finding())
-    return Baseline(
-        BASELINE_FORMAT, tuple(Accepted(entry, reason, until.isoformat()) for entry in acceptances)
-    )
