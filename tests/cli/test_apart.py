@@ -1,4 +1,4 @@
-"""What a command writes is nothing that it reads, however the file is named."""
+"""A command rejects an output path that is also an input, however the path is spelled."""
 
 import shutil
 from collections.abc import Callable

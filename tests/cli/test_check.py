@@ -1,4 +1,4 @@
-"""`clusckpt check` without options: one judge, in every format, and what its verdict rests on."""
+"""`clusckpt check` with the default reading: verdicts, output formats and rule coverage."""
 
 import json
 import re

@@ -1,4 +1,4 @@
-"""The commands answer as the design says: text or JSON, and an exit status that means something."""
+"""The commands print text or JSON and return the documented exit status."""
 
 import json
 import os

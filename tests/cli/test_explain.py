@@ -1,4 +1,4 @@
-"""`clusckpt explain`: by words, by options, from files, and what it says to input that is wrong."""
+"""`clusckpt explain` with a description, options, files and invalid input."""
 
 import json
 from pathlib import Path

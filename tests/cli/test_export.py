@@ -1,4 +1,4 @@
-"""`clusckpt export` writes what was read so that the other commands take it."""
+"""`clusckpt export` writes designs and traces that the other commands accept."""
 
 from datetime import datetime, timedelta
 from pathlib import Path

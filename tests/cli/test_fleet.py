@@ -1,4 +1,4 @@
-"""`clusckpt review --fleet`, from a folder to the tables, the page and the exit status."""
+"""`clusckpt review --fleet`: result tables, HTML report and exit status."""
 
 import json
 import os

@@ -1,4 +1,4 @@
-"""`clusckpt gallery`: its report, its status, and what it says about options that are wrong."""
+"""`clusckpt gallery`: report, exit status and errors for invalid options."""
 
 import json
 

@@ -1,4 +1,4 @@
-"""Ctrl-C ends every command with status 130, and nothing is said about it."""
+"""Ctrl-C ends every command with status 130 and no message."""
 
 import os
 import signal

@@ -1,4 +1,4 @@
-"""A reading is chosen by the name of a shipped one or by the path of a file, on every command."""
+"""`--reading` accepts the name of a built-in reading or the path of a file."""
 
 from importlib import resources
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""Text from files and arguments stays text, and no terminal obeys it."""
+"""Control characters from files and arguments are escaped before they reach a terminal."""
 
 import json
 from io import StringIO

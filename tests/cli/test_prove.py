@@ -1,4 +1,4 @@
-"""`clusckpt prove`: processes, certificates, and obligations explained."""
+"""`clusckpt prove`: worker processes, certificates and `--explain`."""
 
 import json
 from collections.abc import Iterator

@@ -1,4 +1,4 @@
-"""`clusckpt review --format`: every form comes out, into the file that was asked for."""
+"""`clusckpt review --format`: every format is written to the requested file."""
 
 from importlib.resources import files
 from pathlib import Path

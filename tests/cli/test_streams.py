@@ -1,4 +1,4 @@
-"""An answer that cannot be written ends every command with a line, and never with status 1."""
+"""A failed write ends every command with a short message, and never with status 1."""
 
 import os
 import subprocess

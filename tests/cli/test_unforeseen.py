@@ -1,4 +1,4 @@
-"""An error that nobody has foreseen is one line that says what to report."""
+"""An internal error is reported on one line, with its location and the version."""
 
 import sys
 from importlib import metadata

@@ -1,4 +1,4 @@
-"""`clusckpt vectors` shows the committed files, writes them, and tells when they differ."""
+"""`clusckpt vectors` lists, exports and verifies the installed test vectors."""
 
 from pathlib import Path
 

@@ -1,4 +1,4 @@
-"""A file is written whole or not at all, and nothing in the packages writes in another way."""
+"""Files are written atomically, and no package writes them in any other way."""
 
 import ast
 import os

@@ -1,4 +1,4 @@
-"""An event may be named by its cmdlet; what is no single event is answered with what to write."""
+"""Cmdlet names are aliases for events; for other calls, the error suggests which events to use."""
 
 import json
 

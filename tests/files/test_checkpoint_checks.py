@@ -1,4 +1,4 @@
-"""Each checkpoint of a resource is well written and there once."""
+"""The checkpoints of a resource must be well formed and unique."""
 
 import pytest
 

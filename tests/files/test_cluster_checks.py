@@ -1,4 +1,4 @@
-"""Every name in a cluster is there once, and every name that is referred to exists."""
+"""Names in a cluster must be unique, and every reference must exist."""
 
 from clusckpt.files.cluster_checks import cluster_faults
 from clusckpt.files.locations import Fault, Location

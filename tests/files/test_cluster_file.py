@@ -1,4 +1,4 @@
-"""Clusters are read whole from JSON and YAML, or refused with the line of the first fault."""
+"""Designs are read from JSON and YAML, or rejected with the line of the first fault."""
 
 from pathlib import Path
 

@@ -1,4 +1,4 @@
-"""A control code in a trace: what its fields may be, and the message when they are not."""
+"""Valid fields of a control code in a trace, and the errors for invalid ones."""
 
 import json
 

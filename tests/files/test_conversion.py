@@ -1,4 +1,4 @@
-"""A document that does not fit a structure is refused at the exact place and in plain words."""
+"""Data that does not match a structure gets a readable error with its exact location."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""A document is read by its contents, and knows the lines of its parts."""
+"""A document's syntax is detected from its content, and its values have line numbers."""
 
 from pathlib import Path
 

@@ -1,4 +1,4 @@
-"""The message of an unusable input says everything on one line."""
+"""The message of `UnusableInput` contains every part on one line."""
 
 import pickle
 

@@ -1,4 +1,4 @@
-"""What a format allows is said in words, read off its structures."""
+"""Error messages describe the expected type, based on the format's structures."""
 
 import pytest
 

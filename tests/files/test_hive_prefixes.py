@@ -1,4 +1,4 @@
-"""The hive in front of a key is left out wherever a person names a key."""
+"""The hive prefix is removed from keys wherever a user can write one."""
 
 import json
 from pathlib import Path

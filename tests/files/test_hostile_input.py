@@ -1,4 +1,4 @@
-"""Whatever the bytes, every reader gives its product or says that the input is unusable."""
+"""For arbitrary bytes, every reader returns a result or raises `UnusableInput`."""
 
 import json
 from collections.abc import Callable

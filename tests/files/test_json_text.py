@@ -1,4 +1,4 @@
-"""JSON is read as the standard says, less what the formats do not allow."""
+"""The JSON parser follows the standard and rejects what the file formats do not allow."""
 
 import json
 

@@ -1,4 +1,4 @@
-"""Keys and crypto checkpoints are written as the control codes take them."""
+"""Keys and crypto checkpoints must use the syntax that the control codes accept."""
 
 import pytest
 

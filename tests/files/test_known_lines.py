@@ -1,4 +1,4 @@
-"""A line that was read before is known, and says the same."""
+"""The caching line parser gives the same results as full validation."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Names that the registry is too short for are refused wherever one of our formats has them."""
+"""Every format rejects names that are too long for the registry."""
 
 import json
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""Every location of a document is found on its line, in JSON as in YAML."""
+"""Every location in a JSON or YAML document maps to the correct line."""
 
 import json
 

@@ -1,4 +1,4 @@
-"""Locations are spelled as people write them, and sources turn faults into messages."""
+"""Formatting of locations, and conversion of faults to error messages."""
 
 import pytest
 

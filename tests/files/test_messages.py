@@ -1,4 +1,4 @@
-"""Messages show what stood in a file without growing or breaking because of it."""
+"""Input quoted in messages is escaped and truncated."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Names in files are there once, are well written, and belong to the cluster."""
+"""Names in files must be unique, valid and defined in the cluster."""
 
 from clusckpt.files.key_checks import KnownNames, duplicate_faults, invalid_name_faults
 from clusckpt.files.locations import Fault, Found

@@ -1,4 +1,4 @@
-"""What an observation names is in the cluster, and its states are those of the API."""
+"""An observation may use only the cluster's names and the API's state names."""
 
 from clusckpt.files.locations import Fault
 from clusckpt.files.trace_checks import ClusterNames, observation_faults

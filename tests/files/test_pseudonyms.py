@@ -1,4 +1,4 @@
-"""Names that are replaced before a design or a trace is given to others."""
+"""Pseudonyms replace the names in designs and traces that are to be shared."""
 
 import json
 import re

@@ -1,4 +1,4 @@
-"""A reading file is a shipped reading with differences, or is refused with the first fault."""
+"""A reading file modifies a built-in reading, or is rejected at its first fault."""
 
 import json
 import tomllib

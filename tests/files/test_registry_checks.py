@@ -1,4 +1,4 @@
-"""Written registry contents have well written keys, and no two names that differ in case only."""
+"""Registry contents need well-formed keys, and no names that differ only in case."""
 
 import pytest
 

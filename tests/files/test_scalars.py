@@ -1,4 +1,4 @@
-"""Single values are passed on only if every format and every report can hold them."""
+"""Numbers and strings are accepted only if every format and report can represent them."""
 
 import math
 

@@ -1,4 +1,4 @@
-"""Text is read from files in encodings that can be told, and nothing else is."""
+"""Text files are decoded only if their encoding can be determined."""
 
 import tracemalloc
 from pathlib import Path

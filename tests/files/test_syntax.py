@@ -1,4 +1,4 @@
-"""Steps become documents, unless a key is there twice or the nesting is too deep."""
+"""Documents are built from tokens; duplicate keys and deep nesting are rejected."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Lines are read one at a time, with their numbers, and only if they are text."""
+"""Files are read line by line, with line numbers, and invalid text is rejected."""
 
 import io
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""TOML is read within bounds, and whatever is wrong with it is one clear message."""
+"""TOML is parsed within size limits, and every problem gives one clear error."""
 
 import pytest
 from hypothesis import given

@@ -1,4 +1,4 @@
-"""What a trace names is in its cluster, and what it writes is well written."""
+"""A trace may use only its cluster's names, and well-formed keys and values."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Traces are read line by line, and a written trace is read back the same."""
+"""Traces are read line by line, and survive a round trip through a file."""
 
 import json
 from pathlib import Path

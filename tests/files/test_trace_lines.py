@@ -1,4 +1,4 @@
-"""One line of a trace becomes an event with what it returned and what was observed."""
+"""A trace line is parsed into an event, a return code and an observation."""
 
 import json
 

@@ -1,4 +1,4 @@
-"""YAML is read as far as it says what JSON could say, and refused beyond that."""
+"""The YAML parser accepts only what JSON can also express."""
 
 import json
 

@@ -1,4 +1,4 @@
-"""The application: its commands by name, and what happens to input that cannot be used."""
+"""The Typer application: load commands on demand and turn exceptions into exit statuses."""
 
 import re
 import sys
@@ -54,12 +54,15 @@ SUMMARIES: Final = {name: text for task in TASKS.values() for name, text in task
 
 
 USAGE_ERROR: Any = typer.BadParameter.__base__
-"""What typer raises for options and arguments that it does not know, too."""
+"""Click's `UsageError`, which Typer does not export. It also covers unknown options."""
 
 
 @contextmanager
 def _clean_exits() -> Iterator[None]:
-    """Mend what typer makes of two things: it shows wrong usage as it came, and fails at Ctrl-C."""
+    """Escape control characters in usage errors, and exit with `INTERRUPTED` on Ctrl-C.
+
+    Typer would print the user's arguments unescaped, and would report Ctrl-C as a failure.
+    """
     try:
         yield
     except KeyboardInterrupt:
@@ -70,7 +73,7 @@ def _clean_exits() -> Iterator[None]:
 
 
 class _HelpMixin:
-    """Help without Python types or trailing spaces, for the application and its commands."""
+    """Mixin that removes Python type names and trailing spaces from the help."""
 
     def get_params(self, ctx: Any) -> list[Any]:  # noqa: ANN401 - typer's own types
         """Return the parameters, including `--help`, each with a metavar."""
@@ -83,31 +86,31 @@ class _HelpMixin:
 
 
 class LazyGroup(_HelpMixin, TyperGroup):
-    """The commands of the application; `check` need not wait for what `conform` imports."""
+    """A command group that imports a command only when it is needed, to keep start-up fast."""
 
     def list_commands(self, _: object) -> list[str]:
-        """The names."""
+        """Return the command names."""
         return list(SUMMARIES)
 
     def get_command(self, _: object, cmd_name: str) -> Any:  # noqa: ANN401 - typer's own type
-        """The command of that name; if there is none, all are known, so that one is suggested."""
+        """Return a command. For an unknown name, load all so that Typer can suggest one."""
         for name in (cmd_name,) if cmd_name in SUMMARIES else SUMMARIES:
             if name not in self.commands:
                 self.add_command(_load_command(name))
         return self.commands.get(cmd_name)
 
     def make_context(self, *args: Any, **options: Any) -> Any:  # noqa: ANN401 - typer's own types
-        """Take the options that stand before a command."""
+        """Parse the options that precede the command name."""
         with _clean_exits():
             return super().make_context(*args, **options)
 
     def invoke(self, ctx: Any) -> Any:  # noqa: ANN401 - typer's own types
-        """Run a command."""
+        """Run the selected command."""
         with _clean_exits():
             return super().invoke(ctx)
 
     def format_help(self, ctx: Any, formatter: Any) -> None:  # noqa: ANN401 - typer's own types
-        """Write the help, for which no command is imported."""
+        """Print the list of commands without importing any of them."""
         self.commands = {
             name: TyperCommand(name, help=text, rich_help_panel=task)
             for task, commands in TASKS.items()
@@ -117,19 +120,20 @@ class LazyGroup(_HelpMixin, TyperGroup):
 
 
 class Command(_HelpMixin, TyperCommand):
-    """A command; whichever it is, it writes to no file that it reads."""
+    """A command that first checks that it will not overwrite its own input."""
 
     def invoke(self, ctx: Any) -> Any:  # noqa: ANN401 - typer's own types
-        """Run it."""
+        """Reject conflicting paths, then run the command."""
         reject_path_conflicts(ctx.params)
         return super().invoke(ctx)
 
 
-def _load_command(name: str) -> Any:  # noqa: ANN401 - as above
+def _load_command(name: str) -> Any:  # noqa: ANN401 - typer's own type
+    """Import a command's module and build the command from its function."""
     single = typer.Typer(add_completion=False, rich_markup_mode="rich")
     single.command(name, cls=Command)(getattr(import_module(f"clusckpt.cli.{name}"), name))
     command = get_command(single)
-    # Typer keeps the line ends of a docstring, and wraps the lines once more.
+    # Join the lines: Typer keeps a docstring's line breaks and then wraps the text again.
     command.help = re.sub(r"(?<=\S)\n(?!\n|Example)", " ", command.help or "")
     return command
 
@@ -168,16 +172,17 @@ def options(
         ),
     ] = False,
 ) -> None:
-    """Take the options that stand before a command."""
+    """Declare the options that precede the command name."""
 
 
 def main() -> None:
-    """Run the command line; whatever goes wrong is a message and a status, never a traceback."""
+    """Run the command line. Every error becomes a message and an exit status, never a traceback."""
     with standard_streams(), interruptible():
         sys.exit(_run_app())
 
 
 def _run_app() -> str | int | None:
+    """Run the application, print any error and return the exit status."""
     try:
         try:
             app(expand_wildcards(sys.argv[1:]))
@@ -193,7 +198,7 @@ def _run_app() -> str | int | None:
         print_error(*error.lines)
     except UnknownRule as error:
         print_error(str(error))
-    except Exception as error:  # noqa: BLE001 - whatever it is
+    except Exception as error:  # noqa: BLE001 - the last resort
         # Checked first: describing an internal error imports modules, which needs memory too.
         if is_out_of_memory(error):
             print_error("out of memory; free some memory or use a smaller --jobs")

@@ -1,4 +1,4 @@
-"""What a command writes is nothing that it reads: found out before it does either."""
+"""Process arguments before a command runs: expand wildcards and reject conflicting paths."""
 
 import os
 import sys
@@ -20,20 +20,20 @@ OUTPUT_PARAMETERS: Final = {
     "certificates": "--certificates",
     "counterexamples": "--counterexamples",
 }
-"""The parameters that name what is written, with their options; every other path is read."""
+"""The parameters that name an output, with their options. Every other path is an input."""
 
 TEXT_PATH_PARAMETERS: Final = {"reading", "model", "command"}
-"""The parameters whose text can be the path of a file that is read."""
+"""The string parameters whose value may be the path of an input file."""
 
 
 def reject_path_conflicts(parameters: Mapping[str, object]) -> None:
-    """Make sure that no file is written which the command also reads, or writes as another.
+    """Reject output paths that are also inputs or other outputs.
 
     Args:
-        parameters: those of the command, by name.
+        parameters: The command's parameter values by name.
 
     Raises:
-        UnusableInput: one is.
+        UnusableInput: Two paths conflict.
     """
     paths = list(_paths(parameters))
     for name, path in reversed(paths):
@@ -43,7 +43,7 @@ def reject_path_conflicts(parameters: Mapping[str, object]) -> None:
 
 
 def _paths(parameters: Mapping[str, object]) -> Iterator[tuple[str, Path]]:
-    """Every path among the parameters, with the name of its parameter."""
+    """Yield each path in the parameters, with the name of its parameter."""
     for name, value in parameters.items():
         for item in value if isinstance(value, list | tuple) else [value]:
             if isinstance(item, Path):
@@ -53,7 +53,7 @@ def _paths(parameters: Mapping[str, object]) -> Iterator[tuple[str, Path]]:
 
 
 def _is_file(path: Path) -> bool:
-    """Whether there is such a file; of a name that none can have, its reader tells."""
+    """Return whether a file exists. An invalid name is reported later, when the file is opened."""
     try:
         return path.is_file()
     except (OSError, ValueError):
@@ -61,9 +61,10 @@ def _is_file(path: Path) -> bool:
 
 
 def _conflicts(written: Path, used: Path, parameter: str) -> bool:
-    """Whether a file is written that is used otherwise, or one that is there in a folder of inputs.
+    """Return whether writing one path would overwrite another, which `parameter` names.
 
-    The results of a fleet may lie in its folder: they are no cluster. Devices are no files.
+    An existing file inside an input folder counts as an input. The exception is `--fleet`, whose
+    folder may hold the results. Devices never conflict.
     """
     if _is_file(written) and _is_file(used):
         return written.samefile(used)
@@ -87,7 +88,7 @@ def _raise_conflict(path: Path, name: str, used: Path, other: str) -> None:
 
 
 def expand_wildcards(arguments: Sequence[str]) -> list[str]:
-    """The arguments, on Windows with the files that a pattern stands for; all else is as typed."""
+    """Expand wildcards on Windows, where the shell leaves that to the program."""
     is_windows = sys.platform == "win32"
     if not is_windows:
         return list(arguments)
@@ -109,7 +110,7 @@ def _expand_file_options(arguments: Sequence[str]) -> Iterator[str]:
 
 
 def _matching_files(argument: str) -> Iterator[str]:
-    """The files of a pattern, or the argument itself; a bracket stands for itself there."""
+    """Yield the files that match a pattern, or else the argument itself. Brackets are literal."""
     is_pattern = not argument.startswith("-") and ("*" in argument or "?" in argument)
     pattern = argument.replace("[", "[[]")
     yield from (sorted(glob(pattern)) if is_pattern else ()) or [argument]  # noqa: PTH207 - any path

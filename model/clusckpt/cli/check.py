@@ -1,4 +1,8 @@
-"""`clusckpt check`: does a trace follow the rules?"""
+"""`clusckpt check`: check traces against the reference model.
+
+This module reads the traces, runs the oracle and minimizes violations. `check_report` and
+`check_html` format the results.
+"""
 
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
@@ -62,23 +66,23 @@ EXIT_STATUS = {
 
 
 SLICEABLE: Final = (JudgementKind.VIOLATES, JudgementKind.UNSPECIFIED)
-"""The judgements on traces that no shipped reading explains."""
+"""The verdicts for which a slice is computed: no built-in reading allows the trace."""
 
 MAX_SMALL_TRACE: Final = 20
-"""With more lines or checkpoints, other readings judge only the minimized trace."""
+"""If a trace has more lines or checkpoints, the other readings check only its slice."""
 
 MAX_FAILURE_NOTES: Final = 3
-"""No more resources are named that have failed."""
+"""The maximum number of notes about failed resources for one trace."""
 
 QUICK_SLICE_WORK: Final = 3_000
-"""So much is tried, in lines times states, if the slice is not to be written."""
+"""The minimization budget, in lines times states, for a slice that is only printed."""
 
 MAX_SNIFFED_BYTES: Final = 1 << 20
 """How much of a file is read to recognize its format."""
 
 
 class CheckFormat(StrEnum):
-    """How the judgements are written."""
+    """The output formats of `clusckpt check`."""
 
     TEXT = "text"
     JSON = "json"
@@ -98,7 +102,7 @@ Traces = Annotated[
     typer.Argument(help="Trace files in clusckpt-trace/1 format (JSON Lines).", show_default=False),
 ]
 ALL: Final = "all"
-"""What `--reading` takes to let every shipped reading judge."""
+"""The value of `--reading` that selects every built-in reading."""
 
 EVERY_READING: Final = tuple(READINGS.values())
 
@@ -161,7 +165,7 @@ def check(
     by_all = reading == ALL
     chosen = None if by_all or reading is None else resolve_reading(reading)
     named = None if chosen is None else reading
-    # Text speaks of other readings only beside a violation, and each takes as long as the first.
+    # Each reading costs a full replay, and the text report needs the others only for a violation.
     is_brief = reading is None and form is CheckFormat.TEXT and not with_evidence
     readings = (WINDOWS_OBSERVED,) if is_brief else EVERY_READING
     judged, unreadable, pseudonyms = [], [], open_pseudonyms(stand_ins)
@@ -195,10 +199,10 @@ def check(
 
 
 def read_trace(path: Path) -> TraceFile:
-    """Open a trace; for a design, an export or a log, the error suggests `review`.
+    """Open a trace. For a design, an export or a log, the error suggests `review`.
 
     Raises:
-        UnusableInput: if the file has no valid trace header.
+        UnusableInput: The file has no valid trace header.
     """
     try:
         return trace_file(path)
@@ -214,8 +218,9 @@ def read_trace(path: Path) -> TraceFile:
 
 
 def _is_review_input(path: Path) -> bool:
-    from clusckpt.importers.detection import EVERY_READER  # noqa: PLC0415 - as above
-    from clusckpt.importers.reader import Contents  # noqa: PLC0415 - slow, and for errors only
+    """Return whether an importer recognizes the start of a file."""
+    from clusckpt.importers.detection import EVERY_READER  # noqa: PLC0415 - for errors only
+    from clusckpt.importers.reader import Contents  # noqa: PLC0415 - as above
 
     try:
         if not path.is_file():  # A pipe cannot be read twice.
@@ -263,19 +268,19 @@ def check_trace(
     with_evidence: bool = False,
     writes_slice: bool = False,
 ) -> Judged:
-    """The judgement on one trace.
+    """Check one trace and return its verdict with advice, rule coverage and slice.
 
     Args:
-        trace: the trace.
-        chosen: the one reading to judge by; without it what others come to is told as well.
-        reading: that reading as the user named it.
-        readings: those that follow the trace, if none was chosen.
-        by_all: whether one of the readings about Windows is enough, if none was chosen.
-        with_evidence: whether the trace is also asked what it says about open choices.
-        writes_slice: whether the minimized trace will be written, which gives it a larger budget.
+        trace: The trace.
+        chosen: The only reading to use. If None, the results of other readings are included.
+        reading: The value of `--reading` that selected it, for the rerun command.
+        readings: The readings to replay the trace under if none was chosen.
+        by_all: Whether the trace passes if any Windows reading allows it, if none was chosen.
+        with_evidence: Whether to report which ambiguity choices the trace supports or refutes.
+        writes_slice: Whether the slice will be written, which gives it a larger budget.
 
     Raises:
-        UnusableInput: if a line of it cannot be read.
+        UnusableInput: A line of the trace is invalid.
     """
     file, with_failures = trace, WithOwnFailures(trace.lines)
     if chosen is not None:
@@ -304,7 +309,7 @@ def check_trace(
     judged = with_slice(judged, chosen, is_written=writes_slice)
     if chosen is not None:
         return judged
-    # What was observed is settled, whatever a document leaves open.
+    # Choices that field reports have settled are not varied, even if the documents leave them open.
     settled = () if by_all else WINDOWS_OBSERVED.reasons
     # Not the slice itself: it lacks events that matter only under another choice.
     minimized = judged.slice.related if judged.slice else None
@@ -315,7 +320,7 @@ def check_trace(
 
 
 def _with_other_readings(judged: Judged) -> Judged:
-    """A violation with what the other readings about Windows make of it."""
+    """Add the results of the other Windows readings to a violation."""
     judgement = judged.judgement
     if judgement.kind is not JudgementKind.VIOLATES:
         return judged
@@ -343,7 +348,7 @@ def _failure_note(resource: str, line: int) -> str:
 def _rule_coverage(
     trace: TraceFile, judgement: Judgement, readings: Sequence[Reading]
 ) -> Grounds | None:
-    """What a verdict rests on that a trace conforms."""
+    """Return which rules a conforming trace tested; None for any other verdict."""
     if judgement.kind is not JudgementKind.CONFORMS:
         return None
     deciding = next(
@@ -353,7 +358,7 @@ def _rule_coverage(
 
 
 def _loses_recreated_key(trace: TraceFile) -> bool:
-    """Whether Windows explains a trace only because it does not follow a key that is made anew."""
+    """Return whether a trace conforms only because changes to a recreated key are not captured."""
     followed = [with_choice(WINDOWS_OBSERVED, AmbiguityID.A45, "followed")]
     return not judge(trace.header, trace.lines, followed, goes_on=False).consistent
 
@@ -361,7 +366,7 @@ def _loses_recreated_key(trace: TraceFile) -> bool:
 def _collect_evidence(
     trace: TraceFile, judgement: Judgement, readings: Sequence[Reading]
 ) -> Weighed:
-    """What a trace says about open choices, next to a reading that explains it."""
+    """Return the ambiguity choices that a trace supports or refutes, relative to a base reading."""
     inferred = trace.header.outcome == "inferred"
     base = _base_reading(readings, judgement.consistent)
     if base is None:
@@ -371,30 +376,30 @@ def _collect_evidence(
 
 
 def exit_status(judged: Sequence[Judged]) -> int:
-    """1 if any trace violates a rule, else 3 if any is undecided or unspecified, else 0."""
+    """Return 1 if any trace violates a rule, else 3 if any is undecided or unspecified, else 0."""
     statuses = {EXIT_STATUS[result.judgement.kind] for result in judged}
     return next((status for status in (1, 3) if status in statuses), 0)
 
 
 def _base_reading(readings: Sequence[Reading], consistent: Sequence[str]) -> Reading | None:
-    """The reading next to which choices are tried: what was observed first, then the page."""
+    """Return a reading that allows the trace, preferring windows-observed, then mscs-page."""
     by_name = {reading.name: reading for reading in readings}
     preferred = [WINDOWS_OBSERVED.name, MSCS_PAGE.name, *consistent]
     return next((by_name[name] for name in preferred if name in consistent), None)
 
 
 def with_slice(judged: Judged, chosen: Reading | None, *, is_written: bool) -> Judged:
-    """The judged trace with the slice that explains its first violation, if it has one.
+    """Add the slice of the first violation, if the trace has one.
 
     Args:
-        judged: the trace with its judgement.
-        chosen: the one reading that judged, if it was chosen.
-        is_written: whether the slice is to be written, and may take longer to be the shortest.
+        judged: The trace with its verdict.
+        chosen: The reading that the user selected, if any.
+        is_written: Whether the slice will be written, which gives it a larger budget.
     """
     violation = judged.judgement.deciding_report.violation
     if judged.judgement.kind not in SLICEABLE or violation is None:
         return judged
-    from clusckpt.oracle.minimization import NotViolated, sliced  # noqa: PLC0415 - only where a rule is broken
+    from clusckpt.oracle.minimization import NotViolated, sliced  # noqa: PLC0415 - for violations only
     from clusckpt.oracle.minimization.trials import MOST_WORK  # noqa: PLC0415 - as above
 
     rules = rulebook(chosen or READINGS[judged.judgement.deciding_report.reading])
@@ -411,21 +416,21 @@ def with_slice(judged: Judged, chosen: Reading | None, *, is_written: bool) -> J
                 ),
             )
         except NotViolated:
-            # It depends on what is assumed, or on lines in no known order.
+            # The violation depends on unlogged events, or on lines whose order is unknown.
             return judged
     return replace(judged, slice=minimized)
 
 
 def write_slices(judged: Sequence[Judged], folder: Path, chosen: Reading | None) -> None:
-    """Write the slices, and on standard error where they are and how to see the violation again.
+    """Write the slices, and print their paths and rerun commands to standard error.
 
     Args:
-        judged: the traces with their slices.
-        folder: where to write.
-        chosen: the one reading that judged, if it was chosen.
+        judged: The traces with their slices.
+        folder: The output folder.
+        chosen: The reading that the user selected, if any.
 
     Raises:
-        UnusableInput: if the folder cannot be written to.
+        UnusableInput: The folder is not writable.
     """
     from clusckpt.testkit.regression_files import write_slice  # noqa: PLC0415 - slow to import
 
@@ -451,10 +456,10 @@ def write_slices(judged: Sequence[Judged], folder: Path, chosen: Reading | None)
 
 
 def reject_overwriting_traces(traces: Sequence[Path], folder: Path) -> None:
-    """Make sure that no slice takes the place of one of the traces.
+    """Reject a slice folder in which a slice would overwrite an input trace.
 
     Raises:
-        UnusableInput: one would.
+        UnusableInput: A slice would overwrite a trace.
     """
     from clusckpt.testkit.regression_files import names_of_files  # noqa: PLC0415 - slow to import
 
@@ -468,7 +473,7 @@ def reject_overwriting_traces(traces: Sequence[Path], folder: Path) -> None:
 
 
 def _unique_stems(traces: Sequence[str | Path]) -> Iterator[str]:
-    """The name of each file without its ending, with a number if another one has it too."""
+    """Yield the stem of each file name, with a number appended to duplicates."""
     taken: set[str] = set()
     for path in traces:
         stem, number = Path(path).stem, 1

@@ -1,4 +1,4 @@
-"""Judgements on traces as a page: what draws it is imported for `--format html` only."""
+"""The HTML report of `clusckpt check`. It is imported only for `--format html`."""
 
 from collections.abc import Sequence
 from dataclasses import replace
@@ -16,11 +16,11 @@ from clusckpt_spec.readings import READINGS, Reading
 
 
 def html_report(judged: Sequence[Judged], chosen: Reading | None) -> str:
-    """The page about some traces, each drawn under the reading that tells most of it.
+    """Return the HTML report, with each trace drawn under the reading that decided its verdict.
 
     Args:
-        judged: the traces with their judgements.
-        chosen: the one reading that judged, if there was one.
+        judged: The traces with their verdicts.
+        chosen: The reading that the user selected, if any.
     """
     return page(
         [
@@ -31,7 +31,7 @@ def html_report(judged: Sequence[Judged], chosen: Reading | None) -> str:
 
 
 def _draw_trace(judged: Judged, reading: Reading) -> Subject:
-    """A trace as it stands on the page: what explains its violation, if all is too much to draw."""
+    """Draw a trace. If it is too large, draw its slice or its first steps."""
     first = tuple(islice(judged.lines, MOST_STEPS + 1))
     if judged.slice is not None and (len(first) > MOST_STEPS or width(judged.header) > MOST_ROOTS):
         return _draw_slice(judged, judged.slice, reading)
@@ -43,7 +43,7 @@ def _draw_trace(judged: Judged, reading: Reading) -> Subject:
 
 
 def _draw_slice(judged: Judged, minimized: Slice, reading: Reading) -> Subject:
-    """The slice alone, its lines numbered as in the whole trace."""
+    """Draw only the slice, with the line numbers of the whole trace."""
     lines = [
         msgspec.structs.replace(line, number=number)
         for line, number in zip(minimized.trace.lines, minimized.lines, strict=True)

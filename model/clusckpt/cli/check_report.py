@@ -1,4 +1,4 @@
-"""Judgements on traces, written for people and for programs."""
+"""Format the results of `clusckpt check` as text and JSON, and report unreadable traces."""
 
 from collections.abc import Sequence
 from dataclasses import asdict
@@ -40,7 +40,7 @@ MAX_SEARCHED_LINES: Final = 100
 
 
 def print_results(console: Console, judged: Sequence[Judged]) -> None:
-    """Write the verdict on each trace; if several readings judge, also what all come to."""
+    """Print each trace's verdict and, with several readings, which readings allow all traces."""
     by_several = any(len(result.judgement.deciding) > 1 for result in judged)
     for result in judged:
         print_verdict(console, result)
@@ -63,12 +63,12 @@ def print_results(console: Console, judged: Sequence[Judged]) -> None:
 
 
 def _print_recovery_steps(console: Console, judged: Judged, *, in_full: bool) -> None:
-    """Print what to do about a lost setting; among several traces, only the command for that."""
+    """Print how to recover a lost setting, or only the command that prints those steps."""
     from clusckpt.explain.answer import explain  # noqa: PLC0415 - for text only
     from clusckpt.explain.output import format_answer  # noqa: PLC0415 - as above
     from clusckpt.explain.traces import incident_in_trace  # noqa: PLC0415 - as above
 
-    # What is wrong in a long trace is explained by the few lines that show it.
+    # In a long trace, search only the slice.
     is_long = judged.judgement.deciding_report.explained > MAX_SEARCHED_LINES
     lines = judged.slice.trace.lines if judged.slice and is_long else judged.lines
     incident = incident_in_trace(judged.header, lines, MAX_SEARCHED_LINES)
@@ -83,7 +83,7 @@ def _print_recovery_steps(console: Console, judged: Judged, *, in_full: bool) ->
 
 
 def print_verdict(console: Console, judged: Judged) -> None:
-    """Write the verdict on one trace."""
+    """Print the verdict on one trace."""
     judgement, name = judged.judgement, escape(judged.path)
     deciding = judgement.deciding_report
     extent = f"{deciding.explained} {'event' if deciding.explained == 1 else 'events'}"
@@ -160,7 +160,7 @@ def _print_readings(console: Console, judgement: Judgement) -> None:
 
 
 def _rejection_line(report: Report) -> str:
-    """Why a reading does not explain a trace, or what would decide whether it does."""
+    """Return a line that gives the reason why a reading rejects a trace or is undecided."""
     if report.violation is None:
         return f"  undecided under  {report.reading}: {report.decisive}"
     first = report.violation
@@ -183,7 +183,7 @@ def _print_evidence(console: Console, weighed: Weighed) -> None:
 
 
 def results_json(judged: Sequence[Judged]) -> dict[str, Any]:
-    """The judgements on some traces; of several also what they come to together."""
+    """Return the JSON report; for several traces, it includes their combined result."""
     document: dict[str, Any] = {
         "format": CHECK_FORMAT,
         "traces": [_trace_json(result) for result in judged],
@@ -201,7 +201,7 @@ def results_json(judged: Sequence[Judged]) -> dict[str, Any]:
 
 
 def _trace_json(judged: Judged) -> dict[str, Any]:
-    """Judged by one reading, it is that reading's report; judged by several, it has theirs."""
+    """Return the entry for one trace: a single reading's report, or a list with one per reading."""
     judgement = judged.judgement
     document: dict[str, Any] = {"trace": judged.path}
     if len(judgement.reports) == 1:
@@ -281,13 +281,13 @@ def _evidence_json(evidence: Evidence) -> dict[str, Any]:
 
 
 def print_unreadable(console: Console, unreadable: Sequence[UnusableInput]) -> None:
-    """Write why each of them cannot be read."""
+    """Print the error for each unreadable trace."""
     for error in unreadable:
         console.print(f"[red]unreadable[/red] {escape(error.message)}")
 
 
 def unreadable_json(unreadable: Sequence[UnusableInput]) -> dict[str, Any]:
-    """The same as a field of a report, if there are any."""
+    """Return the `unreadable` field of the JSON report, or no field if all traces were read."""
     entries = [
         {"trace": error.path, "got": error.came, "allowed": error.allowed, "next": error.advice}
         | ({} if error.line is None else {"line": error.line})
@@ -297,7 +297,7 @@ def unreadable_json(unreadable: Sequence[UnusableInput]) -> dict[str, Any]:
 
 
 def add_junit_errors(suite: str, unreadable: Sequence[UnusableInput]) -> str:
-    """A JUnit suite with one case more, an error, for each of them."""
+    """Add a test case with an error to a JUnit suite for each unreadable trace."""
     if not unreadable:
         return suite
     root = ET.fromstring(suite)  # noqa: S314 - our own document
@@ -311,6 +311,6 @@ def add_junit_errors(suite: str, unreadable: Sequence[UnusableInput]) -> str:
 
 
 def warn_of_unreadable(unreadable: Sequence[UnusableInput]) -> None:
-    """Tell them on standard error, as any input that cannot be used."""
+    """Print the error for each unreadable trace to standard error."""
     for error in unreadable:
         print_error(*error.lines)

@@ -1,6 +1,6 @@
 """`clusckpt conform`: options and help.
 
-The implementation is in `conforming`, which is imported lazily to keep start-up fast.
+The implementation is in `conform_runner`, which is imported lazily to keep start-up fast.
 """
 
 from enum import StrEnum
@@ -14,7 +14,7 @@ from clusckpt_spec.readings import READINGS
 
 
 class Suite(StrEnum):
-    """Which programs to run."""
+    """The kinds of test programs: generated, or a fixed set for slow systems."""
 
     RANDOM = "random"
     QUICK = "quick"

@@ -1,4 +1,4 @@
-"""What `clusckpt conform` does: it tests a system, writes the report and the violations."""
+"""Run `clusckpt conform`: test an implementation, then write the report and the artifacts."""
 
 import sys
 import tempfile
@@ -42,11 +42,12 @@ from clusckpt_spec.register import rule
 
 EXIT_STATUS: Final = {VerdictKind.CONFORMS: 0, VerdictKind.VIOLATES: 1, VerdictKind.UNDECIDED: 3}
 REGRESSION_STATUS: Final = 1
+"""The exit status of `--diff` if the new report has a violation that the old one lacks."""
 
 QUICK_FOLDER: Final = Path("clusckpt-quick")
 
 MANUAL_BUDGET: Final = Budget(programs=12)
-"""What a person is asked for at most; each program tests something that the others do not."""
+"""The default budget with `--console`. Each program tests something that the others do not."""
 
 
 _DISRUPTIVE: Final = {
@@ -60,7 +61,7 @@ _DISRUPTIVE: Final = {
 
 @dataclass(frozen=True, slots=True)
 class RunOptions:
-    """What a run was asked for: the implementation (one of the first three), and how to test it."""
+    """The options of a conformance run. One of the first three fields names the implementation."""
 
     command: tuple[str, ...]
     model: str | None
@@ -84,12 +85,12 @@ class RunOptions:
 
 
 def run_conformance(options: RunOptions) -> int:
-    """Test an implementation and write the report; the exit status.
+    """Test an implementation, write the report and return the exit status.
 
     Raises:
-        UnusableInput: if the adapter does not start, or a file cannot be used.
-        UnknownRule: if there is no rule of a name.
-        typer.BadParameter: if an option is wrong.
+        UnusableInput: The adapter does not start, or a file cannot be used.
+        UnknownRule: A rule ID does not exist.
+        typer.BadParameter: An option is invalid.
     """
     plan = _plan(options)
     _reject_ignored_options(options)
@@ -107,7 +108,7 @@ def run_conformance(options: RunOptions) -> int:
 
 
 def diff_reports(old: Path, new: Path, output: Path | None) -> int:
-    """Write the difference between two reports; the exit status."""
+    """Print the differences between two reports and return the exit status."""
     changes = difference(load_report(old), load_report(new))
     with opened(output) as console:
         for line in told(changes):
@@ -116,10 +117,10 @@ def diff_reports(old: Path, new: Path, output: Path | None) -> int:
 
 
 def _require_one_system(*systems: object) -> None:
-    """Hold that one system is named.
+    """Check that exactly one implementation is given.
 
     Raises:
-        typer.BadParameter: if none is, or more than one.
+        typer.BadParameter: There is none, or more than one.
     """
     number = sum(bool(system) for system in systems)
     if number != 1:
@@ -146,6 +147,7 @@ def _reject_ignored_options(options: RunOptions) -> None:
 
 
 def _dry_run(options: RunOptions, plan: Plan) -> Iterator[str]:
+    """Yield the lines that describe what a real run may change."""
     keys, containers, disruptive = plan.sandbox.keys, TEST_CONTAINERS, list(_DISRUPTIVE)
     yield "Dry run: nothing was changed. A real run sends only calls that the adapter declares."
     if options.quick:
@@ -202,7 +204,7 @@ def _budget(texts: Sequence[str]) -> Budget:
 
 
 def _run_suite(system: SystemUnderTest, plan: Plan, options: RunOptions) -> Result:
-    """The result of a run; the implementation is closed whatever happens."""
+    """Run the tests, and close the implementation even if they fail."""
     try:
         capabilities = _initialize(system)
         with _temporary_hypothesis_home(), ExitStack() as stack:
@@ -223,7 +225,7 @@ def _run_suite(system: SystemUnderTest, plan: Plan, options: RunOptions) -> Resu
     finally:
         try:
             system.close()
-        except SystemFault as error:  # it changes no verdict, and the report is due
+        except SystemFault as error:  # The verdict is unaffected, so still write the report.
             stderr_console().print(f"warning: the adapter may not have cleaned up: {error}")
 
 
@@ -240,7 +242,7 @@ def _initialize(system: SystemUnderTest) -> Capabilities:
 
 @contextmanager
 def _temporary_hypothesis_home() -> Iterator[None]:
-    """Whatever Hypothesis keeps for itself goes to a directory that is removed afterwards."""
+    """Keep Hypothesis's own files in a temporary directory."""
     with tempfile.TemporaryDirectory(prefix="clusckpt-") as directory:
         set_hypothesis_home_dir(directory)
         try:
@@ -263,10 +265,10 @@ def _write_report(result: Result, form: ReportFormat, output: Path | None) -> No
 
 
 def write_vectors(result: Result, directory: Path) -> None:
-    """Write `RULE.slice.jsonl` and `RULE.vector.json` for each finding; say where there is none.
+    """Write `RULE.slice.jsonl` and `RULE.vector.json` for each finding, or print why not.
 
     Raises:
-        UnusableInput: if the directory cannot be written to.
+        UnusableInput: The directory is not writable.
     """
     console = stderr_console()
     readings = {reading.name: reading for reading in result.plan.readings}
@@ -277,7 +279,7 @@ def write_vectors(result: Result, directory: Path) -> None:
 
 
 def _write_vector(finding: Finding, reading: Reading, directory: Path, stem: str) -> str:
-    """Why there is no vector; empty if there is one."""
+    """Write a finding's slice and vector. Return why there is no vector, or an empty string."""
     rules, trace = rulebook(reading), finding.execution.trace
     violation = replay(trace.header, trace.lines, rules).violation
     if violation is None:

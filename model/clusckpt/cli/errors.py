@@ -1,4 +1,4 @@
-"""Errors that nobody has foreseen: one line that says what to report."""
+"""Exit statuses and error messages that all commands share."""
 
 import os
 import sys
@@ -20,11 +20,11 @@ BROKEN_PIPE: Final = 141
 """The exit status after a broken pipe, as in POSIX shells."""
 
 TRACEBACK_VARIABLE: Final = "CLUSCKPT_TRACEBACK"
-"""The environment variable that asks for the traceback as well."""
+"""The environment variable that turns on tracebacks for internal errors."""
 
 
 _OUT_OF_MEMORY: Final = ("out of memory", "can't start new thread", "failed to map segment")
-"""How Z3, `threading` and the dynamic loader report it."""
+"""How Z3, `threading` and the dynamic loader report that memory ran out."""
 
 
 def print_error(*lines: str) -> None:
@@ -38,7 +38,7 @@ def is_out_of_memory(error: Exception) -> bool:
 
 
 def describe_internal_error(error: Exception) -> str:
-    """What to tell of an error; its traceback goes to standard error if it was asked for."""
+    """Return a one-line message for an unexpected exception; print the traceback if enabled."""
     import traceback  # noqa: PLC0415 - slow to import, and rarely needed
     from importlib import metadata  # noqa: PLC0415 - as above
 
@@ -53,7 +53,7 @@ def describe_internal_error(error: Exception) -> str:
 
 
 def _innermost_project_line(trace: TracebackType | None) -> str:
-    """The last line of ours on the way to an error."""
+    """Return the innermost location in a traceback that is in this project, as `module:line`."""
     location = "an unknown location"
     while trace is not None:
         module = trace.tb_frame.f_globals.get("__name__", "")

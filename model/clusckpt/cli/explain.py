@@ -1,4 +1,8 @@
-"""`clusckpt explain`: find out why a setting came back, and how to repair it."""
+"""`clusckpt explain`: diagnose a lost or reverted setting and show how to recover it.
+
+This module reads options and files, asks questions at a terminal and writes the report. The
+diagnosis is in `clusckpt.explain`.
+"""
 
 import sys
 from collections.abc import Sequence
@@ -36,7 +40,7 @@ _HEAD_BYTES: Final = 65_536
 
 
 class Answer(StrEnum):
-    """The answer to a closed question."""
+    """The answer to a yes-or-no question."""
 
     YES = "yes"
     NO = "no"
@@ -174,10 +178,10 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
 
 
 def checked_key(text: str) -> str:
-    """Return a key as the cluster lists it, below HKEY_LOCAL_MACHINE.
+    """Return the value of `--key` relative to HKEY_LOCAL_MACHINE.
 
     Raises:
-        typer.BadParameter: it is not a key of the computer.
+        typer.BadParameter: It is not a valid key under that hive.
     """
     key = without_hive(text.strip("\\"))
     if key and (fault := key_fault(key)):
@@ -207,7 +211,7 @@ def read_incident(
     facts = facts.over(from_nodes(facts, names, values, owners.get(topology.group) or ""))
     for trace in map(trace_file, traces):
         if traced := incident_in_trace(trace.header, WithOwnFailures(trace.lines)):
-            # Options that contradict the trace describe another run than the one it ends in.
+            # If the options contradict the trace, its final observation does not apply.
             observed = traced.observed if facts.agrees_with(traced.facts) else None
             return replace(traced, facts=facts.over(traced.facts), observed=observed), inputs
     return Incident(facts.over(evidence), names, topology), inputs
@@ -231,7 +235,7 @@ def interview(incident: Incident, text: str | None) -> Incident:
     """Add the free text and, at a terminal, the answers to the closed questions.
 
     Raises:
-        typer.BadParameter: there is nothing to explain, and nobody to ask.
+        typer.BadParameter: No incident is described, and there is no terminal to ask at.
     """
     at_terminal = sys.stdin.isatty() and sys.stdout.isatty()
     if text is None and not incident.facts.lost and not at_terminal:
@@ -251,7 +255,7 @@ def interview(incident: Incident, text: str | None) -> Incident:
 
 
 def _ask(question: Question, facts: Facts) -> Facts:
-    """Ask until the answer is an allowed one, or empty. Prompts stay out of the answer's stream."""
+    """Ask until the answer is valid or empty. Prompts go to standard error, not into the report."""
     while True:
         allowed = ", ".join(question.answers)
         typer.echo(f"\n{question.text}\n  {allowed}, or Enter if you do not know", err=True)
@@ -280,7 +284,7 @@ def write_stored_copy(path: Path, incident: Incident, inputs: ReviewInput | None
 def write_answer(
     incident: Incident, inputs: ReviewInput | None, form: Format, output: Path | None
 ) -> int:
-    """Write the answer, and return the exit status: 3 if the cause is open."""
+    """Write the report and return the exit status: 3 if the cause is undecided, else 0."""
     answer = explain_incident(incident)
     files = inputs.facts if inputs else ()
     compared, logs = comparisons(files), log_messages(files)

@@ -1,4 +1,4 @@
-"""`clusckpt export`: what was read, in the formats of this program."""
+"""`clusckpt export`: convert exports and logs to a design or a trace."""
 
 from collections.abc import Sequence
 from enum import StrEnum
@@ -25,7 +25,7 @@ from clusckpt_spec.formats.trace import Trace
 
 
 class Target(StrEnum):
-    """What is written."""
+    """The output types of `--to`."""
 
     TRACE = "trace"
     CLUSTER = "cluster"
@@ -33,7 +33,7 @@ class Target(StrEnum):
 
 
 SCRIPT = resources.files("clusckpt").joinpath("data", "powershell", "Export-ClusterDesign.ps1")
-"""What collects the design of a cluster on Windows; it only reads."""
+"""The read-only PowerShell script that collects a cluster design on Windows."""
 
 Inputs = Annotated[
     list[Path] | None,
@@ -95,9 +95,9 @@ def export(
 
 
 def _convert(inputs: Sequence[Path], to: Target, skew: float, pseudonyms: StandIns | None) -> str:
-    """The text of a cluster or a trace, with notes on what was not read."""
+    """Return the design or trace as text, and print notes on input that was not read."""
     console = stderr_console()
-    with console.status("reading"):  # which shows on a terminal only; a log may have gigabytes
+    with console.status("reading"):  # Shown on a terminal only. A log can be gigabytes long.
         given = read_design(inputs)
     for entry in given.unreadable:
         console.print(f"{_location(entry.path, entry.line)}: not read: {escaped(entry.reason)}")
@@ -111,10 +111,10 @@ def _convert(inputs: Sequence[Path], to: Target, skew: float, pseudonyms: StandI
 
 
 def _trace_from_logs(given: ReviewInput, skew: float, console: Console) -> Trace:
-    """The trace, with a note on whatever is not in it.
+    """Build a trace from the logs, and print a note for each skipped entry.
 
     Raises:
-        UnusableInput: nothing in the logs is about a checkpoint of the cluster.
+        UnusableInput: No log entry concerns a checkpoint of the cluster.
     """
     logs = {
         path: facts.sightings

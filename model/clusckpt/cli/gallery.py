@@ -16,7 +16,7 @@ from clusckpt.testkit.gallery.result import dump_gallery, text
 from clusckpt.testkit.gallery.runner import showings
 
 DEFAULT_PROGRAMS = 200
-"""As many programs as `clusckpt conform` tries by default."""
+"""The default budget, which is the same as for `clusckpt conform`."""
 
 MAX_JOBS = 64
 

@@ -50,7 +50,7 @@ def without_padding(text: str) -> str:
 
 
 class _Buffer(StringIO):
-    """Collects text for a stream; Rich chooses its box characters by the encoding."""
+    """A text buffer that reports UTF-8, because Rich chooses box characters by the encoding."""
 
     encoding = "utf-8"
 

@@ -1,4 +1,4 @@
-"""Ctrl-C, which ends every command at once."""
+"""Make Ctrl-C end every command promptly and without a traceback."""
 
 import signal
 import threading
@@ -12,10 +12,10 @@ _RETRY_DELAY_S: Final = 0.01
 
 @contextmanager
 def interruptible() -> Iterator[None]:
-    """Let Ctrl-C raise `KeyboardInterrupt` where nobody takes it for something else."""
+    """Install a SIGINT handler that raises `KeyboardInterrupt` only where Python propagates it."""
     has_default_handler = signal.getsignal(signal.SIGINT) is signal.default_int_handler
     if not has_default_handler or threading.current_thread() is not threading.main_thread():
-        yield  # whoever started this process wants it otherwise
+        yield  # Keep the caller's handler. Only the main thread can install one.
         return
     signal.signal(signal.SIGINT, _interrupt)
     try:
@@ -25,7 +25,7 @@ def interruptible() -> Iterator[None]:
 
 
 def _interrupt(_: int, frame: FrameType | None) -> None:
-    """Interrupt, or do so a little later."""
+    """Raise `KeyboardInterrupt`, or repeat the signal shortly if that is unsafe now."""
     while frame is not None:
         if _is_unsafe_to_interrupt(frame):
             threading.Timer(_RETRY_DELAY_S, signal.raise_signal, [signal.SIGINT]).start()
@@ -35,10 +35,10 @@ def _interrupt(_: int, frame: FrameType | None) -> None:
 
 
 def _is_unsafe_to_interrupt(frame: FrameType) -> bool:
-    """Whether Python would make something else of an interruption here.
+    """Return whether an exception raised in this frame would be lost or misreported.
 
-    It drops what is raised while an object ends, and calls the argument wrong that it was just
-    passing to a function in C. Half an object may complain when it ends.
+    Python ignores exceptions in `__del__`, and ctypes turns one in `from_param` into an argument
+    error. If `__init__` is interrupted, the object's `__del__` may fail later.
     """
     name = frame.f_code.co_name
     is_partly_initialized = name == "__init__" and hasattr(frame.f_locals.get("self"), "__del__")

@@ -1,4 +1,4 @@
-"""Options that several commands share."""
+"""Options and output formats that several command modules share."""
 
 from enum import StrEnum
 from pathlib import Path
@@ -17,14 +17,14 @@ READING_SUFFIX = ".toml"
 
 
 class Format(StrEnum):
-    """How the answer is written."""
+    """The output formats of most commands."""
 
     TEXT = "text"
     JSON = "json"
 
 
 class ReportFormat(StrEnum):
-    """How the report is written."""
+    """The output formats of `clusckpt conform`."""
 
     TEXT = "text"
     JSON = "json"
@@ -32,7 +32,7 @@ class ReportFormat(StrEnum):
 
 
 class ReviewFormat(StrEnum):
-    """How the review is written."""
+    """The output formats of `clusckpt review`."""
 
     TEXT = "text"
     JSON = "json"
@@ -73,11 +73,11 @@ PseudonymsOption = Annotated[
 
 
 def resolve_reading(name: str) -> Reading:
-    """The reading of that name, or the one in the file with that path.
+    """Return the built-in reading with this name, or load the reading from this path.
 
     Raises:
-        UnusableInput: if it is the path of a file that holds no reading.
-        typer.BadParameter: if it is neither; the message lists the allowed names.
+        UnusableInput: The file is not a valid reading.
+        typer.BadParameter: The value is neither a known name nor a path.
     """
     if name in READINGS:
         return READINGS[name]
@@ -91,7 +91,7 @@ def resolve_reading(name: str) -> Reading:
 
 
 def is_reading_path(name: str) -> bool:
-    r"""Whether a reading is chosen by path: by its ending or a separator, never by what exists.
+    r"""Return whether a `--reading` value is a path. Only its spelling decides, not what exists.
 
     >>> [is_reading_path(chosen) for chosen in ("mscs-page", "ours.toml", "./ours", "c:\\ours")]
     [False, True, True, True]
@@ -100,19 +100,19 @@ def is_reading_path(name: str) -> bool:
 
 
 def open_pseudonyms(path: Path | None) -> StandIns | None:
-    """Those of a file, to go on with; None if nobody asked for stand-ins.
+    """Load the mapping of `--stand-ins`, or start a new one. Return None without the option.
 
     Raises:
-        UnusableInput: the file is there, and has no stand-ins.
+        UnusableInput: The file exists but is not a pseudonym mapping.
     """
     return None if path is None else load_stand_ins(path)
 
 
 def save_pseudonyms(pseudonyms: StandIns | None, path: Path | None) -> None:
-    """Write the list of names, before anything is written that needs it.
+    """Save the mapping, if there is one. Call this before writing output that depends on it.
 
     Raises:
-        UnusableInput: it cannot be written.
+        UnusableInput: The file cannot be written.
     """
     if pseudonyms is not None and path is not None:
         write_file(path, dump_stand_ins(pseudonyms).encode(), "--stand-ins")

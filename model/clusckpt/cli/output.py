@@ -1,4 +1,4 @@
-"""Where the answers of commands go: to standard output or into a file, as text or exactly."""
+"""Write a command's output to standard output or a file, as styled text, verbatim or JSON."""
 
 import json
 import re
@@ -18,14 +18,14 @@ from clusckpt.files.atomic_write import replaced
 from clusckpt.files.messages import printable
 
 PLAIN_WIDTH = 100
-"""How wide tables are where there is no terminal to ask."""
+"""The width of tables when the output is not a terminal."""
 
 
 class PlainConsole(Console):
-    """A console on which nothing from a file can move the cursor, hide text or change colours."""
+    """A console that escapes control characters, so that input cannot manipulate the terminal."""
 
     def render_str(self, text: str, **options: Any) -> Text:  # noqa: ANN401 - as rich has them
-        """Make text of a string, with every character written out that would not print."""
+        """Convert a string to Rich text, escaping unprintable characters."""
         return super().render_str(printable(text), **options)
 
     def _render_buffer(self, buffer: Iterable[Segment]) -> str:
@@ -36,10 +36,10 @@ class PlainConsole(Console):
 
 @contextmanager
 def opened(output: Path | None) -> Iterator[Console]:
-    """A console on standard output, or on a file that is there once all is written.
+    """Yield a console for standard output, or for a file that is replaced atomically at the end.
 
     Raises:
-        UnusableInput: if the file cannot be written.
+        UnusableInput: The file cannot be written.
     """
     if output is None:
         width = None if sys.stdout.isatty() else PLAIN_WIDTH
@@ -53,18 +53,18 @@ def opened(output: Path | None) -> Iterator[Console]:
 
 
 def stderr_console() -> Console:
-    """A console on standard error, for what is said beside an answer."""
+    """Return a console for notes and warnings on standard error."""
     return PlainConsole(stderr=True, highlight=False, soft_wrap=True, markup=False)
 
 
 def write_verbatim(console: Console, text: str) -> None:
-    """Write what a program reads: every character as it is, unless a terminal would obey it."""
+    """Write machine-readable text unchanged; on a terminal, escape control characters."""
     shown = printable(text.removeprefix("\ufeff")) if console.file.isatty() else text
     console.file.write(shown)
 
 
 def write_json(console: Console, document: Any) -> None:  # noqa: ANN401 - as json.dumps
-    """Write a document as JSON, readable and stable."""
+    """Write a document as indented JSON."""
     write_json_text(console, json.dumps(document, indent=2, ensure_ascii=False) + "\n")
 
 

@@ -12,7 +12,7 @@ from rich.progress import Progress
 from clusckpt.cli.output import stderr_console
 
 LOG_INTERVAL: Final = 10.0
-"""Seconds between two lines."""
+"""The minimum number of seconds between two progress lines in a log."""
 
 
 @contextmanager

@@ -1,4 +1,7 @@
-"""`clusckpt prove`: discharge the proof obligations."""
+"""`clusckpt prove`: discharge the proof obligations, or check the user's own invariants.
+
+`clusckpt_proofs` is imported inside functions only, so that other commands do not depend on it.
+"""
 
 import difflib
 import os
@@ -32,7 +35,7 @@ from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID, rule
 
 _MAX_COMPARED_LENGTH = 200
-"""How much of an unknown name is compared."""
+"""How many characters of an unknown obligation name are used to suggest similar names."""
 
 
 _RESULTS = "Explanations and evidence"
@@ -131,7 +134,7 @@ Timeout = Annotated[
 ]
 
 
-def prove(  # noqa: PLR0913, PLR0917 - what can be asked for is a parameter each
+def prove(  # noqa: PLR0913, PLR0917 - each parameter is an option
     only: Only = None,
     reading: Readings = None,
     summary: Summary = False,  # noqa: FBT002 - a command-line switch
@@ -186,7 +189,7 @@ def prove(  # noqa: PLR0913, PLR0917 - what can be asked for is a parameter each
 def print_verdicts(
     console: Console, stream: Iterable[Verdict], form: Format, *, summary: bool
 ) -> int:
-    """Write each verdict as it comes, then the totals; the exit status."""
+    """Print each verdict as it arrives, then the totals, and return the exit status."""
     began = perf_counter()
     verdicts = []
     for verdict in stream:
@@ -201,7 +204,7 @@ def print_verdicts(
 
 
 def exit_status(verdicts: Sequence[Verdict]) -> int:
-    """1 if an obligation fails, else 3 if one is unknown or there is none, else 0."""
+    """Return 1 if an obligation fails, else 3 if one is unknown or there are none, else 0."""
     results = {str(verdict.result) for verdict in verdicts}
     if "fails" in results:
         return 1
@@ -214,12 +217,12 @@ def run_proofs(
     jobs: int | None = None,
     certificates: Path | None = None,
 ) -> Iterator[Verdict]:
-    """Discharge the obligations on all cores, or `jobs`, with a progress bar on a terminal.
+    """Discharge the obligations in `jobs` processes (default: all cores) and yield the verdicts.
 
     Raises:
-        typer.BadParameter: for a reading that the transition system does not cover yet, and for
-            certificates of one rule only, or in a folder that is not empty.
-        ProofsUnfinished: if a worker process has crashed.
+        typer.BadParameter: A reading has no proofs, or certificates are requested for a single rule
+            or in a folder that is not empty.
+        ProofsUnfinished: A worker process crashed.
     """
     from clusckpt_proofs import prove
     from clusckpt_proofs.certificates import certify
@@ -242,10 +245,10 @@ def run_proofs(
 
 
 class ProofsUnfinished(typer.Exit):
-    """Ends the command with status 3: nothing is shown, which is not a pass."""
+    """Exit with status 3 because the proofs did not finish, which never counts as a pass."""
 
     def __init__(self, message: str) -> None:
-        """Say why on the standard error stream."""
+        """Print the reason to standard error."""
         stderr_console().print(f"clusckpt: {message}")
         super().__init__(UNDECIDED)
 
@@ -269,10 +272,10 @@ def _reject_only_option(only: RuleID | None) -> None:
 def explain_obligation(
     console: Console, readings: Sequence[Reading], name: str, form: Format
 ) -> int:
-    """Explain the obligation of that name; the exit status that its result stands for.
+    """Print one obligation in detail and return the exit status for its result.
 
     Raises:
-        typer.BadParameter: if none has that name; the message lists the nearest names.
+        typer.BadParameter: The name is unknown. The message lists similar names.
     """
     from clusckpt_proofs import obligations
     from clusckpt_proofs.explanation import explained

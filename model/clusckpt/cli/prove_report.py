@@ -1,4 +1,7 @@
-"""What `clusckpt prove` writes beside the verdicts: runs as tables, and as traces."""
+"""Format the results of `clusckpt prove`: verdicts, explanations and counterexample traces.
+
+The protocols describe classes of `clusckpt_proofs`, which may only be imported inside functions.
+"""
 
 from collections import Counter
 from collections.abc import Sequence
@@ -19,50 +22,50 @@ _COLOURS = {"holds": "green", "fails": "red", "unknown": "yellow"}
 
 
 class Verdict(Protocol):
-    """What the proofs say of an obligation: `clusckpt_proofs.Verdict`, which is imported late."""
+    """The result of one proof obligation; see `clusckpt_proofs.Verdict`."""
 
     @property
-    def name(self) -> str: ...  # noqa: D102 - as there
+    def name(self) -> str: ...  # noqa: D102 - see the class
     @property
-    def kind(self) -> str: ...  # noqa: D102 - as there
+    def kind(self) -> str: ...  # noqa: D102 - see the class
     @property
-    def rules(self) -> tuple[RuleID, ...]: ...  # noqa: D102 - as there
+    def rules(self) -> tuple[RuleID, ...]: ...  # noqa: D102 - see the class
     @property
-    def result(self) -> str: ...  # noqa: D102 - as there
+    def result(self) -> str: ...  # noqa: D102 - see the class
     @property
-    def seconds(self) -> float: ...  # noqa: D102 - as there
+    def seconds(self) -> float: ...  # noqa: D102 - see the class
     @property
-    def story(self) -> tuple[str, ...]: ...  # noqa: D102 - as there
+    def story(self) -> tuple[str, ...]: ...  # noqa: D102 - see the class
 
 
 class Row(Protocol):
-    """A step of a run, as `clusckpt_proofs.explanation` has it."""
+    """One step of a witness or counterexample; see `clusckpt_proofs.explanation`."""
 
     @property
-    def what(self) -> str: ...  # noqa: D102 - as there
+    def what(self) -> str: ...  # noqa: D102 - see the class
     @property
-    def facts(self) -> Sequence[str]: ...  # noqa: D102 - as there
+    def facts(self) -> Sequence[str]: ...  # noqa: D102 - see the class
 
 
 class Explanation(Protocol):
-    """An obligation explained, as `clusckpt_proofs.explanation` has it, which is imported late."""
+    """The detailed description of an obligation; see `clusckpt_proofs.explanation`."""
 
     @property
-    def name(self) -> str: ...  # noqa: D102 - as there
+    def name(self) -> str: ...  # noqa: D102 - see the class
     @property
-    def result(self) -> str: ...  # noqa: D102 - as there
+    def result(self) -> str: ...  # noqa: D102 - see the class
     @property
-    def rules(self) -> Sequence[str]: ...  # noqa: D102 - as there
+    def rules(self) -> Sequence[str]: ...  # noqa: D102 - see the class
     @property
-    def says(self) -> Sequence[str]: ...  # noqa: D102 - as there
+    def says(self) -> Sequence[str]: ...  # noqa: D102 - see the class
     @property
-    def rows(self) -> Sequence[Row]: ...  # noqa: D102 - as there
+    def rows(self) -> Sequence[Row]: ...  # noqa: D102 - see the class
     @property
-    def ending(self) -> str: ...  # noqa: D102 - as there
+    def ending(self) -> str: ...  # noqa: D102 - see the class
 
 
 def print_verdict(console: Console, verdict: Verdict) -> None:
-    """Write one line for people, and the story of what does not hold."""
+    """Print a verdict on one line, followed by the details if the obligation does not hold."""
     colour = _COLOURS[str(verdict.result)]
     first = verdict.rules[0].value if verdict.rules else ""
     console.print(
@@ -77,9 +80,9 @@ def print_verdict(console: Console, verdict: Verdict) -> None:
 def print_totals(
     console: Console, verdicts: Sequence[Verdict], elapsed: float | None = None
 ) -> None:
-    """Write how many obligations of each kind hold, fail or are unknown.
+    """Print how many obligations of each kind hold, fail or are unknown.
 
-    The time is what passed, or, where that is not given, what all of them took together.
+    The time shown is `elapsed`, or else the sum of the obligations' times.
     """
     counted = Counter((str(verdict.kind), str(verdict.result)) for verdict in verdicts)
     for (kind, result), number in sorted(counted.items()):
@@ -89,7 +92,7 @@ def print_totals(
 
 
 def verdict_json(verdict: Verdict) -> dict[str, Any]:
-    """A verdict for programs."""
+    """Return a verdict as a JSON object."""
     return {
         "name": verdict.name,
         "kind": str(verdict.kind),
@@ -101,7 +104,7 @@ def verdict_json(verdict: Verdict) -> dict[str, Any]:
 
 
 def print_explanation(console: Console, explanation: Explanation) -> None:
-    """Write what an obligation says, and its run as a table of steps."""
+    """Print an obligation's statement, and its run as a table of steps."""
     console.print(f"{explanation.result}  {explanation.name}", markup=False)
     for line in (*explanation.rules, "", *explanation.says):
         console.print(line, markup=False)
@@ -115,11 +118,11 @@ def print_explanation(console: Console, explanation: Explanation) -> None:
 
 
 def write_counterexamples(console: Console, readings: Sequence[Reading], folder: Path) -> None:
-    """Write one trace for each rule of the page that a reading does not promise, and list them.
+    """Write and list a trace for each mscs-page invariant that a reading does not guarantee.
 
     Raises:
-        UnusableInput: if the folder cannot be written.
-        typer.BadParameter: if a file of that name is there.
+        UnusableInput: The folder is not writable.
+        typer.BadParameter: An output file already exists.
     """
     from clusckpt_proofs.counterexamples import told_as_traces
 

@@ -1,4 +1,4 @@
-"""`clusckpt review`: which resources of a design can overwrite each other's data?"""
+"""`clusckpt review`: find key collisions in a cluster design. For `--fleet`, see `review_fleet`."""
 
 from collections.abc import Callable, Mapping
 from datetime import UTC, datetime
@@ -120,11 +120,11 @@ FormatOption = Annotated[
 _FLEET_PANEL = "Fleet (many clusters)"
 
 DEFAULT_TIMEOUT_S = 300.0
-"""How long the review of one cluster may take, in seconds, unless the user says otherwise."""
+"""The default time limit for one cluster of a fleet, in seconds."""
 
 SINGLE_CLUSTER_PARAMETERS = frozenset({"files", "witness", "fail", "reading", "since", "stand_ins"})
 FLEET_PARAMETERS = frozenset({"glob", "jobs", "timeout", "scheduler", "parquet"})
-"""The arguments that go with one cluster, and with a fleet; the others go with both."""
+"""The parameters that require `--fleet`. Those in neither set apply to both modes."""
 
 FleetOption = Annotated[
     Path | None,
@@ -264,15 +264,15 @@ def review(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them
 
 
 def validate_options(context: typer.Context) -> None:
-    """Make sure that the arguments are about one cluster or about a fleet, and not about both.
+    """Check that the options fit together and select either one cluster or a fleet.
 
     Raises:
-        typer.BadParameter: they are about both, or about neither.
+        typer.BadParameter: Options conflict, or there is no input.
     """
     sources = {name: context.get_parameter_source(name) for name in context.params}
     given = {name for name, source in sources.items() if source and source.name == "COMMANDLINE"}
     if not context.params["files"]:
-        given.discard("files")  # some releases of click name the command line as their source
+        given.discard("files")  # Some versions of Click report an absent argument as given.
     fleet = "fleet" in given
     wrong = sorted(given & (SINGLE_CLUSTER_PARAMETERS if fleet else FLEET_PARAMETERS))
     if wrong:

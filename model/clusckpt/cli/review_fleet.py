@@ -1,4 +1,4 @@
-"""`clusckpt review --fleet`: thousands of clusters, each reviewed by itself."""
+"""`clusckpt review --fleet`: review many clusters in parallel and summarize the results."""
 
 import os
 from collections.abc import Callable, Iterable, Iterator, Mapping
@@ -34,12 +34,12 @@ WRITERS: Final[Mapping[str, Callable[[Console, FleetSummary], None]]] = {
     ReviewFormat.JSON: lambda console, summary: write_json(console, msgspec.to_builtins(summary)),
     ReviewFormat.HTML: lambda console, summary: write_verbatim(console, fleet_page(summary)),
 }
-"""The forms in which a summary can be written."""
+"""The function that writes the summary, for each supported format."""
 
 
 @dataclass(frozen=True, slots=True)
 class FleetOptions:
-    """The options of a fleet, as the user gave them; `output` is a folder for the results."""
+    """The options of a fleet review. `output` is the folder for the results."""
 
     folder: Path
     pattern: str
@@ -52,11 +52,12 @@ class FleetOptions:
 
 
 def run_fleet_review(options: FleetOptions, task: Task) -> int:
-    """Review a fleet and write what it came to; the exit status.
+    """Review a fleet, print the summary and return the exit status.
 
     Raises:
-        UnusableInput: there is no cluster, an extra is missing, or a file cannot be written.
-        typer.BadParameter: a fleet has no answer in that form, or tables have no folder.
+        UnusableInput: There are no clusters, an optional package is missing, or a file cannot be
+            written.
+        typer.BadParameter: The format is not supported, or `--parquet` lacks `--output`.
     """
     if options.form not in WRITERS:
         message = f"{options.form} is not available with --fleet; choose from {', '.join(WRITERS)}"
@@ -76,7 +77,7 @@ def run_fleet_review(options: FleetOptions, task: Task) -> int:
 
 
 def _review_and_summarize(options: FleetOptions, task: Task) -> FleetSummary:
-    """Review what is new, and write the tables and the page if a folder is named for them."""
+    """Review the clusters without a saved result; with `--output`, write tables and the report."""
     reviewers = _reviewers(options, task)
     write_tables = _table_writers(parquet=options.parquet)
     clusters = clusters_in(options.folder, options.pattern, options.output)
@@ -93,10 +94,10 @@ def _review_and_summarize(options: FleetOptions, task: Task) -> FleetSummary:
 
 
 def require_package(package: str, option: str) -> None:
-    """Make sure that a package of the extra is there, before anything is reviewed.
+    """Check that an optional package is installed, before any cluster is reviewed.
 
     Raises:
-        UnusableInput: it is not installed.
+        UnusableInput: The package is missing.
     """
     if find_spec(package) is None:
         problem, allowed = f"missing Python package {package}", 'the optional "fleet" dependencies'
@@ -116,7 +117,7 @@ def _reviewers(options: FleetOptions, task: Task) -> Reviewers:
 
 
 def _table_writers(*, parquet: bool) -> Iterable[Callable[[Path, Results], None]]:
-    """What writes the tables."""
+    """Return the functions that write the result tables."""
     if not parquet:
         return (write_json_lines,)
     require_package("pyarrow", "--parquet")
@@ -127,7 +128,7 @@ def _table_writers(*, parquet: bool) -> Iterable[Callable[[Path, Results], None]
 
 @contextmanager
 def _results_folder(output: Path | None) -> Iterator[Path]:
-    """The folder that the user named, or one that is gone afterwards."""
+    """Yield the output folder, or a temporary folder if there is none."""
     if output is not None:
         yield output
         return

@@ -1,4 +1,4 @@
-"""`clusckpt rules`: the rule register, what tests each rule, and advice from field reports."""
+"""`clusckpt rules`: list the rules, their test coverage, and the advice from field reports."""
 
 from collections.abc import Iterable, Iterator, Sequence
 from string import ascii_lowercase
@@ -23,10 +23,10 @@ from clusckpt_spec.register.record import PENDING, LinkKind
 
 
 def select_advice(identifier: str | None) -> tuple[Advice, ...]:
-    """The piece of advice with that ID, or all.
+    """Return the advice with this ID, or all advice for None.
 
     Raises:
-        typer.BadParameter: if there is none; the message lists the IDs.
+        typer.BadParameter: The ID is unknown. The message lists the valid IDs.
     """
     chosen = tuple(advice for advice in EVERY_ADVICE if identifier in {None, advice.id})
     if not chosen:
@@ -37,7 +37,7 @@ def select_advice(identifier: str | None) -> tuple[Advice, ...]:
 
 
 def print_advice(console: Console, chosen: Iterable[Advice]) -> None:
-    """Write each piece of advice with its example and its source."""
+    """Print each piece of advice with its example and its source."""
     console.print(
         Group(*(part for advice in chosen for part in _render_advice(advice))), soft_wrap=False
     )
@@ -52,7 +52,7 @@ def _render_advice(advice: Advice) -> Iterator[RenderableType]:
 
 
 def advice_json(chosen: Iterable[Advice]) -> list[dict[str, Any]]:
-    """Advice for programs; each example is a design that `clusckpt review` reads."""
+    """Return advice as JSON objects. Each example is a design that `clusckpt review` reads."""
     return [
         {
             "id": advice.id,
@@ -69,16 +69,16 @@ def advice_json(chosen: Iterable[Advice]) -> list[dict[str, Any]]:
 
 
 def _example_locations(advice: Advice) -> list[str]:
-    """Where its example has what is advised against."""
+    """Return the places in the advice's example design that trigger it."""
     return [str(place) for place in places_of_advice(advice.example, [advice])[advice.id]]
 
 
 UNEXPLAINED = "?"
-"""Stands where a column is empty and nothing says why; there must be none."""
+"""The mark for a gap in coverage that has no recorded reason. It should never appear."""
 
 
 def print_table(console: Console, rules: Iterable[RuleID]) -> None:
-    """Write a line per rule: of every reading three counts, or the letter of a reason."""
+    """Print a row per rule with three counts per reading; a letter gives the reason for a gap."""
     chosen = set(rules)
     cells = [cell for cell in table() if cell.rule in chosen]
     letters = _letters_by_reason(cells)
@@ -100,7 +100,7 @@ def print_table(console: Console, rules: Iterable[RuleID]) -> None:
 
 
 def table_json(rules: Iterable[RuleID]) -> list[dict[str, Any]]:
-    """Every cell for programs, with names instead of counts."""
+    """Return the coverage table as JSON objects, with names instead of counts."""
     chosen = set(rules)
     return [
         {
@@ -116,7 +116,7 @@ def table_json(rules: Iterable[RuleID]) -> list[dict[str, Any]]:
 
 
 def _letters_by_reason(cells: Sequence[Cell]) -> dict[str, str]:
-    """A letter for every reason, in the order in which the reasons come."""
+    """Assign a letter to each reason, in order of first appearance."""
     reasons = dict.fromkeys(reason for cell in cells for reason in cell.reasons.values())
     return dict(zip(reasons, ascii_lowercase, strict=False))
 
@@ -199,7 +199,7 @@ def rules(
 
 
 def print_list(console: Console, chosen: list[Rule]) -> None:
-    """Write a line per rule, then how many links are pending for which issue."""
+    """Print one line per rule, then the number of pending links for each reason."""
     for entry in chosen:
         console.print(f"[bold]{entry.id.value:29}[/bold] {entry.grade.value:17} {entry.title}")
     console.print()
@@ -209,7 +209,7 @@ def print_list(console: Console, chosen: list[Rule]) -> None:
 
 
 def print_rule(console: Console, entry: Rule) -> None:
-    """Write everything about one rule."""
+    """Print a rule with its source, formulas, proofs and tests."""
     console.print(f"[bold]{entry.id}[/bold]  {entry.title}  ({entry.grade})")
     console.print(f"“{escape(entry.sentence)}”")
     console.print(f"source: {escape(entry.source)}\n")
@@ -226,7 +226,7 @@ def print_rule(console: Console, entry: Rule) -> None:
 
 
 def rule_json(entry: Rule) -> dict[str, Any]:
-    """A rule for programs."""
+    """Return a rule as a JSON object."""
     return {
         "id": entry.id.value,
         "title": entry.title,

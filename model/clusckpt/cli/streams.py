@@ -1,8 +1,8 @@
-"""Standard input, output and error as commands need them, wherever they lead.
+"""Make the standard streams behave the same for terminals, pipes and files.
 
-Python leaves out a stream that was closed, writes into pipes in the code page of the system, and
-lets libraries decide what a full disk means. Here every stream is there, pipes and files get UTF-8,
-and an answer that cannot be written ends the command.
+By default, Python sets a closed stream to None, writes to pipes in the system code page, and lets
+each library handle a full disk. After `standard_streams`, every stream exists, pipes and files get
+UTF-8, and a failed write to standard output ends the command.
 """
 
 import errno
@@ -17,15 +17,15 @@ from clusckpt.files.errors import UnusableInput
 
 
 class OutputClosed(Exception):
-    """Raised when nobody reads standard output any more."""
+    """The reader of standard output has closed the pipe, as `head` does."""
 
 
 @contextmanager
 def standard_streams() -> Iterator[None]:
-    """Let all that is printed meanwhile go through streams that do as the module says.
+    """Replace standard output and standard error for the duration of the block.
 
-    What is written to standard output then raises `OutputClosed` if nobody reads it any more, and
-    `UnusableInput` if it cannot be written. Of standard error, nobody could be told.
+    A write to standard output then raises `OutputClosed` for a broken pipe and `UnusableInput` for
+    any other error. Errors on standard error are ignored, because they cannot be reported.
     """
     _reopen_closed_streams()
     with (
@@ -40,17 +40,17 @@ def standard_streams() -> Iterator[None]:
 
 
 def _reopen_closed_streams() -> None:
-    """Put something in the place of closed streams, so that no other file gets their numbers."""
+    """Open the null device for each closed stream, so that no other file gets its descriptor."""
     if sys.stdin is None:
         sys.stdin = os.fdopen(os.open(os.devnull, os.O_RDONLY), encoding="utf-8")
-    if sys.stdout is None:  # it cannot be written to either, which is told if somebody tries
+    if sys.stdout is None:  # Opened read-only, so that a write fails and is reported.
         sys.stdout = os.fdopen(os.open(os.devnull, os.O_RDONLY), "w", encoding="utf-8")
     if sys.stderr is None:
         sys.stderr = os.fdopen(os.open(os.devnull, os.O_WRONLY), "w", encoding="utf-8")
 
 
 def _wrap(stream: TextIO, on_error: Callable[[OSError], None]) -> TextIO:
-    """A stream that writes where another does."""
+    """Return a stream with the same destination that calls `on_error` if a write fails."""
     if not isinstance(stream, TextIOWrapper):
         return stream
     stream.flush()
@@ -62,7 +62,7 @@ def _wrap(stream: TextIO, on_error: Callable[[OSError], None]) -> TextIO:
 
 
 class _GuardedWriter(RawIOBase):
-    """The bytes of a stream, up to the first that cannot be written; none is tried after it."""
+    """A raw stream that reports its first write error to a callback and discards all later data."""
 
     def __init__(self, raw: Any, on_error: Callable[[OSError], None]) -> None:  # noqa: ANN401 - any file
         self._raw = raw
@@ -78,7 +78,7 @@ class _GuardedWriter(RawIOBase):
     def fileno(self) -> int:
         return int(self._raw.fileno())
 
-    def write(self, data: Any) -> int | None:  # noqa: ANN401 - whatever has bytes
+    def write(self, data: Any) -> int | None:  # noqa: ANN401 - any buffer
         if not self._has_failed:
             try:
                 written: int | None = self._raw.write(data)
@@ -91,8 +91,8 @@ class _GuardedWriter(RawIOBase):
 
 
 def _raise_output_error(error: OSError) -> NoReturn:
-    """End the command because of what is wrong with standard output."""
-    # Windows calls it an invalid argument.
+    """Raise the exception that ends the command after a failed write to standard output."""
+    # Windows reports a broken pipe as EINVAL.
     if isinstance(error, BrokenPipeError) or error.errno == errno.EINVAL:
         raise OutputClosed from error
     place = "standard output"

@@ -1,4 +1,4 @@
-"""`clusckpt vectors`: the portable test vectors, shown, written and checked."""
+"""`clusckpt vectors`: list, export or verify the test vectors."""
 
 from collections.abc import Mapping
 from pathlib import Path
@@ -117,7 +117,7 @@ def _explain_case(console: Console, case_id: str) -> None:
 
 
 def _print_differences(console: Console) -> int:
-    """Compare what is generated with what is shipped, and say how many files differ."""
+    """Print how the installed vectors differ from regenerated ones; return the problem count."""
     files = generated()
     problems = unaccounted(ledger(), ids_of(files))
     for name, content in files.items():

@@ -1,5 +1,15 @@
-"""Reading what users bring: clusters, traces and PowerShell output, or a message that says why not.
+"""Read, validate and write this project's own file formats.
 
-Everything read here is untrusted. The one subtle fact: whatever is wrong with a file ends in
-`errors.UnusableInput`, which names the place, what came, what is allowed and what to do next.
+Start at the module for a format: `cluster_file`, `trace_file`, `reading_file`, `baseline_file` or
+`pseudonyms`. The output of other tools is read by `clusckpt.importers`. A file passes through these
+stages:
+
+1. `source_text` decodes the bytes.
+2. `json_text`, `yaml_text` or `toml_text` parses the text into dicts, lists and scalars.
+3. `conversion` converts those to the structures in `clusckpt_spec.formats`.
+4. `cluster_checks`, `trace_checks` and `key_checks` validate names and references.
+
+All input is untrusted. Every problem raises `errors.UnusableInput`, which gives the location, what
+was found, what was expected and how to fix it. Other packages also use `messages` to quote input
+safely and `atomic_write` to write files.
 """

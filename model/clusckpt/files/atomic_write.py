@@ -1,7 +1,7 @@
-"""Writing files: whole, or not at all.
+"""Write files atomically.
 
-What is written goes into another file beside the one that is meant, and takes its place at the end.
-A crash, a full disk or Ctrl-C leaves the old file as it was.
+Data goes to a temporary file in the same folder, which then replaces the target. A crash, a full
+disk or Ctrl-C leaves the old file unchanged.
 """
 
 import errno
@@ -18,17 +18,17 @@ from clusckpt.files.errors import UnusableInput
 
 @contextmanager
 def replaced(path: Path, option: str = "--output") -> Iterator[BinaryIO]:
-    """A stream to write to, which takes the place of a file once all of it is written.
+    """Yield a stream whose contents replace a file when the block ends without an error.
 
-    A link stays, and what it leads to is replaced. Devices, pipes and the file that standard output
-    goes to are written to as they are.
+    For a symbolic link, the target is replaced and the link is kept. Devices, pipes and the files
+    behind standard output and standard error are written directly.
 
     Args:
-        path: the file, which need not exist, in a folder that does.
-        option: what named it, for the message.
+        path: The file. It need not exist, but its folder must.
+        option: The option that named the file, for the error message.
 
     Raises:
-        UnusableInput: it cannot be written.
+        UnusableInput: The file cannot be written.
     """
     try:
         target, old = _resolve(path)
@@ -38,7 +38,7 @@ def replaced(path: Path, option: str = "--output") -> Iterator[BinaryIO]:
             return
         if old is not None and not os.access(target, os.W_OK):
             raise PermissionError(errno.EACCES, os.strerror(errno.EACCES))
-        # The target's name is no part of its name: together they could be too long.
+        # The temporary name does not include the target's name, which could make it too long.
         part = target.with_name(f".clusckpt-{os.urandom(6).hex()}.part")
         try:
             with part.open("xb") as stream:
@@ -53,20 +53,20 @@ def replaced(path: Path, option: str = "--output") -> Iterator[BinaryIO]:
 
 
 def write_file(path: Path, content: bytes, option: str = "--output") -> None:
-    """Write all that a file is to hold; the arguments are those of `replaced`.
+    """Write a whole file atomically; see `replaced` for the arguments.
 
     Raises:
-        UnusableInput: it cannot be written.
+        UnusableInput: The file cannot be written.
     """
     with replaced(path, option) as stream:
         stream.write(content)
 
 
 def make_folder(path: Path, option: str = "--output") -> None:
-    """Make a folder for files, unless it is there.
+    """Create a folder and its parents, unless it exists.
 
     Raises:
-        UnusableInput: it cannot be made.
+        UnusableInput: The folder cannot be created.
     """
     try:
         path.mkdir(parents=True, exist_ok=True)
@@ -75,27 +75,27 @@ def make_folder(path: Path, option: str = "--output") -> None:
 
 
 def _resolve(path: Path) -> tuple[Path, os.stat_result | None]:
-    """What a path leads to, and its status if it is there."""
+    """Return the path with links resolved, and its status if it exists."""
     try:
         target = Path(os.path.realpath(path))
         return target, path.stat()
     except FileNotFoundError:
         return target, None
-    except ValueError as error:  # no file can have that name
+    except ValueError as error:  # The name is invalid, for example because it contains NUL.
         raise OSError(errno.EINVAL, str(error)) from error
 
 
 def _is_replaceable(old: os.stat_result) -> bool:
-    """Whether another file can stand for this one: not for a device, nor where a shell writes."""
+    """Return whether this is a regular file that no standard stream is redirected to."""
     for stream in (1, 2):
-        with suppress(OSError):  # it is closed
+        with suppress(OSError):  # The stream may be closed.
             if os.path.samestat(old, os.fstat(stream)):
                 return False
     return stat.S_ISREG(old.st_mode)
 
 
 def _copy_permissions(part: Path, old: os.stat_result) -> None:
-    """Give a file the owner, if that can be, and the permissions of another."""
+    """Give a file the permissions of the old file and, if possible, its owner."""
     if sys.platform != "win32":
         with suppress(OSError):
             os.chown(part, old.st_uid, old.st_gid)

@@ -1,4 +1,4 @@
-"""Reading and writing `clusckpt-baseline/1`: findings that are known and accepted."""
+"""Read `clusckpt-baseline/1` files, which list accepted findings."""
 
 from collections.abc import Iterator
 from datetime import date
@@ -14,10 +14,10 @@ from clusckpt_spec.formats.baseline import BASELINE_FORMAT, Baseline
 
 
 def load_baseline(path: str | Path) -> Baseline:
-    """Read the accepted findings of a file.
+    """Read and validate a baseline file.
 
     Raises:
-        UnusableInput: the file is no baseline, or something in it is not allowed.
+        UnusableInput: The file is not a valid baseline.
     """
     document = load_document(path)
     check_format(document.content, BASELINE_FORMAT, document)
@@ -28,7 +28,7 @@ def load_baseline(path: str | Path) -> Baseline:
 
 
 def baseline_faults(baseline: Baseline) -> Iterator[Found]:
-    """Find what the structure alone does not say: each finding once, blank reasons, no such day."""
+    """Yield the faults of a baseline: duplicate fingerprints, blank reasons and invalid dates."""
     named: list[tuple[Location, str]] = [
         (("accepted", index, "fingerprint"), entry.fingerprint)
         for index, entry in enumerate(baseline.accepted)

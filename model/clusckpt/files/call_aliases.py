@@ -1,7 +1,7 @@
-"""What people call an event: by the cmdlet with which they did it, or by what they saw.
+"""Accept PowerShell cmdlet names in the `call` field of a trace line.
 
-Where a cmdlet does what one event says, it is that event. Where more has to be said, the answer is
-what to write.
+A cmdlet that corresponds to exactly one event is an alias for it. For other cmdlets, and for words
+such as "reboot", the error message suggests which events to write.
 """
 
 import re
@@ -51,7 +51,7 @@ _NODE_STOP: Final = re.compile(
     r"|(?:node|computer|server).*(?:stop|restart|down|drain)",
     re.IGNORECASE,
 )
-"""Words for a node that somebody stops, or stops and starts."""
+"""Matches descriptions of a node that is shut down or restarted."""
 
 _NODE_STOP_ADVICE: Final = (
     "for a clean shutdown, use MoveClusterGroup for each group that moved, or "
@@ -61,7 +61,7 @@ _NODE_STOP_ADVICE: Final = (
 
 
 def event_of_cmdlet(call: str) -> type[AnyEvent] | None:
-    """The event that a cmdlet makes happen, in any case and with or without its hyphen.
+    """Return the event type for a cmdlet, ignoring case and hyphens; None if there is none.
 
     >>> event_of_cmdlet("Stop-ClusterResource").__name__
     'OfflineClusterResource'
@@ -70,7 +70,7 @@ def event_of_cmdlet(call: str) -> type[AnyEvent] | None:
 
 
 def suggest_events(call: str) -> str | None:
-    """What to write for something that is no single event; None if nobody knows what is meant.
+    """Return advice for a call that is not a single event; None if the call is not recognized.
 
     >>> suggest_events("Stop-ClusterGroup")
     'use one OfflineClusterResource event for each resource in the group'

@@ -1,7 +1,6 @@
-"""What a cluster must keep to beyond its structure: every name known, every name once.
+"""Validate a cluster design: names are unique, references exist and keys are well formed.
 
-Each check yields the faults that it finds, in the order of the document; the reader reports
-the first.
+Each check yields its faults in document order, and the reader reports the first.
 """
 
 from collections.abc import Iterator
@@ -22,11 +21,11 @@ from clusckpt_spec.formats.cluster import Cluster, Resource
 
 
 def checkpoint_faults(resource: Resource, parent: Location) -> Iterator[Found]:
-    """Find what is wrong with the checkpoints of a resource.
+    """Yield the faults in a resource's checkpoints.
 
     Args:
         resource: The resource.
-        parent: Where it stands in the document.
+        parent: The location of the resource in the document.
     """
     yield from _registry_faults(resource, parent)
     yield from _crypto_faults(resource, parent)
@@ -51,7 +50,7 @@ def _registry_faults(resource: Resource, parent: Location) -> Iterator[Found]:
 
 
 def _are_valid_and_unique(keys: list[str]) -> bool:
-    """Whether no key has a fault and none is there twice, which is nearly always so."""
+    """Return whether all keys are valid and distinct. This is the fast path for the usual case."""
     return all(map(VALID_KEY.fullmatch, keys)) and len(set(map(fold, keys))) == len(keys)
 
 
@@ -72,7 +71,7 @@ LocatedNames = list[tuple[Location, str]]
 
 
 def cluster_faults(cluster: Cluster) -> Iterator[Found]:
-    """Find everything that is wrong with a cluster whose structure is right."""
+    """Yield every fault of a cluster that matches the schema."""
     yield from _name_faults(cluster)
     yield from _group_faults(cluster)
     owners = {fold(resource.name): fold(resource.group) for resource in cluster.resources}
@@ -172,7 +171,7 @@ def _dependency_faults(
 
 
 def _cycle_faults(cluster: Cluster) -> Iterator[Found]:
-    """Find dependencies that end where they began: no order of bringing online obeys them."""
+    """Yield a fault for a dependency cycle, whose resources could never come online."""
     places = {fold(resource.name): index for index, resource in enumerate(cluster.resources)}
     sorter = TopologicalSorter(
         {

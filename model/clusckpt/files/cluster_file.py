@@ -1,4 +1,4 @@
-"""Reading and writing `clusckpt-cluster/1`: one cluster as JSON or YAML."""
+"""Read and write `clusckpt-cluster/1` files: a cluster design in JSON or YAML."""
 
 from pathlib import Path
 
@@ -14,10 +14,10 @@ from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster
 
 
 def load_cluster(path: str | Path) -> Cluster:
-    """Read the cluster that a file describes.
+    """Read and validate a cluster design.
 
     Raises:
-        UnusableInput: The file is not a cluster, or something in it is not allowed.
+        UnusableInput: The file is not a valid design.
 
     >>> from importlib.resources import files
     >>> clusters = files("clusckpt").joinpath("data", "clusters")
@@ -29,14 +29,14 @@ def load_cluster(path: str | Path) -> Cluster:
 
 
 def parse_cluster(content: object, source: Source) -> Cluster:
-    """Turn a plain document into a cluster.
+    """Convert parsed JSON or YAML to a validated cluster.
 
     Args:
-        content: What was read from JSON or YAML.
-        source: Where it was read: a `Document`, or a `FileLine` if no lines are known.
+        content: The parsed data.
+        source: Its origin, for errors: a `Document`, or a `FileLine` if no lines are known.
 
     Raises:
-        UnusableInput: It is not a cluster, or something in it is not allowed.
+        UnusableInput: The data is not a valid design.
 
     >>> from clusckpt.files.locations import FileLine
     >>> plain = {"format": "clusckpt-cluster/1", "nodes": ["N1"], "groups": [], "resources": []}
@@ -51,15 +51,15 @@ def parse_cluster(content: object, source: Source) -> Cluster:
 
 
 def dump_cluster(cluster: Cluster) -> str:
-    """Write a cluster as JSON, without the fields that have their default values."""
+    """Return a cluster as JSON, omitting fields that have their default value."""
     return msgspec.json.format(msgspec.json.encode(cluster), indent=2).decode() + "\n"
 
 
 def check_format(content: object, expected: str, source: Source) -> None:
-    """Check the field `format` before anything else, so that no other format is half read.
+    """Check the `format` field. Call this first, so that another format gets a clear error.
 
     Raises:
-        UnusableInput: The document is an object of another format, or of none.
+        UnusableInput: The document is an object whose `format` is missing or different.
     """
     if not isinstance(content, dict) or content.get("format") == expected:
         return

@@ -1,7 +1,7 @@
-"""From a plain document to the structures of a format, with every mismatch explained.
+"""Convert parsed data to msgspec structures, with readable validation errors.
 
-msgspec decides whether a document fits; this module only words its answer: it looks up what
-stood there and what the format allows there, and names the entry that msgspec leaves open.
+msgspec decides whether the data is valid. This module rewrites its error message: it looks up the
+value and the expected type, and finds the mapping key that msgspec shows only as `[...]`.
 """
 
 import re
@@ -21,7 +21,7 @@ def _type_info(kind: type) -> msgspec.inspect.Type:
 
 
 def type_at(kind: type, location: Location) -> msgspec.inspect.Type:
-    """Find the type that a structure asks for at a location.
+    """Return the type that a structure expects at a location.
 
     >>> from clusckpt_spec.formats.cluster import Cluster
     >>> expectation(type_at(Cluster, ("nodes", 0)))
@@ -37,7 +37,7 @@ def type_at(kind: type, location: Location) -> msgspec.inspect.Type:
 
 
 def fields_of(info: msgspec.inspect.Type) -> list[str]:
-    """Name the fields of a structure, the one that tags it first; of all, if there are several."""
+    """Return the field names of a structure, tag first; for a union, those of all its members."""
     if isinstance(info, msgspec.inspect.UnionType):
         return [name for member in info.types for name in fields_of(member)]
     if not isinstance(info, msgspec.inspect.StructType):
@@ -47,7 +47,7 @@ def fields_of(info: msgspec.inspect.Type) -> list[str]:
 
 
 def expectation(info: msgspec.inspect.Type) -> str:
-    """Say in words what a type allows.
+    """Describe in words which values a type accepts.
 
     >>> expectation(msgspec.inspect.type_info(str | None))
     'text or null'
@@ -84,7 +84,7 @@ _SIMPLE_TYPES: dict[type[msgspec.inspect.Type], str] = {
 
 
 def _child_type(info: msgspec.inspect.Type, step: str | int) -> msgspec.inspect.Type | None:
-    """Find the type one step further inside; None if there is nothing inside."""
+    """Return the type of a field or item; None if the type has no such child."""
     match info:
         case msgspec.inspect.UnionType():
             children = (_child_type(member, step) for member in info.types)
@@ -111,10 +111,10 @@ _UNKNOWN = "Object contains unknown field `"
 
 
 def converted(content: object, kind: type[Structure], source: Source) -> Structure:
-    """Turn a plain document into a structure of a format, without bending any type.
+    """Convert parsed data to a structure, without type coercion.
 
     Raises:
-        UnusableInput: The document does not fit the structure.
+        UnusableInput: The data does not match the structure.
 
     >>> from clusckpt_spec.formats.cluster import Group
     >>> from clusckpt.files.locations import FileLine
@@ -129,10 +129,10 @@ def converted(content: object, kind: type[Structure], source: Source) -> Structu
 
 
 def plain(value: object, source: Source) -> object:
-    """Turn what a program has made into a plain document, for `converted` to check.
+    """Convert Python objects to dicts, lists and scalars, which `converted` can then validate.
 
     Raises:
-        UnusableInput: There is something in it that no document can hold.
+        UnusableInput: A value cannot be serialized.
 
     >>> from clusckpt.files.locations import FileLine
     >>> from clusckpt_spec.formats.cluster import Group
@@ -152,7 +152,7 @@ def plain(value: object, source: Source) -> object:
 
 
 def _explain(message: str, content: object, kind: type) -> Found:
-    """Word one of msgspec's messages, and find the place that it is about."""
+    """Turn a msgspec error message into a fault and its location."""
     location = _location(message, content, kind)
     expected = type_at(kind, location)
     allowed = expectation(expected)
@@ -166,7 +166,7 @@ def _explain(message: str, content: object, kind: type) -> Found:
 
 
 def _unknown_field(message: str, content: object, kind: type, parent: Location) -> Found:
-    """Find the field itself: its name may be made to look like a part of the message."""
+    """Return the fault for an unknown field, even if its name imitates msgspec's message."""
     location = parent if _unknown_names(message, content, kind, parent) else ()
     name = max(_unknown_names(message, content, kind, location), key=len, default="")
     fields = fields_of(type_at(kind, location))
@@ -176,7 +176,7 @@ def _unknown_field(message: str, content: object, kind: type, parent: Location) 
 
 
 def _unknown_names(message: str, content: object, kind: type, parent: Location) -> list[str]:
-    """List the unknown fields of an object that the message may be about."""
+    """Return the unknown fields of an object that match the message."""
     value = value_at(content, parent)
     present = (
         set(value) - set(fields_of(type_at(kind, parent))) if isinstance(value, dict) else set()
@@ -194,7 +194,7 @@ def _advice(value: object, allowed: str) -> str:
 
 
 def _location(message: str, content: object, kind: type) -> Location:
-    """Read msgspec's place, such as `$.registry[...]`, and find the entry behind `[...]`."""
+    """Parse msgspec's path, such as `$.registry[...]`, and find the key behind each `[...]`."""
     path = _PATH.search(message)
     location: Location = ()
     for step in _PATH_PART.finditer(path.group(1) if path else ""):
@@ -212,7 +212,7 @@ def _location(message: str, content: object, kind: type) -> Location:
 
 
 def _failing_entry(message: str, content: object, location: Location, kind: type) -> str | None:
-    """Find the first entry of an object for which msgspec says this, by halving the object."""
+    """Return the first key of an object that causes this error message, by bisection."""
     entries = value_at(content, location)
     names = list(entries) if isinstance(entries, dict) else []
     while len(names) > 1:
@@ -227,7 +227,7 @@ def _failing_entry(message: str, content: object, location: Location, kind: type
 
 
 def _keep_only(content: object, location: Location, names: set[str]) -> object:
-    """Copy a document with only some entries left in the object at a location."""
+    """Return a copy of a document in which the object at a location has only these keys."""
     container = cast("dict[str | int, object]", content)  # a list is indexed in the same way
     if not location:
         return {name: container[name] for name in container if name in names}

@@ -1,7 +1,6 @@
-"""A document of lists, objects and plain values, read from JSON or YAML.
+"""Load a JSON or YAML document, and find the line of any value in it.
 
-The contents decide which of the two it is, never the name of the file: text that starts with
-`{` or `[` is JSON.
+The content determines the syntax, not the file name: text that starts with `{` or `[` is JSON.
 """
 
 from dataclasses import dataclass
@@ -16,14 +15,14 @@ from clusckpt.files.yaml_text import parse_yaml, yaml_steps
 
 @dataclass(frozen=True, slots=True)
 class Document:
-    """What a file says, with the text that it says it in."""
+    """A parsed JSON or YAML file, with its text for finding line numbers."""
 
     path: str
     text: str
     content: object
 
     def line_of(self, location: Location) -> int | None:
-        r"""Find the line of a location, or of the nearest place above it that exists.
+        r"""Return the line of a location, or of its nearest existing ancestor.
 
         >>> parse_document("nodes:\n- N1\n- N2\n", "a.yaml").line_of(("nodes", 1))
         3
@@ -32,29 +31,29 @@ class Document:
         return line_at(tokenize(self.text, self.path), location)
 
     def refusal(self, location: Location, fault: Fault) -> UnusableInput:
-        """Give the exception for a fault at a location."""
+        """Return the exception for a fault at a location."""
         return error_at(self.path, self.line_of(location), location, fault)
 
 
 def is_json(text: str) -> bool:
-    """Whether text is read as JSON: its first character other than a blank decides."""
+    """Return whether text is parsed as JSON, based on its first non-blank character."""
     return text.lstrip()[:1] in {"{", "["}
 
 
 def load_document(path: str | Path) -> Document:
-    """Read a file with one JSON or YAML document.
+    """Read a file that contains one JSON or YAML document.
 
     Raises:
-        UnusableInput: The file cannot be read, or holds something that is not allowed.
+        UnusableInput: The file is unreadable or invalid.
     """
     return parse_document(read_source_text(path), str(path))
 
 
 def parse_document(text: str, path: str) -> Document:
-    """Read one JSON or YAML document from text; `path` is for messages.
+    """Parse one JSON or YAML document; `path` is for error messages.
 
     Raises:
-        UnusableInput: The text holds something that is not allowed.
+        UnusableInput: The text is invalid.
     """
     content = parse_json(text, path) if is_json(text) else parse_yaml(text, path)
     return Document(path, text, content)

@@ -24,7 +24,7 @@ class UnusableInput(Exception):
     def __init__(
         self, path: str, line: int | None, came: str, allowed: str, advice: str, summary: str = ""
     ) -> None:
-        """Keep every part, so that a report can use them separately."""
+        """Store each part separately, for use in reports."""
         super().__init__(path, line, came, allowed, advice)
         self.path = path
         self.line = line
@@ -50,7 +50,7 @@ class UnusableInput(Exception):
 
     @property
     def lines(self) -> tuple[str, ...]:
-        """The message as the command line prints it: the problem first, then one line a part."""
+        """The message as the command line prints it: the problem, then one line per detail."""
         if self.summary:
             return (self.message,)
         parts = {"expected": self.allowed, "hint": self.advice}

@@ -1,8 +1,9 @@
-r"""Keys as people write them: with the hive in front, which every key of a checkpoint is below.
+r"""Remove the HKEY_LOCAL_MACHINE prefix from the keys in designs and traces.
 
-PowerShell writes `HKLM:\`, `reg` writes `HKLM\`, and the registry editor `HKEY_LOCAL_MACHINE\`. The
-hive is left out as soon as a structure is read, so that nothing else knows of it. What a control
-code was sent, and the list that it answered, stay as they were: there the hive makes a difference.
+PowerShell writes `HKLM:\`, `reg` writes `HKLM\` and the registry editor `HKEY_LOCAL_MACHINE\`. The
+prefix is removed right after parsing, so that other code sees only relative keys. The input of a
+control code and the checkpoint list that it returns are not changed, because there the prefix
+affects the result.
 """
 
 import re
@@ -16,13 +17,13 @@ from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Header, Observation
 
 HIVE: Final = re.compile(r"(?:HKLM:?|HKEY_LOCAL_MACHINE)(?:\\|\Z)", re.IGNORECASE)
-"""The hive in front of a key, or alone."""
+"""Matches the hive at the start of a key, or the hive alone."""
 
 Value = TypeVar("Value")
 
 
 def without_hive(key: str) -> str:
-    r"""The key below the hive; the hive alone is no key, and stays.
+    r"""Return a key relative to the hive. The hive alone is not a key and is returned unchanged.
 
     >>> print(without_hive("HKLM:\\SOFTWARE\\Acme"), without_hive("Software\\HKLM\\x"))
     SOFTWARE\Acme Software\HKLM\x
@@ -32,7 +33,7 @@ def without_hive(key: str) -> str:
 
 
 def cluster_without_hives(cluster: Cluster) -> Cluster:
-    """The cluster with the keys of its checkpoints below the hive."""
+    """Remove the prefix from the checkpointed and required keys of a cluster."""
     if not any(map(_has_hive_prefix, cluster.resources)):
         return cluster
     return replace(cluster, resources=tuple(map(_resource_without_hives, cluster.resources)))
@@ -52,13 +53,13 @@ def _resource_without_hives(resource: Resource) -> Resource:
 
 
 def header_without_hives(header: Header) -> Header:
-    """The header with the keys of its cluster and of each node below the hive."""
+    """Remove the prefix from the keys in a trace header's cluster and registries."""
     registry = {node: _keys_without_hives(tree) for node, tree in header.registry.items()}
     return replace(header, cluster=cluster_without_hives(header.cluster), registry=registry)
 
 
 def event_without_hive(event: AnyEvent) -> AnyEvent:
-    """The event with the key or the checkpoint that it names below the hive."""
+    """Remove the prefix from the key or checkpoint that an event names."""
     for field in ("key", "checkpoint"):
         named = getattr(event, field, None)
         if named is not None and HIVE.match(named):
@@ -67,7 +68,7 @@ def event_without_hive(event: AnyEvent) -> AnyEvent:
 
 
 def observation_without_hives(observed: Observation) -> Observation:
-    """The observation with every key that somebody looked at below the hive."""
+    """Remove the prefix from every key in an observation."""
     if not observed.registry and not observed.stored and not observed.logged:
         return observed
     logged = observed.logged and tuple(
@@ -85,7 +86,7 @@ def observation_without_hives(observed: Observation) -> Observation:
 
 
 def _keys_without_hives(tree: Mapping[str, Value]) -> dict[str, Value]:
-    """The keys below the hive; one that is there already without it stays, and is refused later."""
+    """Remove the prefix from each key. If that makes a duplicate, keep it for validation."""
     return {
         key if (named := without_hive(key)) in tree else named: value for key, value in tree.items()
     }

@@ -1,7 +1,7 @@
-"""JSON: read by the standard library, and once more by our own tokens if something is suspicious.
+"""Parse JSON strictly, with line numbers in error messages.
 
-The standard library is fast but names no line for a duplicate key, and it takes NaN. So its
-hooks only notice that something is not allowed; the second reading then finds what and where.
+The standard library is fast, but it accepts NaN and gives no line for a duplicate key. Its hooks
+here only detect such input. A second, slower pass with our own tokenizer then locates the problem.
 """
 
 import json
@@ -26,7 +26,7 @@ from clusckpt.files.syntax import (
 )
 
 COMMA_LIMIT = 5_000_000
-"""The most commas in one JSON document: with the depth, they bound the number of its values."""
+"""The maximum number of commas in a document. With the depth limit, it bounds the value count."""
 
 _TOKEN = re.compile(r'"[^"\\]*+(?:\\.[^"\\]*+)*+"?|[{}\[\]]|[^\s{}\[\]:,"]++', re.DOTALL)
 _BRACKET = re.compile(r'"[^"\\]*+(?:\\.[^"\\]*+)*+"?|[{}\[\]]', re.DOTALL)
@@ -39,19 +39,19 @@ _LITERALS: dict[str, Scalar] = {"true": True, "false": False, "null": None}
 
 
 class _NeedsSlowParse(ValueError):
-    """The standard library met something that the formats do not allow."""
+    """Raised by a decoder hook for disallowed input, to make the tokenizer locate it."""
 
 
 def parse_json(text: str, path: str, first_line: int = 1) -> object:
-    """Read one JSON document.
+    """Parse one JSON document.
 
     Args:
         text: The document.
-        path: The file, for messages.
+        path: The file, for error messages.
         first_line: The line of the file on which the text starts.
 
     Raises:
-        UnusableInput: It is not JSON, or it holds something that the formats do not allow.
+        UnusableInput: The text is not valid JSON, or contains something that is not allowed.
 
     >>> parse_json('{"nodes": ["N1"]}', "a.json")
     {'nodes': ['N1']}
@@ -75,10 +75,10 @@ def parse_json(text: str, path: str, first_line: int = 1) -> object:
 
 
 def parse_documents(text: str, path: str) -> list[tuple[int, object]]:
-    r"""Read JSON documents that stand below each other, each with the line on which it begins.
+    r"""Parse concatenated JSON documents, and return each with the line on which it starts.
 
     Raises:
-        UnusableInput: One of them is not JSON, or it holds something that the formats do not allow.
+        UnusableInput: One of the documents is invalid.
 
     >>> parse_documents('{"Name": "A"}\n{"Name": "B"}', "a.json")
     [(1, {'Name': 'A'}), (2, {'Name': 'B'})]
@@ -93,7 +93,7 @@ def parse_documents(text: str, path: str) -> list[tuple[int, object]]:
 
 
 def json_steps(text: str, path: str, first_line: int = 1) -> Iterator[Step]:
-    """Give the steps of a document that is JSON at least up to the first thing refused."""
+    """Yield the tokens of a document, which must be valid JSON up to the first disallowed value."""
     line, counted = first_line, 0
     for match in _TOKEN.finditer(text):
         line += text.count("\n", counted, match.start())
@@ -124,7 +124,7 @@ def _scalar(lexeme: str, path: str, line: int) -> Scalar:
 
 
 def _split_documents(text: str) -> Iterator[tuple[int, str]]:
-    """Cut text behind each bracket that closes the outermost one."""
+    """Split text after each top-level closing bracket, and yield each part with its first line."""
     depth, start, line = 0, 0, 1
     for match in _BRACKET.finditer(text):
         lexeme = match.group()
@@ -151,7 +151,7 @@ def _check_size(text: str, path: str, first_line: int) -> None:
 
 
 def _check_depth(text: str, path: str, first_line: int) -> None:
-    """Find the first bracket that is too deep; this is slow, and only for what is refused."""
+    """Raise an error at the first bracket that is nested too deeply. Slow; for error paths only."""
     depth = 0
     for match in _BRACKET.finditer(text):
         lexeme = match.group()

@@ -1,12 +1,13 @@
-r"""How names, checkpoints and keys are written, before anybody asks whether they exist.
+r"""Validate the syntax of names, registry keys, values and crypto checkpoints.
 
 A registry key is relative to HKEY_LOCAL_MACHINE and has no leading backslash (rule
-CKPT-ADD-REGISTRY: "Do not use a leading backslash … or the call will fail"). A crypto
-checkpoint is `Type\Name\Key`: a decimal provider type, a provider name that may be empty, and
-the container, which is everything after the second backslash (A21).
+CKPT-ADD-REGISTRY: "Do not use a leading backslash … or the call will fail"). A crypto checkpoint is
+`Type\Name\Key`: a decimal provider type, a provider name that may be empty, and the container,
+which is everything after the second backslash (A21).
 
-How they are compared is in `clusckpt.core.names`; here are the faults of names in files (rule
-CKPT-NAMES-CASELESS).
+Names are compared case-insensitively (rule CKPT-NAMES-CASELESS); see `clusckpt.core.names`. A
+function named `*_fault` returns a fault or None. One named `*_faults` yields faults with their
+locations.
 """
 
 import re
@@ -44,17 +45,17 @@ VALID_KEY = re.compile(
     rf"(?!(?i:HKLM:?|HKEY_LOCAL_MACHINE)(?:\\|\Z)){_VALID_COMPONENT}"
     rf"(?:\\{_VALID_COMPONENT}){{0,{MOST_LEVELS - 1}}}"
 )
-"""A key that has no fault, found in one go: a design may have a million of them."""
+"""Matches only valid keys. It is a fast path, because a design may have a million keys."""
 
 
-@lru_cache(maxsize=1024)  # a trace names few keys, again and again
+@lru_cache(maxsize=1024)  # A trace repeats a small number of keys.
 def key_fault(key: str) -> Fault | None:
-    """Find why no registry has a key of that name; None if one may."""
+    """Return the fault of a key that is malformed or too long, or None."""
     return spelling_fault(key) or length_fault(key)
 
 
 def spelling_fault(key: str) -> Fault | None:
-    r"""Find what is wrong with the way a registry key is written; None if nothing is.
+    r"""Return the fault of a malformed registry key, or None.
 
     >>> print(spelling_fault(r"\Software\Example").came)
     leading backslash in key "\Software\Example"
@@ -91,7 +92,7 @@ def spelling_fault(key: str) -> Fault | None:
 
 
 def length_fault(key: str) -> Fault | None:
-    r"""Find a part of a key that is longer than the registry takes; None if there is none.
+    r"""Return the fault of a key with a component that is too long for the registry, or None.
 
     >>> print(length_fault("Software\\" + "x" * 256).allowed)
     at most 255 characters between two backslashes (SysInfo/registry-element-size-limits)
@@ -110,7 +111,7 @@ def length_fault(key: str) -> Fault | None:
 
 
 def value_name_fault(name: str) -> Fault | None:
-    """Find a name of a value that is longer than the registry takes; None if it is not."""
+    """Return the fault of a value name that is too long for the registry, or None."""
     if value_name_fits(name):
         return None
     return Fault(
@@ -132,11 +133,11 @@ def _level_fault(key: str) -> Fault | None:
 
 
 def crypto_fault(container: str, called: str = "crypto checkpoint") -> Fault | None:
-    r"""Find what is wrong with the way a crypto checkpoint is written; None if nothing is.
+    r"""Return the fault of a malformed crypto checkpoint, or None.
 
     Args:
         container: The string `Type\Name\Key`.
-        called: What the message calls it.
+        called: The term for it in the message.
 
     >>> crypto_fault(r"1\\MyKey") is None
     True
@@ -156,11 +157,11 @@ def crypto_fault(container: str, called: str = "crypto checkpoint") -> Fault | N
 
 
 def duplicate_faults(kind: str, named: Iterable[tuple[Location, str]]) -> Iterator[Found]:
-    """Find names that are there twice, in any spelling.
+    """Yield a fault for each repeated name, ignoring case.
 
     Args:
-        kind: What the names belong to, for the message.
-        named: The names with their locations, in the order of the document.
+        kind: What the names identify, for the message.
+        named: The names with their locations, in document order.
     """
     first: dict[Folded, str] = {}
     for location, name in named:
@@ -175,7 +176,7 @@ def duplicate_faults(kind: str, named: Iterable[tuple[Location, str]]) -> Iterat
 
 
 def invalid_name_faults(kind: str, named: Iterable[tuple[Location, str]]) -> Iterator[Found]:
-    """Find names that are empty or hold control characters."""
+    """Yield a fault for each name that is empty or contains a control character."""
     for location, name in named:
         if not name or CONTROL_CHARACTER.search(name):
             problem = f"invalid {kind} name {quoted(name)}"
@@ -184,23 +185,23 @@ def invalid_name_faults(kind: str, named: Iterable[tuple[Location, str]]) -> Ite
 
 
 class KnownNames:
-    """The names of one kind that a cluster has."""
+    """A case-insensitive set of a cluster's node, group or resource names."""
 
     def __init__(self, kind: str, names: Iterable[str]) -> None:
-        """Take the names as the cluster spells them; `kind` is for messages."""
+        """Store the names in their original spelling; `kind` is for error messages."""
         self._kind = kind
         self._spelled = {fold(name): name for name in names}
 
     def __contains__(self, name: str) -> bool:
-        """Whether the cluster has the name, in any spelling."""
+        """Return whether the name is known, ignoring case."""
         return fold(name) in self._spelled
 
     def learn(self, name: str) -> None:
-        """Know one more name from now on."""
+        """Add a name."""
         self._spelled.setdefault(fold(name), name)
 
     def unknown(self, named: Iterable[tuple[Location, str]]) -> Iterator[Found]:
-        """Find names that the cluster does not have."""
+        """Yield a fault for each name that is not in the set."""
         for location, name in named:
             if name not in self:
                 yield location, self._fault(name)
@@ -218,13 +219,13 @@ class KnownNames:
 def reference_faults(
     field: str, names: Iterable[str], among: KnownNames, kind: str
 ) -> Iterator[Found]:
-    """Find names in a field that are unknown, or there twice.
+    """Yield a fault for each unknown or repeated name in a field.
 
     Args:
-        field: Where the names stand in the document.
-        names: The names.
-        among: The names that there are.
-        kind: What the names belong to, for the message.
+        field: The field that contains the names.
+        names: The names to check.
+        among: The valid names.
+        kind: What the names identify, for the message.
     """
     named: list[tuple[Location, str]] = [((field, name), name) for name in names]
     yield from among.unknown(named)
@@ -232,16 +233,16 @@ def reference_faults(
 
 
 Tree = Mapping[str, Mapping[str, WrittenValue | None] | None]
-"""Keys with their values; both the contents at the start and what was observed fit it."""
+"""Registry keys with their values, as in a trace's initial state or in an observation."""
 
 _BYTES = re.compile("(?:[0-9A-Fa-f][0-9A-Fa-f])*+")
 
 
 def tree_faults(parent: Location, tree: Tree) -> Iterator[Found]:
-    """Find badly written keys and values, and names that differ in case only.
+    """Yield faults for malformed keys and values, and for names that differ only in case.
 
     Args:
-        parent: Where the tree stands in the document.
+        parent: The location of the tree in the document.
         tree: The keys with their values.
     """
     yield from duplicate_faults("key", _with_locations(parent, tree))
@@ -258,7 +259,7 @@ def tree_faults(parent: Location, tree: Tree) -> Iterator[Found]:
 
 
 def value_fault(value: WrittenValue | None) -> Fault | None:
-    """Find what is wrong with a value that is written raw; None if nothing is.
+    """Return the fault of a raw value with an unknown type or invalid data, or None.
 
     >>> value_fault(RawValue("REG_BINARY", "00FF")) is None
     True
@@ -281,12 +282,12 @@ def value_fault(value: WrittenValue | None) -> Fault | None:
 
 
 def bytes_fault(digits: str | None) -> Fault | None:
-    """Find what is wrong with bytes in hexadecimal; None if nothing is, or there are none."""
+    """Return the fault of invalid hexadecimal data; None if the data is valid or absent."""
     return None if digits is None else value_fault(RawValue(RegistryType.REG_BINARY.name, digits))
 
 
 def container_faults(parent: Location, containers: Iterable[str]) -> Iterator[Found]:
-    """Find badly written key containers, and those that are there under two names."""
+    """Yield faults for malformed key container names and for duplicates, including aliases."""
     containers = list(containers)
     yield from duplicate_faults("key container", _with_locations(parent, containers))
     yield from _alias_faults("key container", parent, containers, container_id)
@@ -296,12 +297,12 @@ def container_faults(parent: Location, containers: Iterable[str]) -> Iterator[Fo
 
 
 def container_fault(container: str) -> Fault | None:
-    """Find what is wrong with the way a key container is written; None if nothing is."""
+    """Return the fault of a malformed key container name, or None."""
     return crypto_fault(container, "key container")
 
 
 def stored_faults(parent: Location, roots: Mapping[str, Tree | None]) -> Iterator[Found]:
-    """Find badly written roots, and faults in their stored copies."""
+    """Yield faults for malformed roots and for the contents of their stored copies."""
     yield from duplicate_faults(
         "root", _with_locations(parent, (root for root in roots if crypto_fault(root)))
     )
@@ -316,7 +317,7 @@ def stored_faults(parent: Location, roots: Mapping[str, Tree | None]) -> Iterato
 def _alias_faults(
     kind: str, parent: Location, names: Iterable[str], canonicalize: Callable[[str], Folded]
 ) -> Iterator[Found]:
-    """Find what is there a second time under a name that differs in more than case."""
+    """Yield a fault for each alias of an earlier name that differs in more than case."""
     first: dict[Folded, str] = {}
     for name in names:
         earlier = first.setdefault(canonicalize(name), name)
@@ -330,7 +331,7 @@ def _alias_faults(
 
 @lru_cache(maxsize=1024)
 def _canonical_key(key: str) -> Folded:
-    """The canonical path of a key; a badly written key stands for itself."""
+    """Return the canonical path of a key. A malformed key is only case-folded."""
     try:
         return fold(join_path(canonical(parse_path(without_hive(key)))))
     except InvalidPath:

@@ -1,7 +1,7 @@
-"""Where something stood: a location inside a document, its line, and the file that it belongs to.
+"""Locations of values in a document, and their conversion to line numbers and errors.
 
-A check finds a `Fault` at a `Location` and knows nothing about files; a `Source` turns the two
-into the message with the file and the line.
+A check yields a `Fault` with a `Location` and knows nothing about files. A `Source` turns the two
+into an exception with the file name and line.
 """
 
 from collections.abc import Iterable, Iterator, Sequence
@@ -13,11 +13,11 @@ from clusckpt.files.messages import cut
 from clusckpt.files.syntax import Scalar, Step
 
 Location = tuple[str | int, ...]
-"""The steps from the top of a document to a value: field names, and places in lists from 0."""
+"""The path from the top of a document to a value: field names and zero-based list indexes."""
 
 
 class Fault(NamedTuple):
-    """What is wrong with one value: what came, what is allowed, what to do next."""
+    """A problem with one value: what was found (`came`), what is `allowed`, and how to fix it."""
 
     came: str
     allowed: str
@@ -25,22 +25,22 @@ class Fault(NamedTuple):
 
 
 Found = tuple[Location, Fault]
-"""A fault and where it is."""
+"""A fault with its location."""
 
 
 class Source(Protocol):
-    """What a document was read from."""
+    """The origin of a document, which can attach a file name and line to a fault."""
 
     def refusal(self, location: Location, fault: Fault) -> UnusableInput:
-        """Give the exception for a fault at a location."""
+        """Return the exception for a fault at a location."""
         ...
 
 
 @dataclass(frozen=True, slots=True)
 class FileLine:
-    """A source of which all is on one line, or of which no lines are known.
+    """A source that lies on a single line, or whose line is unknown.
 
-    `prefix` is where the document stands inside a larger one on that line.
+    `prefix` is the location of the document within a larger one on that line.
     """
 
     path: str
@@ -48,18 +48,18 @@ class FileLine:
     prefix: Location = ()
 
     def refusal(self, location: Location, fault: Fault) -> UnusableInput:
-        """Give the exception for a fault at a location."""
+        """Return the exception for a fault at a location."""
         return error_at(self.path, self.line, self.prefix + location, fault)
 
 
 def error_at(path: str, line: int | None, location: Location, fault: Fault) -> UnusableInput:
-    """Put a fault, its location and its line together."""
+    """Return the exception for a fault at a given file, line and location."""
     problem = f"{fault.came} at {spelled(location)}" if location else fault.came
     return UnusableInput(path, line, problem, fault.allowed, fault.advice)
 
 
 def spelled(location: Location) -> str:
-    """Spell a location as people write it.
+    """Format a location for an error message.
 
     >>> spelled(("resources", 2, "name"))
     'resources[2].name'
@@ -71,7 +71,7 @@ def spelled(location: Location) -> str:
 
 
 def value_at(content: object, location: Location) -> object:
-    """Find the value at a location; None if there is none.
+    """Return the value at a location, or None if there is none.
 
     >>> value_at({"nodes": ["N1", "N2"]}, ("nodes", 1))
     'N2'
@@ -88,7 +88,7 @@ def value_at(content: object, location: Location) -> object:
 
 @dataclass(slots=True)
 class _Frame:
-    """A list or object on the way; `position` is the place or the key of its next value."""
+    """An enclosing list or object. `position` is the index or key of its next value."""
 
     is_object: bool
     position: Scalar = None
@@ -104,10 +104,10 @@ class _Frame:
 
 
 def line_at(tokens: Iterable[Step], location: Location) -> int | None:
-    """Find the line of a location, or of the nearest place above it that exists.
+    """Return the line of a location, or of its nearest existing ancestor.
 
-    For a field it is the line of the field's name. The documents that arrive here have no
-    duplicate keys, so the first match is the only one.
+    For a field, this is the line of its name. Duplicate keys have already been rejected, so the
+    first match is the only one.
     """
     line: int | None = None
     stack: list[_Frame] = []
@@ -134,7 +134,7 @@ def line_at(tokens: Iterable[Step], location: Location) -> int | None:
 
 
 def scalars(tokens: Iterable[Step]) -> Iterator[tuple[Location, Step]]:
-    r"""Every plain value of a document with its location, in order.
+    r"""Yield every scalar of a document with its location, in order.
 
     >>> from clusckpt.files.yaml_text import yaml_steps
     >>> for location, step in scalars(yaml_steps("nodes:\n- N1\n- N2\n", "a.yaml")):

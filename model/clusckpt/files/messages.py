@@ -1,4 +1,4 @@
-"""How messages show what stood in a file: on one line, short, and with nothing hidden in it."""
+"""Format untrusted input for messages: on one line, truncated, with control characters escaped."""
 
 import re
 import shlex
@@ -17,7 +17,7 @@ _NOT_PRINTABLE_ASCII = re.compile("[^\n\x20-\x7e]")
 
 
 def escaped(text: str) -> str:
-    r"""Write out every character that would not print, such as a line break or a bidi override.
+    r"""Escape every unprintable character, such as a line break or a bidi override.
 
     >>> print(escaped("a\nb"))
     a\u000ab
@@ -28,7 +28,7 @@ def escaped(text: str) -> str:
 
 
 def printable(text: str) -> str:
-    r"""Text of several lines with every other character written out that would not print.
+    r"""Escape every unprintable character except the line feed.
 
     >>> print(printable("Gr\u00fc\u00dfe\n\u202e"))
     Grüße
@@ -38,7 +38,7 @@ def printable(text: str) -> str:
 
 
 def cut(text: str) -> str:
-    """Escape text and keep its first 80 characters, so that no message grows with its input.
+    """Escape text and truncate it to 80 characters, so that no message grows with its input.
 
     >>> len(cut("name" * 1000))
     81
@@ -49,7 +49,7 @@ def cut(text: str) -> str:
 
 
 def quoted(text: str) -> str:
-    r"""Put text in double quotes, cut after 80 characters; backslashes stay single.
+    r"""Return text in double quotes, truncated to 80 characters. Backslashes are not doubled.
 
     >>> print(quoted("Software\\Example"))
     "Software\Example"
@@ -59,7 +59,7 @@ def quoted(text: str) -> str:
 
 
 def shown(value: object) -> str:
-    """Show one value of a document; lists and objects only by their size.
+    """Format a value of a document. For a list or an object, give only its size.
 
     >>> print(shown(None), shown(True), shown(["a", "b"]))
     null true a list of length 2
@@ -76,7 +76,7 @@ def shown(value: object) -> str:
 
 
 def invalid(value: object) -> str:
-    """Name a value of the wrong type or range as the problem in an error message.
+    """Describe a value of the wrong type or range, as the problem in an error message.
 
     >>> invalid(7), invalid(["a", "b"])
     ('invalid value 7', 'invalid value (a list of length 2)')
@@ -86,7 +86,7 @@ def invalid(value: object) -> str:
 
 
 def listed(names: Iterable[str]) -> str:
-    """List the names that were possible, at most twelve of them.
+    """Format a list of names in quotes, showing at most twelve.
 
     >>> print(listed(["N1", "N2"]))
     "N1", "N2"
@@ -98,7 +98,7 @@ def listed(names: Iterable[str]) -> str:
 
 
 def closest(name: str, known: Iterable[str]) -> str | None:
-    """Find the known name that was probably meant, if one is close.
+    """Return the most similar known name, or None if none is close.
 
     >>> closest("OnlineClusterResourse", ["OnlineClusterResource", "NodeCrash"])
     'OnlineClusterResource'
@@ -111,13 +111,13 @@ def closest(name: str, known: Iterable[str]) -> str | None:
 
 
 def did_you_mean(name: str, known: Iterable[str], otherwise: str) -> str:
-    """Advise the closest known name, or what else to do."""
+    """Return a suggestion of the most similar known name, or else `otherwise`."""
     meant = closest(name, known)
     return f"did you mean {quoted(meant)}?" if meant is not None else otherwise
 
 
 def typed(words: Sequence[str]) -> str:
-    """Write words as the user's own shell takes them: Windows knows double quotes only."""
+    """Quote a command for the user's shell. Windows accepts only double quotes."""
     return list2cmdline(words) if sys.platform == "win32" else shlex.join(words)
 
 
@@ -132,7 +132,7 @@ def describe(problem: str, expected: str, advice: str = "") -> str:
 
 
 def shortened(text: str) -> str:
-    """Text as a page tells it: escaped, and no longer than anybody reads.
+    """Escape text and truncate it to 400 characters, for a report.
 
     >>> len(shortened("long" * 1000))
     401

@@ -1,10 +1,12 @@
-r"""Stand-ins for the names in a design or a trace, so that it can be given to others.
+r"""Replace the names in a design or a trace with pseudonyms, so that it can be shared.
 
-A name has one stand-in wherever it stands, and in other letter case the same one in other case:
-whatever the rules compare is as alike as before, and the verdict is the same. What every Windows
-has keeps its name: below `SOFTWARE\Microsoft`, and the keys above what others put there.
+A name always gets the same pseudonym. A spelling that differs only in case gets the same pseudonym
+in a different case. Names therefore compare as before, and the verdict does not change. Well-known
+Windows keys keep their names: everything under `SOFTWARE\Microsoft`, and the standard parent keys
+of third-party software.
 
-A table says where which name stands in a structure; what is not in it is no name.
+A *shape* describes which fields of a structure contain names. Other fields are copied unchanged.
+The command line and the mapping file call pseudonyms "stand-ins".
 """
 
 import re
@@ -46,13 +48,13 @@ _WELL_KNOWN: Final = re.compile(
     """,
     re.VERBOSE,
 )
-"""The keys, in capitals, whose last level keeps its name."""
+"""Matches the upper-case paths whose last component keeps its name."""
 
 _INSTANCE: Final = re.compile(
     r"(?P<before>(?:MSSQL|MSAS|MSRS|MSOLAP|SQLAGENT|REPORTSERVER)[0-9_]*[.$])(?P<name>.+)",
     re.IGNORECASE,
 )
-"""A level that has the name of an instance of SQL Server in it."""
+"""Matches a key component that contains the name of a SQL Server instance."""
 
 SQL_RESOURCE_NAME: Final = re.compile(r"SQL Server(?: ?\((?P<name>[^()]+)\))?", re.IGNORECASE)
 """The name that SQL Server setup gives to the resource of a default or named instance."""
@@ -91,26 +93,32 @@ _PUBLISHED_TYPES: Final = frozenset(
 
 _Part = TypeVar("_Part", bound=msgspec.Struct)
 _Shape = Any
-"""Where names stand: a function for a name; by field, a dict; for a mapping, the shapes of its keys
-and of its values; for a list, that of each entry."""
+"""A description of where a value contains names.
+
+It is a function that replaces a name, a dict of shapes by field, a pair of shapes for the keys and
+values of a mapping, or a list that holds the shape of every item.
+"""
 
 
 @dataclass
 class StandIns:
-    """The stand-ins that were given so far; one more is made whenever a new name is met."""
+    """A mapping from real names to pseudonyms, which grows whenever a new name is seen.
+
+    `given` holds the pseudonyms by kind of name, such as "nodes", and then by real name.
+    """
 
     given: dict[str, dict[str, str]] = field(default_factory=dict)
     _spelled: dict[str, dict[Folded, list[str]]] = field(default_factory=dict)
     _contents: dict[tuple[int, bytes], int] = field(default_factory=dict)
 
     def __post_init__(self) -> None:
-        """Know the names that were given before, in any letter case."""
+        """Index the existing pseudonyms by case-folded name."""
         for kind, names in self.given.items():
             for name, pseudonym in names.items():
                 self._spellings(kind, name).append(pseudonym)
 
     def of(self, kind: str, name: str) -> str:
-        """The stand-in for a name; an empty name stays."""
+        """Return the pseudonym for a name of this kind. An empty name stays empty."""
         if not name:
             return name
         # Registry names can hold lone surrogates, which the mapping file cannot.
@@ -124,12 +132,12 @@ class StandIns:
         return given[name]
 
     def _spellings(self, kind: str, name: str) -> list[str]:
-        """The stand-ins of a name in the letter cases that were met."""
+        """Return the pseudonyms of all spellings of a name that have been seen."""
         return self._spelled.setdefault(kind, {}).setdefault(fold(name), [])
 
     def cluster(self, cluster: Cluster) -> Cluster:
-        """The cluster with stand-ins."""
-        for resource in cluster.resources:  # their names say which instances there are
+        """Return a cluster with pseudonyms."""
+        for resource in cluster.resources:  # Their names identify the SQL Server instances.
             self._keep_instance_name(resource)
             self._resource(resource.name)
         return self._replaced(cluster, self._cluster)
@@ -147,7 +155,7 @@ class StandIns:
                 spellings.append(kept)
 
     def header(self, header: Header) -> Header:
-        """The header of a trace with stand-ins, without its title and its source."""
+        """Return a trace header with pseudonyms, and without its title, source and incident."""
         bare = msgspec.structs.replace(header, title="", source="", incident=None)
         registry = (self.node, (self.key, (self._value_name, self._content)))
         containers = (self.node, (self.container, self._text))
@@ -155,20 +163,20 @@ class StandIns:
         return self._replaced(bare, shape)
 
     def trace(self, trace: TraceFile) -> TraceFile:
-        """The trace with stand-ins, read as often as it is gone through."""
+        """Return a trace whose lines get their pseudonyms as they are read."""
         path = self.of("files", Path(trace.path).name)
         return TraceFile(path, self.header(trace.header), _PseudonymizedLines(trace, self))
 
     def whole_trace(self, trace: Trace, path: str) -> Trace:
-        """A trace that is in memory, with stand-ins; the path is for messages."""
+        """Return an in-memory trace with pseudonyms; `path` is for error messages."""
         lines = tuple(self.line(line, path) for line in trace.lines)
         return Trace(self.header(trace.header), lines)
 
     def line(self, line: TraceLine, path: str) -> TraceLine:
-        """A line of a trace with stand-ins.
+        """Return a trace line with pseudonyms.
 
         Raises:
-            UnusableInput: it has the bytes or the size of a buffer, which depend on the names.
+            UnusableInput: The line has raw buffers or buffer sizes, which depend on the real names.
         """
         fields = msgspec.to_builtins(line.event) | msgspec.to_builtins(line.observed or {})
         buffers = [name for name in _BUFFER_FIELDS if fields.get(name) is not None]
@@ -186,12 +194,12 @@ class StandIns:
         )
 
     def node(self, name: str) -> str:
-        """The stand-in for a node; its domain has one of its own."""
+        """Return the pseudonym for a node. The host and the domain are replaced separately."""
         host, dot, domain = name.partition(".")
         return f"{self.of('nodes', host)}{dot}{self.of('domains', domain)}"
 
     def key(self, key: str) -> str:
-        r"""The key with stand-ins for the levels that not every Windows has.
+        r"""Return a key with a pseudonym for each component that is not well known.
 
         >>> print(StandIns().key(r"SOFTWARE\Acme\Microsoft"), StandIns().key(r"HKLM\Software\Acme"))
         SOFTWARE\Key1\Key2 HKLM\Software\Key1
@@ -204,7 +212,7 @@ class StandIns:
         )
 
     def container(self, given: str) -> str:
-        r"""The container with a stand-in for its name; a provider of Microsoft keeps its own.
+        r"""Return a key container with pseudonyms. A Microsoft provider keeps its name.
 
         >>> print(StandIns().container(r"1\Microsoft Strong Cryptographic Provider\Payroll"))
         1\Microsoft Strong Cryptographic Provider\Container1
@@ -219,7 +227,7 @@ class StandIns:
         return SEPARATOR.join((number, provider, self.of("containers", parts.key)))
 
     def _level(self, path: str, level: str) -> str:
-        """One level of a key; the path ends with it."""
+        """Return the pseudonym for `level`, which is the last component of `path`."""
         if not _WELL_KNOWN.fullmatch(fold(path)):
             match = _INSTANCE.fullmatch(level)
             return self._instance(match) if match else self.of("keys", level)
@@ -235,7 +243,7 @@ class StandIns:
         return match["before"] + (name if is_default else self.of("instances", name))
 
     def checkpoint(self, given: str) -> str:
-        r"""What a checkpoint names: `Type\Name\Key` is a container, everything else a key."""
+        r"""Return a checkpoint with pseudonyms: a key container for `Type\Name\Key`, else a key."""
         try:
             parse_container(given)
         except InvalidContainer:
@@ -248,7 +256,7 @@ class StandIns:
         return self.of("resources", name)
 
     def _instance_of_resource(self, name: str) -> None:
-        """An instance of SQL Server is named in brackets behind the resource, and in its keys."""
+        """Register a SQL Server instance named in a resource, so that its keys match."""
         if fold(name) not in _DEFAULT_INSTANCES:
             self.of("instances", name)
 
@@ -261,8 +269,8 @@ class StandIns:
     def _text(self, text: str) -> str:
         return f"text {self._number(RegistryType.REG_SZ, text.encode('utf-8', 'surrogatepass'))}"
 
-    def _content(self, written: Any) -> Any:  # noqa: ANN401 - a value as JSON has it
-        """Other contents of the same type; what was equal is equal, in whatever form it stands."""
+    def _content(self, written: Any) -> Any:  # noqa: ANN401 - any JSON value
+        """Return substitute data of the same type. Equal values stay equal in any notation."""
         value = value_of("", msgspec.convert(written, WrittenValue))
         number = self._number(value.type, value.content)
         if value.type == RegistryType.REG_SZ:
@@ -277,7 +285,7 @@ class StandIns:
         return self._contents.setdefault((kind, content), len(self._contents) + 1)
 
     def _file(self, name: str) -> str:
-        r"""A file of a backup; its folder is named by the ID of a resource."""
+        """Return the path of a backup file with a pseudonym for its folder, a resource ID."""
         folder, separator, file = name.rpartition(SEPARATOR)
         return f"{self.of('ids', folder)}{separator}{file}" if folder else file
 
@@ -362,7 +370,7 @@ _PATTERNS: Final[Mapping[str, str]] = {
 
 @dataclass(frozen=True, slots=True)
 class _PseudonymizedLines:
-    """The lines of a trace with stand-ins."""
+    """An iterable that applies pseudonyms to the lines of a trace on each pass."""
 
     trace: TraceFile
     stand_ins: StandIns
@@ -375,7 +383,7 @@ _BUFFER_FIELDS: Final = ("input_bytes", "output_size", "output", "bytes_returned
 
 
 def _case_variant(pseudonym: str, number: int) -> str:
-    """The stand-in as it is, or another spelling for each number.
+    """Return a different capitalization of a pseudonym for each number; 0 leaves it unchanged.
 
     >>> [_case_variant("Key1", number) for number in range(4)]
     ['Key1', 'key1', 'KEy1', 'kEy1']
@@ -386,8 +394,8 @@ def _case_variant(pseudonym: str, number: int) -> str:
     )
 
 
-def _apply_shape(value: Any, shape: _Shape) -> Any:  # noqa: ANN401 - as JSON has it
-    """A value with stand-ins where the shape says that names stand."""
+def _apply_shape(value: Any, shape: _Shape) -> Any:  # noqa: ANN401 - any JSON value
+    """Return a value with the names replaced that its shape describes."""
     if value is None or shape is None:
         return value
     if isinstance(shape, dict):
@@ -402,10 +410,10 @@ def _apply_shape(value: Any, shape: _Shape) -> Any:  # noqa: ANN401 - as JSON ha
 
 
 def load_stand_ins(path: Path) -> StandIns:
-    """The stand-ins of a file, so that a name keeps its own from one report to the next.
+    """Load a saved mapping, so that pseudonyms are stable across runs; without a file, start one.
 
     Raises:
-        UnusableInput: there is a file, and it has none.
+        UnusableInput: The file exists but is not a pseudonym mapping.
     """
     if not path.exists():
         return StandIns()
@@ -417,6 +425,6 @@ def load_stand_ins(path: Path) -> StandIns:
 
 
 def dump_stand_ins(stand_ins: StandIns) -> str:
-    """The list of names and stand-ins, to be kept."""
+    """Return the mapping as JSON."""
     file = StandInFile(STAND_INS_FORMAT, **stand_ins.given)
     return msgspec.json.format(msgspec.json.encode(file), indent=2).decode() + "\n"

@@ -1,9 +1,7 @@
-"""Reading `clusckpt-reading/1`: a reading of the documents that somebody else makes, in TOML.
+"""Read `clusckpt-reading/1` files: user-defined readings in TOML.
 
-Each check yields the faults that it finds, in the order of the document; the reader reports
-the first.
-
-The fields have hyphens in their names, and each is looked up in the structure of the format.
+A file names a built-in reading as its base and lists the differences, each with a reason. Each
+check yields its faults in document order, and `parse_reading` reports the first.
 """
 
 from collections.abc import Iterator
@@ -31,14 +29,14 @@ _AMBIGUITIES = f"{AmbiguityID.A1} to {list(AmbiguityID)[-1]}"
 
 
 def reading_faults(file: ReadingFile) -> Iterator[Found]:
-    """Find everything that is wrong with a reading file whose structure is right."""
+    """Yield every fault of a reading file that matches the schema."""
     yield from _name_faults(file)
     yield from _choice_faults(file)
     yield from _reason_faults(file)
 
 
 def contradiction_faults(file: ReadingFile, reading: Reading) -> Iterator[Found]:
-    """Find choices that exclude each other in the reading that a file makes of its base."""
+    """Yield a fault for each choice that conflicts with another in the resulting reading."""
     for ambiguity, allowed in contradictions(reading.choices, reading.product):
         origin = "" if ambiguity in file.choices else f" inherited from {quoted(file.base)}"
         problem = f"conflicting choice {quoted(reading[ambiguity])}{origin} for {ambiguity}"
@@ -52,7 +50,7 @@ def contradiction_faults(file: ReadingFile, reading: Reading) -> Iterator[Found]
 def _name_faults(file: ReadingFile) -> Iterator[Found]:
     own = "choose another name for the reading"
     if not file.name.isprintable():
-        # A pattern that ends in `$` lets a line break at the end pass.
+        # The schema's pattern ends in `$`, which accepts a trailing line break.
         allowed = "lowercase letters, digits and hyphens"
         yield ("name",), Fault(f"invalid reading name {quoted(file.name)}", allowed, own)
     if file.name in READINGS:
@@ -114,7 +112,10 @@ _KEY_LISTS = ("exclude-keys", "ignore-subkeys")
 
 
 def product_faults(content: object) -> Iterator[Found]:
-    """Find what is wrong with the product of a document; its other parts are not looked at."""
+    """Yield the faults in the `[product]` table of parsed TOML.
+
+    Its field names contain hyphens, so each field is looked up in `ProductTable` and checked alone.
+    """
     table = value_at(content, (_PRODUCT_TABLE,))
     if not isinstance(table, dict):
         return
@@ -142,17 +143,17 @@ def _field_faults(content: object, name: str, value: object) -> Iterator[Found]:
 
 
 def _first_non_string(value: object) -> Location:
-    """The place in a list of what should be text and is not; nothing for any other value."""
+    """Return the index of a list's first non-string item as a location; otherwise an empty one."""
     entries = value if isinstance(value, list) else []
     indexes = (index for index, entry in enumerate(entries) if not isinstance(entry, str))
     return tuple(index for index in [next(indexes, None)] if index is not None)
 
 
 def load_reading(path: str | Path) -> Reading:
-    """Read the reading that a file describes.
+    """Read and validate a reading file.
 
     Raises:
-        UnusableInput: The file is not a reading, or something in it is not allowed.
+        UnusableInput: The file is not a valid reading.
     """
     try:
         document = load_toml(path)
@@ -162,14 +163,14 @@ def load_reading(path: str | Path) -> Reading:
 
 
 def parse_reading(content: object, source: Source) -> Reading:
-    """Turn a plain document into a reading.
+    """Convert parsed TOML to a validated reading.
 
     Args:
-        content: What was read from TOML.
-        source: Where it was read.
+        content: The parsed data.
+        source: Its origin, for errors.
 
     Raises:
-        UnusableInput: It is not a reading, or something in it is not allowed.
+        UnusableInput: The data is not a valid reading.
 
     >>> from clusckpt.files.locations import FileLine
     >>> plain = {"format": "clusckpt-reading/1", "name": "late", "summary": "The page, late."}
@@ -190,10 +191,10 @@ def parse_reading(content: object, source: Source) -> Reading:
 
 
 def _apply_to_base(file: ReadingFile) -> Reading:
-    """The base with every difference of the file applied.
+    """Return the base reading with the file's differences applied.
 
-    A question that is younger than the format is not answered by the base: it would change what
-    an older file means.
+    Ambiguities added after the format was released take fixed defaults, not the base's choices.
+    Otherwise the meaning of an existing file would change.
     """
     base = READINGS[file.base]
     decided = {AmbiguityID(name): choice for name, choice in file.choices.items()}
@@ -217,7 +218,7 @@ def _apply_to_product(product: Product, table: ProductTable) -> Product:
 
 
 def _reword_empty_file(unusable: UnusableInput, path: str | Path) -> UnusableInput:
-    """The same refusal; what is said to be allowed instead of an empty file is a reading."""
+    """Make the error for an empty file ask for a reading. Return any other error unchanged."""
     if unusable.came != empty_file_error(path).came:
         return unusable
     allowed = f"a reading in {READING_FORMAT}"

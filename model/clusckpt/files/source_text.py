@@ -1,11 +1,11 @@
-r"""The text of a file: bounded, whole or line by line, in encodings that say what they are.
+r"""Read and decode text files, whole or line by line, within size limits.
 
-Accepted are UTF-8 and UTF-16 (what `>` of Windows PowerShell writes), with or without a byte order
-mark, and the code page of Windows that XML declares. Anything else is refused rather than read with
-wrong letters.
+The accepted encodings are UTF-8 and UTF-16 (which `>` writes in Windows PowerShell), with or
+without a byte order mark, and a Windows code page that an XML declaration names. Anything else is
+rejected, because guessing could produce wrong characters.
 
-Only `\n` ends a line. Undecodable bytes are let through as lone surrogates, which correct text
-never holds, and so are found on the very line they stand on.
+Only `\n` ends a line. When reading line by line, undecodable bytes become lone surrogates. Valid
+text never contains these, so the error can name the exact line.
 """
 
 import os
@@ -19,7 +19,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.syntax import SURROGATE
 
 FILE_LIMIT = 256 * 1024 * 1024
-"""The most bytes that a file may have which is read as a whole."""
+"""The maximum size in bytes of a file that is read at once."""
 
 _CHUNK = 64 * 1024
 
@@ -32,10 +32,10 @@ _DECLARED = re.compile(rb"""\s*<\?xml[^>]*\sencoding=["'](windows-125[0-8])["']"
 
 
 def opened(path: str | Path) -> BufferedReader:
-    """Open a file for reading.
+    """Open a file for reading bytes.
 
     Raises:
-        UnusableInput: There is no such file, or it cannot be read.
+        UnusableInput: The file does not exist or cannot be read.
     """
     try:
         return Path(path).open("rb")
@@ -44,7 +44,7 @@ def opened(path: str | Path) -> BufferedReader:
 
 
 def unreadable(path: str | Path, error: OSError | ValueError) -> UnusableInput:
-    """Give the exception for a file that the operating system does not let us read."""
+    """Return the exception for a file that cannot be opened or read."""
     reason = getattr(error, "strerror", None) or error
     problem, summary = f"a file that cannot be read ({reason})", f"cannot read the file: {reason}"
     if isinstance(error, FileNotFoundError):
@@ -110,7 +110,7 @@ def _read_at_most(stream: BufferedReader, limit: int) -> bytes | None:
 
 
 def contains_text(raw: bytes, text: str) -> bool:
-    """Whether a file's bytes contain ASCII text, in any accepted encoding.
+    """Return whether a file's bytes contain this ASCII text, in any accepted encoding.
 
     >>> contains_text("format: a/1".encode("utf-16"), "a/1"), contains_text(b"a/2", "a/1")
     (True, False)
@@ -121,17 +121,17 @@ def contains_text(raw: bytes, text: str) -> bool:
 
 
 def _archive_error(path: str | Path) -> UnusableInput:
-    """Give the exception for what Windows shows as a folder, and for a workbook, which is one."""
+    """Return the exception for a ZIP archive, such as a compressed folder or an Excel workbook."""
     problem, allowed = "a ZIP archive or an Excel workbook", "text files, or a folder of text files"
     advice = "extract the archive and pass its folder, or save the workbook as CSV UTF-8"
     return UnusableInput(str(path), None, problem, allowed, advice)
 
 
 def decoded_text(raw: bytes, path: str | Path) -> str:
-    r"""Turn the bytes of a file into text.
+    r"""Decode the bytes of a file.
 
     Raises:
-        UnusableInput: They are not text in an encoding that says what it is, or are all blank.
+        UnusableInput: The bytes are not text in an accepted encoding, or the text is blank.
 
     >>> decoded_text(b"\xff\xfea\0", "a.txt")
     'a'
@@ -142,7 +142,7 @@ def decoded_text(raw: bytes, path: str | Path) -> str:
 
 
 def encoding_of(head: bytes) -> str:
-    r"""Name the encoding of a text by its first bytes: a byte order mark, or the place of zeros.
+    r"""Detect the encoding from a byte order mark, or from the position of zero bytes at the start.
 
     >>> encoding_of(b"\xff\xfea\0"), encoding_of(b"a\0b\0"), encoding_of(b"ab")
     ('utf-16', 'utf-16-le', 'utf-8-sig')
@@ -156,12 +156,12 @@ def encoding_of(head: bytes) -> str:
 
 
 def encoding_error(path: str | Path, line: int | None, problem: str) -> UnusableInput:
-    """Give the exception for bytes or characters that no text file holds."""
+    """Return the exception for bytes or characters that are not valid text."""
     return UnusableInput(str(path), line, problem, _TEXT_EXPECTED, _ENCODING_ADVICE)
 
 
 def empty_file_error(path: str | Path) -> UnusableInput:
-    """Give the exception for a file without contents."""
+    """Return the exception for an empty file."""
     return UnusableInput(
         str(path),
         None,
@@ -192,15 +192,15 @@ def _check_text(text: str, path: str | Path) -> str:
 
 
 LINE_LIMIT = 16 * 1024 * 1024
-"""The most characters on one line."""
+"""The maximum number of characters in a line."""
 
 
 @contextmanager
 def text_lines(path: str | Path) -> Iterator[Iterator[tuple[int, str]]]:
-    """Open a file and give its lines with their numbers, without the line breaks.
+    """Open a file and yield an iterator of (line number, line), without line breaks.
 
     Raises:
-        UnusableInput: The file cannot be read, a line is too long, or one is not text.
+        UnusableInput: The file cannot be read, or a line is too long or not valid text.
     """
     with opened(path) as stream:
         try:

@@ -1,6 +1,6 @@
-"""JSON and YAML as one stream of steps, the values in it, and the document that it describes.
+"""What the JSON and YAML parsers share: tokens, limits, and building a document from tokens.
 
-Everything here works without recursion, so hostile nesting costs nothing but a clear message.
+Nothing here is recursive, so deeply nested input gives an error message, not a stack overflow.
 """
 
 import math
@@ -17,21 +17,21 @@ Scalar = str | int | float | bool | None
 MIN_INTEGER = -(2**63)
 MAX_INTEGER = 2**64 - 1
 MAX_NUMBER_LENGTH = 40
-"""Characters; longer numbers are refused before anything is computed from them."""
+"""The maximum number of characters in a number. Longer ones are rejected before conversion."""
 
 SURROGATE = re.compile("[\ud800-\udfff]")
 
 
 def fits_64_bits(number: int) -> bool:
-    """Whether a whole number fits 64 bits, signed or unsigned."""
+    """Return whether an integer fits in 64 bits, signed or unsigned."""
     return MIN_INTEGER <= number <= MAX_INTEGER
 
 
 def checked_number(number: float, written: str, path: str, line: int) -> int | float:
-    """Pass a number on if it is finite and fits 64 bits.
+    """Return the number if it is a finite float or an integer that fits in 64 bits.
 
     Raises:
-        UnusableInput: It is not.
+        UnusableInput: The number is out of range.
     """
     if isinstance(number, int):
         if fits_64_bits(number):
@@ -42,7 +42,7 @@ def checked_number(number: float, written: str, path: str, line: int) -> int | f
 
 
 def number_error(written: str, path: str, line: int) -> UnusableInput:
-    """Give the exception for a number that no format has a use for."""
+    """Return the exception for an unsupported number."""
     return UnusableInput(
         path,
         line,
@@ -53,10 +53,10 @@ def number_error(written: str, path: str, line: int) -> UnusableInput:
 
 
 def checked_text(text: str, path: str, line: int) -> str:
-    """Pass text on if every character in it can be written out again.
+    """Return the text if it is valid Unicode.
 
     Raises:
-        UnusableInput: Half of a surrogate pair stands alone.
+        UnusableInput: The text contains an unpaired surrogate.
     """
     if not text.isascii() and SURROGATE.search(text):
         raise UnusableInput(
@@ -70,13 +70,13 @@ def checked_text(text: str, path: str, line: int) -> str:
 
 
 DEPTH_LIMIT = 32
-"""How many lists and objects may stand inside each other."""
+"""The maximum nesting depth of lists and objects."""
 
 
 class Step(NamedTuple):
-    """One step through a document; all but `kind` and `line` counts for scalars only.
+    """A token of a document: a scalar, or the start or end of a list or object.
 
-    `start` and `end` are the places in the text between which the value is written.
+    Only scalars have a `value`, and the offsets `start` and `end` of that value in the text.
     """
 
     kind: Literal["mapping", "sequence", "end", "scalar"]
@@ -88,7 +88,7 @@ class Step(NamedTuple):
 
 @dataclass(slots=True)
 class _Frame:
-    """A list or object that has not ended; `key` is the one that waits for its value."""
+    """A list or object that is still being built. `key` is the key whose value comes next."""
 
     container: dict[str, object] | list[object]
     key: str | None = None
@@ -104,7 +104,7 @@ class _Frame:
 
 
 def is_too_deep(content: object) -> bool:
-    """Whether more lists and objects stand inside each other than may.
+    """Return whether lists and objects are nested deeper than `DEPTH_LIMIT`.
 
     >>> is_too_deep({"nodes": ["N1"]})
     False
@@ -122,10 +122,10 @@ def is_too_deep(content: object) -> bool:
 
 
 def assemble(tokens: Iterable[Step], path: str) -> object:
-    """Build the document that the steps describe; None if there are no steps.
+    """Build a document from its tokens. Return None if there are none.
 
     Raises:
-        UnusableInput: A key is there twice or is not text, or the nesting is too deep.
+        UnusableInput: A key is repeated or is not a string, or the nesting is too deep.
     """
     top: list[object] = []
     stack = [_Frame(top)]
@@ -144,7 +144,7 @@ def assemble(tokens: Iterable[Step], path: str) -> object:
 
 
 def depth_error(path: str, line: int) -> UnusableInput:
-    """Give the exception for lists and objects that stand too deep inside each other."""
+    """Return the exception for lists and objects that are nested too deeply."""
     return UnusableInput(
         path,
         line,

@@ -1,7 +1,7 @@
-"""A small document in TOML, bounded before it is parsed.
+"""Parse small TOML documents, with size limits that are checked first.
 
-The standard parser has no bounds of its own: dotted keys cost it time by the square of their
-length, and brackets a level of Python calls each. So a document is short, and so are its lines.
+`tomllib` has no limits of its own. It takes quadratic time for a long dotted key and recurses for
+each bracket, so the length of the document and of each line is limited.
 """
 
 import re
@@ -16,10 +16,10 @@ from clusckpt.files.source_text import read_source_text
 from clusckpt.files.syntax import DEPTH_LIMIT
 
 TEXT_LIMIT = 64 * 1024
-"""The most characters of one TOML document."""
+"""The maximum number of characters in a TOML document."""
 
 LINE_LIMIT = 2000
-"""The most characters of one of its lines."""
+"""The maximum number of characters in a line of TOML."""
 
 _ALLOWED = "TOML 1.0"
 _SYNTAX_ADVICE = "fix the syntax at that position; keys must be unique and strings must be quoted"
@@ -31,19 +31,19 @@ _MULTILINE_STRING = re.compile(r'"""|' + "'''")
 
 @dataclass(frozen=True, slots=True)
 class TomlDocument:
-    """What a TOML file says, with the text that it says it in."""
+    """A parsed TOML file, with its text for finding line numbers."""
 
     path: str
     text: str
     content: dict[str, object]
 
     def line_of(self, location: Location) -> int | None:
-        r"""Find the line of a field, or of the table that it is in; None if it cannot be told.
+        r"""Return the line of a field or of its table; None if it cannot be determined.
 
         >>> parse_toml('a = 1\n[b]\nc = 2\n', "a.toml").line_of(("b", "c"))
         3
         """
-        # The parser keeps no lines; inside texts of several lines anything may look like a field.
+        # tomllib records no lines, and text in a multiline string can look like a field.
         if _MULTILINE_STRING.search(self.text):
             return None
         table, best = "", None
@@ -59,24 +59,24 @@ class TomlDocument:
         return best
 
     def refusal(self, location: Location, fault: Fault) -> UnusableInput:
-        """Give the exception for a fault at a location."""
+        """Return the exception for a fault at a location."""
         return error_at(self.path, self.line_of(location), location, fault)
 
 
 def load_toml(path: str | Path) -> TomlDocument:
-    """Read a file with one TOML document.
+    """Read a TOML file.
 
     Raises:
-        UnusableInput: The file cannot be read, or holds something that is not allowed.
+        UnusableInput: The file is unreadable or invalid.
     """
     return parse_toml(read_source_text(path), str(path))
 
 
 def parse_toml(text: str, path: str) -> TomlDocument:
-    """Read one TOML document from text; `path` is for messages.
+    """Parse a TOML document; `path` is for error messages.
 
     Raises:
-        UnusableInput: The text is too long, or it is not TOML.
+        UnusableInput: The text is too long or is not valid TOML.
     """
     _check_size(text, path)
     try:

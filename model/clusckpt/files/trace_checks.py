@@ -1,7 +1,7 @@
-"""What a trace must keep to beyond its structure: every name known, every key well written.
+"""Validate the header, events and observations of a trace: names exist and keys are well formed.
 
-Nodes, groups and resources that the header's cluster does not have are refused; keys and values
-need not exist, since events create them, and neither need a resource that an event creates.
+A node, group or resource must be in the header's cluster, unless an event has created that
+resource. Keys and values need not exist, because events create them.
 """
 
 from collections.abc import Iterable, Iterator
@@ -63,7 +63,7 @@ class ClusterNames:
         )
 
     def learn(self, event: AnyEvent) -> None:
-        """Know from now on what an event creates; what is deleted can still be named."""
+        """Add a resource that an event creates. Deleted resources remain valid names."""
         if isinstance(event, CreateClusterResource):
             self.resource.learn(event.resource)
 
@@ -73,7 +73,7 @@ CONTAINER_EVENTS: Final = CryptGenKey | CryptSetProvParam
 
 
 def header_faults(header: Header) -> Iterator[Found]:
-    """Find everything that is wrong with a header whose structure is right."""
+    """Yield every fault of a header that matches the schema."""
     for location, fault in cluster_faults(header.cluster):
         yield ("cluster", *location), fault
     nodes = KnownNames("node", header.cluster.nodes)
@@ -86,7 +86,7 @@ def header_faults(header: Header) -> Iterator[Found]:
 
 
 def event_faults(event: AnyEvent, names: ClusterNames) -> Iterator[Found]:
-    """Find everything that is wrong with an event whose structure is right."""
+    """Yield every fault of an event that matches the schema."""
     for field in ("node", "group", "resource"):
         name = getattr(event, field, None)
         creates = field == "resource" and isinstance(event, CreateClusterResource)
@@ -117,9 +117,10 @@ def _control_faults(event: ClusterResourceControl, names: ClusterNames) -> Itera
 
 
 def length_faults(event: AnyEvent) -> Iterator[Found]:
-    """Find names that are too long for the registry.
+    """Yield a fault for each name that is too long for the registry.
 
-    An implementation may be asked for one, and has to refuse it; nothing else happens with them.
+    This is separate from `event_faults` because an implementation may be sent such a name, which it
+    must reject.
     """
     for field, fault in _lengths(event):
         if fault is not None:
@@ -136,22 +137,22 @@ def _lengths(event: AnyEvent) -> Iterator[tuple[str, Fault | None]]:
 
 
 def _takes_registry_key(code: str | int) -> bool:
-    """Whether a control code takes a registry key."""
+    """Return whether a control code takes a registry key as input."""
     try:
         return "REGISTRY" in control_code(code).name
-    except UnknownControlCode:  # which is told when it is sent
+    except UnknownControlCode:  # The model reports this when the call is replayed.
         return False
 
 
 MAX_EVENT_ID = 65535
-"""The number of an event has 16 bits; what tools show above them are its severity and source."""
+"""An event ID has 16 bits. Higher bits that some tools show are the severity and source."""
 
 _RESOURCE_STATES = tuple(map(state_label, ResourceState))
 _GROUP_STATES = tuple(map(group_label, GroupState))
 
 
 def observation_faults(observation: Observation, names: ClusterNames) -> Iterator[Found]:
-    """Find everything that is wrong with an observation whose structure is right."""
+    """Yield every fault of an observation that matches the schema."""
     yield from reference_faults("states", observation.states, names.resource, "resource")
     for resource, label in observation.states.items():
         if fault := _state_fault(label, _RESOURCE_STATES, "Get-ClusterResource"):

@@ -1,7 +1,6 @@
-"""Reading and writing `clusckpt-trace/1`: what happened on a cluster, as JSON Lines.
+"""Read and write `clusckpt-trace/1` files: the events on a cluster, as JSON Lines.
 
-A trace is read line by line in constant memory, so its length is not limited; the length of
-one line is.
+A trace is read line by line in constant memory, so only the length of each line is limited.
 """
 
 from collections.abc import Container, Iterable, Iterator
@@ -36,9 +35,9 @@ from clusckpt_spec.formats.trace import (
 
 @dataclass(frozen=True, slots=True)
 class OpenTrace:
-    """A trace whose header is read and whose lines are read as they are asked for.
+    """An open trace file: its header, and an iterator that parses each line on demand.
 
-    `calls` are the kinds of events that were read so far.
+    `calls` contains the event types that have been read so far.
     """
 
     header: Header
@@ -48,10 +47,10 @@ class OpenTrace:
 
 @contextmanager
 def open_trace(path: str | Path) -> Iterator[OpenTrace]:
-    """Open a trace to read it line by line; the file is closed at the end of the block.
+    """Open a trace for a single pass. The file is closed at the end of the block.
 
     Raises:
-        UnusableInput: The file is not a trace; for a line, as soon as the line is asked for.
+        UnusableInput: The header is invalid. An invalid line raises when it is reached.
     """
     with text_lines(path) as every:
         numbered = ((number, line) for number, line in every if line.strip())
@@ -67,21 +66,21 @@ def open_trace(path: str | Path) -> Iterator[OpenTrace]:
 
 @dataclass(frozen=True, slots=True)
 class TraceFile:
-    """A trace whose header is read, and whose lines can be gone through again and again."""
+    """A trace with a parsed header and lines that can be iterated more than once."""
 
     path: str
     header: Header
     lines: Iterable[TraceLine]
 
     def has(self, event: type[AnyEvent]) -> bool:
-        """Whether a line is such an event; a file that was read to its end is not read again."""
+        """Return whether any event has this type. After a complete pass, the file is not reread."""
         if isinstance(self.lines, _RereadableLines) and self.lines.calls is not None:
             return event in self.lines.calls
         return any(isinstance(line.event, event) for line in self.lines)
 
 
 class _RereadableLines:
-    """The lines of a trace, read anew each time they are gone through."""
+    """An iterable that reads the lines of a trace file again on each pass."""
 
     def __init__(self, path: str | Path) -> None:
         self._path = path
@@ -94,10 +93,10 @@ class _RereadableLines:
 
 
 def trace_file(path: str | Path) -> TraceFile:
-    """A trace to be gone through more than once; what is no file, but a pipe, is kept in memory.
+    """Open a trace for several passes. The lines of a pipe are kept in memory.
 
     Raises:
-        UnusableInput: The file is not a trace; for a line, as soon as the line is asked for.
+        UnusableInput: The header is invalid. An invalid line raises when it is reached.
     """
     with open_trace(path) as trace:
         lines = _RereadableLines(path) if Path(path).is_file() else tuple(trace.lines)
@@ -105,10 +104,10 @@ def trace_file(path: str | Path) -> TraceFile:
 
 
 def load_trace(path: str | Path) -> Trace:
-    """Read a whole trace.
+    """Read a whole trace into memory.
 
     Raises:
-        UnusableInput: The file is not a trace, or something in it is not allowed.
+        UnusableInput: The file is not a valid trace.
 
     >>> from importlib.resources import files
     >>> incidents = files("clusckpt").joinpath("data", "incidents")
@@ -120,10 +119,10 @@ def load_trace(path: str | Path) -> Trace:
 
 
 def parse_trace(text: str, path: str) -> Trace:
-    """Read a trace from text; `path` is for messages.
+    """Parse a trace from text; `path` is for error messages.
 
     Raises:
-        UnusableInput: The text is not a trace, or something in it is not allowed.
+        UnusableInput: The text is not a valid trace.
     """
     numbered = [
         (line_number, line) for line_number, line in enumerate(text.split("\n"), 1) if line.strip()
@@ -137,7 +136,7 @@ def parse_trace(text: str, path: str) -> Trace:
 
 
 def dump_trace(trace: Trace) -> str:
-    """Write a trace; reading it again gives the same trace if its lines count on from 2."""
+    """Return a trace as JSON Lines. Parsing it gives the same trace, with lines numbered from 2."""
     written = [msgspec.json.encode(trace.header), *(_dump_line(line) for line in trace.lines)]
     return b"".join(line + b"\n" for line in written).decode()
 
@@ -183,10 +182,10 @@ def _parse_header(text: str, path: str, number: int) -> Header:
 
 
 def header_of(content: object, source: FileLine) -> Header:
-    """Give the header that an object says, its keys below the hive.
+    """Convert parsed JSON to a validated header, with hive prefixes removed.
 
     Raises:
-        UnusableInput: The object is no header, or its names do not fit together.
+        UnusableInput: The data is not a valid header.
     """
     header = header_without_hives(converted(content, Header, source))
     if located := next(header_faults(header), None):

@@ -1,7 +1,8 @@
-"""Reading one line of a trace after its header: the event, its status, what was observed.
+"""Parse the lines of a trace after its header: an event, its return code and an observation.
 
-What a line says does not depend on its number; and once it is allowed, it stays so, because the
-names that lines may use only become more. Nor does it matter which text or number a value holds.
+`parse_line` does the full validation, and `CachingLineParser` skips it for similar lines. That is
+sound because a valid line stays valid: the set of known names only grows, and validity depends
+neither on the line number nor on the data in a registry value.
 """
 
 from collections.abc import Callable, Container
@@ -39,32 +40,32 @@ from clusckpt_spec.formats.trace import (
 from clusckpt_spec.formats.values import WrittenValue
 
 CALLS: dict[str, type[AnyEvent]] = {event.__name__: event for event in get_args(AnyEvent)}
-"""The events by the word that stands in `call`."""
+"""The event types by their name in the `call` field."""
 
 NO_MOMENT = Moment()
-"""Nothing is said of when a line happened."""
+"""The time of a line that has neither `at` nor `clock`."""
 
 
 def parse_line(text: str, path: str, number: int, names: ClusterNames) -> TraceLine:
-    """Read one line after the header.
+    """Parse and validate one line after the header.
 
     Args:
         text: The line.
-        path: The file, for messages.
-        number: The number of the line, counted from 1.
-        names: The names of the cluster in the header, and those created so far.
+        path: The file, for error messages.
+        number: The line number, counted from 1.
+        names: The names in the header's cluster, and those created so far.
 
     Raises:
-        UnusableInput: The line is not an event of this cluster.
+        UnusableInput: The line is not a valid event for this cluster.
     """
     return line_of(parse_object(text, path, number), path, number, names)
 
 
 def line_of(fields: dict[str, object], path: str, number: int, names: ClusterNames) -> TraceLine:
-    """Give the line that an object says; see `parse_line`.
+    """Convert a parsed JSON object to a validated trace line; see `parse_line`.
 
     Raises:
-        UnusableInput: The object is not an event of this cluster.
+        UnusableInput: The object is not a valid event for this cluster.
     """
     source = FileLine(path, number)
     returned = _parse_status(fields.pop("returned", None), source)
@@ -80,10 +81,10 @@ def line_of(fields: dict[str, object], path: str, number: int, names: ClusterNam
 def event_of(
     fields: object, kind: type[AnyEvent], source: FileLine, names: ClusterNames
 ) -> AnyEvent:
-    """Give the event of a kind that an object says, its key below the hive.
+    """Convert a parsed JSON object to a validated event, with the hive prefix removed.
 
     Raises:
-        UnusableInput: The object is no such event, or not one of this cluster.
+        UnusableInput: The object is not a valid event of this type for this cluster.
     """
     event = event_without_hive(converted(fields, kind, source))
     if located := next(chain(event_faults(event, names), length_faults(event)), None):
@@ -92,10 +93,10 @@ def event_of(
 
 
 def parse_object(text: str, path: str, number: int) -> dict[str, object]:
-    """Read one line that holds one JSON object.
+    """Parse a line that must contain one JSON object.
 
     Raises:
-        UnusableInput: The line is not JSON, or is not an object.
+        UnusableInput: The line is not valid JSON, or is not an object.
     """
     content = parse_json(text, path, number)
     if not isinstance(content, dict):
@@ -105,7 +106,7 @@ def parse_object(text: str, path: str, number: int) -> dict[str, object]:
 
 
 def status_number(returned: int | str) -> int:
-    """Give the number, without a sign, of a status that a trace spells in any of its ways.
+    """Return the unsigned value of a status that is given as a name or as any 32-bit number.
 
     >>> status_number("NTE_BAD_KEY"), status_number(-2146893821), status_number(183)
     (2148073475, 2148073475, 183)
@@ -126,7 +127,7 @@ def _event_type(fields: dict[str, object], source: FileLine) -> type[AnyEvent]:
     advice = DESCRIPTION
     if isinstance(call, str):
         if aliased := event_of_cmdlet(call):
-            # The structure is told apart by this field.
+            # msgspec selects the event type by this field.
             fields["call"] = aliased.__name__
             return aliased
         if instead := suggest_events(call):
@@ -164,21 +165,21 @@ def _parse_observation(
 
 
 MAX_CACHED_LINES: Final = 4096
-"""So many lines are known; then all are forgotten."""
+"""The number of entries at which a cache is cleared."""
 
 MAX_CACHED_LENGTH: Final = 4096
-"""A line of more characters is read again each time."""
+"""The maximum length of a cached line, in characters."""
 
 
 class CachingLineParser:
-    """Reads the lines of one trace; one that differs from others in values is checked once."""
+    """A parser for one trace that validates lines only once if they differ only in value data."""
 
     def __init__(self, path: str, names: ClusterNames) -> None:
-        """Begin after the header.
+        """Start with the first line after the header.
 
         Args:
-            path: The file, for messages.
-            names: The names of the cluster in the header; those that lines create are added.
+            path: The file, for error messages.
+            names: The names in the header's cluster. Resources that events create are added.
         """
         self._path, self._names = path, names
         self._known: dict[str, TraceLine] = {}
@@ -187,16 +188,16 @@ class CachingLineParser:
         self.calls: set[type[AnyEvent]] = set()
 
     def parsed(self, text: str, number: int) -> TraceLine:
-        """The line of that text and number.
+        """Parse the line with this text and line number.
 
         Raises:
-            UnusableInput: The line is not an event of this cluster.
+            UnusableInput: The line is not a valid event for this cluster.
         """
         known = self._known.get(text)
         if known is not None:
             return msgspec.structs.replace(known, number=number)
         line = parse_line_fast(text, number, self._allowed) or self._checked(text, number)
-        # A line is known from the second time on: most come once only, and would fill the memory.
+        # Cache a line only when it repeats: most lines occur once and would fill the cache.
         if hash(text) not in self._met:
             self._met.add(hash(text))
         elif len(text) <= MAX_CACHED_LENGTH:
@@ -220,14 +221,14 @@ _decode = msgspec.json.Decoder().decode
 _encode = msgspec.json.Encoder().encode
 
 _MALFORMED_LINE_ERRORS: Final = (AttributeError, KeyError, RecursionError, TypeError, ValueError)
-"""What may come of text that is JSON and no line."""
+"""The exceptions that the fast path can raise for JSON that is not a trace line."""
 
 
 def parse_line_fast(text: str, number: int, allowed: Container[bytes]) -> TraceLine | None:
-    """A line that differs from an allowed one in values alone; None for any other.
+    """Parse a line if its `line_key` is in `allowed`; otherwise return None.
 
-    The decoder takes the last of two fields with one name. Written again, such a line has fewer
-    quotes, unless others come of escapes.
+    msgspec silently keeps the last of two fields with the same name. Such a line is detected
+    because it has fewer quotes when it is encoded again, unless escapes add quotes.
 
     >>> allowed = {line_key(TraceLine(2, CALLS["NodeCrash"]("N1")))}
     >>> parse_line_fast('{"call": "NodeCrash", "node": "N1"}', 3, allowed).event

@@ -1,7 +1,7 @@
-"""YAML: only what JSON can say as well, in the notation of YAML.
+"""Parse the subset of YAML that JSON can also express.
 
-No anchors, aliases, tags, merge keys or second documents, so a short file cannot describe a
-huge document and nothing is ever constructed from a file but plain values. Dates stay text.
+Anchors, aliases, tags, merge keys and multiple documents are rejected. A small file therefore
+cannot expand to a huge document or construct Python objects. Dates remain strings.
 """
 
 import re
@@ -23,7 +23,7 @@ from clusckpt.files.syntax import (
 )
 
 VALUE_LIMIT = 1_000_000
-"""The most values in one YAML document; YAML is too slow to read for more."""
+"""The maximum number of values in a YAML document. Parsing more would be too slow."""
 
 _BACKSLASHES = "double each backslash inside double quotes, or remove the quotes"
 _QUOTES = "fix the syntax at that position; quote text that contains special characters"
@@ -35,10 +35,10 @@ _CONSTRUCTOR = yaml.constructor.SafeConstructor()
 
 
 def parse_yaml(text: str, path: str) -> object:
-    """Read one YAML document.
+    """Parse one YAML document.
 
     Raises:
-        UnusableInput: It is not YAML, or it holds something that the formats do not allow.
+        UnusableInput: The text is not valid YAML, or contains something that is not allowed.
 
     >>> parse_yaml("nodes: [N1]", "a.yaml")
     {'nodes': ['N1']}
@@ -47,10 +47,10 @@ def parse_yaml(text: str, path: str) -> object:
 
 
 def yaml_steps(text: str, path: str) -> Iterator[Step]:
-    """Give the steps of a document, refusing what the formats do not allow.
+    """Yield the tokens of a YAML document.
 
     Raises:
-        UnusableInput: It is not YAML, or it holds something that the formats do not allow.
+        UnusableInput: The text is not valid YAML, or contains something that is not allowed.
     """
     documents = 0
     try:
@@ -110,7 +110,7 @@ def _scalar(event: yaml.ScalarEvent, path: str, line: int) -> Scalar:
 
 
 def _tag(written: str) -> str:
-    """Name the type that YAML 1.1 sees in text without quotes."""
+    """Return the type that YAML 1.1 assigns to an unquoted scalar."""
     for tag, pattern in _IMPLICIT.get(written[:1], ()):
         if pattern.match(written):
             return tag.rpartition(":")[2]
@@ -158,7 +158,7 @@ def _indented_with_tab(text: str, index: int) -> int | None:
 def _syntax_error(error: yaml.YAMLError, text: str, path: str) -> UnusableInput:
     mark = getattr(error, "problem_mark", None)
     reason = getattr(error, "problem", None) or getattr(error, "reason", None) or "unknown reason"
-    if "nesting depth" in reason:  # newer releases of PyYAML count as well
+    if "nesting depth" in reason:  # Newer versions of PyYAML have their own depth limit.
         return depth_error(path, 1 if mark is None else mark.line + 1)
     if mark is not None and (line := _indented_with_tab(text, mark.line)):
         problem = "invalid JSON or YAML (tab in the indentation)"
