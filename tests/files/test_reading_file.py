@@ -326,9 +326,9 @@ SEE = "see docs/reference/formats.md for the format"
             'A1 = "immediate"',
             (
                 'FILE:5: got conflicting choice "may-mix" inherited from "vcs-regrep" for A40 at '
-                'choices.A40; allowed: "atomic", because A1 is "immediate": the copy is part of '
-                "the change; next: select compatible choices and give a reason for each; see A40 "
-                "in spec/README.md"
+                'choices.A40; allowed: "atomic", because A1 is "immediate": an immediate capture '
+                "is always atomic; next: select compatible choices and give a reason for each; "
+                "see A40 in spec/README.md"
             ),
         ),
     ],
