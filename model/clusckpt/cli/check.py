@@ -17,9 +17,11 @@ from rich.console import Console
 
 from clusckpt.cli.check_report import (
     add_junit_errors,
+    is_review_input,
     print_results,
     print_unreadable,
     results_json,
+    review_input_error,
     unreadable_json,
     warn_of_unreadable,
 )
@@ -34,7 +36,6 @@ from clusckpt.cli.options import (
 from clusckpt.cli.output import opened, stderr_console, write_json, write_verbatim
 from clusckpt.core.rules import rulebook
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import typed
 from clusckpt.files.trace_file import TraceFile, trace_file
 from clusckpt.oracle import (
     WINDOWS_READINGS,
@@ -53,7 +54,7 @@ from clusckpt.pages.junit import junit
 from clusckpt.pages.results import Judged, Weighed
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.events import RegDeleteTree
-from clusckpt_spec.formats.trace import TRACE_FORMAT, Trace
+from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED, Reading
 
 EXIT_STATUS = {
@@ -76,9 +77,6 @@ MAX_FAILURE_NOTES: Final = 3
 
 QUICK_SLICE_WORK: Final = 3_000
 """The minimization budget, in lines times states, for a slice that is only printed."""
-
-MAX_SNIFFED_BYTES: Final = 1 << 20
-"""How much of a file is read to recognize its format."""
 
 
 class CheckFormat(StrEnum):
@@ -207,34 +205,9 @@ def read_trace(path: Path) -> TraceFile:
     try:
         return trace_file(path)
     except UnusableInput as error:
-        if not _is_review_input(path):
-            raise
-        problem = "a cluster design, export or log instead of a trace"
-        advice = (
-            f"run {typed(('clusckpt', 'review', str(path)))}; "
-            "to convert a log to a trace, run clusckpt export DESIGN LOG --to trace"
-        )
-        raise UnusableInput(str(path), None, problem, f"a {TRACE_FORMAT} file", advice) from error
-
-
-def _is_review_input(path: Path) -> bool:
-    """Return whether an importer recognizes the start of a file."""
-    from clusckpt.importers.detection import EVERY_READER  # noqa: PLC0415 - for errors only
-    from clusckpt.importers.reader import Contents  # noqa: PLC0415 - as above
-
-    try:
-        if not path.is_file():  # A pipe cannot be read twice.
-            return False
-        with path.open("rb") as file:
-            contents = Contents(str(path), file.read(MAX_SNIFFED_BYTES))
-        if any(reader.recognises(contents) for reader in EVERY_READER if reader.binary):
-            return True
-        # A damaged trace keeps its own error.
-        if "clusckpt-trace" in contents.text or '"call"' in contents.text:
-            return False
-        return any(reader.recognises(contents) for reader in EVERY_READER)
-    except (OSError, ValueError, UnusableInput):
-        return False
+        if is_review_input(path):
+            raise review_input_error(path) from error
+        raise
 
 
 def _write_report(

@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 from dataclasses import asdict
+from pathlib import Path
 from typing import Any, Final
 from xml.etree import ElementTree as ET
 
@@ -33,7 +34,12 @@ from clusckpt.pages.junit import DECLARATION, clean
 from clusckpt.pages.results import Judged, Weighed, together
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.formats.check import CHECK_FORMAT
+from clusckpt_spec.formats.trace import TRACE_FORMAT
 from clusckpt_spec.register import rule
+
+MAX_SNIFFED_BYTES: Final = 1 << 20
+"""How much of a file is read to recognize its format."""
+
 
 MAX_SEARCHED_LINES: Final = 100
 """If a trace has no slice, only this many lines are searched for a lost setting."""
@@ -314,3 +320,33 @@ def warn_of_unreadable(unreadable: Sequence[UnusableInput]) -> None:
     """Print the error for each unreadable trace to standard error."""
     for error in unreadable:
         print_error(*error.lines)
+
+
+def is_review_input(path: Path) -> bool:
+    """Return whether an importer recognizes the start of a file."""
+    from clusckpt.importers.detection import EVERY_READER  # noqa: PLC0415 - for errors only
+    from clusckpt.importers.reader import Contents  # noqa: PLC0415 - as above
+
+    try:
+        if not path.is_file():  # A pipe cannot be read twice.
+            return False
+        with path.open("rb") as file:
+            contents = Contents(str(path), file.read(MAX_SNIFFED_BYTES))
+        if any(reader.recognises(contents) for reader in EVERY_READER if reader.binary):
+            return True
+        # A damaged trace keeps its own error.
+        if "clusckpt-trace" in contents.text or '"call"' in contents.text:
+            return False
+        return any(reader.recognises(contents) for reader in EVERY_READER)
+    except (OSError, ValueError, UnusableInput):
+        return False
+
+
+def review_input_error(path: Path) -> UnusableInput:
+    """Return the error for a design, an export or a log that was passed as a trace."""
+    problem = "a cluster design, export or log instead of a trace"
+    advice = (
+        f"run {typed(('clusckpt', 'review', str(path)))}; "
+        "to convert a log to a trace, run clusckpt export DESIGN LOG --to trace"
+    )
+    return UnusableInput(str(path), None, problem, f"a {TRACE_FORMAT} file", advice)
