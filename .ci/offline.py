@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
-"""Makes one zip from which clusckpt is installed on a Windows machine without a network.
+"""Build a zip file for installing clusckpt on a Windows machine without network access.
 
-    python .ci/offline.py --python 3.12        for the Python that is there
+    python .ci/offline.py --python 3.12        the Python version on the target machine
 
-It has the wheel of clusckpt, the wheels of all that it needs, as .ci/windows.lock pins them, the
-licences, and a text that says how to install. Needs pip and a network; runs on Linux and Windows.
+The zip holds the clusckpt wheel, the wheels of its dependencies as pinned in .ci/windows.lock, the
+licences and installation instructions. Building it needs pip and network access, and works on Linux
+and Windows.
 """
 
 import argparse
@@ -27,19 +28,19 @@ clusckpt for Python {python} ({platform}), to be installed without a network
 
    python -m pip install --no-index --find-links . {wheel}
 
-3. See it at work:
+3. Run the demo:
 
    python -m clusckpt demo
 
-If Windows has several Pythons, write py -{python} instead of python.
+If several Python versions are installed, use py -{python} instead of python.
 """
 
 
 def gather(folder: Path, python: str, platforms: list[str]) -> str:
-    """Put all wheels into a folder; the name of that of clusckpt.
+    """Put all wheels into a folder, and return the file name of the clusckpt wheel.
 
     Raises:
-        subprocess.CalledProcessError: pip has said why it cannot.
+        subprocess.CalledProcessError: pip failed, and has printed the reason.
     """
     pinned = "--require-hashes", "--requirement", REPOSITORY / ".ci" / "windows.lock"
     target = f"--python-version={python}", *(f"--platform={one}" for one in platforms)
@@ -55,18 +56,20 @@ def _pip(command: str, *arguments: str | Path) -> None:
 
 
 def main() -> None:
-    """Make the zip, and say where it is."""
+    """Build the zip file and print its path."""
     parser = argparse.ArgumentParser(
         description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
     )
     here = f"{sys.version_info.major}.{sys.version_info.minor}"
-    parser.add_argument("--python", default=here, help="its version there (default: %(default)s)")
+    parser.add_argument(
+        "--python", default=here, help="target Python version (default: %(default)s)"
+    )
     parser.add_argument(
         "--platform",
         action="append",
-        help="another than win_amd64, as wheels name it; repeat it if several names fit",
+        help="wheel platform tag (default: win_amd64); may be repeated",
     )
-    parser.add_argument("--output", type=Path, default=REPOSITORY / "dist", help="the folder")
+    parser.add_argument("--output", type=Path, default=REPOSITORY / "dist", help="output folder")
     chosen = parser.parse_args()
     platforms = chosen.platform or ["win_amd64"]
     with TemporaryDirectory() as name:
@@ -83,7 +86,7 @@ def main() -> None:
         chosen.output.mkdir(parents=True, exist_ok=True)
         made = chosen.output / f"clusckpt-{target}.zip"
         with ZipFile(made, "w") as packed:
-            # Notepad on an older Windows sees the end of a line only in both characters.
+            # Notepad on older Windows versions needs CRLF line endings.
             packed.writestr("INSTALL.txt", text.replace("\n", "\r\n"))
             for path in (*LICENSES, *sorted(folder.iterdir())):
                 packed.write(path, path.name)

@@ -1,4 +1,4 @@
-"""Pages under test: read element by element, and opened in a real browser."""
+"""Helpers for testing HTML reports: a structural parser and a headless browser."""
 
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -12,10 +12,10 @@ VOID = {"meta", "br", "rect", "path", "circle", "input"}
 
 
 class Reader(HTMLParser):
-    """Reads a page: its elements, its text, and whether every element is closed in order."""
+    """An HTML parser that records elements and text, and checks that tags are properly nested."""
 
     def __init__(self, text: str) -> None:
-        """Read a page."""
+        """Parse an HTML document."""
         super().__init__()
         self.elements: list[tuple[str, dict[str, str | None]]] = []
         self.text: list[str] = []
@@ -24,13 +24,13 @@ class Reader(HTMLParser):
         self.close()
 
     def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
-        """Note an element; one that has no end is not open."""
+        """Record an element, and mark it as open unless it is a void element."""
         self.elements.append((tag, dict(attrs)))
         if tag not in VOID:
             self.open.append(tag)
 
     def handle_startendtag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
-        """Note an element without content."""
+        """Record a self-closing element."""
         self.elements.append((tag, dict(attrs)))
 
     def handle_endtag(self, tag: str) -> None:
@@ -38,16 +38,16 @@ class Reader(HTMLParser):
         assert self.open.pop() == tag
 
     def handle_data(self, data: str) -> None:
-        """Note text."""
+        """Record text."""
         if data.strip():
             self.text.append(data.strip())
 
     def all(self, tag: str) -> list[dict[str, str | None]]:
-        """The attributes of every element of a kind."""
+        """Return the attributes of every element with this tag."""
         return [attributes for name, attributes in self.elements if name == tag]
 
     def with_class(self, name: str) -> list[dict[str, str | None]]:
-        """The attributes of every element of a class."""
+        """Return the attributes of every element with this class."""
         return [one for _, one in self.elements if name in (one.get("class") or "").split()]
 
 
@@ -56,12 +56,12 @@ BROWSERS = ("chromium", "chromium-browser", "google-chrome")
 
 @contextmanager
 def chromium() -> Iterator[webdriver.Chrome]:
-    """A browser without a window, which can reach nothing but files."""
+    """Yield a headless browser that can access only local files."""
     options = webdriver.ChromeOptions()
     options.binary_location = program(*BROWSERS)
     for argument in (
         "--headless=new",
-        "--no-sandbox",  # root, as in a container, cannot have one
+        "--no-sandbox",  # the sandbox does not work as root, as in a container
         "--disable-dev-shm-usage",
         "--disable-background-networking",
         "--host-resolver-rules=MAP * ~NOTFOUND",
@@ -77,6 +77,6 @@ def chromium() -> Iterator[webdriver.Chrome]:
 
 
 def logged(driver: webdriver.Chrome) -> list[str]:
-    """What the browser wrote to its console."""
+    """Return the messages in the browser's console."""
     log: Callable[[str], list[dict[str, str]]] = driver.get_log
     return [entry["message"] for entry in log("browser")]

@@ -1,7 +1,7 @@
-"""The campaign: many long runs of the model under each reading, beyond what the default run does.
+"""Run a campaign: many long random runs of the reference model under each reading.
 
-`python -m tests.campaign --help` says how. Each run is judged by every monitor, and
-further ones are held against the transition system. It ends with status 1 if anything was found.
+Every monitor checks each run, and additional runs are compared with the transition system. The exit
+status is 1 if any run fails. Run it with `python -m tests.campaign`.
 """
 
 import argparse
@@ -29,14 +29,14 @@ from clusckpt_spec.readings import READINGS
 from tests.machines import RuleBroken, check_agreement, check_model
 
 _PORTION = 200
-"""So many runs are made at a time, by one process."""
+"""The number of runs in one batch."""
 
 _KEYS = ("A", "A\\B", "A\\B\\C", "D")
 
 
 @dataclass(frozen=True)
 class Portion:
-    """Some runs under a reading: of the model, or of model and system side by side."""
+    """A batch of runs for one process. With `agreement`, the transition system runs alongside."""
 
     reading: str
     runs: int
@@ -47,7 +47,7 @@ class Portion:
 
 @dataclass(frozen=True)
 class Report:
-    """What a portion has done: events that were judged, seconds, and what was found, or nothing."""
+    """The result of a batch: events checked, seconds taken, and the failure, if any."""
 
     portion: Portion
     events: int
@@ -56,7 +56,7 @@ class Report:
 
 
 def made(portion: Portion) -> Report:
-    """Make the runs of a portion."""
+    """Execute a batch of runs."""
     began, events = time.perf_counter(), count()
     check = _agreement if portion.agreement else _model
     found = ""
@@ -65,7 +65,7 @@ def made(portion: Portion) -> Report:
     except RuleBroken as broken:
         run, violation = shortened(broken.begun, broken.run.program)
         found = str(RuleBroken(violation, broken.begun, run))
-    except Exception as error:  # noqa: BLE001 - a crash of the model is a find as well
+    except Exception as error:  # noqa: BLE001 - a crash of the model is also a failure
         notes = "\n".join(getattr(error, "__notes__", ()))
         found = f"{type(error).__name__}: {error}\n{notes}"
     return Report(portion, next(events), time.perf_counter() - began, found)
@@ -92,7 +92,7 @@ def _agreement(portion: Portion, _events: Iterator[int]) -> None:
 
 
 def _settings(portion: Portion) -> settings:
-    """Runs that are not shrunk by Hypothesis: `shortened` is much faster and has no other aim."""
+    """Return settings that turn off Hypothesis's shrinking, because ours is much faster."""
     return settings(
         max_examples=portion.runs,
         stateful_step_count=portion.steps,
@@ -106,7 +106,7 @@ def _settings(portion: Portion) -> settings:
 def portions(
     names: Sequence[str], runs: int, steps: int, agreement: int, seed: int
 ) -> list[Portion]:
-    """All portions of a campaign; the readings take turns, so that a find comes early."""
+    """Return the batches of a campaign, with the readings interleaved to find failures early."""
     sizes = [min(_PORTION, runs - done) for done in range(0, runs, _PORTION)]
     numbers = count(seed)
     together = [Portion(name, agreement, steps, next(numbers), agreement=True) for name in names]
@@ -115,7 +115,7 @@ def portions(
 
 
 def campaign(planned: Sequence[Portion], jobs: int, done: Callable[[Report], None]) -> list[Report]:
-    """The reports of all portions; a reading under which something was found is not run again."""
+    """Run the batches and return their reports. A reading is skipped after its first failure."""
     reports: list[Report] = []
     if jobs == 1:
         for portion in planned:
@@ -140,7 +140,7 @@ def _cancel(futures: dict[Future[Report], Portion], report: Report) -> None:
 
 
 def table(names: Sequence[str], reports: Sequence[Report]) -> Table:
-    """What was done under each reading."""
+    """Return a table of the totals for each reading."""
     shown = Table("reading", "runs", "steps", "judged events", "seconds", "events/s", "violations")
     for name in names:
         own = [one for one in reports if one.portion.reading == name]
@@ -160,7 +160,7 @@ def table(names: Sequence[str], reports: Sequence[Report]) -> Table:
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Run a campaign; print what it finds when it finds it, and a table in the end."""
+    """Run a campaign, printing failures as they occur and a summary table at the end."""
     chosen = _parsed(arguments)
     names = chosen.reading or list(READINGS)
     first = chosen.seed if chosen.seed is not None else random.SystemRandom().randrange(2**32)
@@ -184,11 +184,13 @@ def main(arguments: Sequence[str] | None = None) -> int:
 def _parsed(arguments: Sequence[str] | None) -> argparse.Namespace:
     parser = argparse.ArgumentParser("python -m tests.campaign", description=__doc__)
     parser.add_argument("--reading", nargs="+", choices=list(READINGS), metavar="NAME")
-    parser.add_argument("--runs", type=int, default=10_000, help="runs under each reading")
-    parser.add_argument("--steps", type=int, default=50, help="steps of each run")
-    parser.add_argument("--agreement", type=int, default=200, help="runs beside the system")
-    parser.add_argument("--seed", type=int, help="the seed of an earlier campaign")
-    parser.add_argument("--jobs", type=int, default=os.cpu_count() or 1, help="processes")
+    parser.add_argument("--runs", type=int, default=10_000, help="number of runs per reading")
+    parser.add_argument("--steps", type=int, default=50, help="number of steps per run")
+    parser.add_argument(
+        "--agreement", type=int, default=200, help="runs compared with the transition system"
+    )
+    parser.add_argument("--seed", type=int, help="repeat the campaign with this seed")
+    parser.add_argument("--jobs", type=int, default=os.cpu_count() or 1, help="number of processes")
     return parser.parse_args(arguments)
 
 

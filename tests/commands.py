@@ -1,4 +1,4 @@
-"""The command line, run in this process: a new one would spend most of its time on imports."""
+"""Run the command line in the test process, which avoids the cost of imports in a subprocess."""
 
 import sys
 from contextlib import redirect_stderr, redirect_stdout
@@ -15,7 +15,7 @@ from clusckpt.cli import main
 
 @dataclass(frozen=True)
 class Done:
-    """What a command came to."""
+    """The exit status and output of a command."""
 
     returncode: int
     stdout: str
@@ -23,7 +23,7 @@ class Done:
 
 
 def run(*arguments: str | Path) -> Done:
-    """Run `clusckpt` into a pipe as Windows makes it, with a code page; UTF-8 must come out."""
+    """Run `clusckpt` with stdout like a Windows pipe with a code page. It must write UTF-8."""
     written = BytesIO()
     with TextIOWrapper(written, "cp1252") as pipe:
         status, stderr = run_into(pipe, *arguments)
@@ -31,7 +31,7 @@ def run(*arguments: str | Path) -> Done:
 
 
 def run_into(stdout: TextIO, *arguments: str | Path) -> tuple[int, str]:
-    """The status of `clusckpt` when it writes there, and what it says on standard error."""
+    """Run `clusckpt` with the given stdout, and return its exit status and standard error."""
     with (
         patch.object(sys, "argv", ["clusckpt", *map(str, arguments)]),
         redirect_stdout(stdout),

@@ -1,4 +1,4 @@
-"""How Hypothesis runs here, and which tests are left to a run of their own."""
+"""Configure Hypothesis, test collection and the marking of slow tests."""
 
 import gc
 
@@ -7,8 +7,8 @@ from hypothesis import settings
 
 from tests.thorough import THOROUGH
 
-# The profile that Hypothesis chose is the parent: in CI it is derandomized, and stays so. Without
-# deadlines, because a loaded machine is not a bug.
+# Inherit from the profile that Hypothesis chose, so that CI stays derandomized. Deadlines are off,
+# because a loaded machine is not a bug.
 settings.register_profile("untimed", parent=settings.default, deadline=None)
 settings.load_profile("untimed")
 
@@ -19,13 +19,13 @@ collect_ignore = [
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Mark the tests that take long."""
+    """Mark the slow tests as `thorough`."""
     for item in items:
         if item.name in THOROUGH:
             item.add_marker("thorough")
 
 
 def pytest_collection_finish() -> None:
-    """Spare the garbage collector the tests themselves, which stay to the end."""
+    """Exclude the collected tests from garbage collection, since they live until the end."""
     gc.freeze()
     gc.set_threshold(100_000, 50)

@@ -1,4 +1,4 @@
-"""Random small clusters whose resources share keys and containers in every way there is."""
+"""A Hypothesis strategy for small designs whose resources share keys and containers."""
 
 from hypothesis import strategies as st
 from msgspec.structs import replace

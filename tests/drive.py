@@ -1,4 +1,4 @@
-"""Driving the model in tests: a cluster that takes events and checks what they answer."""
+"""A test driver that applies events to the reference model and checks their statuses."""
 
 from collections.abc import Mapping
 from dataclasses import replace
@@ -32,7 +32,7 @@ DELETE_CRYPTO = "CLUSCTL_RESOURCE_DELETE_CRYPTO_CHECKPOINT"
 def rules_with(
     choices: Mapping[AmbiguityID, str], base: Reading = MSCS_PAGE, product: Product = MSCS
 ) -> Rulebook:
-    """The rulebook of a reading that differs from a shipped one in these choices, of a product."""
+    """Return the rulebook of a built-in reading, with the given choices and product applied."""
     changed = {**base.choices, **choices}
     return rulebook(replace(base, name="made-up", choices=changed, product=product))
 
@@ -43,7 +43,7 @@ def _text(key: RegistryKey | None) -> str | None:
 
 
 class Driver:
-    """A small cluster, N1 and N2 with A on N1 and B on N2, and its state after each event."""
+    """A model cluster and its current state. By default, resource A is on N1 and B is on N2."""
 
     def __init__(self, rules: Rulebook = MSCS_PAGE_RULES, *resources: Resource) -> None:
         """Start with resources A and B, or with the given ones in groups GA and GB."""
@@ -54,15 +54,15 @@ class Driver:
         self.state: ClusterState = initial_state(Header(TRACE_FORMAT, cluster))
 
     def statuses(self, event: AnyEvent) -> set[Status]:
-        """Every status that an event may answer."""
+        """Return every status that an event may have."""
         return {outcome.status for outcome in self.outcomes(event)}
 
     def outcomes(self, event: AnyEvent) -> frozenset[Outcome]:
-        """Everything that may come of an event."""
+        """Return every possible outcome of an event."""
         return step(self.state, event, self.rules)
 
     def do(self, event: AnyEvent, status: Status = Status.ERROR_SUCCESS) -> Outcome:
-        """Let an event happen with the only outcome of that status."""
+        """Apply an event, which must have exactly one outcome with the given status."""
         fitting = [one for one in step(self.state, event, self.rules) if one.status is status]
         (outcome,) = fitting
         self.state = outcome.state
@@ -79,39 +79,39 @@ class Driver:
         return self.do(ClusterResourceControl(resource, code, text), status)
 
     def value(self, node: str, key: str) -> str | None:
-        """The text of the value `v` under a key of a node, or None."""
+        """Return the text of the value `v` under a key of a node, or None."""
         return _text(find(self.state.nodes[fold(node)].registry, parse_path(key)))
 
     def copy(self, resource: str, key: str) -> Copy | None:
-        """The stored copy of a root, or None."""
+        """Return the stored copy of a root, or None."""
         name = CheckpointName(CheckpointKind.REGISTRY, fold(key))
         return self.state.copies.get((fold(resource), name))
 
     def resource_state(self, resource: str) -> ResourceState:
-        """The state of a resource."""
+        """Return the state of a resource."""
         return self.state.resources[fold(resource)].state
 
     def copied(self, resource: str, key: str) -> str | None:
-        """The text of the value `v` at the root of a stored copy, or None."""
+        """Return the text of the value `v` at the root of a stored copy, or None."""
         copy = self.copy(resource, key)
         return _text(copy) if isinstance(copy, RegistryKey) else None
 
     def copied_keys(self, resource: str, container: str) -> str | None:
-        """The keys in the stored copy of a container, or None."""
+        """Return the keys in the stored copy of a container, or None."""
         copy = self.state.copies.get((fold(resource), crypto_checkpoint(container).name))
         return copy.keys if isinstance(copy, Container) else None
 
     def can(self, event: AnyEvent) -> bool:
-        """Whether an event can happen."""
+        """Return whether an event is enabled."""
         return bool(self.outcomes(event))
 
     def by_itself(self) -> list[InternalEvent]:
-        """What the cluster service may do by itself now."""
+        """Return the internal events that the Cluster service may perform now."""
         return list(internal_events(self.state, self.rules))
 
 
 def with_root(rules: Rulebook = MSCS_PAGE_RULES) -> Driver:
-    r"""A cluster in which A, offline on N1, has the root Software\Acme with the value first."""
+    r"""Return a cluster where A is offline on N1 and has the root Software\Acme, with v=first."""
     driver = Driver(rules)
     driver.write("N1", "Software\\Acme", "first")
     driver.control("A", ADD, "Software\\Acme")

@@ -1,4 +1,4 @@
-"""Folders of many clusters as people have them: most hold, some collide, some are no input."""
+"""Generate realistic fleets: most clusters are clean, some collide, and some files are invalid."""
 
 from collections.abc import Callable
 from itertools import cycle
@@ -20,16 +20,16 @@ KEY_MANAGEMENT: Final = r"SOFTWARE\Microsoft\SQL Server Cryptographic Provider"
 """The key that every instance of SQL Server with a key management provider checkpoints."""
 
 ODD_EVERY: Final = 50
-"""Every so many clusters comes one that is no input, or hardly."""
+"""The interval between invalid or unusual inputs."""
 
 HUGE_EVERY: Final = 5_000
-"""Every so many clusters comes one with thousands of resources."""
+"""The interval between clusters with thousands of resources."""
 
 HUGE: Final = 2_000
 
 
 def write_fleet(folder: Path, clusters: int, seed: int = 0) -> None:
-    """Fill a new folder with so many clusters, the same each time."""
+    """Fill a new folder with the given number of clusters, deterministically."""
     folder.mkdir()
     random = Random(seed)
     odd = cycle(ODD.values())
@@ -49,9 +49,10 @@ def write(path: Path, cluster: Cluster) -> None:
 
 
 def made(name: str, instances: int, random: Random) -> Cluster:
-    """A cluster with so many instances of SQL Server, of two resources each.
+    """Return a cluster with the given number of SQL Server instances, of two resources each.
 
-    One in ten has a key that all of them share, and one in twenty does not say who can own them.
+    In one cluster in ten, all instances share a key. In one in twenty, the possible owners are
+    unknown.
     """
     nodes = tuple(f"{name}-n{at}" for at in range(random.randint(2, 4)))
     shared = (RegistryCheckpoint(KEY_MANAGEMENT),) if random.random() < 0.1 else ()
@@ -93,18 +94,18 @@ def _deep(path: Path) -> None:
 
 
 def _laughing(path: Path) -> None:
-    """Write a few lines of YAML that stand for a billion names."""
+    """Write a "billion laughs" YAML file."""
     names = "".join(f"a{at}: &a{at} [{', '.join([f'*a{at - 1}'] * 9)}]\n" for at in range(1, 10))
     path.write_text(f"format: {CLUSTER_FORMAT}\na0: &a0 lol\n{names}nodes: *a9\n")
 
 
 def _markup(path: Path) -> None:
-    """Write a cluster whose name would run as a script, and print backwards."""
+    """Write a cluster whose name has HTML, Rich markup and a right-to-left override."""
     write(path, made("<script>alert(1)</script>[bold]\u202e", 2, Random(0)))
 
 
 def _folder(path: Path) -> None:
-    """Write a cluster beside a file that says nothing of it."""
+    """Write a folder with a cluster and an unrelated file."""
     path.mkdir()
     write(path / "design.json", made(path.name, 3, Random(0)))
     (path / "notes.txt").write_text("Exported on Monday.\n")
@@ -124,4 +125,4 @@ ODD: Final[dict[str, Callable[[Path], None]]] = {
     "folder": _folder,
     "link": _link,
 }
-"""What is no input, or hardly, by what is odd about it: each writes a file or folder."""
+"""Functions that each write an invalid or unusual file or folder, by name."""

@@ -1,8 +1,8 @@
-"""Installs clusckpt in every way that there is, and does with it what users do, far from this tree.
+"""Install clusckpt in each supported way, outside the repository, and run typical commands.
 
-A wheel, an sdist and a git URL (of the last commit) are installed for every Python that is there,
-with the lowest and the newest releases of what clusckpt needs, with and without extras. Every two
-of these choices meet in one of the installations; `--all` tries all of them. Needs a network.
+The matrix covers a wheel, an sdist and a git URL (of the last commit); every installed Python; the
+lowest and newest dependency versions; and with and without extras. By default every pair of choices
+is covered, and `--all` runs every combination. Needs network access.
 """
 
 import argparse
@@ -37,13 +37,13 @@ JOBS = (
     (0, "python -m pytest test_unrelated.py"),
     (0, "python -m pytest test_fixtures.py"),
 )
-"""What a user does, with the exit status that is right."""
+"""The commands to run, each with its expected exit status."""
 
 JOBS_WITH_EXTRAS = (
     (1, "clusckpt review --fleet . --glob=*.yaml --parquet --output results"),
     (0, "python -m clusckpt.design.fleet.scheduler"),
 )
-"""What needs extras: a fleet; of Dask, that its module can be imported."""
+"""The commands that need extras: a fleet review, and an import of the Dask scheduler module."""
 
 FILES = (
     DATA / "clusters" / "page-example.yaml",
@@ -57,12 +57,12 @@ def test_it(checkpoint_cluster, checkpoint_oracle):
     checkpoint_oracle.saw("OnlineClusterResource", resource="SQL", returned=0)
 """,
 }
-"""What these jobs need: files of ours, and tests of a user."""
+"""Sample user tests, which the pytest commands run."""
 
 
 @dataclass(frozen=True, slots=True)
 class Installation:
-    """One way to install clusckpt: from what, beside which releases, and for which Python."""
+    """One point in the matrix: Python, package source, dependency versions and extras."""
 
     python: str
     way: str
@@ -70,7 +70,7 @@ class Installation:
     extras: str
 
     def requirement(self, built: Path) -> str:
-        """What pip is asked for, as the README says it."""
+        """Return the requirement to pass to pip, in the form that the README gives."""
         urls = {
             "wheel": next(built.glob("*.whl")).as_uri(),
             "sdist": next(built.glob("*.tar.gz")).as_uri(),
@@ -87,7 +87,7 @@ def build(folder: Path) -> None:
 
 
 def run(command: Sequence[str], folder: Path) -> "subprocess.CompletedProcess[str]":
-    """Run a command in a folder; nothing of this tree is on its path."""
+    """Run a command in a folder, without this repository on the Python path."""
     environment = {name: value for name, value in os.environ.items() if name != "PYTHONPATH"}
     return subprocess.run(  # noqa: S603 - our own commands
         command, cwd=folder, env=environment, capture_output=True, text=True, check=False
@@ -95,7 +95,7 @@ def run(command: Sequence[str], folder: Path) -> "subprocess.CompletedProcess[st
 
 
 def failures(one: Installation, built: Path, folder: Path) -> Iterator[str]:
-    """Install clusckpt in an empty folder, and give what does not go as it should."""
+    """Install clusckpt in an empty folder, run the commands, and yield a message per failure."""
     scripts = folder / "environment" / SCRIPTS
     run([one.python, "-m", "venv", "--without-pip", "environment"], folder)
     pip = [one.python, "-m", "pip", "--python", str(scripts / "python"), "install", "--quiet"]
@@ -118,12 +118,12 @@ def failures(one: Installation, built: Path, folder: Path) -> Iterator[str]:
 
 
 def there(python: str) -> bool:
-    """Whether a command is a Python; some are only there to say that it is not."""
+    """Return whether a command runs Python. Some shims exist only to report that it is missing."""
     return bool(shutil.which(python)) and run([python, "-c", ""], REPOSITORY).returncode == 0
 
 
 def planned(pythons: Sequence[str], *, every: bool) -> list[Installation]:
-    """The installations that are tried: all, or so many that every two choices meet."""
+    """Return the installations to test: all of them, or enough to cover every pair of choices."""
     places = list(product(pythons, WAYS))
     if every:
         return [Installation(*place, *beside) for place in places for beside in BESIDE]
@@ -131,9 +131,9 @@ def planned(pythons: Sequence[str], *, every: bool) -> list[Installation]:
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Try the installations, and print a table; status 1 if something does not work."""
+    """Test the installations and print a table. Return 1 if any fails."""
     parser = argparse.ArgumentParser("python -m tests.installations", description=__doc__)
-    parser.add_argument("--python", nargs="+", help="commands; default: every Python that is there")
+    parser.add_argument("--python", nargs="+", help="interpreters to use; default: all installed")
     parser.add_argument("--all", action="store_true", help="try every combination")
     chosen = parser.parse_args(arguments)
     plan = planned(chosen.python or list(filter(there, PYTHONS)), every=chosen.all)

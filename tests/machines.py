@@ -1,7 +1,7 @@
-"""Stateful tests: the model followed by its observer, and the model beside the transition system.
+"""State machines that check the reference model with monitors and against the specification.
 
-Both machines end, when something is wrong, with a program of events that can be replayed. Every
-draw is a small number or a name, so that Hypothesis shrinks a program to what matters.
+On a failure, both machines report a program of events that can be replayed. Every drawn value is a
+small number or a name, so that Hypothesis can shrink the program well.
 """
 
 from collections.abc import Callable, Iterator, Sequence
@@ -129,7 +129,7 @@ def bounded(examples: int, steps: int, *, explain: bool = False) -> settings:
 
 
 class RuleBroken(Exception):
-    """A run broke a rule; the message has the rule, what was wrong, and the program."""
+    """A run violated a rule. The message gives the rule, the problem and the program."""
 
     def __init__(self, violation: Violation, begun: Run, run: Run) -> None:
         """Take the violation, the run before its first event, and the run that ends with it."""
@@ -140,9 +140,9 @@ class RuleBroken(Exception):
 
 
 class ModelMachine(CheckpointMachine):
-    """A run of a model, faultless or not, through every kind of event.
+    """A random run of a correct or faulty model through every kind of event.
 
-    The whole state is visible here, so monitors judge each step in place of the oracle. The rules
+    The whole state is visible here, so monitors check each step in place of the oracle. The rules
     below replace most inherited operations, because they also choose among the outcomes.
     """
 
@@ -447,7 +447,7 @@ class ModelMachine(CheckpointMachine):
 
 
 class AgreementMachine(RuleBasedStateMachine):
-    """The model and the transition system side by side, on a carrier too large to exhaust."""
+    """Runs the model and the transition system in lockstep, in a scope too large to enumerate."""
 
     def __init__(self, carrier: Carrier, rulebook: Rulebook) -> None:
         """Start both at the carrier's start; the rulebook is that of the model."""

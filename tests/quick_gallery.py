@@ -11,7 +11,7 @@ from clusckpt_spec.system.workers import in_parallel
 
 
 def failed_cases(name):
-    """Return the cases that an exhibit fails, with all disruptions allowed."""
+    """Return the cases that a gallery implementation fails, with all disruptions allowed."""
     exhibit, options = EXHIBITS[name], QuickOptions(frozenset(case.disruption for case in CASES))
     # Deciding ambiguities takes time and changes no verdict.
     with closing(exhibit.system()) as system, patch.object(quick, "AMBIGUITIES", {}):
@@ -22,7 +22,7 @@ def failed_cases(name):
 
 
 def main():
-    """Run every exhibit."""
+    """Run the quick suite on every gallery implementation."""
     failed, names = {}, list(EXHIBITS)
     for index, cases in in_parallel(failed_cases, names, 2):
         name = names[index]

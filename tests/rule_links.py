@@ -1,6 +1,7 @@
-"""The tests by rule, read off their `@pytest.mark.rule(...)` marks: `python -m tests.rule_links`.
+"""Regenerate the list of tests per rule from their marks: `python -m tests.rule_links`.
 
-The wheel has no tests, so `clusckpt rules ID` reads the committed list; a test compares the two.
+Tests are marked with `@pytest.mark.rule(...)`. The wheel has no tests, so `clusckpt rules ID` reads
+the committed list, and a test checks that the list is current.
 """
 
 import ast
@@ -18,7 +19,7 @@ COMMITTED = REPOSITORY / "model" / "clusckpt" / "data" / "rule-tests.json"
 
 @cache
 def collected() -> dict[str, list[str]]:
-    """Every marked test by rule ID, in order."""
+    """Return the marked tests by rule ID, in order."""
     found: defaultdict[str, set[str]] = defaultdict(set)
     for path in sorted((REPOSITORY / "tests").rglob("test_*.py")):
         for test, rule in _marks(ast.parse(path.read_text(encoding="utf-8"))):
@@ -27,7 +28,7 @@ def collected() -> dict[str, list[str]]:
 
 
 def written() -> str:
-    """The committed form of the collected links."""
+    """Return the text of the committed file."""
     return json.dumps(collected(), indent=2) + "\n"
 
 
@@ -40,7 +41,7 @@ def _marks(module: ast.Module) -> Iterator[tuple[str, str]]:
 
 
 def _rules(decorator: ast.expr) -> Iterator[str]:
-    """The rule IDs of one `pytest.mark.rule(...)`, given as texts or as members of RuleID."""
+    """Yield the rule IDs in a `pytest.mark.rule(...)`, given as strings or RuleID members."""
     if isinstance(decorator, ast.Call) and ast.unparse(decorator.func) == "pytest.mark.rule":
         for argument in decorator.args:
             if isinstance(argument, ast.Constant):

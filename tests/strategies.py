@@ -1,6 +1,7 @@
-"""Shared Hypothesis strategies: small clusters, and the names that make checkpoints meet.
+"""Shared Hypothesis strategies for small clusters and events.
 
-Keys nest and differ in case only, and containers do too, so two resources often share one.
+The names come from a small pool, with nested keys and names that differ only in case, so that
+resources often share a key or container.
 """
 
 from collections.abc import Sequence

@@ -1,13 +1,13 @@
-"""The tests that take long: `bash .ci/test` leaves them to `bash .ci/test -m thorough`.
+"""The list of slow tests, which `bash .ci/test` skips unless it is given `-m thorough`.
 
-The gate runs both. What is here is said again by quicker tests beside it, about fewer readings,
-smaller clusters or fewer cases, so that a slip shows in the quick run too.
+`.ci/run` runs both sets. Each slow test has a faster counterpart with fewer readings, smaller
+clusters or fewer cases, so that the default run can catch the same bugs.
 """
 
 from typing import Final
 
 THOROUGH: Final = (
-    # On every state of these clusters; smaller ones are always compared.
+    # Exhaustive comparisons on these clusters. Smaller ones are in the default run.
     "test_the_two_readings_agree[nested roots of two resources]",
     "test_the_two_readings_agree[one possible owner]",
     "test_the_two_readings_agree[one group]",
@@ -19,7 +19,7 @@ THOROUGH: Final = (
     "test_the_two_readings_agree[ms-cmrp, one key]",
     "test_the_two_readings_agree[observed, shared root]",
     "test_the_two_readings_agree[ms-cmrp, shared root]",
-    # Under every reading; mscs-page and windows-observed are always proved.
+    # Proofs under every reading. mscs-page and windows-observed are in the default run.
     "test_every_obligation_holds[kb174070]",
     "test_every_obligation_holds[ms-cmrp]",
     "test_every_obligation_holds[vcs-regrep]",
@@ -29,7 +29,7 @@ THOROUGH: Final = (
     "test_no_function_leads_back_to_its_sort[mscs-page-checkpoints]",
     "test_no_function_leads_back_to_its_sort[vcs-regrep-checkpoints]",
     "test_no_function_leads_back_to_its_sort[live-pair-checkpoints]",
-    # The whole of something that is always tried in part.
+    # Full versions of checks that the default run samples.
     "test_demo_shows_all_three",
     "test_the_whole_suite",
     "test_examples_run_from_the_wheel[conform]",

@@ -1,6 +1,6 @@
-"""An obligation that no solver decides in a tenth of a second, on any machine.
+"""An obligation that no solver decides within 0.1 seconds, for testing timeouts.
 
-With less time z3 may miss its own alarm, and go on for ever.
+Do not use a shorter timeout: Z3 may miss it and run forever.
 """
 
 import z3
@@ -11,7 +11,7 @@ from clusckpt_spec.register import RuleID
 
 
 def undecided(name: str = "mscs-page/checkpoints/step/undecided/restore") -> Obligation:
-    """Fermat's last theorem for cubes, as an obligation of that name."""
+    """Return Fermat's Last Theorem for cubes as an obligation with the given name."""
     x, y, z = z3.Ints("x y z")
     terms = [x > 0, y > 0, z > 0, x * x * x + y * y * y == z * z * z]
     return proof(name, Kind.STEP, (RuleID.CAPTURE_ONLINE,), lambda: terms)

@@ -1,1 +1,1 @@
-"""Benchmarks: commands that print how long something takes. Nothing is asserted about time."""
+"""Benchmarks, each run with `python -m`. They print timings and assert nothing about them."""

@@ -1,8 +1,8 @@
-"""How long the review of a fleet takes: 10,000 clusters of 2 to 20 resources, some of them odd.
+"""Benchmark the review of a fleet: 10,000 clusters of 2 to 20 resources, with some bad input.
 
-`python -m tests.benchmarks.fleet` writes them to a folder that is gone afterwards, reviews them
-with the command in a process of its own, and then again, when no file is new. Where others use the
-machine, processor time tells more than time that passed. `--help` says how to choose the numbers.
+`python -m tests.benchmarks.fleet` writes the fleet to a temporary folder and reviews it twice in a
+subprocess: once with all files new, and once with none changed. On a shared machine, CPU time is
+more reliable than elapsed time.
 """
 
 import argparse
@@ -24,12 +24,12 @@ COMMAND = [sys.executable, "-c", "from clusckpt.cli import main; main()", "revie
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Measure and print; the exit status is 0, whatever the times are."""
-    parser = argparse.ArgumentParser(description="How long the review of a fleet takes.")
+    """Run the benchmark and print the results. The exit status is always 0."""
+    parser = argparse.ArgumentParser(description="Benchmark the review of a fleet.")
     parser.add_argument("--clusters", type=int, default=10_000)
     parser.add_argument("--jobs", type=int, default=os.cpu_count())
     chosen = parser.parse_args(arguments)
-    table = Table("run", "clusters", "processes", "seconds", "processor", "memory of a process")
+    table = Table("run", "clusters", "processes", "seconds", "CPU time", "peak memory per process")
     with TemporaryDirectory() as folder:
         fleet, results = Path(folder) / "fleet", Path(folder) / "results"
         write_fleet(fleet, chosen.clusters)
@@ -43,9 +43,9 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 
 def measured(command: Sequence[str]) -> tuple[float, float, int]:
-    """Seconds that pass while a command runs, those of processor time, MiB of its largest process.
+    """Run a command, and return its elapsed seconds, CPU seconds and peak memory in MiB.
 
-    The largest process is that of any command so far.
+    The peak is that of the largest process of any command run so far.
     """
     before, began = getrusage(RUSAGE_CHILDREN), perf_counter()
     subprocess.run(command, stdout=subprocess.DEVNULL, check=False)  # noqa: S603 - our own

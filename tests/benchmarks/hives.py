@@ -1,7 +1,7 @@
-"""How fast registry files are read: 1,000,000 values, as a hive of 100 MB and as a `.reg` file.
+"""Benchmark the registry file readers on 1,000,000 values, as a 100 MB hive and a `.reg` file.
 
-`python -m tests.benchmarks.hives` measures it, and beside it hivex on the same hive: a library in
-C, asked for every value by Debian's Python. `--values` says how many there are.
+`python -m tests.benchmarks.hives` also times hivex, a C library, reading every value of the same
+hive from Debian's Python. `--values` sets the number of values.
 """
 
 import argparse
@@ -38,11 +38,11 @@ for key in keys:
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Measure and print; the exit status is 0, whatever the times are."""
-    parser = argparse.ArgumentParser(description="How fast registry files are read.")
+    """Run the benchmark and print the results. The exit status is always 0."""
+    parser = argparse.ArgumentParser(description="Benchmark the registry file readers.")
     parser.add_argument("--values", type=int, default=1_000_000)
     values = parser.parse_args(arguments).values
-    table = Table("file", "reader", "MB", "seconds of processor time")
+    table = Table("file", "reader", "MB", "CPU seconds")
     with TemporaryDirectory() as folder:
         hive, export = Path(folder) / "hive", Path(folder) / "export.reg"
         write(values, hive, export)
@@ -55,14 +55,14 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 
 def write(values: int, hive: Path, export: Path) -> None:
-    """Write both files; their tree is not kept."""
+    """Write the hive and the `.reg` file, without keeping their tree in memory."""
     tree = made(values)
     hive.write_bytes(hive_file(tree))
     export.write_bytes(reg_file(tree, ("HKEY_LOCAL_MACHINE", "Software")))
 
 
 def made(values: int) -> RegistryKey:
-    """A tree with so many values of 50 bytes, ten in a key."""
+    """Return a tree with the given number of 50-byte values, ten per key."""
     top = GrowingKey("")
     for number in range(0, values, VALUES_OF_A_KEY):
         group, name = str(number // (VALUES_OF_A_KEY * KEYS_OF_A_KEY)), f"Key{number}"
@@ -80,7 +80,7 @@ def made(values: int) -> RegistryKey:
 
 
 def measure(table: Table, reader: str, path: Path, read: Callable[[bytes], object]) -> None:
-    """Read a file once, and add a row with its size and the time it took in any program."""
+    """Read a file once, and add a row with its size and the CPU time, including subprocesses."""
     raw = path.read_bytes()
     before = sum(os.times()[:4])
     read(raw)

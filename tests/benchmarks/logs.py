@@ -1,8 +1,8 @@
-"""How fast logs are read: `python -m tests.benchmarks.logs`, megabytes a minute and peak memory.
+"""Benchmark the throughput and peak memory of the log readers.
 
-The logs repeat published lines until they are long: a cluster log in which every line is part of a
-save that fails, and event exports in which nearly every event is about a checkpoint. Counting the
-lines of the same file, the least that any reader does, is measured in the same run.
+The logs repeat published lines: a cluster log in which every line belongs to a failed save, and
+event exports in which nearly every event is about a checkpoint. The baseline, measured in the same
+run, is counting the lines of the same file.
 """
 
 import argparse
@@ -31,15 +31,15 @@ LOGS: tuple[tuple[str, str, Read], ...] = (
     ("events as XML", "events.xml", read_event_xml),
     ("events as CSV", "events-printed.csv", read_event_csv),
 )
-"""What is measured: the kind of log, the published lines, and the reader."""
+"""The benchmark cases: a label, the file of published lines, and the reader."""
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Measure and print; the exit status is 0, whatever the times are."""
+    """Run the benchmark and print the results. The exit status is always 0."""
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--megabytes", type=int, default=100, help="how long each log is")
+    parser.add_argument("--megabytes", type=int, default=100, help="size of each log")
     chosen = parser.parse_args(arguments)
-    table = Table("log", "megabytes", "MB a minute", "lines counted: MB a minute", "peak memory")
+    table = Table("log", "megabytes", "MB/min", "counting lines, MB/min", "peak memory")
     with TemporaryDirectory() as folder:
         for kind, name, read in LOGS:
             path = Path(folder) / name
@@ -52,7 +52,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 
 def write_log(path: Path, name: str, megabytes: int) -> None:
-    """Write a log that repeats the lines of a published one behind its header."""
+    """Write a log that has the header of a published one and repeats its other lines."""
     header, _, rest = (DATA / name).read_bytes().partition(b"\n")
     entries = [line for line in rest.splitlines(keepends=True) if b"::" in line] or [rest]
     block = b"".join(entries).rstrip() + b"\n"
@@ -63,7 +63,7 @@ def write_log(path: Path, name: str, megabytes: int) -> None:
 
 
 def rate(path: Path, read: Read) -> float:
-    """Megabytes a minute of processor time."""
+    """Return a reader's throughput in megabytes per minute of CPU time."""
     begun = process_time()
     with path.open("rb") as stream:
         read(stream, str(path))

@@ -1,8 +1,8 @@
-"""How long `clusckpt check` takes, beside a replay that is written by hand for one small model.
+"""Benchmark `clusckpt check` against a replay loop specialized to one small model.
 
-`python -m tests.benchmarks.oracle --help` says how. The model has two nodes and two applications
-with a checkpointed key each: writes, captures at once or later, moves. Both judge the same files in
-turn, in one process, and must say the same; what counts is the ratio of their processor times.
+The model has two nodes and two applications with one checkpointed key each, and covers writes,
+immediate or delayed captures, and moves. Both checkers process the same files alternately in one
+process and must agree. The result is the ratio of their CPU times.
 """
 
 import argparse
@@ -28,30 +28,30 @@ from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED, Reading
 from tests.benchmarks.width import width_table
 
 WIDTH = 150
-"""How wide tables are where there is no terminal to ask."""
+"""The table width when the output is not a terminal."""
 
 NODES = ("N1", "N2")
 NAMES = ("A", "B")
 
 READINGS = (MSCS_PAGE, WINDOWS_OBSERVED)
-"""The first one captures at once, the second one later."""
+"""The first reading captures immediately and the second after a delay."""
 
 NEW = (1 << 32) - 1
 KINDS = {"three values": (3, 1), "every value new": (NEW, 1), "eight values a key": (NEW, 8)}
-"""The kinds of traces: how many contents writes choose from, and how many values a key has."""
+"""The workloads: the number of distinct data values written, and the number of values per key."""
 
 
 MOVES, LOOKS, CAPTURES = 0.03, 0.03, 0.2
-"""How likely an event is a move, or a write after which the stored copy is looked at, and how
-likely a write is captured before the next one, where that may take a while."""
+"""The probabilities that an event is a move, that a write is followed by an observation of the
+stored copy, and that a delayed capture happens before the next write."""
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Measure and print; the exit status is 0, whatever the times are."""
+    """Run the benchmark and print the results. The exit status is always 0."""
     chosen = _parser().parse_args(arguments)
     console = Console(highlight=False, width=None if sys.stdout.isatty() else WIDTH)
-    title = "processor time of `clusckpt check`: median (least to most)"
-    ratios = "legal : replay by hand", "last change lost : legal"
+    title = "CPU time ratios of `clusckpt check`: median (min to max)"
+    ratios = "conforming : plain replay", "violating : conforming"
     table = Table("trace", "reading", "events", *ratios, title=title)
     sizes = chosen.events // 100, chosen.events // 10, chosen.events
     with TemporaryDirectory() as folder:
@@ -70,18 +70,18 @@ def main(arguments: Sequence[str] | None = None) -> int:
 
 
 def is_later(reading: Reading) -> bool:
-    """Whether copies are captured some time after a change."""
+    """Return whether captures are delayed under a reading."""
     return reading is WINDOWS_OBSERVED
 
 
 def compared(legal: Path, lost: Path, reading: Reading, rounds: int) -> list[str]:
-    """How many times as long as the replay the command takes, and a violation as a legal trace.
+    """Return two time ratios: command to replay, and violating trace to conforming trace.
 
     Args:
         legal: a trace that conforms.
-        lost: one that breaks a rule at its end.
-        reading: the reading to judge by.
-        rounds: how often all are measured, after one round that is not.
+        lost: a trace that violates a rule at its end.
+        reading: the reading to check against.
+        rounds: the number of measured rounds, after one warm-up round.
     """
     ratios = []
     for _ in range(rounds + 1):
@@ -92,17 +92,17 @@ def compared(legal: Path, lost: Path, reading: Reading, rounds: int) -> list[str
 
 
 def _seconds(path: Path, reading: Reading, *, is_legal: bool) -> tuple[float, float]:
-    """The times of the command and of the replay, which must both have the right answer."""
+    """Return the times of the command and the replay, after checking both verdicts."""
     ours, status = timed(lambda: checked(path, reading))
     peer, conforms = timed(lambda: replayed(path, later=is_later(reading)))
     if (status, conforms) != (0 if is_legal else 1, is_legal):
-        message = f"{path}: status {status}, and the replay says {conforms}"
+        message = f"{path}: status {status}, but the replay returned {conforms}"
         raise RuntimeError(message)
     return ours, peer
 
 
 def timed(work: Callable[[], int]) -> tuple[float, int]:
-    """The processor time of some work, and what it answers."""
+    """Call a function, and return its CPU time and its result."""
     transitions_for.cache_clear()
     began = process_time()
     answer = work()
@@ -110,7 +110,7 @@ def timed(work: Callable[[], int]) -> tuple[float, int]:
 
 
 def checked(path: Path, reading: Reading) -> int:
-    """The exit status of the command, whose output is not shown; the default needs no option."""
+    """Run `clusckpt check` with its output hidden, and return the exit status."""
     options = [] if reading is WINDOWS_OBSERVED else ["--reading", reading.name]
     with redirect_stdout(io.StringIO()), redirect_stderr(io.StringIO()):
         status: int = app(["check", str(path), *options], standalone_mode=False)
@@ -118,7 +118,7 @@ def checked(path: Path, reading: Reading) -> int:
 
 
 def replayed(path: Path, *, later: bool) -> bool:
-    """Whether a trace of the small model conforms, by as little code as that takes.
+    """Return whether a trace of the small model conforms, using minimal special-purpose code.
 
     Args:
         path: the trace.
@@ -158,19 +158,19 @@ def replayed(path: Path, *, later: bool) -> bool:
 
 
 def _has(tree: Sequence[int], seen: dict[str, int]) -> bool:
-    """Whether a tree has the values that were seen of it."""
+    """Return whether a tree has the observed values."""
     return all(tree[int(name)] == value for name, value in seen.items())
 
 
 def write_trace(
     path: Path, number: int, contents: int, values: int = 1, *, later: bool, lost: bool = False
 ) -> None:
-    """Write a trace of so many events of the small model.
+    """Write a trace of the small model.
 
     Args:
         path: the file.
         number: how many events follow the header.
-        contents: how many contents the writes choose from.
+        contents: how many distinct data values the writes choose from.
         values: how many values each key has.
         later: whether copies are captured some time after a change.
         lost: whether the last event is a move that loses the last change.
@@ -201,14 +201,14 @@ def _key(name: str) -> str:
 
 
 def _values(tree: Sequence[int]) -> dict[str, int]:
-    """The values of a key; their names count them."""
+    """Return the values of a key, with numbered names."""
     return {str(at): value for at, value in enumerate(tree)}
 
 
 def _events(
     number: int, contents: int, values: int, *, later: bool, lost: bool
 ) -> Iterator[dict[str, object]]:
-    """Writes for the most part; now and then a move, or a look at a value of the stored copy."""
+    """Yield mostly writes, with occasional moves and observations of the stored copy."""
     chance = random.Random(1)  # noqa: S311 - the same trace every time
     owner = dict.fromkeys(NAMES, NODES[0])
     trees = {name: [0] * values for name in NAMES}
@@ -240,7 +240,7 @@ def _other(node: str) -> str:
 def _written(
     node: str, name: str, at: int, value: int, copy: int | None = None
 ) -> dict[str, object]:
-    """A write of one value, after which that of the stored copy may be seen as well."""
+    """Return a write of one value, optionally with an observation of the stored copy."""
     seen = _tree(node, name, {str(at): value})
     if copy is not None:
         seen["stored"] = {name: {_key(name): {_key(name): {str(at): copy}}}}
@@ -263,10 +263,13 @@ def _call(call: str, seen: dict[str, object], **fields: object) -> dict[str, obj
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(prog="python -m tests.benchmarks.oracle", description=__doc__)
     parser.add_argument(
-        "--events", type=int, default=100_000, help="the longest traces; default: %(default)s"
+        "--events",
+        type=int,
+        default=100_000,
+        help="length of the longest traces; default: %(default)s",
     )
     parser.add_argument(
-        "--rounds", type=int, default=5, help="how often all is measured; default: %(default)s"
+        "--rounds", type=int, default=5, help="number of measured rounds; default: %(default)s"
     )
     parser.add_argument("--width", action="store_true", help="measure wide traces, not long ones")
     return parser

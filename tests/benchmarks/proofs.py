@@ -1,7 +1,7 @@
-"""How long the unbounded proofs take, beside the same obligations at finite sizes.
+"""Benchmark the unbounded proofs against the same obligations in finite scopes.
 
-`python -m tests.benchmarks.proofs --help` says how. A proof for any size is asked once; the same
-obligation about clusters of one size, grounded, grows with that size and says less.
+An unbounded proof is one solver query for all cluster sizes. The grounded obligation covers only
+one size, and its formula grows with that size.
 """
 
 import argparse
@@ -23,18 +23,18 @@ from clusckpt_spec.system.symbols import Scope, Sorts, enumerated, unbounded
 from clusckpt_spec.system.terms import ground
 
 EXECUTED = (Kind.WITNESS, Kind.NEEDED)
-"""What is executed, or looked for at a finite size, and not proved for any."""
+"""The kinds of obligations that are executed or searched in a finite scope instead of proved."""
 
 WIDTH = 120
-"""How wide tables are where there is no terminal to ask."""
+"""The table width when the output is not a terminal."""
 
 SLOWEST = 5
-"""So many of the slowest proofs are named."""
+"""The number of slowest proofs to list."""
 
 
 @dataclass(frozen=True)
 class Measured:
-    """What some obligations took, one by one, and how many of them were proved."""
+    """The time taken by each of some obligations, and the number that were proved."""
 
     seconds: tuple[float, ...]
     proved: int
@@ -61,24 +61,24 @@ def _every_proof(console: Console, readings: Sequence[Reading], jobs: int) -> in
     proofs = [one for one in prove(readings, jobs=jobs) if one.kind not in EXECUTED]
     everything = perf_counter() - began
     console.print(proof_table(proofs, f"unbounded proofs, {jobs} jobs, {len(readings)} readings"))
-    console.print(f"with witnesses and counterexamples, all of it took {everything:.1f} s")
+    console.print(f"total, including witnesses and counterexamples: {everything:.1f} s")
     return 0 if all(one.result == "holds" for one in proofs) else 1
 
 
 def proof_table(proofs: Sequence[Verdict], title: str) -> Table:
-    """The totals, and the slowest proofs."""
+    """Return a table of the total time and the slowest proofs."""
     table = Table("what", "seconds", title=title, min_width=WIDTH - 20)
     total = sum(one.seconds for one in proofs)
     shared = sum(bool(one.story) for one in proofs)
     table.add_row(f"all {len(proofs)}, on one core", f"{total:.2f}")
-    table.add_row(f"of which {shared} share the proof of the same terms", "")
+    table.add_row(f"of which {shared} reuse the proof of an identical formula", "")
     for one in sorted(proofs, key=lambda one: one.seconds, reverse=True)[:SLOWEST]:
         table.add_row(one.name, f"{one.seconds:.3f}")
     return table
 
 
 def _finite_sizes(console: Console, reading: Reading, chosen: argparse.Namespace) -> None:
-    title = f"{chosen.sample} of the same obligations at each size, {reading.name}, one by one"
+    title = f"{chosen.sample} sampled obligations per scope, {reading.name}, solved separately"
     table = Table(
         "nodes x resources x keys", "obligations", "proved", "total", "slowest", title=title
     )
@@ -91,11 +91,11 @@ def _finite_sizes(console: Console, reading: Reading, chosen: argparse.Namespace
         row = measured(sampled(reading, sorts, chosen.sample), limit, grounded=True)
         table.add_row(f"{size} x {size} x {size}", *row.cells)
     console.print(table)
-    console.print(f"not proved means that the solver was stopped after {chosen.limit:g} s")
+    console.print(f"not proved means that the solver timed out after {chosen.limit:g} s")
 
 
 def sampled(reading: Reading, sorts: Sorts, number: int) -> list[Obligation]:
-    """So many obligations, spread evenly over all of the reading, the same ones over any sorts."""
+    """Return an evenly spaced sample of a reading's obligations, the same for any sorts."""
     every = list(unbounded_obligations(CHECKPOINTS, reading, sorts))
     return every[:: max(1, len(every) // number)][:number]
 
@@ -103,7 +103,7 @@ def sampled(reading: Reading, sorts: Sorts, number: int) -> list[Obligation]:
 def measured(
     obligations: Iterable[Obligation], milliseconds: int, *, grounded: bool = False
 ) -> Measured:
-    """Refute each obligation with a solver of its own; grounding is part of its time."""
+    """Solve each obligation with a fresh solver. The time includes grounding."""
     seconds, proved = [], 0
     for obligation in obligations:
         if obligation.refutation is None:
@@ -123,10 +123,12 @@ def _parser() -> argparse.ArgumentParser:
     names = [reading.name for reading in PROVED_READINGS]
     parser.add_argument("--reading", action="append", choices=names, help="default: all readings")
     parser.add_argument("--jobs", type=int, default=os.cpu_count() or 1, help="default: all cores")
-    parser.add_argument("--size", type=int, action="append", help="a finite size; default: 2 3 4")
+    parser.add_argument(
+        "--size", type=int, action="append", help="size of a finite scope; default: 2 3 4"
+    )
     parser.add_argument("--sample", type=int, default=20, help="default: %(default)s obligations")
     parser.add_argument(
-        "--limit", type=float, default=60.0, help="seconds for one obligation; default: %(default)s"
+        "--limit", type=float, default=60.0, help="timeout in seconds; default: %(default)s"
     )
     return parser
 

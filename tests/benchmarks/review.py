@@ -1,8 +1,7 @@
-"""How long the review of a large cluster takes, beside a plain version that compares all pairs.
+"""Benchmark the review of a large cluster against a naive all-pairs comparison.
 
-`python -m tests.benchmarks.review --help` says how. Each review is the whole command, in a process
-of its own: reading the file, every conflict, severity, repairs that are analysed again, advice. The
-plain version only finds out which resources are in conflict, and must find the same.
+Each review runs the whole command in a subprocess: parsing, collisions, severity, verified repairs
+and advice. The naive version only determines which resources collide, and the two must agree.
 """
 
 import argparse
@@ -35,15 +34,15 @@ from clusckpt_spec.formats.cluster import (
 )
 
 CHECKPOINTS = 100
-"""The checkpoints of each resource."""
+"""The number of checkpoints per resource."""
 
 NODES = tuple(f"NODE{number:02}" for number in range(64))
 MOST_PLAIN = 10_000
-"""The most checkpoints for which the plain version is waited for: it takes the square."""
+"""The largest number of checkpoints on which the naive version runs, since it is quadratic."""
 
 
 def design(resources: int, seed: int = 0) -> Cluster:
-    """A cluster of 64 nodes in which one checkpoint of a thousand is of a key that others have."""
+    """Return a 64-node cluster in which one checkpoint in a thousand uses a shared key."""
     chosen = random.Random(seed)  # noqa: S311 - a benchmark needs the same design every time
     groups, made = [], []
     for number in range(resources):
@@ -66,7 +65,7 @@ def _keys(number: int, resources: int, chosen: random.Random) -> Iterator[str]:
 
 @dataclass(frozen=True, slots=True)
 class Reviewed:
-    """What the command took: seconds, seconds of processor time, and MiB at the most."""
+    """The cost of one review: elapsed seconds, CPU seconds and peak memory in MiB."""
 
     seconds: float
     processor: float
@@ -74,7 +73,7 @@ class Reviewed:
 
 
 def reviewed(cluster: Cluster) -> Reviewed:
-    """Run the command on a design, in a process of its own."""
+    """Run `clusckpt review` on a design in a subprocess."""
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder) / "cluster.json"
         path.write_text(dump_cluster(cluster), encoding="utf-8")
@@ -87,7 +86,7 @@ def reviewed(cluster: Cluster) -> Reviewed:
 
 
 def plain(cluster: Cluster) -> set[str]:
-    """The resources in conflict, found by comparing every root with every other."""
+    """Return the colliding resources, found by comparing every pair of roots."""
     graph: nx.Graph[str] = nx.Graph()
     roots = {
         one.name: [(*fold(entry.key).split("\\"),) for entry in one.registry_checkpoints]
@@ -114,7 +113,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("--checkpoints", type=int, nargs="+", default=sizes, metavar="N")
     chosen = parser.parse_args(arguments)
     table = Table(
-        "checkpoints", "seconds", "processor", "memory", "analysis", "advice", "plain version"
+        "checkpoints", "seconds", "CPU time", "memory", "analysis", "advice", "plain version"
     )
     agree = True
     for size in chosen.checkpoints:
@@ -122,7 +121,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         found = reviewed(cluster)
         began = process_time()
         flagged = {name for one in find_conflicts(cluster).conflicts for name in one.resources}
-        analysis, compared = process_time() - began, "not waited for"
+        analysis, compared = process_time() - began, "skipped"
         began = process_time()
         places_of_advice(cluster)
         advice = process_time() - began
@@ -134,9 +133,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
         table.add_row(f"{size:,}", *told, f"{analysis:.2f} s", f"{advice:.2f} s", compared)
     console = Console(highlight=False)
     console.print(table)
-    console.print(
-        f"both versions find the same: {agree}; load of the machine: {os.getloadavg()[0]}"
-    )
+    console.print(f"results agree: {agree}; load average: {os.getloadavg()[0]}")
     return 0 if agree else 1
 
 

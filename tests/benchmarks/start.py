@@ -1,6 +1,6 @@
-"""How long commands take to start, beside an empty program that imports Typer.
+"""Benchmark the start-up time of commands against a program that only imports Typer.
 
-They are run in turn, each in a process of its own; what counts is the ratio of processor times.
+The commands run alternately, each in a subprocess. The result is the ratio of their CPU times.
 """
 
 import argparse
@@ -27,12 +27,12 @@ COMMANDS = (
 
 
 def seconds(arguments: Sequence[str]) -> float:
-    """The time that Python takes with these arguments."""
+    """Return the time that Python takes to run with these arguments."""
     began = _clock()
     done = subprocess.run(  # noqa: S603 - the commands are our own
         [sys.executable, *arguments],
         cwd=DATA,
-        env=os.environ | {"PYTHONDONTWRITEBYTECODE": ""},  # an installation has its bytecode
+        env=os.environ | {"PYTHONDONTWRITEBYTECODE": ""},  # installed code has cached bytecode
         capture_output=True,
         check=False,
     )
@@ -41,7 +41,7 @@ def seconds(arguments: Sequence[str]) -> float:
 
 
 def _clock() -> float:
-    """The processor time of children; Windows does not count it."""
+    """Return the CPU time of child processes, or wall-clock time on Windows, which lacks it."""
     if sys.platform == "win32":
         return perf_counter()
     from resource import RUSAGE_CHILDREN, getrusage  # noqa: PLC0415 - not on Windows
@@ -50,11 +50,11 @@ def _clock() -> float:
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Measure and print; the exit status is 0, whatever the times are."""
+    """Run the benchmark and print the results. The exit status is always 0."""
     parser = argparse.ArgumentParser(prog="python -m tests.benchmarks.start", description=__doc__)
-    parser.add_argument("--rounds", type=int, default=9, help="after one that is not counted")
+    parser.add_argument("--rounds", type=int, default=9, help="number of rounds after one warm-up")
     rounds = parser.parse_args(arguments).rounds
-    table = Table("clusckpt", "median", "least", "most", title="`import typer` = 1")
+    table = Table("clusckpt", "median", "min", "max", title="`import typer` = 1")
     for command in COMMANDS:
         ours = ("-m", "clusckpt", *command)
         _, *ratios = (seconds(ours) / seconds(PEER) for _ in range(rounds + 1))

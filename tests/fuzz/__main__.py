@@ -1,7 +1,7 @@
-"""Fuzzes one reader of exports with atheris, which looks for inputs that reach new code.
+"""Fuzz one input reader with atheris, a coverage-guided fuzzer.
 
-`bash .ci/fuzz` runs it, because atheris is not among the project's dependencies. What breaks the
-reader, or takes it more than ten seconds, is written to a file. It belongs into `tests/regression`.
+Run this through `bash .ci/fuzz`, because atheris is not a project dependency. An input that crashes
+the reader or takes more than ten seconds is saved to a file; add it to `tests/regression`.
 """
 
 import sys
@@ -16,17 +16,17 @@ with atheris.instrument_imports(include=["clusckpt"]):
     from tests.hives.hive_writer import mended
 
 USAGE = """Usage: bash .ci/fuzz READER [OPTION...]
-Fuzz a reader of exports, until something is found or time is up.
-Options are those of libFuzzer; the usual one is -max_total_time=SECONDS.
+Fuzz an input reader until it fails or the time limit is reached.
+Options are passed to libFuzzer, for example -max_total_time=SECONDS.
 Readers:"""
 DEFAULTS = ["-max_len=50000", "-timeout=10", "-rss_limit_mb=4096"]
 SEEDS = "tests/data"
 FOUND = Path(".venv", "fuzzed")
-"""Inputs that reached new code, for each reader: the next run begins with them."""
+"""The corpus of each reader: inputs that reached new code, which seed the next run."""
 
 
 def main(arguments: list[str]) -> int:
-    """Fuzz, and let atheris end the process; only a wrong name comes back."""
+    """Run the fuzzer, which exits the process. Return only if the reader name is unknown."""
     readers = {reader.name: reader for reader in EVERY_READER}
     if not arguments or arguments[0] not in readers:
         sys.stdout.write("\n  ".join([USAGE, *sorted(readers)]) + "\n")

@@ -1,13 +1,13 @@
-"""What a reader of exports may do with any bytes at all."""
+"""The property that fuzzing checks: a reader handles arbitrary bytes without crashing."""
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.reader import Contents, Reader
 
 
 def survives(reader: Reader, contents: Contents) -> bool:
-    """Whether a reader gives its facts, or refuses with a message on one line.
+    """Return whether a reader returns facts or rejects the input with a one-line message.
 
-    Whatever else it raises goes through.
+    Any other exception propagates.
     """
     try:
         if reader.binary or contents.text:

@@ -1,4 +1,4 @@
-"""`python -m tests.hives` writes the hives and `.reg` files in `tests/data/exports` anew."""
+"""Regenerate the hives and `.reg` files in `tests/data/exports`: `python -m tests.hives`."""
 
 from tests.hives.key_management import FOLDER, key_management_files
 

@@ -1,7 +1,8 @@
-"""`python -m tests.hives.against_hivex HIVE...` holds the reader against hivex on any hives.
+"""Compare the hive reader with hivex: `python -m tests.hives.against_hivex HIVE...`.
 
-A hive that Windows wrote is `tests/_data/SYSTEM.gz` in the source distribution of dissect.regf on
-PyPI: `pip download --no-deps --no-binary :all: dissect.regf`. That is AGPL, and not copied here.
+For a hive written by Windows, use `tests/_data/SYSTEM.gz` from the source distribution of
+dissect.regf on PyPI: `pip download --no-deps --no-binary :all: dissect.regf`. It is licensed under
+the AGPL, so it is not included here.
 """
 
 import sys
@@ -14,14 +15,14 @@ from tests.hives.peer import read_by_hivex
 
 
 def main(paths: list[str]) -> int:
-    """Compare each hive; the exit status is 1 if one is read otherwise."""
+    """Compare each hive, and return 1 if the two readers disagree on any."""
     status = 0
     for path in map(Path, paths):
         tree = read_hive(path.read_bytes(), str(path))
         same = differences(read_by_hivex(path), tree) == Differences((), (), ())
         keys = [key for _, key in walk(tree)]
         count = f"{len(keys)} keys, {sum(len(key.values) for key in keys)} values"
-        sys.stdout.write(f"{path}: {count}: {'as' if same else 'NOT as'} hivex reads them\n")
+        sys.stdout.write(f"{path}: {count}: {'same as' if same else 'DIFFERENT from'} hivex\n")
         status |= not same
     return status
 

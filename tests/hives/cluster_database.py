@@ -1,7 +1,7 @@
-"""Makes the cluster database of a design, for `clusckpt.importers.hives.database` to read.
+"""Build a synthetic cluster database from a design, to test `clusckpt.importers.hives.database`.
 
-What is not published (how `Contains`, `PossibleOwners` and `CryptoSync` are encoded) is as exports
-that people have posted show it; nothing here came out of a running cluster.
+The unpublished encodings of `Contains`, `PossibleOwners` and `CryptoSync` follow exports that
+people have posted. None of this data comes from a running cluster.
 """
 
 from collections.abc import Iterable
@@ -15,7 +15,7 @@ from clusckpt_spec.formats.values import RegistryType
 
 
 def cluster_database(design: Cluster) -> RegistryKey:
-    r"""The tree under HKLM\Cluster of a cluster with this design."""
+    r"""Return the tree under HKLM\Cluster for a design."""
     tree = EMPTY_KEY
     numbers = {fold(node): str(number) for number, node in enumerate(design.nodes, 1)}
     for node in design.nodes:
@@ -37,12 +37,12 @@ def cluster_database(design: Cluster) -> RegistryKey:
 
 
 def identifier(resource: Resource) -> str:
-    """The identifier of a resource, or one that always belongs to its name."""
+    """Return the ID of a resource, or one derived from its name if it has none."""
     return resource.id or guid("resource", resource.name)
 
 
 def guid(kind: str, name: str) -> str:
-    """The same identifier for the same name."""
+    """Return a GUID that depends only on the kind and the name."""
     return str(uuid5(NAMESPACE_DNS, f"{name}.{kind}.clusckpt.example"))
 
 

@@ -1,7 +1,7 @@
-"""Writes registry trees as hive files (REGF), with every kind of list and content that there is.
+"""Write registry trees as hive files (REGF), using every kind of subkey list and data storage.
 
-Sources: those of `clusckpt.importers.hives.hive_file`. hivex reads what is written here
-(`tests/importers/hives/test_oracle.py`); no Windows has loaded it.
+The sources are the same as for `clusckpt.importers.hives.hive_file`. hivex can read the output (see
+`tests/importers/hives/test_hivex.py`), but it has never been loaded on Windows.
 """
 
 import struct
@@ -13,20 +13,20 @@ from clusckpt.importers.hives.hive_file import HEADER_BYTES, SIGNATURE, checksum
 NOWHERE = 0xFFFFFFFF
 PIECE_BYTES = 16344
 MOST_LISTED = 500
-"""The most subkeys in one list; for more there is a list of lists."""
+"""The maximum number of subkeys in one list. More than this need an index root."""
 
 SECURITY = struct.pack("<BxH4I", 1, 0x8000, 0, 0, 0, 0)
-"""A security descriptor that says nothing."""
+"""An empty security descriptor."""
 
 
 def hive_file(tree: RegistryKey, *, minor: int = 5, name: str = "ROOT") -> bytes:
-    """The hive that holds a tree.
+    """Return the bytes of a hive that holds a tree.
 
     Args:
-        tree: what is below the top key, and its values.
-        minor: the minor version, 3 to 6. With 3, lists of subkeys begin with `lf` and contents are
-            in one piece; later ones have `lh`, and `li` inside of lists of lists.
-        name: the name of the top key.
+        tree: the values and subkeys of the root key.
+        minor: the minor version, 3 to 6. Version 3 uses `lf` subkey lists and unsegmented data;
+            later versions use `lh` lists, and `li` lists inside an index root.
+        name: the name of the root key.
     """
     cells = _Cells(minor)
     security = cells.add(b"sk\0\0" + struct.pack("<4I", 0, 0, 1, len(SECURITY)) + SECURITY)
@@ -41,7 +41,7 @@ def hive_file(tree: RegistryKey, *, minor: int = 5, name: str = "ROOT") -> bytes
 
 
 def mended(raw: bytes) -> bytes:
-    """A hive with the checksum that its header should have; anything else as it is."""
+    """Return a hive with its header checksum corrected. Return other input unchanged."""
     if len(raw) < HEADER_BYTES or not raw.startswith(SIGNATURE):
         return raw
     return raw[:508] + struct.pack("<I", checksum(raw)) + raw[512:]
@@ -49,20 +49,20 @@ def mended(raw: bytes) -> bytes:
 
 @dataclass(slots=True)
 class _Cells:
-    """The cells of the one bin that is written."""
+    """The cells of the single bin being written."""
 
     minor: int
     written: bytearray = field(default_factory=bytearray)
 
     def add(self, content: bytes) -> int:
-        """Write a cell in use; the answer is its offset, counted from the end of the header."""
+        """Write an allocated cell, and return its offset from the end of the header."""
         offset = 32 + len(self.written)
         size = (len(content) + 4 + 7) // 8 * 8
         self.written += struct.pack("<i", -size) + content.ljust(size - 4, b"\0")
         return offset
 
     def add_key(self, key: RegistryKey, name: str, security: int, flags: int = 0) -> int:
-        """Write a key after all that is below it."""
+        """Write a key after its values and subkeys."""
         below = [
             (named, self.add_key(subkey, named, security))
             for _, (named, subkey) in sorted(key.subkeys.items())
@@ -82,7 +82,7 @@ class _Cells:
         return offset
 
     def add_value(self, value: Value) -> int:
-        """Write a value after its content."""
+        """Write a value after its data."""
         size = len(value.content)
         place = value.content.ljust(4, b"\0")
         if size > 4:
@@ -94,7 +94,7 @@ class _Cells:
         return self.add(head + raw)
 
     def add_content(self, content: bytes) -> int:
-        """Write a content in one cell, or in pieces whose cells all have the same size."""
+        """Write data in one cell, or in segments whose cells all have the same size."""
         if self.minor == 3 or len(content) <= PIECE_BYTES:
             return self.add(content)
         starts = range(0, len(content), PIECE_BYTES)
@@ -106,7 +106,7 @@ class _Cells:
         return self.add(struct.pack("<2sHI", b"db", len(pieces), listed))
 
     def add_subkeys(self, below: list[tuple[str, int]]) -> int:
-        """Write the list of subkeys, or a list of such lists."""
+        """Write a subkey list, or an index root with several lists."""
         if len(below) <= MOST_LISTED:
             signature = b"lf" if self.minor == 3 else b"lh"
             entries = b"".join(struct.pack("<I", at) + self.hint(name) for name, at in below)
@@ -116,7 +116,7 @@ class _Cells:
         return self.add(_plain_list(b"ri", lists))
 
     def hint(self, name: str) -> bytes:
-        """What stands beside the offset of a subkey, to find it by."""
+        """Return the name hint or hash that follows the offset of a subkey."""
         if self.minor == 3:
             return name[:4].encode("latin-1", "replace").ljust(4, b"\0")
         total = 0
@@ -130,7 +130,7 @@ def _plain_list(signature: bytes, offsets: list[int]) -> bytes:
 
 
 def _name(name: str) -> tuple[bytes, bool]:
-    """The bytes of a name, and whether they are in Latin-1."""
+    """Return the bytes of a name, and whether they are in Latin-1."""
     try:
         return name.encode("latin-1"), True
     except UnicodeEncodeError:

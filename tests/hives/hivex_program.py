@@ -1,9 +1,9 @@
-"""Reads and writes hives with hivex, which Debian has for its own Python only.
+"""Read and write hives with hivex, which Debian provides only for its system Python.
 
     /usr/bin/python3 hivex_program.py read HIVE          prints the tree as JSON
     /usr/bin/python3 hivex_program.py write HIVE NEW     adds the tree on standard input to a hive
 
-A key is `[VALUES, SUBKEYS]`: of values the name, the type and the bytes in hexadecimal digits.
+A key is `[VALUES, SUBKEYS]`. Each value has a name, a type and its bytes in hexadecimal.
 """
 
 import json
@@ -14,7 +14,7 @@ import hivex
 
 
 def read_key(hive: hivex.Hivex, node: int) -> list[Any]:
-    """Everything in a key."""
+    """Return the values and subkeys of a key."""
     values = []
     for value in hive.node_values(node):
         kind, content = hive.value_value(value)

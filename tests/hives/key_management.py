@@ -1,9 +1,8 @@
-r"""The files that the people of the cluster in incident RC17 would have, made from its design.
+"""Generate the registry files for the cluster in incident RC17 from its design.
 
-Two instances of SQL Server have one machine-wide key in common. Beside the cluster database, as a
-hive and as a `.reg` file, there is the saved checkpoint of that key of instance B, and what
-instance A has there on N1: when B fails over to N1, it replaces the one with the other. The values
-in the key are made up.
+Two SQL Server instances share one machine-wide key. The files are the cluster database, as a hive
+and as a `.reg` file; instance B's stored copy of the key; and instance A's live key on N1. When B
+fails over to N1, its copy overwrites A's data. The values in the key are invented.
 """
 
 from collections.abc import Mapping
@@ -25,7 +24,7 @@ MACHINE = "HKEY_LOCAL_MACHINE"
 
 
 def key_management_files() -> Mapping[str, bytes]:
-    """Every file by its path in `FOLDER`."""
+    """Return the contents of each file by its path in `FOLDER`."""
     path = resources.files("clusckpt").joinpath("data", "clusters", "sql-key-management.yaml")
     design = load_cluster(str(path))
     database = cluster_database(design)
@@ -39,13 +38,13 @@ def key_management_files() -> Mapping[str, bytes]:
 
 
 def _saved_at(resource: Resource) -> str:
-    """Where the checkpoint of the shared key lies in a backup."""
+    """Return the path of the shared key's stored copy in a backup."""
     keys = [checkpoint.key for checkpoint in resource.registry_checkpoints]
     return f"{identifier(resource)}/{keys.index(join_path(SHARED_KEY)) + 1:08d}.CPT"
 
 
 def _provider(instance: str) -> RegistryKey:
-    """What an instance keeps in the shared key."""
+    """Return an instance's data in the shared key."""
     vault = f"https://vault-{instance.lower()}.example/"
     provider = key_from_written({"Vault": vault, "Version": 1})
     master = key_from_written({"Credential": f"Key of {instance}"})

@@ -1,4 +1,4 @@
-"""Trees read and written by hivex, an independent program (apt: python3-hivex)."""
+"""Read and write hives with hivex, an independent implementation (apt: python3-hivex)."""
 
 import json
 import subprocess
@@ -13,12 +13,12 @@ PROGRAM = Path(__file__).with_name("hivex_program.py")
 
 
 def read_by_hivex(hive: Path) -> RegistryKey:
-    """The tree that hivex finds in a hive."""
+    """Return the tree that hivex reads from a hive."""
     return _tree(json.loads(_run("read", hive)))
 
 
 def written_by_hivex(tree: RegistryKey, folder: Path) -> bytes:
-    """The hive that hivex makes of a tree, from an empty one."""
+    """Return the hive that hivex produces by adding a tree to an empty hive."""
     empty, new = folder / "empty", folder / "new"
     empty.write_bytes(hive_file(EMPTY_KEY, minor=3))
     _run("write", empty, new, told=json.dumps(_written(tree)))

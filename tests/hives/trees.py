@@ -1,4 +1,4 @@
-"""Random registry trees: values of every type, and of the lengths that hives store differently."""
+"""Hypothesis strategies for registry trees, covering every value type and storage size class."""
 
 from hypothesis import strategies as st
 
@@ -7,7 +7,7 @@ from clusckpt.core.registry import EMPTY_KEY, RegistryKey, Value, put_key
 from clusckpt_spec.formats.values import RegistryType
 
 LENGTHS = (0, 1, 3, 4, 5, 8, 16343, 16344, 16345, 32688, 40000)
-"""Up to 4 bytes stand in the value itself; more than 16344 are in pieces, from REGF 1.4 on."""
+"""Up to 4 bytes are stored inline. From REGF 1.4, more than 16344 bytes are segmented."""
 
 
 def names(*, ascii_only: bool = False) -> st.SearchStrategy[str]:

@@ -1,4 +1,4 @@
-"""Running `clusckpt review` on texts, for the tests of what it reads."""
+"""Helpers that run `clusckpt review` on input texts, for end-to-end tests of the readers."""
 
 import json
 from pathlib import Path

@@ -1,7 +1,7 @@
-"""What the commands print that we tell users to run is read completely.
+"""Test that the output of the commands that we recommend is read completely.
 
-PowerShell itself formats the output, 80 columns wide. The cmdlets are replaced by functions that
-return objects with the documented properties.
+Real PowerShell formats the output at 80 columns. The cmdlets are replaced by functions that return
+objects with the documented properties.
 """
 
 import json

@@ -1,4 +1,4 @@
-"""Commands of cluster.exe say what they add, and nothing is read of what no document shows."""
+"""Test the reader for cluster.exe commands, which must not guess at undocumented output."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""The contents of a file say how it is read; its name does not matter."""
+"""Test that a file's format is detected from its contents and not from its name."""
 
 from pathlib import Path
 

@@ -1,4 +1,4 @@
-"""The files in tests/data/evidence, each through the command."""
+"""Run the command line on each file in tests/data/evidence."""
 
 import pytest
 

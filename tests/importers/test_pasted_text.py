@@ -1,4 +1,4 @@
-"""What mail, Markdown and word processors do to text is undone before anybody reads it."""
+"""Test the normalization of text that went through email, Markdown or a word processor."""
 
 import json
 

@@ -1,4 +1,4 @@
-"""Runs every script of ours in PowerShell 7, against a cluster in memory: `run_*.py`."""
+"""Run the `run_*.py` tests, which execute our scripts in PowerShell 7 against a mock cluster."""
 
 import shutil
 import sys
@@ -8,7 +8,7 @@ import pytest
 
 
 def main(*arguments: str) -> int:
-    """Run them all, with more arguments for pytest; without `pwsh`, report that none ran."""
+    """Run the tests, passing the arguments to pytest. Without `pwsh`, report that none ran."""
     if shutil.which("pwsh") is None:
         print("no script ran: pwsh is not on the path", file=sys.stderr)  # noqa: T201
         return 2

@@ -1,4 +1,4 @@
-r"""Holds PowerShell, which nothing here can run, against the published parameters of its cmdlets.
+"""Statically check PowerShell code against the published parameters of the cmdlets that it uses.
 
 >>> faults("Test-ClusterResourceFailure -Name 'SQL' -Force")
 ['line 1: Test-ClusterResourceFailure: there is no parameter -Force']
@@ -19,11 +19,14 @@ from tests.powershell.cmdlets import COMMON, RELEASES, Cmdlet, Parameter, cmdlet
 PARSER: Final = Parser(Language(tree_sitter_powershell.language()))
 
 OF_THE_MODULE: Final = re.compile(r"[a-z]+-(?:Cluster|WorkgroupCluster)\w*", re.IGNORECASE)
-"""What is named like a cmdlet of the module must be one, or a function of the script itself."""
+"""A command named like a FailoverClusters cmdlet must be one, or be defined in the script."""
 
 CHOOSING: Final = frozenset({"CheckpointName", "Name", "Resource", "ResourceName"})
-"""Parameters that choose what a cmdlet is about. The reference of Get-ClusterCheckpoint says that
-`-CheckpointName` takes wildcards; where it is silent, a name must work either way."""
+"""Parameters that select objects by name.
+
+The Get-ClusterCheckpoint reference says that `-CheckpointName` accepts wildcards. Where the
+reference is silent, a name must work either way.
+"""
 
 PIPED: Final = {
     "Get-Cluster": "Cluster",
@@ -31,10 +34,10 @@ PIPED: Final = {
     "Get-ClusterNode": "ClusterNode",
     "Get-ClusterResource": "ClusterResource",
 }
-"""What some cmdlets give, where the next one cares."""
+"""The output types of the cmdlets whose output type matters to the next pipeline stage."""
 
 CHECKPOINTS_OF: Final = frozenset({"Cluster", "ClusterResource"})
-"""What the cmdlets about checkpoints take from the pipeline, by their reference."""
+"""The pipeline input types of the checkpoint cmdlets, according to their reference."""
 
 TAKING_PATHS: Final = frozenset(
     {
@@ -43,7 +46,7 @@ TAKING_PATHS: Final = frozenset(
         *("set-acl", "set-item", "set-itemproperty", "test-path"),
     }
 )
-"""Cmdlets that take a path as it is in `-LiteralPath` only, and as a wildcard otherwise."""
+"""Cmdlets that treat a path as a wildcard pattern unless it is passed as `-LiteralPath`."""
 
 SPLATTED: Final = re.compile(r"@\w+")
 NUMBERS: Final = frozenset({"Int32", "UInt32", "UInt64"})
@@ -55,17 +58,17 @@ KINDS: Final = {
     "parenthesized_expression": "",
     "sub_expression": "",
 }
-"""What a value is by its look; empty if only a run would show it."""
+"""The kind of value for each syntax node type, or "" if it is known only at run time."""
 
 Keys = Mapping[str, set[str]]
-"""The keys of the hashtables that are assigned to variables, by the name of the variable."""
+"""The keys of the hashtable assigned to each variable, by variable name."""
 
 
 @dataclass(frozen=True, slots=True)
 class Argument:
-    """What stands behind a command: a parameter, with a value or without, or a value alone.
+    """An argument of a command: a parameter with or without a value, or a positional value.
 
-    A variable that is splatted, such as `@known`, stands as a parameter.
+    A splatted variable, such as `@known`, counts as a parameter.
     """
 
     parameter: str
@@ -74,7 +77,7 @@ class Argument:
 
 
 def faults(source: str) -> list[str]:
-    """What PowerShell would refuse, ask about or misunderstand, each with its line."""
+    """Return, with line numbers, what PowerShell would reject, prompt about or misinterpret."""
     nodes = sorted(nodes_in(source), key=lambda node: node.start_byte)
     found = [(node, "a syntax error") for node in nodes if node.is_error or node.is_missing]
     own = {text_of(node).casefold() for node in nodes if node.type == "function_name"}
@@ -86,7 +89,7 @@ def faults(source: str) -> list[str]:
 
 
 def nodes_in(source: str) -> Iterator[Node]:
-    """Every node of the syntax tree of some PowerShell."""
+    """Yield every node in the syntax tree of some PowerShell code."""
     waiting = [PARSER.parse(source.encode()).root_node]
     while waiting:
         node = waiting.pop()
@@ -95,7 +98,7 @@ def nodes_in(source: str) -> Iterator[Node]:
 
 
 def text_of(node: Node) -> str:
-    """What stands in the source."""
+    """Return the source text of a node."""
     return (node.text or b"").decode()
 
 
@@ -113,7 +116,7 @@ def _keys(nodes: list[Node]) -> Keys:
 
 
 def _of_command(command: Node, name: str, keys: Keys) -> Iterator[str]:
-    """The faults of one command; what is neither of the module nor about paths has none."""
+    """Yield the faults of a command. Only cluster cmdlets and path cmdlets are checked."""
     cmdlet = {one.casefold(): cmdlet for one, cmdlet in cmdlets().items()}.get(name.casefold())
     if cmdlet is not None:
         yield from _of_cmdlet(command, name, cmdlet, keys)
@@ -126,7 +129,7 @@ def _of_command(command: Node, name: str, keys: Keys) -> Iterator[str]:
 
 
 def _of_cmdlet(command: Node, name: str, cmdlet: Cmdlet, keys: Keys) -> Iterator[str]:
-    """The faults of a cmdlet of the module."""
+    """Yield the faults of a call to a FailoverClusters cmdlet."""
     if missing := sorted(RELEASES - cmdlet.releases):
         yield f"Windows Server {', '.join(missing)} does not have it"
     given: set[str] = set()
@@ -143,7 +146,7 @@ def _of_cmdlet(command: Node, name: str, cmdlet: Cmdlet, keys: Keys) -> Iterator
 
 
 def _arguments(command: Node) -> Iterator[Argument]:
-    """The arguments of a command; a value belongs to the parameter right before it."""
+    """Yield the arguments of a command. A value belongs to the parameter directly before it."""
     parameter, colon = "", False
     elements = (one for part in command.children[1:] for one in part.children)
     for node in elements:
@@ -161,7 +164,7 @@ def _arguments(command: Node) -> Iterator[Argument]:
 
 
 def _of_argument(argument: Argument, cmdlet: Cmdlet, keys: Keys, given: set[str]) -> Iterator[str]:
-    """The faults of an argument; notes which parameters are given."""
+    """Yield the faults of an argument, and add its parameters to `given`."""
     if argument.parameter.casefold() in map(str.casefold, COMMON):
         return
     if SPLATTED.fullmatch(argument.parameter):
@@ -181,7 +184,7 @@ def _of_argument(argument: Argument, cmdlet: Cmdlet, keys: Keys, given: set[str]
 
 
 def _next_position(cmdlet: Cmdlet, given: set[str]) -> str | None:
-    """The parameter that takes the next value without a name."""
+    """Return the parameter that takes the next positional value."""
     free = {
         parameter.position: name
         for name, parameter in cmdlet.parameters.items()
@@ -191,7 +194,7 @@ def _next_position(cmdlet: Cmdlet, given: set[str]) -> str | None:
 
 
 def _of_name(given_name: str, cmdlet: Cmdlet, given: set[str]) -> Iterator[str]:
-    """Whether there is such a parameter on every release, and whether it is there once."""
+    """Yield a fault if a parameter is missing from any Windows release or is given twice."""
     name = cmdlet.named(given_name)
     if name is None:
         yield f"there is no parameter -{given_name}"
@@ -204,7 +207,7 @@ def _of_name(given_name: str, cmdlet: Cmdlet, given: set[str]) -> Iterator[str]:
 
 
 def _of_value(argument: Argument, name: str, parameter: Parameter) -> Iterator[str]:
-    """Whether a value is there if need be, and of the type, as far as the source shows it."""
+    """Yield a fault if a required value is missing or visibly has the wrong type."""
     if argument.value is None:
         if not parameter.is_switch:
             yield f"-{name} has no value"
@@ -222,12 +225,12 @@ def _of_value(argument: Argument, name: str, parameter: Parameter) -> Iterator[s
 
 
 def _chooses(name: str, parameter: Parameter) -> bool:
-    """Whether a parameter chooses among what is there; what makes something needs its name."""
+    """Return whether a parameter selects existing objects, as opposed to naming a new one."""
     return name in CHOOSING and not parameter.required
 
 
 def _kind(value: Node) -> str:
-    """What a value is by its look."""
+    """Return the kind of a value, judging by its syntax."""
     if value.type == "generic_token":
         return "text"
     while value.type not in KINDS:
@@ -246,7 +249,7 @@ def _fits(kind: str, wanted: str) -> bool:
 
 
 def _of_pipeline(command: Node, name: str, cmdlet: Cmdlet, given: set[str]) -> Iterator[str]:
-    """Whether a cmdlet takes what comes from the pipeline, and has something to work on."""
+    """Yield a fault if a cmdlet does not accept its pipeline input or has no target object."""
     before = command.prev_named_sibling
     if before is None:
         return

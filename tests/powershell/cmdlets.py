@@ -1,4 +1,4 @@
-"""The published parameters of every cmdlet of the module FailoverClusters."""
+"""The published parameters of every cmdlet in the FailoverClusters module."""
 
 from functools import cache
 from pathlib import Path
@@ -8,7 +8,7 @@ import msgspec
 
 TABLE: Final = Path(__file__).parents[1] / "data" / "failoverclusters" / "cmdlets.json"
 RELEASES: Final = frozenset({"2016", "2019", "2022", "2025"})
-"""The releases of Windows Server on which everything has to run."""
+"""The Windows Server releases that every script must support."""
 
 COMMON: Final = (
     *("Debug", "ErrorAction", "ErrorVariable", "InformationAction", "InformationVariable"),
@@ -19,7 +19,7 @@ COMMON: Final = (
 
 
 class Parameter(msgspec.Struct, frozen=True):
-    """A parameter: its type and how it can be given."""
+    """The type of a cmdlet parameter and the ways in which it can be passed."""
 
     type: str
     aliases: tuple[str, ...] = ()
@@ -31,19 +31,19 @@ class Parameter(msgspec.Struct, frozen=True):
 
     @property
     def is_switch(self) -> bool:
-        """Whether its name alone says all."""
+        """Whether the parameter takes no value."""
         return self.type == "SwitchParameter"
 
 
 class Cmdlet(msgspec.Struct, frozen=True):
-    """A cmdlet: its parameters by name, and the releases that have it."""
+    """The parameters of a cmdlet by name, and the releases that have the cmdlet."""
 
     parameters: dict[str, Parameter]
     releases: frozenset[str] = msgspec.field(name="in")
     differs: dict[str, tuple[str, ...]] = {}
 
     def named(self, given: str) -> str | None:
-        """The parameter that a name or an alias stands for, in any case of letters."""
+        """Return the parameter that a name or alias refers to, ignoring case."""
         for name, parameter in self.parameters.items():
             if given.casefold() in map(str.casefold, (name, *parameter.aliases)):
                 return name
@@ -52,5 +52,5 @@ class Cmdlet(msgspec.Struct, frozen=True):
 
 @cache
 def cmdlets() -> dict[str, Cmdlet]:
-    """Every cmdlet by its name."""
+    """Return every cmdlet by name."""
     return msgspec.json.decode(TABLE.read_bytes(), type=dict[str, Cmdlet])

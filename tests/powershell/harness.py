@@ -1,14 +1,14 @@
-r"""Runs PowerShell against a cluster in memory, and shows what became of it.
+r"""Run PowerShell against an in-memory mock cluster, and return the cluster's final state.
 
-The cmdlets of the module FailoverClusters, `HKLM:`, `reg.exe`, remoting, services, `Read-Host` and
-`Start-Sleep` are stood in for (`stand_in/`); all else is PowerShell's own.
+The FailoverClusters cmdlets, `HKLM:`, `reg.exe`, remoting, services, `Read-Host` and
+`Start-Sleep` are mocked in `stand_in/`. Everything else is real PowerShell.
 
     left = run(
         Path("repair.ps1").read_text(),
         Cluster(CLUSTER_FORMAT, ("N1", "N2"), (Group("G", "N1"),), (Resource("R", "G"),)),
-        {"N1": {r"Software\Acme": {"Mode": "new"}}},  # texts and numbers
+        {"N1": {r"Software\Acme": {"Mode": "new"}}},  # strings and integers
         online=("R",),
-        answers=("yes", "yes"),  # to Read-Host, and to whatever asks for confirmation
+        answers=("yes", "yes"),  # to Read-Host, and to confirmation prompts
         arguments={"Apply": True},
     )
     assert left.status == 0, left.errors
@@ -16,9 +16,9 @@ The cmdlets of the module FailoverClusters, `HKLM:`, `reg.exe`, remoting, servic
     assert left.registry["N1"] == {r"Software\Acme": {"Mode": "new"}}
     assert left.done == [...]  # the cmdlets that change something, in order
 
-A resource that goes offline stores its checkpointed keys, after all that need it have gone offline;
-one that comes online writes what was stored over what is there, and what it needs comes first. So
-data that a script loses are lost here too. Where nobody is left to answer, asking is an error.
+A resource goes offline after its dependents, and its checkpoints are captured. It comes online
+after its dependencies, and its checkpoints are restored. A script that would lose data therefore
+loses it here too. A prompt is an error once `answers` is exhausted.
 
 A test that uses this is skipped where `pwsh` is missing, and fails instead if the environment
 variable CLUSCKPT_REQUIRE_PROGRAMS is set, as it is in the gate.
@@ -48,7 +48,7 @@ TYPES: Final = {
     "StringCollection": "string[]",
     "SwitchParameter": "switch",
 }
-"""The types of the parameters that are stood in for."""
+"""The parameter types in the mock functions."""
 
 ENVIRONMENT: Final = {
     "NO_COLOR": "1",
@@ -60,11 +60,11 @@ ENVIRONMENT: Final = {
 }
 
 Registry = Mapping[str, Mapping[str, Mapping[str, str | int]]]
-"""Nodes, their keys below HKEY_LOCAL_MACHINE, and the values of each."""
+"""Registry contents by node, key path relative to HKEY_LOCAL_MACHINE, and value name."""
 
 
 class GroupLeft(msgspec.Struct, frozen=True):
-    """What became of a group."""
+    """The final state of a group."""
 
     state: str
     owner: str
@@ -72,7 +72,7 @@ class GroupLeft(msgspec.Struct, frozen=True):
 
 
 class ResourceLeft(msgspec.Struct, frozen=True):
-    r"""What became of a resource; a key container is written `Type\Provider\Key`."""
+    r"""The final state of a resource. A key container is written as `Type\Provider\Key`."""
 
     state: str
     group: str
@@ -82,7 +82,7 @@ class ResourceLeft(msgspec.Struct, frozen=True):
 
 
 class End(msgspec.Struct, frozen=True):
-    """What became of the cluster, which cmdlets changed it, and what was asked."""
+    """The final state of the cluster, the cmdlets that changed it, and the prompts shown."""
 
     nodes: dict[str, str]
     groups: dict[str, GroupLeft]
@@ -93,7 +93,7 @@ class End(msgspec.Struct, frozen=True):
 
 
 class Left(End, frozen=True):
-    """What a run left behind: its exit status and what it printed, beside the cluster."""
+    """The result of a run: the final state, plus the exit status and output."""
 
     status: int
     output: str
@@ -111,11 +111,11 @@ def prepare(
     arguments: Mapping[str, object] | None = None,
     wildcards: bool = True,
 ) -> list[str]:
-    """Fill a folder, and return the command that runs a script on the first node of a cluster.
+    """Set up a folder, and return the command that runs a script on the cluster's first node.
 
-    `online` names the resources that are online at the start. `wildcards` is whether a name that is
-    given to a cmdlet is taken for a wildcard: the reference does not say it of all, so a script has
-    to work either way.
+    `online` names the resources that start online. `wildcards` sets whether cmdlets treat names as
+    wildcard patterns. The reference does not specify this for every cmdlet, so a script has to work
+    either way.
     """
     program("pwsh")
     start = {
@@ -138,10 +138,10 @@ def prepare(
     }
     module = folder / "FailoverClusters"
     module.mkdir()
-    # An empty module: `#Requires -Modules FailoverClusters` asks whether there is one.
+    # An empty module: `#Requires -Modules FailoverClusters` only checks that it exists.
     (module / "FailoverClusters.psm1").touch()
     (folder / "cmdlets.ps1").write_text(stand_ins(), encoding="utf-8")
-    # A type that is on Windows only; nothing else of a script is changed.
+    # Replace a Windows-only type. The script is otherwise unchanged.
     script = script.replace("[Microsoft.Win32.RegistryKey]", "$StandInKey")
     (folder / "script.ps1").write_text(script, encoding="utf-8")
     (folder / "start.json").write_bytes(msgspec.json.encode(start))
@@ -151,7 +151,7 @@ def prepare(
 
 
 def final_state(folder: Path) -> End:
-    """Read what the command of `prepare` left behind."""
+    """Read the final state after the command from `prepare` has run."""
     return msgspec.json.decode((folder / "end.json").read_bytes(), type=End)
 
 
@@ -200,18 +200,18 @@ def _resource(one: Resource, cluster: Cluster) -> dict[str, Any]:
 
 
 def stood_in_for() -> list[str]:
-    """The cmdlets that do something in the cluster in memory."""
+    """Return the names of the cmdlets that the mock implements."""
     text = (HERE / "cluster.ps1").read_text(encoding="utf-8")
     return re.findall(r"^    '(\w+-\w+)' = \{", text, re.MULTILINE)
 
 
 def stand_ins() -> str:
-    """A function for each of them, with the parameters that the reference publishes."""
+    """Return PowerShell that defines each mock function with its published parameters."""
     return "\n".join(_function(name, cmdlets()[name]) for name in stood_in_for())
 
 
 def _function(name: str, cmdlet: Cmdlet) -> str:
-    """A function that takes what the cmdlet takes, and asks where it asks."""
+    """Return a mock function with the parameters and confirmation prompt of a cmdlet."""
     confirms = "Confirm" in cmdlet.parameters
     parameters = ",\n".join(
         f"        {_declared(one, parameter)}"
@@ -234,7 +234,7 @@ def _function(name: str, cmdlet: Cmdlet) -> str:
 
 
 def _declared(name: str, parameter: Parameter) -> str:
-    """A parameter as a function declares it."""
+    """Return the PowerShell declaration of a parameter."""
     said = []
     if parameter.position is not None:
         said.append(f"Position = {parameter.position}")

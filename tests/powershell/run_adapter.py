@@ -1,4 +1,4 @@
-"""ClusterAdapter.ps1 does what the kit asks, answers as the protocol says, and spares the rest."""
+"""Test that ClusterAdapter.ps1 follows the adapter protocol and leaves other objects alone."""
 
 import json
 from importlib.resources import files
@@ -46,7 +46,7 @@ HERE = Cluster(
     (Group("Cluster Group", "N1"),),
     (Resource("Name", "Cluster Group", registry_checkpoints=(RegistryCheckpoint(FOREIGN),)),),
 )
-"""The cluster as it is before the adapter comes."""
+"""The cluster before the adapter starts."""
 
 REGISTRY: Registry = {
     node: {
@@ -73,7 +73,7 @@ NOTHING: dict[str, object] = {
     "checkpoints": {},
     "registry": {},
 }
-"""An observation in which nothing was asked for."""
+"""An empty observation."""
 
 
 def talk(
@@ -82,7 +82,7 @@ def talk(
     nodes: str = "",
     wildcards: bool = True,
 ) -> tuple[Left, list[Any]]:
-    """Set the cluster up, ask, and end: what is left, and the result or error of each request."""
+    """Reset, send the requests and shut down. Return the final state and each result or error."""
     methods: dict[type, str] = {ObserveParams: "observe", ResetParams: "reset"}
     requests: list[tuple[str, Any]] = [
         (one, {}) if isinstance(one, str) else (methods.get(type(one), type(one).__name__), one)

@@ -1,4 +1,4 @@
-"""ClusterAdapter.ps1 leaves the cluster as it found it."""
+"""Test that ClusterAdapter.ps1 restores the cluster to its original state."""
 
 import json
 import subprocess

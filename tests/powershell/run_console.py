@@ -1,4 +1,4 @@
-"""What a person at a console is told to type does what the call of the trace does."""
+"""Test that the commands printed for a person to type have the effect of their trace events."""
 
 import pytest
 
@@ -33,7 +33,7 @@ KEY, OTHER = r"Software\Acme", r"Software\Other"
 
 
 def typed(name: str, *events: AnyEvent, wildcards: bool = True) -> Left:
-    """What is left once a person has typed what each event asks for, on the node N1."""
+    """Run the printed commands for each event on node N1, and return the result."""
     roots = tuple(map(RegistryCheckpoint, (KEY, OTHER)))
     cluster = Cluster(
         CLUSTER_FORMAT,

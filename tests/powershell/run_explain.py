@@ -1,4 +1,4 @@
-"""The commands that `explain` prints, run on the PowerShell mock."""
+"""Run the commands that `clusckpt explain` prints against the mock cluster."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Export-ClusterDesign.ps1 writes the design of a cluster, and changes nothing."""
+"""Test that Export-ClusterDesign.ps1 exports a cluster's design and changes nothing."""
 
 import json
 from importlib.resources import files
@@ -38,13 +38,13 @@ CLUSTER = Cluster(
 
 
 def export(cluster: Cluster, path: Path, *, wildcards: bool = True) -> Left:
-    """Run the script as somebody does who names a file."""
+    """Run the script with an output file."""
     script = SCRIPT.read_text(encoding="utf-8")
     return run(script, cluster, arguments={"Path": str(path)}, wildcards=wildcards)
 
 
 def without_ids(path: Path) -> dict[str, Any]:
-    """What the file says, but for the identifiers, which are new each time."""
+    """Return the exported data without the IDs, which differ on every run."""
 
     def kept(pairs: list[tuple[str, Any]]) -> dict[str, Any]:
         return {name: value for name, value in pairs if name != "Id"}

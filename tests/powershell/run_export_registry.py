@@ -1,4 +1,4 @@
-"""From `Export-ClusterDesign.ps1 -CompareRegistry` on the mock cluster to the HTML report."""
+"""Test `Export-ClusterDesign.ps1 -CompareRegistry` from the mock cluster to the HTML report."""
 
 import json
 

@@ -1,7 +1,7 @@
-"""The script of a repair loses no data, whatever it meets and wherever it is stopped.
+"""Test that the repair script loses no data, even if the cluster differs or it is interrupted.
 
-The cluster is that of `tests/data/repairs/production.yaml`. The script runs on NODE4, where both
-billing services are online and share a key; the second one gets a key of its own.
+The cluster is `tests/data/repairs/production.yaml`. The script runs on NODE4, where both billing
+services are online and share a key. The repair gives the second service its own key.
 """
 
 from collections.abc import Sequence
@@ -30,17 +30,17 @@ REGISTRY: Registry = {
 }
 COPY = {OWN: {"Account": "two"}, rf"{OWN}\Rates": {"Tax": 19}}
 YES = ("yes", "yes")
-"""Take them offline now? Is this done?"""
+"""The answers to two prompts: take the resources offline, and confirm the manual step."""
 
 
 def cluster() -> Cluster:
-    """The cluster as it was reviewed; the script runs on its first node."""
+    """Return the reviewed cluster. The script runs on its first node."""
     reviewed = read_design([PRODUCTION]).cluster
     return replace(reviewed, nodes=("NODE4", "NODE3", "NODE2", "NODE1"))
 
 
 def review_of(design: Cluster, means: Means) -> ReviewDocument:
-    """The review of a design that is read from a file."""
+    """Return the review of a design, read from a file."""
     with TemporaryDirectory() as folder:
         path = Path(folder, "design.json")
         path.write_bytes(msgspec.json.encode(design))
@@ -48,7 +48,7 @@ def review_of(design: Cluster, means: Means) -> ReviewDocument:
 
 
 def script_for(design: Cluster, means: Means = Means.NAMES) -> str:
-    """The script, with an administrator to run it: what asks for one is on Windows only."""
+    """Return the repair script, with its Windows-only administrator check and type replaced."""
     text = powershell(review_of(design, means), design)
     assert text.count("(Test-Administrator)") == 1
     return text.replace("(Test-Administrator)", "$true").replace(
@@ -63,7 +63,7 @@ def ran(
     wildcards: bool = True,
     means: Means = Means.NAMES,
 ) -> Left:
-    """Run some steps, in which `& $repair` is the script and `& $back` the way back."""
+    """Run some steps, in which `& $repair` is the repair script and `& $back` the undo script."""
     there = on or cluster()
     text = "\n".join(
         (
@@ -80,17 +80,17 @@ def ran(
 
 
 def service(left: Left) -> ResourceLeft:
-    """What became of the service that gets a key of its own."""
+    """Return the final state of the service that gets its own key."""
     return left.resources[SERVICE]
 
 
 def cmdlets(left: Left) -> list[str]:
-    """The cmdlets that changed something, in order."""
+    """Return the cmdlets that changed something, in order."""
     return [one.split(" ", 1)[0] for one in left.done]
 
 
 def assert_as_before(left: Left) -> None:
-    """Everything is online, and has the checkpoints that it had."""
+    """Assert that everything is online and has its original checkpoints."""
     assert {one.state for one in left.resources.values()} == {"Online"}
     assert service(left).checkpoints == [SHARED, CONTAINER]
     assert left.registry["NODE4"].items() >= REGISTRY["NODE4"].items()
@@ -171,7 +171,7 @@ BUSY = """$works = $global:StandInWork['Add-ClusterCheckpoint']
 $global:StandInWork['Add-ClusterCheckpoint'] = { throw 'the cluster is busy' }
 try { & $repair -Apply } catch { Write-Host "$_" }
 $global:StandInWork['Add-ClusterCheckpoint'] = $works"""
-"""The new checkpoint cannot be added, when the application uses the new key already."""
+"""A fault: adding the new checkpoint fails after the application has switched to the new key."""
 
 
 def test_stopped_half_way() -> None:

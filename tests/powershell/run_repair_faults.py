@@ -1,7 +1,7 @@
-"""The repair script survives a move of the group, or a failure, just before each of its steps.
+"""Test the repair script with a group move or a failure injected before each of its steps.
 
-Services A and B share a key, and B gets one of its own. The script begins on N1. N2 has stale data
-under both names, so a checkpoint that is added while the group is there stores the wrong data.
+Services A and B share a key, and B gets its own. The script starts on N1. N2 has stale data under
+both names, so a checkpoint that is added while the group is on N2 captures the wrong data.
 """
 
 import msgspec

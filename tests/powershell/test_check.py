@@ -1,4 +1,4 @@
-"""The check of PowerShell finds what a cmdlet would refuse, ask about or misunderstand."""
+"""Test that the static checker finds what a cmdlet would reject, prompt about or misinterpret."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""What stands in for Windows can be read as PowerShell, and says when it cannot run."""
+"""Test that the mock cluster is valid PowerShell, and that a missing `pwsh` is reported."""
 
 import shutil
 

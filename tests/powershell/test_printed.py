@@ -1,4 +1,4 @@
-"""All PowerShell that is shipped, printed or mentioned is what the cmdlets take."""
+"""Check all shipped, printed and documented PowerShell against the cmdlet reference."""
 
 import re
 from importlib.resources import files

@@ -1,11 +1,11 @@
-"""Which of the slips that could be made in the small cluster does the kit find?
+"""Mutation testing: run `clusckpt conform` on mutants ("slips") of the example cluster.
 
-    python -m tests.slips                     # 300 of them, with the default budget
-    python -m tests.slips --again missed      # once more those that it did not find
-    python -m tests.slips -- --budget 500     # options after -- are those of `clusckpt conform`
+    python -m tests.slips                     # 300 mutants, with the default budget
+    python -m tests.slips --again missed      # rerun only the undetected mutants
+    python -m tests.slips -- --budget 500     # pass options to `clusckpt conform`
 
-A slip that nothing could show is harmless if `harmless.toml` names it, with the reason. A campaign
-that was stopped goes on with `--again none`.
+`harmless.toml` lists the mutants that no test could detect, each with a reason. To resume an
+interrupted run, use `--again none`.
 """
 
 import argparse
@@ -28,7 +28,7 @@ from tests.slips.trial import Outcome, Trial, tried
 
 SMALL_CLUSTER: Final = Path(clusckpt.__file__).parent / "data" / "examples" / "small_cluster"
 NEVER_RUN: Final = ("bugs.py", "oddities.py", "planted.py", "planting.py")
-"""What is there to be planted, and is not unless somebody asks for it."""
+"""The files with planted bugs and variants. They do not run by default and are not mutated."""
 
 HARMLESS: Final = Path(__file__).with_name("harmless.toml")
 
@@ -36,25 +36,25 @@ Results = dict[Slip, Trial]
 
 
 def harmless_slips() -> dict[Slip, str]:
-    """The slips that nothing could show, each with the reason."""
+    """Return the undetectable mutants, each with its reason."""
     groups = tomllib.loads(HARMLESS.read_text(encoding="utf-8"))["harmless"]
     return {written(text): group["reason"] for group in groups for text in group["slips"]}
 
 
 def read(path: Path) -> Results:
-    """The results of an earlier campaign, one a line; none if there is no file."""
+    """Return the results in a JSON Lines file from an earlier run, if it exists."""
     lines = path.read_bytes().splitlines() if path.exists() else ()
     return dict(msgspec.json.decode(line, type=tuple[Slip, Trial]) for line in lines)
 
 
 FIRST_PROGRAMS: Final = 30
-"""A larger budget begins with the same programs, so what they show need not run on to its end."""
+"""The budget of a short first run. Larger budgets start with the same programs."""
 
 
 def found_soon_or_late(changed: dict[str, str], options: Sequence[str], *, harmless: bool) -> Trial:
-    """What the kit says of some files of the cluster that are other ones.
+    """Run a mutant with a small budget and, if it survives, with the default budget.
 
-    A harmless slip does not count, so it meets the first programs only, unless a budget is named.
+    A harmless mutant gets only the small budget. An explicit --budget replaces both runs.
     """
     if any(one.startswith("--budget") for one in options):
         return tried(SMALL_CLUSTER, changed, options)
@@ -67,7 +67,7 @@ def found_soon_or_late(changed: dict[str, str], options: Sequence[str], *, harml
 def campaign(
     slips: Mapping[Slip, Possible], harmless: Collection[Slip], options: Sequence[str], jobs: int
 ) -> Iterator[tuple[Slip, Trial]]:
-    """Try slips, some at a time; each comes with its result when it is done."""
+    """Run mutants in parallel, and yield each with its result as it finishes."""
     pool = ThreadPoolExecutor(jobs)
     try:
         futures = {
@@ -83,9 +83,9 @@ def campaign(
 
 
 def told(results: Results, harmless: Collection[Slip], usual: str) -> Iterator[str]:
-    """The slips that were missed, entries that are not needed, and the figures.
+    """Yield the report: missed mutants, stale entries in `harmless.toml`, and totals.
 
-    What a run said of a slip is left out if it is `usual`: what it says of the cluster without one.
+    A mutant's detail is omitted if it equals `usual`, the detail for the unmodified cluster.
     """
     survived = {slip for slip, one in results.items() if one.outcome is Outcome.SURVIVED}
     missed = survived - set(harmless)
@@ -107,7 +107,7 @@ def told(results: Results, harmless: Collection[Slip], usual: str) -> Iterator[s
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
-    """Try the slips that are drawn and print what came of them."""
+    """Sample mutants, run them and print the report."""
     chosen = _parsed(arguments)
     console = Console(highlight=False, markup=False, soft_wrap=True)
     unchanged = tried(SMALL_CLUSTER, {}, chosen.options)
@@ -134,7 +134,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
             file.write(msgspec.json.encode(result) + b"\n")
         trials = campaign(left, harmless, chosen.options, chosen.jobs)
         progress = Console(stderr=True)
-        for slip, one in track(trials, "slips", len(left), console=progress, transient=True):
+        for slip, one in track(trials, "mutants", len(left), console=progress, transient=True):
             results[slip] = one
             file.write(msgspec.json.encode((slip, one)) + b"\n")
             file.flush()
@@ -149,22 +149,22 @@ def _parsed(arguments: Sequence[str] | None) -> argparse.Namespace:
         description=__doc__,
         formatter_class=argparse.RawDescriptionHelpFormatter,
     )
-    parser.add_argument("--number", type=int, default=300, help="of the slips that are drawn")
-    parser.add_argument("--seed", type=int, default=0, help="of the draw")
-    parser.add_argument("--jobs", type=int, default=os.cpu_count() or 1, help="at a time")
+    parser.add_argument("--number", type=int, default=300, help="number of mutants to sample")
+    parser.add_argument("--seed", type=int, default=0, help="seed for sampling")
+    parser.add_argument("--jobs", type=int, default=os.cpu_count() or 1, help="parallel runs")
     parser.add_argument(
         "--results",
         type=Path,
         default=Path(".venv", "slips.jsonl"),
-        help="the file that they are written to",
+        help="file in which results are saved",
     )
     parser.add_argument(
         "--again",
         choices=("all", "missed", "none"),
         default="all",
-        help="which of those in that file are tried again",
+        help="which saved results to rerun",
     )
-    parser.add_argument("options", nargs="*", help="of `clusckpt conform`, after --")
+    parser.add_argument("options", nargs="*", help="options for `clusckpt conform`, after --")
     return parser.parse_args(arguments)
 
 

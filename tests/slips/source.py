@@ -1,7 +1,8 @@
-"""The slips that could be made in a folder of Python files, and a draw from them.
+"""Enumerate and sample the mutants ("slips") of a folder of Python files.
 
-A slip is one small change, of a kind that mutmut knows: another number, `and` for `or`, an
-argument that is left out. Type annotations and docstrings give none: nothing runs them.
+A mutant is one small change made by a mutmut operator, such as a different number, `and` in place
+of `or`, or an omitted argument. Type annotations and docstrings are not mutated, because they are
+never executed.
 """
 
 import difflib
@@ -25,9 +26,9 @@ _CONFIGURATION = Path(__file__).resolve().parent.parent.parent / "pyproject.toml
 
 @dataclass(frozen=True, slots=True)
 class Slip:
-    """What a slip is known by: its file, the function or class that it is in, what it changes.
+    """The identity of a mutant: its file, its enclosing function or class, and its diff.
 
-    The number of its line is not among that, so it stays the same when lines move.
+    The line number is not compared, so the identity is stable when lines move.
     """
 
     file: str
@@ -41,7 +42,7 @@ class Slip:
 
 
 def written(text: str) -> Slip:
-    r"""A slip as it is printed, without the number of its line.
+    r"""Parse a mutant from its printed form, without a line number.
 
     >>> written("names.py fold\n-    return 0\n+    return 1\n")
     Slip(file='names.py', place='fold', diff='-    return 0\n+    return 1', line=0)
@@ -53,9 +54,9 @@ def written(text: str) -> Slip:
 
 @dataclass(frozen=True, slots=True)
 class Possible:
-    """A slip that could be made: a part of a statement of a module, and what takes its place.
+    """A candidate mutation: a node in a module's statement, and its replacement.
 
-    `number` tells it from those of the same statement that read alike.
+    `number` distinguishes identical mutations within one statement.
     """
 
     file: str
@@ -67,18 +68,18 @@ class Possible:
 
     @property
     def place(self) -> str:
-        """The function or class that it is in; empty if it is in none."""
+        """The enclosing function or class, or "" at module level."""
         statement = self.module.body[self.at]
         return statement.name.value if isinstance(statement, cst.FunctionDef | cst.ClassDef) else ""
 
     def source(self) -> str:
-        """The whole file with the slip in it."""
+        """Return the text of the mutated file."""
         body: list[Any] = [*self.module.body]
         body[self.at] = body[self.at].deep_replace(self.part, self.changed)
         return self.module.with_changes(body=body).code
 
     def slip(self) -> Slip:
-        """What it is known by."""
+        """Return the identity of the mutant."""
         before, after = self.module.code.splitlines(), self.source().splitlines()
         _, _, first, *lines = difflib.unified_diff(before, after, n=0, lineterm="")
         changed = "\n".join(line for line in lines if not line.startswith("@@"))
@@ -86,7 +87,7 @@ class Possible:
 
 
 def possible_slips(folder: Path, without: Iterable[str] = ()) -> Iterator[Possible]:
-    """Every slip that could be made in the files of a folder, but for some files."""
+    """Yield every candidate mutation of the files in a folder, except those in `without`."""
     for path in sorted(folder.glob("*.py")):
         if path.name not in without:
             module = cst.parse_module(path.read_text(encoding="utf-8"))
@@ -107,7 +108,7 @@ def _in_statement(
 
 
 class _Finder(cst.CSTVisitor):
-    """Finds what can be changed in a statement; mutmut itself leaves docstrings alone."""
+    """Collects the candidate mutations in a statement. mutmut itself skips docstrings."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -123,12 +124,13 @@ class _Finder(cst.CSTVisitor):
 
 
 def drawn(folder: Path, slips: Iterable[Possible], number: int, seed: int) -> list[Possible]:
-    """So many of the slips in a folder by chance, of those that a type checker lets pass.
+    """Return a random sample of the mutants that pass the type checker.
 
-    Of the others hardly any gets as far as a wrong answer, and nobody who runs one makes them.
+    The others mostly crash before they give a wrong answer, and a developer who runs a type checker
+    would not make those mistakes.
 
-    Each slip has a lot of its own, so a change of one function leaves the draw from all others as
-    it was, and with it what is known about them.
+    Each mutant is ranked by its own hash, so editing one function does not change which mutants are
+    sampled from the others, and their recorded results stay valid.
     """
     left = sorted(slips, key=lambda one: _lot(one, seed))
     found: list[Possible] = []
@@ -144,12 +146,12 @@ def _lot(one: Possible, seed: int) -> bytes:
 
 
 def well_typed(folder: Path, slips: Sequence[Possible]) -> list[Possible]:
-    """The slips that mypy lets pass, as this project runs it.
+    """Return the mutants that pass mypy with this project's configuration.
 
-    It is run once: each slip is in a module of its own, beside those of the folder.
+    mypy runs once, on a copy of the folder with each mutant added as a separate module.
 
     Raises:
-        ValueError: if mypy gives up.
+        ValueError: if mypy fails to run.
     """
     modules = [f"{Path(one.file).stem}_{number}" for number, one in enumerate(slips)]
     with TemporaryDirectory() as directory:
@@ -165,7 +167,7 @@ def well_typed(folder: Path, slips: Sequence[Possible]) -> list[Possible]:
             check=False,
         )
     if told.returncode not in {0, 1}:
-        message = f"mypy gave up: {told.stdout}{told.stderr}"
+        message = f"mypy failed: {told.stdout}{told.stderr}"
         raise ValueError(message)
     refused = {Path(line.partition(":")[0]).stem for line in told.stdout.splitlines()}
     return [one for module, one in zip(modules, slips, strict=True) if module not in refused]

@@ -1,4 +1,4 @@
-"""What `clusckpt conform` says of an adapter with a slip in it."""
+"""Run `clusckpt conform` on one mutant of the example cluster, and classify the result."""
 
 import os
 import shutil
@@ -17,11 +17,11 @@ _CONFORM = (
     "from signal import *; signal(SIGTERM, default_int_handler);"
     "from clusckpt.cli import main; main()"
 )
-"""The command, which ends the adapter when it is ended itself."""
+"""The command line, with a SIGTERM handler so that terminating it also stops the adapter."""
 
 
 class Outcome(StrEnum):
-    """How a slip was found, if it was."""
+    """How a mutant was detected, or that it survived."""
 
     VIOLATION = "violation"
     FAULT = "fault"
@@ -30,7 +30,7 @@ class Outcome(StrEnum):
 
 @dataclass(frozen=True, slots=True)
 class Trial:
-    """What a run came to, and what it says about that: a rule, a fault, calls that it left out."""
+    """The outcome of a run, with a detail: the violated rules, the faults or the skipped calls."""
 
     outcome: Outcome
     about: str
@@ -39,13 +39,13 @@ class Trial:
 def tried(
     folder: Path, changed: dict[str, str], options: Sequence[str] = (), limit_s: float = 3600
 ) -> Trial:
-    """Run the kit on a copy of the small cluster.
+    """Run `clusckpt conform` on a modified copy of the example cluster.
 
     Args:
-        folder: the small cluster.
-        changed: the text of each file that is another one in the copy.
-        options: those of `clusckpt conform`.
-        limit_s: the seconds after which nothing more is expected; the kit itself limits answers.
+        folder: the source of the example cluster.
+        changed: the new text of each modified file.
+        options: options for `clusckpt conform`.
+        limit_s: the overall timeout in seconds. `conform` has its own timeout per call.
     """
     with TemporaryDirectory(prefix="slip-", ignore_cleanup_errors=True) as directory:
         copy = Path(shutil.copytree(folder, Path(directory, folder.name)))
@@ -74,7 +74,7 @@ def tried(
 
 
 def told_by(report: ConformanceReport) -> Trial:
-    """What a report comes to; where no call was answered, the adapter is of no use to anybody."""
+    """Classify a report. An adapter that answered no calls counts as a fault."""
     if report.verdict == "violates":
         broken = (one.rule for one in (*report.findings, *report.refutations))
         return Trial(Outcome.VIOLATION, ", ".join(dict.fromkeys(broken)))

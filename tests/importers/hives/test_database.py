@@ -1,4 +1,4 @@
-r"""What the key HKLM\Cluster says is read, and what it does not say clearly is reported."""
+r"""Test the extraction of facts from HKLM\Cluster, and the reports for unclear entries."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Hives are read exactly, whatever their version; what cannot be is refused, and says why."""
+"""Test that hives of every supported version are read, and damaged ones rejected with a reason."""
 
 import struct
 

@@ -1,4 +1,4 @@
-"""The reader of hives against hivex, a program by others, in both directions."""
+"""Compare the hive reader and the test writer with hivex, an independent implementation."""
 
 from pathlib import Path
 from tempfile import TemporaryDirectory

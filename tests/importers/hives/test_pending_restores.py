@@ -1,4 +1,4 @@
-r"""Saved checkpoints, live exports and a cluster database say what the next online overwrites."""
+"""Test the prediction of restores from stored copies, live exports and a cluster database."""
 
 from dataclasses import replace
 from pathlib import Path

@@ -1,4 +1,4 @@
-r"""Contents decide what a file is; where a hive lies says only whose checkpoint it is."""
+"""Test that registry files are recognized by content, and stored copies identified by path."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-r"""`.reg` files are read line by line; what is not clear is reported with its line."""
+"""Test the `.reg` parser, including the line numbers in its reports."""
 
 import pytest
 from hypothesis import given, settings

@@ -1,4 +1,4 @@
-"""The reader of `.reg` files against `net registry convert` of Samba, a program by others."""
+"""Compare the `.reg` parser with Samba's `net registry convert`."""
 
 import subprocess
 from pathlib import Path

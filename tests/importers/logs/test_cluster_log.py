@@ -1,4 +1,4 @@
-"""Cluster logs are read as they are published, cut, mixed and damaged."""
+"""Test the cluster log reader on published, truncated, mixed and damaged logs."""
 
 from datetime import UTC, datetime
 from io import BytesIO

@@ -1,4 +1,4 @@
-"""Exports of the event log are read by the numbers of events, in whatever language they are."""
+"""Test that XML and CSV event exports are read by event ID in any language."""
 
 from datetime import UTC, datetime
 from io import BytesIO

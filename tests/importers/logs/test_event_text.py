@@ -1,4 +1,4 @@
-"""An event is recognised by its message, whatever surrounds it."""
+"""Test that events are recognized by their message, regardless of the surrounding text."""
 
 import json
 import textwrap

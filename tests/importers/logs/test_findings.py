@@ -1,4 +1,4 @@
-"""Every telling sighting is explained in one finding, however often it was seen."""
+"""Test that each problem in a log produces one finding, however often it repeats."""
 
 from dataclasses import replace
 from datetime import UTC, datetime, timedelta

@@ -1,4 +1,4 @@
-"""Whatever a log holds, it is read or refused; nothing else is raised."""
+"""Test that the log readers either read or reject arbitrary input, and never crash."""
 
 from io import BytesIO
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""Lines of every generation of the cluster log are read as they are published."""
+"""Test the parsing of published cluster log lines from each Windows generation."""
 
 import pytest
 

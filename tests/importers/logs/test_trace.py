@@ -1,4 +1,4 @@
-"""What logs say is retold as a trace on which the oracle has a sensible verdict."""
+"""Test the conversion of logs to traces, and the oracle's verdicts on those traces."""
 
 from collections.abc import Iterable
 from dataclasses import replace

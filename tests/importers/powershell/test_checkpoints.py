@@ -1,4 +1,4 @@
-"""An object of Get-ClusterCheckpoint is read as one checkpoint, or the reason why not is given."""
+"""Test the conversion of Get-ClusterCheckpoint objects to checkpoints."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""CLIXML is read as an independent implementation writes it, and hostile XML is refused."""
+"""Test the CLIXML reader on an independent implementation's output and on malicious XML."""
 
 import pytest
 from hypothesis import given

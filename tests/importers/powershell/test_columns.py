@@ -1,4 +1,4 @@
-"""Columns start where the dashed line says, and lines that do not line up have no cells."""
+"""Test column detection from the dashed line, and the rejection of misaligned rows."""
 
 import pytest
 

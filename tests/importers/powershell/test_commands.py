@@ -1,4 +1,4 @@
-"""A command asks for everything of a kind only if every word of it is understood."""
+"""Test command parsing: output is complete only if every word of its command is understood."""
 
 from dataclasses import replace
 

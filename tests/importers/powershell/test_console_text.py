@@ -1,4 +1,4 @@
-"""What PowerShell prints is read completely or reported line by line, never guessed."""
+"""Test that console output is either read completely or reported line by line."""
 
 from dataclasses import replace
 from pathlib import Path

@@ -1,4 +1,4 @@
-"""What Export-Csv writes is read cell by cell, and what it loses is reported."""
+"""Test the Export-Csv reader, including its reports of values that CSV loses."""
 
 import pytest
 

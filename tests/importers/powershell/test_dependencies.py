@@ -1,4 +1,4 @@
-"""The names in an expression are found, and anything else is no expression."""
+"""Test the parsing of valid and malformed dependency expressions."""
 
 import pytest
 

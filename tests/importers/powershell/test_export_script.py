@@ -1,4 +1,4 @@
-"""The script that exports a design changes nothing and fits its reader."""
+"""Test that Export-ClusterDesign.ps1 is read-only and matches the JSON reader."""
 
 import json
 import re

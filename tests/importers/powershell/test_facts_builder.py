@@ -1,4 +1,4 @@
-"""Objects become facts one by one, and what contradicts the rest is reported."""
+"""Test the conversion of cmdlet objects to facts, and the reports of inconsistent objects."""
 
 from collections.abc import Iterable
 

@@ -1,4 +1,4 @@
-"""Whatever people save of a cluster, the same facts come out of it."""
+"""Test that every export format of the same cluster gives the same facts."""
 
 from collections.abc import Iterator
 from dataclasses import fields

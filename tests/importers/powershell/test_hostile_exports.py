@@ -1,4 +1,4 @@
-"""Whatever the bytes, every reader of exports gives facts or says that the input is unusable."""
+"""Test that the PowerShell readers either read or reject arbitrary input, and never crash."""
 
 from pathlib import Path
 

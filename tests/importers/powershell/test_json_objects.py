@@ -1,4 +1,4 @@
-"""What ConvertTo-Json writes is read from each shape that it has, and what it cut is reported."""
+"""Test the ConvertTo-Json reader on each output shape and on depth-limited values."""
 
 import json
 

@@ -1,4 +1,4 @@
-"""The properties of an object tell which cmdlet gave it, or it stays open."""
+"""Test how the kind of an object is inferred from its properties."""
 
 import pytest
 

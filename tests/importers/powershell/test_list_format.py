@@ -1,4 +1,4 @@
-"""An object of Format-List is read line by line until something else stands there."""
+"""Test the parsing of Format-List entries, and where an entry ends."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""Objects are found inside lists and wrappers, each once, and not inside other objects."""
+"""Test that objects in lists and wrappers are found once, and nested properties are not."""
 
 import pytest
 

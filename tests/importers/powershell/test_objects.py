@@ -1,4 +1,4 @@
-"""A property is taken as it is shown completely, or not at all."""
+"""Test that a property is used only if its value is shown completely."""
 
 import pytest
 

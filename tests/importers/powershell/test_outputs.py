@@ -1,4 +1,4 @@
-r"""A file says of which lists it tells everything, and claims no list that it does not show."""
+"""Test which lists in a file count as complete."""
 
 import json
 

@@ -1,4 +1,4 @@
-"""Whose owners a list has is said by the object in it or by the command, or it stays open."""
+"""Test how an owner list is attributed to a resource or a group."""
 
 import pytest
 

@@ -1,4 +1,4 @@
-"""The tables of cluster.exe are read although long names push their columns."""
+"""Test cluster.exe tables in which long names shift the later columns."""
 
 import pytest
 
