@@ -28,14 +28,14 @@ from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.readings import READINGS
 from tests.machines import RuleBroken, check_agreement, check_model
 
-_PORTION = 200
+_BATCH_SIZE = 200
 """The number of runs in one batch."""
 
 _KEYS = ("A", "A\\B", "A\\B\\C", "D")
 
 
 @dataclass(frozen=True)
-class Portion:
+class Batch:
     """A batch of runs for one process. With `agreement`, the transition system runs alongside."""
 
     reading: str
@@ -46,33 +46,33 @@ class Portion:
 
 
 @dataclass(frozen=True)
-class Report:
+class BatchResult:
     """The result of a batch: events checked, seconds taken, and the failure, if any."""
 
-    portion: Portion
+    batch: Batch
     events: int
     seconds: float
     found: str = ""
 
 
-def made(portion: Portion) -> Report:
+def run_batch(batch: Batch) -> BatchResult:
     """Execute a batch of runs."""
     began, events = time.perf_counter(), count()
-    check = _agreement if portion.agreement else _model
+    check = _agreement if batch.agreement else _model
     found = ""
     try:
-        check(portion, events)
+        check(batch, events)
     except RuleBroken as broken:
         run, violation = shortened(broken.begun, broken.run.program)
         found = str(RuleBroken(violation, broken.begun, run))
     except Exception as error:  # noqa: BLE001 - a crash of the model is also a failure
         notes = "\n".join(getattr(error, "__notes__", ()))
         found = f"{type(error).__name__}: {error}\n{notes}"
-    return Report(portion, next(events), time.perf_counter() - began, found)
+    return BatchResult(batch, next(events), time.perf_counter() - began, found)
 
 
-def _model(portion: Portion, events: Iterator[int]) -> None:
-    rules = rulebook(READINGS[portion.reading])
+def _model(batch: Batch, events: Iterator[int]) -> None:
+    rules = rulebook(READINGS[batch.reading])
 
     def counted(state: ClusterState, event: AnyEvent, rules: Rulebook) -> frozenset[Outcome]:
         next(events)
@@ -81,21 +81,21 @@ def _model(portion: Portion, events: Iterator[int]) -> None:
     def begin(state: ClusterState) -> Run:
         return started(rules, state, behaviour=counted)
 
-    check_model(begin, _settings(portion), portion.seed)
+    check_model(begin, _settings(batch), batch.seed)
 
 
-def _agreement(portion: Portion, _events: Iterator[int]) -> None:
-    reading = READINGS[portion.reading]
+def _agreement(batch: Batch, _events: Iterator[int]) -> None:
+    reading = READINGS[batch.reading]
     impossible = frozenset({(0, 2), (1, 0)})
     carrier = Carrier("campaign", 3, 3, _KEYS, 3, reading=reading, impossible=impossible)
-    check_agreement(carrier, _settings(portion), first=portion.seed)
+    check_agreement(carrier, _settings(batch), first=batch.seed)
 
 
-def _settings(portion: Portion) -> settings:
+def _settings(batch: Batch) -> settings:
     """Return settings that turn off Hypothesis's shrinking, because ours is much faster."""
     return settings(
-        max_examples=portion.runs,
-        stateful_step_count=portion.steps,
+        max_examples=batch.runs,
+        stateful_step_count=batch.steps,
         database=None,
         deadline=None,
         phases=(Phase.generate,),
@@ -103,28 +103,30 @@ def _settings(portion: Portion) -> settings:
     )
 
 
-def portions(
-    names: Sequence[str], runs: int, steps: int, agreement: int, seed: int
-) -> list[Portion]:
+def portions(names: Sequence[str], runs: int, steps: int, agreement: int, seed: int) -> list[Batch]:
     """Return the batches of a campaign, with the readings interleaved to find failures early."""
-    sizes = [min(_PORTION, runs - done) for done in range(0, runs, _PORTION)]
+    sizes = [min(_BATCH_SIZE, runs - done) for done in range(0, runs, _BATCH_SIZE)]
     numbers = count(seed)
-    together = [Portion(name, agreement, steps, next(numbers), agreement=True) for name in names]
-    alone = [Portion(name, size, steps, next(numbers)) for size in sizes for name in names]
+    together = [Batch(name, agreement, steps, next(numbers), agreement=True) for name in names]
+    alone = [Batch(name, size, steps, next(numbers)) for size in sizes for name in names]
     return [*(together if agreement else ()), *alone]
 
 
-def campaign(planned: Sequence[Portion], jobs: int, done: Callable[[Report], None]) -> list[Report]:
+def campaign(
+    planned: Sequence[Batch], jobs: int, done: Callable[[BatchResult], None]
+) -> list[BatchResult]:
     """Run the batches and return their reports. A reading is skipped after its first failure."""
-    reports: list[Report] = []
+    reports: list[BatchResult] = []
     if jobs == 1:
-        for portion in planned:
-            if not any(one.found and one.portion.reading == portion.reading for one in reports):
-                reports.append(made(portion))
+        for batch in planned:
+            if not any(batch.found and batch.batch.reading == batch.reading for batch in reports):
+                reports.append(run_batch(batch))
                 done(reports[-1])
         return reports
     with ProcessPoolExecutor(jobs) as pool:
-        futures: dict[Future[Report], Portion] = {pool.submit(made, one): one for one in planned}
+        futures: dict[Future[BatchResult], Batch] = {
+            pool.submit(run_batch, batch): batch for batch in planned
+        }
         for future in as_completed(futures):
             if not future.cancelled():
                 reports.append(future.result())
@@ -133,55 +135,55 @@ def campaign(planned: Sequence[Portion], jobs: int, done: Callable[[Report], Non
     return reports
 
 
-def _cancel(futures: dict[Future[Report], Portion], report: Report) -> None:
-    for future, portion in futures.items():
-        if report.found and portion.reading == report.portion.reading:
+def _cancel(futures: dict[Future[BatchResult], Batch], report: BatchResult) -> None:
+    for future, batch in futures.items():
+        if report.found and batch.reading == report.batch.reading:
             future.cancel()
 
 
-def table(names: Sequence[str], reports: Sequence[Report]) -> Table:
+def table(names: Sequence[str], reports: Sequence[BatchResult]) -> Table:
     """Return a table of the totals for each reading."""
     shown = Table("reading", "runs", "steps", "judged events", "seconds", "events/s", "violations")
     for name in names:
-        own = [one for one in reports if one.portion.reading == name]
-        alone = [one for one in own if not one.portion.agreement]
-        seconds = sum(one.seconds for one in alone)
-        events = sum(one.events for one in alone)
+        own = [report for report in reports if report.batch.reading == name]
+        alone = [report for report in own if not report.batch.agreement]
+        seconds = sum(report.seconds for report in alone)
+        events = sum(report.events for report in alone)
         shown.add_row(
             name,
-            str(sum(one.portion.runs for one in own)),
-            str(sum(one.portion.runs * one.portion.steps for one in own)),
+            str(sum(report.batch.runs for report in own)),
+            str(sum(report.batch.runs * report.batch.steps for report in own)),
             str(events),
-            f"{sum(one.seconds for one in own):.0f}",
+            f"{sum(report.seconds for report in own):.0f}",
             f"{events / seconds:.0f}" if seconds else "-",
-            str(sum(bool(one.found) for one in own)),
+            str(sum(bool(report.found) for report in own)),
         )
     return shown
 
 
 def main(arguments: Sequence[str] | None = None) -> int:
     """Run a campaign, printing failures as they occur and a summary table at the end."""
-    chosen = _parsed(arguments)
+    chosen = _parse_arguments(arguments)
     names = chosen.reading or list(READINGS)
     first = chosen.seed if chosen.seed is not None else random.SystemRandom().randrange(2**32)
     planned = portions(names, chosen.runs, chosen.steps, chosen.agreement, first)
     console = Console()
     console.print(f"seed {first}")
     with Progress(console=Console(stderr=True), disable=not sys.stderr.isatty()) as progress:
-        task = progress.add_task("runs", total=sum(one.runs for one in planned))
+        task = progress.add_task("runs", total=sum(batch.runs for batch in planned))
 
-        def done(report: Report) -> None:
-            progress.advance(task, report.portion.runs)
+        def done(report: BatchResult) -> None:
+            progress.advance(task, report.batch.runs)
             if report.found:
-                console.print(f"\n{report.portion.reading}:", style="bold")
+                console.print(f"\n{report.batch.reading}:", style="bold")
                 console.print(report.found, markup=False, highlight=False)
 
         reports = campaign(planned, chosen.jobs, done)
     console.print(table(names, reports))
-    return 1 if any(one.found for one in reports) else 0
+    return 1 if any(report.found for report in reports) else 0
 
 
-def _parsed(arguments: Sequence[str] | None) -> argparse.Namespace:
+def _parse_arguments(arguments: Sequence[str] | None) -> argparse.Namespace:
     parser = argparse.ArgumentParser("python -m tests.campaign", description=__doc__)
     parser.add_argument("--reading", nargs="+", choices=list(READINGS), metavar="NAME")
     parser.add_argument("--runs", type=int, default=10_000, help="number of runs per reading")

@@ -94,14 +94,22 @@ def run(command: Sequence[str], folder: Path) -> "subprocess.CompletedProcess[st
     )
 
 
-def failures(one: Installation, built: Path, folder: Path) -> Iterator[str]:
+def failures(installation: Installation, built: Path, folder: Path) -> Iterator[str]:
     """Install clusckpt in an empty folder, run the commands, and yield a message per failure."""
     scripts = folder / "environment" / SCRIPTS
-    run([one.python, "-m", "venv", "--without-pip", "environment"], folder)
-    pip = [one.python, "-m", "pip", "--python", str(scripts / "python"), "install", "--quiet"]
+    run([installation.python, "-m", "venv", "--without-pip", "environment"], folder)
+    pip = [
+        installation.python,
+        "-m",
+        "pip",
+        "--python",
+        str(scripts / "python"),
+        "install",
+        "--quiet",
+    ]
     bounds = ["--constraint", str(REPOSITORY / ".ci" / "lowest.lock")]
-    lowest = bounds if one.versions == "lowest" else []
-    installed = run([*pip, *lowest, one.requirement(built), "pytest"], folder)
+    lowest = bounds if installation.versions == "lowest" else []
+    installed = run([*pip, *lowest, installation.requirement(built), "pytest"], folder)
     if installed.returncode:
         yield f"pip: {installed.stderr.strip().splitlines()[-1]}"
         return
@@ -109,7 +117,7 @@ def failures(one: Installation, built: Path, folder: Path) -> Iterator[str]:
         shutil.copy(path, folder)
     for name, text in TESTS.items():
         (folder / name).write_text(text, encoding="utf-8")
-    for status, command in (*JOBS, *(JOBS_WITH_EXTRAS if one.extras else ())):
+    for status, command in (*JOBS, *(JOBS_WITH_EXTRAS if installation.extras else ())):
         program, *arguments = command.split()
         done = run([str(scripts / program), *arguments], folder)
         if done.returncode != status:
@@ -117,7 +125,7 @@ def failures(one: Installation, built: Path, folder: Path) -> Iterator[str]:
             yield f"{command}: status {done.returncode} ({' '.join(last)})"
 
 
-def there(python: str) -> bool:
+def is_python(python: str) -> bool:
     """Return whether a command runs Python. Some shims exist only to report that it is missing."""
     return bool(shutil.which(python)) and run([python, "-c", ""], REPOSITORY).returncode == 0
 
@@ -136,18 +144,19 @@ def main(arguments: Sequence[str] | None = None) -> int:
     parser.add_argument("--python", nargs="+", help="interpreters to use; default: all installed")
     parser.add_argument("--all", action="store_true", help="try every combination")
     chosen = parser.parse_args(arguments)
-    plan = planned(chosen.python or list(filter(there, PYTHONS)), every=chosen.all)
+    plan = planned(chosen.python or list(filter(is_python, PYTHONS)), every=chosen.all)
     table = Table("Python", "from", "versions", "extras", "jobs")
     failed = False
     with TemporaryDirectory() as built:
         build(Path(built))
-        for one in plan:
+        for installation in plan:
             with TemporaryDirectory() as folder:
-                found = list(failures(one, Path(built), Path(folder)))
+                found = list(failures(installation, Path(built), Path(folder)))
             failed |= bool(found)
-            told = "\n".join(found) or "all work"
-            table.add_row(*map(escape, (one.python, one.way, one.versions, one.extras, told)))
-            sys.stderr.write(f"{one.python} {one.way} {one.versions} {one.extras}: {told}\n")
+            result = "\n".join(found) or "all work"
+            row = installation.python, installation.way, installation.versions, installation.extras
+            table.add_row(*map(escape, (*row, result)))
+            sys.stderr.write(f"{' '.join(row)}: {result}\n")
     Console().print(table)
     return int(failed)
 

@@ -36,8 +36,8 @@ def main(arguments: Sequence[str] | None = None) -> int:
         command = [*COMMAND, str(fleet), "--output", str(results), "--jobs", str(chosen.jobs)]
         for run in ("all new", "nothing new"):
             seconds, processor, memory = measured(command)
-            told = run, str(chosen.clusters), str(chosen.jobs), f"{seconds:.1f} s"
-            table.add_row(*told, f"{processor:.1f} s", f"{memory} MiB")
+            cells = run, str(chosen.clusters), str(chosen.jobs), f"{seconds:.1f} s"
+            table.add_row(*cells, f"{processor:.1f} s", f"{memory} MiB")
     Console(highlight=False).print(table)
     return 0
 

@@ -51,7 +51,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     chosen = _parser().parse_args(arguments)
     console = Console(highlight=False, width=None if sys.stdout.isatty() else WIDTH)
     title = "CPU time ratios of `clusckpt check`: median (min to max)"
-    ratios = "conforming : plain replay", "violating : conforming"
+    ratios = "legal : plain replay", "last change lost : legal"
     table = Table("trace", "reading", "events", *ratios, title=title)
     sizes = chosen.events // 100, chosen.events // 10, chosen.events
     with TemporaryDirectory() as folder:
@@ -96,7 +96,7 @@ def _seconds(path: Path, reading: Reading, *, is_legal: bool) -> tuple[float, fl
     ours, status = timed(lambda: checked(path, reading))
     peer, conforms = timed(lambda: replayed(path, later=is_later(reading)))
     if (status, conforms) != (0 if is_legal else 1, is_legal):
-        message = f"{path}: status {status}, but the replay returned {conforms}"
+        message = f"{path}: status {status}, and the replay says {conforms}"
         raise RuntimeError(message)
     return ours, peer
 

@@ -33,7 +33,7 @@ SLOWEST = 5
 
 
 @dataclass(frozen=True)
-class Measured:
+class Timings:
     """The time taken by each of some obligations, and the number that were proved."""
 
     seconds: tuple[float, ...]
@@ -102,7 +102,7 @@ def sampled(reading: Reading, sorts: Sorts, number: int) -> list[Obligation]:
 
 def measured(
     obligations: Iterable[Obligation], milliseconds: int, *, grounded: bool = False
-) -> Measured:
+) -> Timings:
     """Solve each obligation with a fresh solver. The time includes grounding."""
     seconds, proved = [], 0
     for obligation in obligations:
@@ -115,7 +115,7 @@ def measured(
         solver.add(*(ground(term) if grounded else term for term in terms))
         proved += solver.check() == z3.unsat
         seconds.append(perf_counter() - began)
-    return Measured(tuple(seconds), proved)
+    return Timings(tuple(seconds), proved)
 
 
 def _parser() -> argparse.ArgumentParser:

@@ -37,7 +37,7 @@ CHECKPOINTS = 100
 """The number of checkpoints per resource."""
 
 NODES = tuple(f"NODE{number:02}" for number in range(64))
-MOST_PLAIN = 10_000
+MAX_PLAIN = 10_000
 """The largest number of checkpoints on which the naive version runs, since it is quadratic."""
 
 
@@ -64,7 +64,7 @@ def _keys(number: int, resources: int, chosen: random.Random) -> Iterator[str]:
 
 
 @dataclass(frozen=True, slots=True)
-class Reviewed:
+class ReviewCost:
     """The cost of one review: elapsed seconds, CPU seconds and peak memory in MiB."""
 
     seconds: float
@@ -72,7 +72,7 @@ class Reviewed:
     memory: int
 
 
-def reviewed(cluster: Cluster) -> Reviewed:
+def reviewed(cluster: Cluster) -> ReviewCost:
     """Run `clusckpt review` on a design in a subprocess."""
     with tempfile.TemporaryDirectory() as folder:
         path = Path(folder) / "cluster.json"
@@ -82,7 +82,7 @@ def reviewed(cluster: Cluster) -> Reviewed:
         before, began = getrusage(RUSAGE_CHILDREN), perf_counter()
         subprocess.run(command, check=True, stdout=subprocess.DEVNULL)  # noqa: S603 - our own
         seconds, after = perf_counter() - began, getrusage(RUSAGE_CHILDREN)
-    return Reviewed(seconds, after.ru_utime - before.ru_utime, after.ru_maxrss // 1024)
+    return ReviewCost(seconds, after.ru_utime - before.ru_utime, after.ru_maxrss // 1024)
 
 
 def plain(cluster: Cluster) -> set[str]:
@@ -125,12 +125,12 @@ def main(arguments: Sequence[str] | None = None) -> int:
         began = process_time()
         places_of_advice(cluster)
         advice = process_time() - began
-        if size <= MOST_PLAIN:
+        if size <= MAX_PLAIN:
             began = process_time()
             agree &= plain(cluster) == flagged
             compared = f"{process_time() - began:.2f} s"
-        told = f"{found.seconds:.1f} s", f"{found.processor:.1f} s", f"{found.memory} MiB"
-        table.add_row(f"{size:,}", *told, f"{analysis:.2f} s", f"{advice:.2f} s", compared)
+        cells = f"{found.seconds:.1f} s", f"{found.processor:.1f} s", f"{found.memory} MiB"
+        table.add_row(f"{size:,}", *cells, f"{analysis:.2f} s", f"{advice:.2f} s", compared)
     console = Console(highlight=False)
     console.print(table)
     console.print(f"results agree: {agree}; load average: {os.getloadavg()[0]}")

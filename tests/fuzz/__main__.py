@@ -13,7 +13,7 @@ with atheris.instrument_imports(include=["clusckpt"]):
     from clusckpt.importers.detection import EVERY_READER
     from clusckpt.importers.reader import Contents
     from tests.fuzz.outcome import survives
-    from tests.hives.hive_writer import mended
+    from tests.hives.hive_writer import with_valid_checksum
 
 USAGE = """Usage: bash .ci/fuzz READER [OPTION...]
 Fuzz an input reader until it fails or the time limit is reached.
@@ -34,7 +34,7 @@ def main(arguments: list[str]) -> int:
     reader = readers[arguments[0]]
 
     def try_once(raw: bytes) -> None:
-        if not survives(reader, Contents("input", mended(raw))):
+        if not survives(reader, Contents("input", with_valid_checksum(raw))):
             message = "a message that does not fit on one line"
             raise AssertionError(message)
 

@@ -12,7 +12,7 @@ from clusckpt.importers.hives.hive_file import HEADER_BYTES, SIGNATURE, checksum
 
 NOWHERE = 0xFFFFFFFF
 PIECE_BYTES = 16344
-MOST_LISTED = 500
+MAX_LISTED = 500
 """The maximum number of subkeys in one list. More than this need an index root."""
 
 SECURITY = struct.pack("<BxH4I", 1, 0x8000, 0, 0, 0, 0)
@@ -37,10 +37,10 @@ def hive_file(tree: RegistryKey, *, minor: int = 5, name: str = "ROOT") -> bytes
         body += struct.pack("<i", rest) + bytes(rest - 4)
     bins = struct.pack("<4sII20x", b"hbin", 0, len(body) + 32) + body
     layout = (b"regf", 1, 1, 0, 1, minor, 0, 1, root, len(bins), 1)
-    return mended(struct.pack("<4sIIQ7I", *layout).ljust(4096, b"\0") + bins)
+    return with_valid_checksum(struct.pack("<4sIIQ7I", *layout).ljust(4096, b"\0") + bins)
 
 
-def mended(raw: bytes) -> bytes:
+def with_valid_checksum(raw: bytes) -> bytes:
     """Return a hive with its header checksum corrected. Return other input unchanged."""
     if len(raw) < HEADER_BYTES or not raw.startswith(SIGNATURE):
         return raw
@@ -107,11 +107,11 @@ class _Cells:
 
     def add_subkeys(self, below: list[tuple[str, int]]) -> int:
         """Write a subkey list, or an index root with several lists."""
-        if len(below) <= MOST_LISTED:
+        if len(below) <= MAX_LISTED:
             signature = b"lf" if self.minor == 3 else b"lh"
             entries = b"".join(struct.pack("<I", at) + self.hint(name) for name, at in below)
             return self.add(struct.pack("<2sH", signature, len(below)) + entries)
-        parts = [below[at : at + MOST_LISTED] for at in range(0, len(below), MOST_LISTED)]
+        parts = [below[at : at + MAX_LISTED] for at in range(0, len(below), MAX_LISTED)]
         lists = [self.add(_plain_list(b"li", [at for _, at in part])) for part in parts]
         return self.add(_plain_list(b"ri", lists))
 

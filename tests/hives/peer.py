@@ -21,14 +21,14 @@ def written_by_hivex(tree: RegistryKey, folder: Path) -> bytes:
     """Return the hive that hivex produces by adding a tree to an empty hive."""
     empty, new = folder / "empty", folder / "new"
     empty.write_bytes(hive_file(EMPTY_KEY, minor=3))
-    _run("write", empty, new, told=json.dumps(_written(tree)))
+    _run("write", empty, new, stdin=json.dumps(_written(tree)))
     return new.read_bytes()
 
 
-def _run(verb: str, *files: Path, told: str = "") -> str:
+def _run(verb: str, *files: Path, stdin: str = "") -> str:
     command = [hivex_python(), str(PROGRAM), verb, *map(str, files)]
     return subprocess.run(  # noqa: S603 - our program
-        command, input=told, capture_output=True, text=True, check=True
+        command, input=stdin, capture_output=True, text=True, check=True
     ).stdout
 
 

@@ -3,7 +3,7 @@ r"""Run PowerShell against an in-memory mock cluster, and return the cluster's f
 The FailoverClusters cmdlets, `HKLM:`, `reg.exe`, remoting, services, `Read-Host` and
 `Start-Sleep` are mocked in `stand_in/`. Everything else is real PowerShell.
 
-    left = run(
+    result = run(
         Path("repair.ps1").read_text(),
         Cluster(CLUSTER_FORMAT, ("N1", "N2"), (Group("G", "N1"),), (Resource("R", "G"),)),
         {"N1": {r"Software\Acme": {"Mode": "new"}}},  # strings and integers
@@ -11,10 +11,10 @@ The FailoverClusters cmdlets, `HKLM:`, `reg.exe`, remoting, services, `Read-Host
         answers=("yes", "yes"),  # to Read-Host, and to confirmation prompts
         arguments={"Apply": True},
     )
-    assert left.status == 0, left.errors
-    assert left.resources["R"].state == "Online"
-    assert left.registry["N1"] == {r"Software\Acme": {"Mode": "new"}}
-    assert left.done == [...]  # the cmdlets that change something, in order
+    assert result.status == 0, left.errors
+    assert result.resources["R"].state == "Online"
+    assert result.registry["N1"] == {r"Software\Acme": {"Mode": "new"}}
+    assert result.done == [...]  # the cmdlets that change something, in order
 
 A resource goes offline after its dependents, and its checkpoints are captured. It comes online
 after its dependencies, and its checkpoints are restored. A script that would lose data therefore
@@ -63,7 +63,7 @@ Registry = Mapping[str, Mapping[str, Mapping[str, str | int]]]
 """Registry contents by node, key path relative to HKEY_LOCAL_MACHINE, and value name."""
 
 
-class GroupLeft(msgspec.Struct, frozen=True):
+class FinalGroup(msgspec.Struct, frozen=True):
     """The final state of a group."""
 
     state: str
@@ -71,7 +71,7 @@ class GroupLeft(msgspec.Struct, frozen=True):
     owners: list[str]
 
 
-class ResourceLeft(msgspec.Struct, frozen=True):
+class FinalResource(msgspec.Struct, frozen=True):
     r"""The final state of a resource. A key container is written as `Type\Provider\Key`."""
 
     state: str
@@ -81,18 +81,18 @@ class ResourceLeft(msgspec.Struct, frozen=True):
     checkpoints: list[str]
 
 
-class End(msgspec.Struct, frozen=True):
+class FinalState(msgspec.Struct, frozen=True):
     """The final state of the cluster, the cmdlets that changed it, and the prompts shown."""
 
     nodes: dict[str, str]
-    groups: dict[str, GroupLeft]
-    resources: dict[str, ResourceLeft]
+    groups: dict[str, FinalGroup]
+    resources: dict[str, FinalResource]
     registry: dict[str, dict[str, dict[str, Any]]]
     done: list[str]
     asked: list[str]
 
 
-class Left(End, frozen=True):
+class RunResult(FinalState, frozen=True):
     """The result of a run: the final state, plus the exit status and output."""
 
     status: int
@@ -140,7 +140,7 @@ def prepare(
     module.mkdir()
     # An empty module: `#Requires -Modules FailoverClusters` only checks that it exists.
     (module / "FailoverClusters.psm1").touch()
-    (folder / "cmdlets.ps1").write_text(stand_ins(), encoding="utf-8")
+    (folder / "cmdlets.ps1").write_text(mock_functions(), encoding="utf-8")
     # Replace a Windows-only type. The script is otherwise unchanged.
     script = script.replace("[Microsoft.Win32.RegistryKey]", "$StandInKey")
     (folder / "script.ps1").write_text(script, encoding="utf-8")
@@ -150,14 +150,14 @@ def prepare(
     return ["pwsh", *options, "-File", str(HERE / "run.ps1"), str(folder)]
 
 
-def final_state(folder: Path) -> End:
+def final_state(folder: Path) -> FinalState:
     """Read the final state after the command from `prepare` has run."""
-    return msgspec.json.decode((folder / "end.json").read_bytes(), type=End)
+    return msgspec.json.decode((folder / "end.json").read_bytes(), type=FinalState)
 
 
 def run(
     script: str, cluster: Cluster, registry: Registry | None = None, *, given: str = "", **options
-) -> Left:
+) -> RunResult:
     """Run a script with `given` on standard input. The options are those of `prepare`."""
     with TemporaryDirectory() as name:
         folder = Path(name)
@@ -172,7 +172,7 @@ def run(
         )
         assert (folder / "end.json").exists(), done.stderr
         left = final_state(folder)
-    return Left(
+    return RunResult(
         **msgspec.structs.asdict(left),
         status=done.returncode,
         output=done.stdout,
@@ -180,34 +180,34 @@ def run(
     )
 
 
-def _resource(one: Resource, cluster: Cluster) -> dict[str, Any]:
+def _resource(resource: Resource, cluster: Cluster) -> dict[str, Any]:
     checkpoints = [
         {"kind": "registry", "name": root.key, "type": "", "key": "", "view": root.view}
-        for root in one.registry_checkpoints
+        for root in resource.registry_checkpoints
     ]
-    for text in one.crypto_checkpoints:
+    for text in resource.crypto_checkpoints:
         kind, provider, key = text.split("\\", 2)
         checkpoints.append(
             {"kind": "crypto", "name": provider, "type": kind, "key": key, "view": "native"}
         )
     return {
-        "name": one.name,
-        "group": one.group,
-        "owners": cluster.nodes if one.possible_owners is None else one.possible_owners,
-        "needs": one.dependencies,
+        "name": resource.name,
+        "group": resource.group,
+        "owners": cluster.nodes if resource.possible_owners is None else resource.possible_owners,
+        "needs": resource.dependencies,
         "checkpoints": checkpoints,
     }
 
 
-def stood_in_for() -> list[str]:
+def mocked_cmdlets() -> list[str]:
     """Return the names of the cmdlets that the mock implements."""
     text = (HERE / "cluster.ps1").read_text(encoding="utf-8")
     return re.findall(r"^    '(\w+-\w+)' = \{", text, re.MULTILINE)
 
 
-def stand_ins() -> str:
+def mock_functions() -> str:
     """Return PowerShell that defines each mock function with its published parameters."""
-    return "\n".join(_function(name, cmdlets()[name]) for name in stood_in_for())
+    return "\n".join(_function(name, cmdlets()[name]) for name in mocked_cmdlets())
 
 
 def _function(name: str, cmdlet: Cmdlet) -> str:

@@ -36,7 +36,7 @@ from clusckpt_spec.formats.events import (
 )
 from clusckpt_spec.formats.values import RawValue
 from tests.drive import ADD, ADD_CRYPTO, DELETE, DELETE_CRYPTO, GET
-from tests.powershell.harness import Left, Registry, run
+from tests.powershell.harness import Registry, RunResult, run
 
 ADAPTER = files("clusckpt").joinpath("data", "adapters", "windows", "ClusterAdapter.ps1")
 KEY, SUB, FOREIGN = r"Software\Acme", r"Software\Acme\Sub", r"Software\Else"
@@ -81,7 +81,7 @@ def talk(
     here: Cluster = HERE,
     nodes: str = "",
     wildcards: bool = True,
-) -> tuple[Left, list[Any]]:
+) -> tuple[RunResult, list[Any]]:
     """Reset, send the requests and shut down. Return the final state and each result or error."""
     methods: dict[type, str] = {ObserveParams: "observe", ResetParams: "reset"}
     requests: list[tuple[str, Any]] = [

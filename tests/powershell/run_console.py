@@ -27,12 +27,12 @@ from clusckpt_spec.formats.events import (
     RegSetValueEx,
 )
 from tests.drive import ADD, ADD_CRYPTO, DELETE, DELETE_CRYPTO, GET
-from tests.powershell.harness import Left, run
+from tests.powershell.harness import RunResult, run
 
 KEY, OTHER = r"Software\Acme", r"Software\Other"
 
 
-def typed(name: str, *events: AnyEvent, wildcards: bool = True) -> Left:
+def typed(name: str, *events: AnyEvent, wildcards: bool = True) -> RunResult:
     """Run the printed commands for each event on node N1, and return the result."""
     roots = tuple(map(RegistryCheckpoint, (KEY, OTHER)))
     cluster = Cluster(

@@ -23,8 +23,8 @@ def test_offline_edit(design, key, service, physical):
     ]
     script = "\n".join(lines).replace("$HOME\\", "$PSScriptRoot/")
     registry = {node: {physical: {"Port": "1"}} for node in ("N1", "N2")}
-    left = run(script, read_design([design]).cluster, registry)
+    result = run(script, read_design([design]).cluster, registry)
 
-    assert (left.status, left.errors) == (0, "")
-    assert left.registry["N2"][physical] == {"Port": "2"}
-    assert {resource.state for resource in left.resources.values()} == {"Online"}
+    assert (result.status, result.errors) == (0, "")
+    assert result.registry["N2"][physical] == {"Port": "2"}
+    assert {resource.state for resource in result.resources.values()} == {"Online"}

@@ -15,7 +15,7 @@ from clusckpt_spec.formats.cluster import (
     RegistryCheckpoint,
     Resource,
 )
-from tests.powershell.harness import Left, run
+from tests.powershell.harness import RunResult, run
 
 SCRIPT = files("clusckpt").joinpath("data", "powershell", "Export-ClusterDesign.ps1")
 KEY = r"Software\Acme"
@@ -37,7 +37,7 @@ CLUSTER = Cluster(
 )
 
 
-def export(cluster: Cluster, path: Path, *, wildcards: bool = True) -> Left:
+def export(cluster: Cluster, path: Path, *, wildcards: bool = True) -> RunResult:
     """Run the script with an output file."""
     script = SCRIPT.read_text(encoding="utf-8")
     return run(script, cluster, arguments={"Path": str(path)}, wildcards=wildcards)
@@ -57,11 +57,11 @@ def without_ids(path: Path) -> dict[str, Any]:
 def test_design(tmp_path: Path, *, wildcards: bool) -> None:
     """All that a review asks for is in the file, lists of one are lists, and nothing is changed."""
     path = tmp_path / "design [1].json"
-    left = export(CLUSTER, path, wildcards=wildcards)
+    result = export(CLUSTER, path, wildcards=wildcards)
 
-    assert left.errors == ""
-    assert left.output == f"Wrote {path}: 2 nodes, 2 groups and 2 resources\n"
-    assert (left.status, left.done, left.asked) == (0, [], [])
+    assert result.errors == ""
+    assert result.output == f"Wrote {path}: 2 nodes, 2 groups and 2 resources\n"
+    assert (result.status, result.done, result.asked) == (0, [], [])
     assert without_ids(path) == {
         "Nodes": [
             {"Cluster": "C", "Name": "N1", "State": "Up"},
@@ -111,9 +111,9 @@ def test_a_review_reads_it(tmp_path: Path) -> None:
 def test_a_cluster_without_anything(tmp_path: Path) -> None:
     """What there is none of is an empty list."""
     path = tmp_path / "design.json"
-    left = export(Cluster(CLUSTER_FORMAT, ("N1",), (), ()), path)
+    result = export(Cluster(CLUSTER_FORMAT, ("N1",), (), ()), path)
 
-    assert left.errors == ""
+    assert result.errors == ""
     assert without_ids(path) == {
         "Nodes": [{"Cluster": "C", "Name": "N1", "State": "Up"}],
         "Groups": [],
@@ -128,8 +128,8 @@ def test_a_file_that_is_there_stays(tmp_path: Path) -> None:
     """The script refuses to write over a file."""
     path = tmp_path / "design.json"
     path.write_text("mine")
-    left = export(CLUSTER, path)
+    result = export(CLUSTER, path)
 
-    assert left.status == 1
-    assert left.errors == f"{path} already exists; choose a new file name\n"
+    assert result.status == 1
+    assert result.errors == f"{path} already exists; choose a new file name\n"
     assert path.read_text() == "mine"

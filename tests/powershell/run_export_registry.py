@@ -43,8 +43,8 @@ def collect(path, design=DESIGN, setup=SETUP, **arguments):
         "Set-StrictMode", f"{SUBKEY_NAMES}{setup}\nSet-StrictMode"
     )
     arguments = {"Path": str(path), "CompareRegistry": True} | arguments
-    left = run(script, design, REGISTRY, arguments=arguments)
-    assert (left.status, left.errors, left.done) == (0, "", [])
+    result = run(script, design, REGISTRY, arguments=arguments)
+    assert (result.status, result.errors, result.done) == (0, "", [])
     return json.loads(path.read_bytes())
 
 

@@ -17,7 +17,7 @@ from clusckpt.design.review import Terms, document_of, read_design, review_desig
 from clusckpt.design.review.formats.powershell import powershell
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint
 from clusckpt_spec.formats.review import ReviewDocument
-from tests.powershell.harness import Left, Registry, ResourceLeft, run
+from tests.powershell.harness import FinalResource, Registry, RunResult, run
 
 PRODUCTION = Path(__file__).parents[1] / "data" / "repairs" / "production.yaml"
 GROUP, SERVICE, FIRST = "Billing [2]", "Billing service [2]", "Billing service [1]"
@@ -62,7 +62,7 @@ def ran(
     answers: Sequence[str] = YES,
     wildcards: bool = True,
     means: Means = Means.NAMES,
-) -> Left:
+) -> RunResult:
     """Run some steps, in which `& $repair` is the repair script and `& $back` the undo script."""
     there = on or cluster()
     text = "\n".join(
@@ -79,35 +79,35 @@ def ran(
     return run(text, there, REGISTRY, online=online, answers=answers, wildcards=wildcards)
 
 
-def service(left: Left) -> ResourceLeft:
+def service(result: RunResult) -> FinalResource:
     """Return the final state of the service that gets its own key."""
-    return left.resources[SERVICE]
+    return result.resources[SERVICE]
 
 
-def cmdlets(left: Left) -> list[str]:
+def cmdlets(result: RunResult) -> list[str]:
     """Return the cmdlets that changed something, in order."""
-    return [one.split(" ", 1)[0] for one in left.done]
+    return [one.split(" ", 1)[0] for one in result.done]
 
 
-def assert_as_before(left: Left) -> None:
+def assert_as_before(result: RunResult) -> None:
     """Assert that everything is online and has its original checkpoints."""
-    assert {one.state for one in left.resources.values()} == {"Online"}
-    assert service(left).checkpoints == [SHARED, CONTAINER]
-    assert left.registry["NODE4"].items() >= REGISTRY["NODE4"].items()
+    assert {one.state for one in result.resources.values()} == {"Online"}
+    assert service(result).checkpoints == [SHARED, CONTAINER]
+    assert result.registry["NODE4"].items() >= REGISTRY["NODE4"].items()
 
 
 @pytest.mark.parametrize("wildcards", [True, False])
 def test_repair(*, wildcards: bool) -> None:
     """The service has its data under the new name, and the other one goes on as it was."""
-    left = ran("& $repair -Apply", wildcards=wildcards)
+    result = ran("& $repair -Apply", wildcards=wildcards)
 
-    assert (left.status, left.errors) == (0, "")
-    assert left.asked == ["    Take them offline now? (yes/no)", "    Is this done? (yes/no)"]
-    assert {one.state for one in left.resources.values()} == {"Online"}
-    assert service(left).checkpoints == [CONTAINER, OWN]
-    assert left.resources[FIRST].checkpoints == [SHARED]
-    assert left.registry["NODE4"] == {**REGISTRY["NODE4"], **COPY}
-    assert list(dict.fromkeys(cmdlets(left))) == [
+    assert (result.status, result.errors) == (0, "")
+    assert result.asked == ["    Take them offline now? (yes/no)", "    Is this done? (yes/no)"]
+    assert {one.state for one in result.resources.values()} == {"Online"}
+    assert service(result).checkpoints == [CONTAINER, OWN]
+    assert result.resources[FIRST].checkpoints == [SHARED]
+    assert result.registry["NODE4"] == {**REGISTRY["NODE4"], **COPY}
+    assert list(dict.fromkeys(cmdlets(result))) == [
         "Stop-ClusterResource",
         "Add-ClusterCheckpoint",
         "Remove-ClusterCheckpoint",
@@ -118,22 +118,22 @@ def test_repair(*, wildcards: bool) -> None:
 def test_data_follow_the_group() -> None:
     """After a move the new key is on the other node, and the shared one there is untouched."""
     move = f"Get-ClusterGroup | Where-Object Name -eq '{GROUP}' | Move-ClusterGroup -Node NODE3"
-    left = ran("& $repair -Apply", move)
+    result = ran("& $repair -Apply", move)
 
-    assert left.registry["NODE3"] == {**REGISTRY["NODE3"], **COPY}
+    assert result.registry["NODE3"] == {**REGISTRY["NODE3"], **COPY}
 
 
 def test_without_apply() -> None:
     """As it is, the script tells its steps and what needs the service, and changes nothing."""
-    left = ran("& $repair", answers=())
+    result = ran("& $repair", answers=())
 
-    assert (left.status, left.errors, left.done, left.asked) == (0, "", [], [])
-    assert left.registry["NODE4"] == REGISTRY["NODE4"]
+    assert (result.status, result.errors, result.done, result.asked) == (0, "", [], [])
+    assert result.registry["NODE4"] == REGISTRY["NODE4"]
     assert (
-        f"take offline: {SERVICE}; dependents: Billing queue reader, Billing web\n" in left.output
+        f"take offline: {SERVICE}; dependents: Billing queue reader, Billing web\n" in result.output
     )
-    assert "The cluster differs from the reviewed design" not in left.output
-    assert f"WARNING: {FIRST} is also online on this node" in left.output
+    assert "The cluster differs from the reviewed design" not in result.output
+    assert f"WARNING: {FIRST} is also online on this node" in result.output
 
 
 def test_not_as_reviewed() -> None:
@@ -145,23 +145,23 @@ def test_not_as_reviewed() -> None:
         else one
         for one in before.resources
     )
-    left = ran("& $repair -Apply", on=replace(before, resources=more), answers=())
+    result = ran("& $repair -Apply", on=replace(before, resources=more), answers=())
 
-    assert left.status == 1
-    assert left.errors == "nothing was changed: export and review the cluster again\n"
-    assert f"the list of checkpoints of {SERVICE} now has S\\New\n" in left.output
-    assert (left.done, left.registry["NODE4"]) == ([], REGISTRY["NODE4"])
+    assert result.status == 1
+    assert result.errors == "nothing was changed: export and review the cluster again\n"
+    assert f"the list of checkpoints of {SERVICE} now has S\\New\n" in result.output
+    assert (result.done, result.registry["NODE4"]) == ([], REGISTRY["NODE4"])
 
 
 def test_not_this_time() -> None:
     """If the application cannot be changed, all runs as before; the next time goes through."""
     refused = 'try { & $repair -Apply } catch { Write-Host "refused: $_" }'
-    left = ran(refused, answers=("yes", "no"))
+    result = ran(refused, answers=("yes", "no"))
     again = ran(refused, "& $repair -Apply", answers=("yes", "no", *YES))
 
-    assert_as_before(left)
+    assert_as_before(result)
     assert (
-        "refused: stopped: the answer was not yes. All earlier steps are complete." in left.output
+        "refused: stopped: the answer was not yes. All earlier steps are complete." in result.output
     )
     assert again.status == 0
     assert service(again).checkpoints == [CONTAINER, OWN]
@@ -176,56 +176,56 @@ $global:StandInWork['Add-ClusterCheckpoint'] = $works"""
 
 def test_stopped_half_way() -> None:
     """Run again, the script goes on with the checkpoint, and asks nothing a second time."""
-    stopped, left = ran(BUSY), ran(BUSY, "& $repair -Apply")
+    stopped, result = ran(BUSY), ran(BUSY, "& $repair -Apply")
 
     assert "stopped: the cluster is busy. All earlier steps are complete." in stopped.output
     assert service(stopped).state == "Offline"
-    assert service(left).checkpoints == [CONTAINER, OWN]
-    assert {one.state for one in left.resources.values()} == {"Online"}
-    assert len(left.asked) == 2
+    assert service(result).checkpoints == [CONTAINER, OWN]
+    assert {one.state for one in result.resources.values()} == {"Online"}
+    assert len(result.asked) == 2
 
 
 def test_way_back_from_half_way() -> None:
     """From there the way back leads to where it began as well."""
     late = "Does this node have the latest version of its keys?"
-    left = ran(BUSY, "& $back -Apply", answers=(*YES, "yes", *YES, "yes"))
+    result = ran(BUSY, "& $back -Apply", answers=(*YES, "yes", *YES, "yes"))
 
-    assert left.status == 0
-    assert left.asked[2] == f"    {SERVICE} is not online. {late} (yes/no)"
-    assert sorted(service(left).checkpoints) == sorted((SHARED, CONTAINER))
-    assert {one.state for one in left.resources.values()} == {"Online"}
+    assert result.status == 0
+    assert result.asked[2] == f"    {SERVICE} is not online. {late} (yes/no)"
+    assert sorted(service(result).checkpoints) == sorted((SHARED, CONTAINER))
+    assert {one.state for one in result.resources.values()} == {"Online"}
 
 
 def test_way_back() -> None:
     """What the service wrote since is under the old name again, and its checkpoint is of that."""
     write = f'reg.exe add "HKLM\\{OWN.replace("$", "`$")}" /v Account /d three /f'
-    left = ran("& $repair -Apply", write, "& $back -Apply", answers=(*YES, *YES, "yes"))
+    result = ran("& $repair -Apply", write, "& $back -Apply", answers=(*YES, *YES, "yes"))
     loses = f"{FIRST} is online on this node and will lose its data in {SHARED}. Continue?"
 
-    assert left.status == 0
-    assert left.asked[3] == f"    {loses} (yes/no)"
-    assert sorted(service(left).checkpoints) == sorted((SHARED, CONTAINER))
-    assert left.registry["NODE4"][SHARED] == {"Account": "three"}
-    assert {one.state for one in left.resources.values()} == {"Online"}
+    assert result.status == 0
+    assert result.asked[3] == f"    {loses} (yes/no)"
+    assert sorted(service(result).checkpoints) == sorted((SHARED, CONTAINER))
+    assert result.registry["NODE4"][SHARED] == {"Account": "three"}
+    assert {one.state for one in result.resources.values()} == {"Online"}
 
 
 def test_way_back_over_the_data_of_another() -> None:
     """Whoever does not want that says no, and everything stays as it was repaired."""
-    left = ran("& $repair -Apply", "& $back -Apply", answers=(*YES, "yes", "no"))
+    result = ran("& $repair -Apply", "& $back -Apply", answers=(*YES, "yes", "no"))
 
-    assert left.status != 0
-    assert sorted(service(left).checkpoints) == sorted((OWN, CONTAINER))
-    assert left.registry["NODE4"][SHARED] == {"Account": "two"}
-    assert {one.state for one in left.resources.values()} == {"Online"}
+    assert result.status != 0
+    assert sorted(service(result).checkpoints) == sorted((OWN, CONTAINER))
+    assert result.registry["NODE4"][SHARED] == {"Account": "two"}
+    assert {one.state for one in result.resources.values()} == {"Online"}
 
 
 def test_owners() -> None:
     """Possible owners become fewer without anything going offline, and come back."""
     there = replace(cluster(), nodes=("NODE1", "NODE2", "NODE3", "NODE4"))
-    left = ran("& $repair -Apply", on=there, answers=())
+    result = ran("& $repair -Apply", on=there, answers=())
     again = ran("& $repair -Apply", "& $back -Apply", on=there, answers=())
 
-    assert (left.status, cmdlets(left)) == (0, ["Set-ClusterOwnerNode"])
-    assert len(left.resources["SQL Server (ERP)"].owners) == 2
-    assert left.groups["SQL Server (ERP)"].owner in left.resources["SQL Server (ERP)"].owners
+    assert (result.status, cmdlets(result)) == (0, ["Set-ClusterOwnerNode"])
+    assert len(result.resources["SQL Server (ERP)"].owners) == 2
+    assert result.groups["SQL Server (ERP)"].owner in result.resources["SQL Server (ERP)"].owners
     assert again.resources["SQL Server (ERP)"].owners == list(there.nodes)

@@ -16,7 +16,7 @@ from clusckpt_spec.formats.cluster import (
     RegistryCheckpoint,
     Resource,
 )
-from tests.powershell.harness import HERE, Left, run
+from tests.powershell.harness import HERE, RunResult, run
 from tests.powershell.run_repair import review_of, script_for
 
 SHARED, OWN = r"Software\X", r"Software\X (B)"
@@ -48,9 +48,9 @@ class Scenario(msgspec.Struct):
     """The run with the fault, the reruns by node, and the run after the group is moved back."""
 
     step: str
-    first: Left
-    reruns: dict[str, Left]
-    last: Left
+    first: RunResult
+    reruns: dict[str, RunResult]
+    last: RunResult
 
     def runs(self):
         """Every run, in order."""
@@ -67,30 +67,30 @@ def scenarios(fault, others, *, cluster=CLUSTER, means=Means.NAMES, undo=False, 
         "Undo": undo,
     }
     driver = (HERE / "faults.ps1").read_text(encoding="utf-8")
-    left = run(driver, cluster, REGISTRY, online=ONLINE, arguments=arguments)
-    assert left.status == 0, left.errors
-    return msgspec.json.decode(left.output, type=list[Scenario])
+    result = run(driver, cluster, REGISTRY, online=ONLINE, arguments=arguments)
+    assert result.status == 0, result.errors
+    return msgspec.json.decode(result.output, type=list[Scenario])
 
 
-def is_finished(left, key):
+def is_finished(result, key):
     """Whether all is online, and B checkpoints only `key` and has its own data there."""
     return (
-        {resource.state for resource in left.resources.values()} == {"Online"}
-        and left.resources["B"].checkpoints == [key]
-        and left.registry[left.groups["GB"].owner].get(key) == GOOD
+        {resource.state for resource in result.resources.values()} == {"Online"}
+        and result.resources["B"].checkpoints == [key]
+        and result.registry[result.groups["GB"].owner].get(key) == GOOD
     )
 
 
-def assert_no_data_lost(left):
+def assert_no_data_lost(result):
     """B runs only with its own data under each key that it checkpoints, and A is undisturbed."""
-    service = left.resources["B"]
+    service = result.resources["B"]
     assert service.checkpoints
     if service.state == "Online":
-        registry = left.registry[left.groups["GB"].owner]
+        registry = result.registry[result.groups["GB"].owner]
         assert [registry.get(key) for key in service.checkpoints] == [GOOD] * len(
             service.checkpoints
         )
-    assert (left.resources["A"].state, left.registry["N4"]) == ("Online", REGISTRY["N4"])
+    assert (result.resources["A"].state, result.registry["N4"]) == ("Online", REGISTRY["N4"])
 
 
 @pytest.mark.parametrize(("fault", "others"), [("move", ["N2"]), ("fail", ["N2", "N3"])])
@@ -110,10 +110,10 @@ def test_repair(fault, others):
         "Start-ClusterResource",
     ]
     for scenario in found:
-        for left in scenario.runs():
-            assert_no_data_lost(left)
-            assert (left.status == 0) == is_finished(left, OWN), (scenario.step, left.output)
-            assert "nothing to do" not in left.output
+        for result in scenario.runs():
+            assert_no_data_lost(result)
+            assert (result.status == 0) == is_finished(result, OWN), (scenario.step, result.output)
+            assert "nothing to do" not in result.output
         assert scenario.last.status == 0, (scenario.step, scenario.last.output)
 
 
@@ -124,9 +124,12 @@ def test_undo(fault):
 
     assert {"reg copy", "Add-ClusterCheckpoint"} < {scenario.step for scenario in found}
     for scenario in found:
-        for left in scenario.runs():
-            assert_no_data_lost(left)
-            assert (left.status == 0) == is_finished(left, SHARED), (scenario.step, left.output)
+        for result in scenario.runs():
+            assert_no_data_lost(result)
+            assert (result.status == 0) == is_finished(result, SHARED), (
+                scenario.step,
+                result.output,
+            )
         assert scenario.last.status == 0, (scenario.step, scenario.last.output)
 
 
@@ -141,10 +144,10 @@ def test_owners(fault):
 
     assert {"Read-Host", "Move-ClusterGroup", "Set-ClusterOwnerNode"} == {s.step for s in found}
     for scenario in found:
-        for left in scenario.runs():
-            finished = left.resources[moving.resource].owners == list(moving.after)
-            finished &= left.groups[moving.group].owner in moving.after
-            assert left.status != 0 or finished, (scenario.step, left.output)
+        for result in scenario.runs():
+            finished = result.resources[moving.resource].owners == list(moving.after)
+            finished &= result.groups[moving.group].owner in moving.after
+            assert result.status != 0 or finished, (scenario.step, result.output)
         assert scenario.last.status == 0, (scenario.step, scenario.last.output)
 
 
@@ -166,12 +169,12 @@ def interrupted(question, action, *more, answers=("yes", "yes"), cluster=CLUSTER
 
 def test_the_other_resource_arrives():
     """A fails over to this node and restores its data: they are neither copied nor stored for B."""
-    left = interrupted("Take them offline now?", "Move-ClusterGroup -Name GA -Node N1")
+    result = interrupted("Take them offline now?", "Move-ClusterGroup -Name GA -Node N1")
 
-    assert left.status == 1
-    assert f"A has come online on this node and overwritten {SHARED}" in left.errors
-    assert [done.split()[0] for done in left.done] == ["Move-ClusterGroup"]
-    assert OWN not in left.registry["N1"]
+    assert result.status == 1
+    assert f"A has come online on this node and overwritten {SHARED}" in result.errors
+    assert [done.split()[0] for done in result.done] == ["Move-ClusterGroup"]
+    assert OWN not in result.registry["N1"]
 
 
 def test_started_meanwhile():
@@ -180,22 +183,26 @@ def test_started_meanwhile():
         "Move-ClusterGroup -Name GB -Node N3; Start-ClusterGroup -Name GB; "
         "Move-ClusterGroup -Name GB -Node N1"
     )
-    left = interrupted("Is this done?", there_and_back, answers=("yes", "yes", "no"))
+    result = interrupted("Is this done?", there_and_back, answers=("yes", "yes", "no"))
 
-    assert left.status == 1
-    assert "B was started during the repair" in left.asked[-1]
-    assert left.resources["B"].checkpoints == [SHARED]
+    assert result.status == 1
+    assert "B was started during the repair" in result.asked[-1]
+    assert result.resources["B"].checkpoints == [SHARED]
 
 
 def test_undo_brings_deleted_values_back():
     """The old key keeps a value that was deleted from the new one, and the script says so first."""
     undo = "& (Join-Path $PSScriptRoot 'way-back.ps1') -Apply"
     delete = f"reg.exe delete 'HKLM\\{OWN}' /v Account /f"
-    left = interrupted("Take them offline now?", "", delete, undo, answers=["yes"] * 4)
+    result = interrupted("Take them offline now?", "", delete, undo, answers=["yes"] * 4)
 
-    assert (left.status, left.registry["N1"][OWN], left.registry["N1"][SHARED]) == (0, {}, GOOD)
-    warning = left.output.index("values and subkeys deleted since the repair come back")
-    assert warning < left.output.rindex("take offline")
+    assert (result.status, result.registry["N1"][OWN], result.registry["N1"][SHARED]) == (
+        0,
+        {},
+        GOOD,
+    )
+    warning = result.output.index("values and subkeys deleted since the repair come back")
+    assert warning < result.output.rindex("take offline")
 
 
 def test_container():

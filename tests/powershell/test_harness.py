@@ -6,7 +6,7 @@ import pytest
 
 from tests.powershell.__main__ import main
 from tests.powershell.check import faults
-from tests.powershell.harness import HERE, stand_ins, stood_in_for
+from tests.powershell.harness import HERE, mock_functions, mocked_cmdlets
 
 
 def syntax_errors(source: str) -> list[str]:
@@ -25,10 +25,10 @@ def test_the_stand_in_can_be_read(name: str) -> None:
 
 def test_cmdlets_are_declared_as_published() -> None:
     """Each cmdlet that is stood in for is a function with the types of its parameters."""
-    source = stand_ins()
+    source = mock_functions()
 
     assert syntax_errors(source) == []
-    assert source.count("\nfunction ") == len(stood_in_for()) - 1 > 20
+    assert source.count("\nfunction ") == len(mocked_cmdlets()) - 1 > 20
     assert "[Parameter()] [switch] $RegistryCheckpoint" in source
     assert "[Parameter()] [string] $RegistryCheckpoint" in source
 

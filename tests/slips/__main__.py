@@ -23,7 +23,7 @@ from rich.console import Console
 from rich.progress import track
 
 import clusckpt
-from tests.slips.source import Possible, Slip, drawn, possible_slips, written
+from tests.slips.source import Mutation, Slip, drawn, possible_slips, written
 from tests.slips.trial import Outcome, Trial, tried
 
 SMALL_CLUSTER: Final = Path(clusckpt.__file__).parent / "data" / "examples" / "small_cluster"
@@ -51,12 +51,12 @@ FIRST_PROGRAMS: Final = 30
 """The budget of a short first run. Larger budgets start with the same programs."""
 
 
-def found_soon_or_late(changed: dict[str, str], options: Sequence[str], *, harmless: bool) -> Trial:
+def run_mutant(changed: dict[str, str], options: Sequence[str], *, harmless: bool) -> Trial:
     """Run a mutant with a small budget and, if it survives, with the default budget.
 
     A harmless mutant gets only the small budget. An explicit --budget replaces both runs.
     """
-    if any(one.startswith("--budget") for one in options):
+    if any(option.startswith("--budget") for option in options):
         return tried(SMALL_CLUSTER, changed, options)
     soon = tried(SMALL_CLUSTER, changed, [*options, "--budget", str(FIRST_PROGRAMS)])
     if harmless or soon.outcome is not Outcome.SURVIVED:
@@ -65,16 +65,16 @@ def found_soon_or_late(changed: dict[str, str], options: Sequence[str], *, harml
 
 
 def campaign(
-    slips: Mapping[Slip, Possible], harmless: Collection[Slip], options: Sequence[str], jobs: int
+    slips: Mapping[Slip, Mutation], harmless: Collection[Slip], options: Sequence[str], jobs: int
 ) -> Iterator[tuple[Slip, Trial]]:
     """Run mutants in parallel, and yield each with its result as it finishes."""
     pool = ThreadPoolExecutor(jobs)
     try:
         futures = {
             pool.submit(
-                found_soon_or_late, {slip.file: one.source()}, options, harmless=slip in harmless
+                run_mutant, {slip.file: mutation.source()}, options, harmless=slip in harmless
             ): slip
-            for slip, one in slips.items()
+            for slip, mutation in slips.items()
         }
         for future in as_completed(futures):
             yield futures[future], future.result()
@@ -82,20 +82,20 @@ def campaign(
         pool.shutdown(cancel_futures=True)
 
 
-def told(results: Results, harmless: Collection[Slip], usual: str) -> Iterator[str]:
+def report_lines(results: Results, harmless: Collection[Slip], usual: str) -> Iterator[str]:
     """Yield the report: missed mutants, stale entries in `harmless.toml`, and totals.
 
     A mutant's detail is omitted if it equals `usual`, the detail for the unmodified cluster.
     """
-    survived = {slip for slip, one in results.items() if one.outcome is Outcome.SURVIVED}
+    survived = {slip for slip, trial in results.items() if trial.outcome is Outcome.SURVIVED}
     missed = survived - set(harmless)
-    for slip in sorted(missed, key=lambda one: (one.file, one.line)):
+    for slip in sorted(missed, key=lambda slip: (slip.file, slip.line)):
         about = results[slip].about
         yield f"{slip}\n" + (f"  {about}\n" if about != usual else "")
     for slip in harmless:
         if slip not in survived:
             yield f"{HARMLESS.name} has a slip that did not survive, or was not drawn:\n{slip}\n"
-    count = Counter(one.outcome for one in results.values())
+    count = Counter(trial.outcome for trial in results.values())
     yield (
         f"{len(results)} slips: {count[Outcome.VIOLATION]} found by a violation, "
         f"{count[Outcome.FAULT]} by a fault, {len(survived) - len(missed)} harmless, "
@@ -108,14 +108,17 @@ def told(results: Results, harmless: Collection[Slip], usual: str) -> Iterator[s
 
 def main(arguments: Sequence[str] | None = None) -> int:
     """Sample mutants, run them and print the report."""
-    chosen = _parsed(arguments)
+    chosen = _parse_arguments(arguments)
     console = Console(highlight=False, markup=False, soft_wrap=True)
     unchanged = tried(SMALL_CLUSTER, {}, chosen.options)
     if unchanged.outcome is not Outcome.SURVIVED:
         console.print(f"The cluster has to conform without a slip, but: {unchanged.about}")
         return 2
     possible = possible_slips(SMALL_CLUSTER, NEVER_RUN)
-    slips = {one.slip(): one for one in drawn(SMALL_CLUSTER, possible, chosen.number, chosen.seed)}
+    slips = {
+        mutation.slip(): mutation
+        for mutation in drawn(SMALL_CLUSTER, possible, chosen.number, chosen.seed)
+    }
     harmless = harmless_slips()
     earlier = {} if chosen.again == "all" else read(chosen.results)
     results = {
@@ -128,22 +131,22 @@ def main(arguments: Sequence[str] | None = None) -> int:
             or slip in harmless
         )
     }
-    left = {slip: one for slip, one in slips.items() if slip not in results}
+    left = {slip: mutation for slip, mutation in slips.items() if slip not in results}
     with chosen.results.open("wb") as file:
         for result in results.items():
             file.write(msgspec.json.encode(result) + b"\n")
         trials = campaign(left, harmless, chosen.options, chosen.jobs)
         progress = Console(stderr=True)
-        for slip, one in track(trials, "mutants", len(left), console=progress, transient=True):
-            results[slip] = one
-            file.write(msgspec.json.encode((slip, one)) + b"\n")
+        for slip, trial in track(trials, "mutants", len(left), console=progress, transient=True):
+            results[slip] = trial
+            file.write(msgspec.json.encode((slip, trial)) + b"\n")
             file.flush()
-    for line in told(results, harmless, unchanged.about):
+    for line in report_lines(results, harmless, unchanged.about):
         console.print(line)
     return 0
 
 
-def _parsed(arguments: Sequence[str] | None) -> argparse.Namespace:
+def _parse_arguments(arguments: Sequence[str] | None) -> argparse.Namespace:
     parser = argparse.ArgumentParser(
         "python -m tests.slips",
         description=__doc__,

@@ -53,7 +53,7 @@ def written(text: str) -> Slip:
 
 
 @dataclass(frozen=True, slots=True)
-class Possible:
+class Mutation:
     """A candidate mutation: a node in a module's statement, and its replacement.
 
     `number` distinguishes identical mutations within one statement.
@@ -86,7 +86,7 @@ class Possible:
         return Slip(self.file, self.place, changed, int(re.findall(r"\d+", first)[0]))
 
 
-def possible_slips(folder: Path, without: Iterable[str] = ()) -> Iterator[Possible]:
+def possible_slips(folder: Path, without: Iterable[str] = ()) -> Iterator[Mutation]:
     """Yield every candidate mutation of the files in a folder, except those in `without`."""
     for path in sorted(folder.glob("*.py")):
         if path.name not in without:
@@ -97,13 +97,13 @@ def possible_slips(folder: Path, without: Iterable[str] = ()) -> Iterator[Possib
 
 def _in_statement(
     file: str, module: cst.Module, at: int, statement: cst.CSTNode
-) -> Iterator[Possible]:
+) -> Iterator[Mutation]:
     finder = _Finder()
     statement.visit(finder)
     alike: Counter[tuple[str, str]] = Counter()
     for part, changed in finder.found:
         texts = module.code_for_node(part), module.code_for_node(changed)
-        yield Possible(file, module, at, part, changed, alike[texts])
+        yield Mutation(file, module, at, part, changed, alike[texts])
         alike[texts] += 1
 
 
@@ -123,7 +123,7 @@ class _Finder(cst.CSTVisitor):
         return True
 
 
-def drawn(folder: Path, slips: Iterable[Possible], number: int, seed: int) -> list[Possible]:
+def drawn(folder: Path, slips: Iterable[Mutation], number: int, seed: int) -> list[Mutation]:
     """Return a random sample of the mutants that pass the type checker.
 
     The others mostly crash before they give a wrong answer, and a developer who runs a type checker
@@ -132,20 +132,25 @@ def drawn(folder: Path, slips: Iterable[Possible], number: int, seed: int) -> li
     Each mutant is ranked by its own hash, so editing one function does not change which mutants are
     sampled from the others, and their recorded results stay valid.
     """
-    left = sorted(slips, key=lambda one: _lot(one, seed))
-    found: list[Possible] = []
+    left = sorted(slips, key=lambda mutation: _rank(mutation, seed))
+    found: list[Mutation] = []
     while left and len(found) < number:
         found += well_typed(folder, left[: 3 * number])
         del left[: 3 * number]
     return found[:number]
 
 
-def _lot(one: Possible, seed: int) -> bytes:
-    texts = one.module.code_for_node(one.part), one.module.code_for_node(one.changed)
-    return sha256(repr((seed, one.file, one.place, *texts, one.number)).encode()).digest()
+def _rank(mutation: Mutation, seed: int) -> bytes:
+    texts = (
+        mutation.module.code_for_node(mutation.part),
+        mutation.module.code_for_node(mutation.changed),
+    )
+    return sha256(
+        repr((seed, mutation.file, mutation.place, *texts, mutation.number)).encode()
+    ).digest()
 
 
-def well_typed(folder: Path, slips: Sequence[Possible]) -> list[Possible]:
+def well_typed(folder: Path, slips: Sequence[Mutation]) -> list[Mutation]:
     """Return the mutants that pass mypy with this project's configuration.
 
     mypy runs once, on a copy of the folder with each mutant added as a separate module.
@@ -153,21 +158,23 @@ def well_typed(folder: Path, slips: Sequence[Possible]) -> list[Possible]:
     Raises:
         ValueError: if mypy fails to run.
     """
-    modules = [f"{Path(one.file).stem}_{number}" for number, one in enumerate(slips)]
+    modules = [f"{Path(mutation.file).stem}_{number}" for number, mutation in enumerate(slips)]
     with TemporaryDirectory() as directory:
         package = Path(shutil.copytree(folder, Path(directory, folder.name)))
-        for module, one in zip(modules, slips, strict=True):
-            (package / f"{module}.py").write_text(one.source(), encoding="utf-8")
+        for module, mutation in zip(modules, slips, strict=True):
+            (package / f"{module}.py").write_text(mutation.source(), encoding="utf-8")
         options = ["--config-file", str(_CONFIGURATION), "--no-error-summary", "--no-pretty"]
-        told = subprocess.run(  # noqa: S603 - the type checker is our own
+        result = subprocess.run(  # noqa: S603 - the type checker is our own
             [sys.executable, "-m", "mypy", *options, folder.name],
             cwd=directory,
             capture_output=True,
             text=True,
             check=False,
         )
-    if told.returncode not in {0, 1}:
-        message = f"mypy failed: {told.stdout}{told.stderr}"
+    if result.returncode not in {0, 1}:
+        message = f"mypy failed: {result.stdout}{result.stderr}"
         raise ValueError(message)
-    refused = {Path(line.partition(":")[0]).stem for line in told.stdout.splitlines()}
-    return [one for module, one in zip(modules, slips, strict=True) if module not in refused]
+    refused = {Path(line.partition(":")[0]).stem for line in result.stdout.splitlines()}
+    return [
+        mutation for module, mutation in zip(modules, slips, strict=True) if module not in refused
+    ]

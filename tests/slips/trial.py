@@ -69,17 +69,17 @@ def tried(
                 process.communicate()
                 return Trial(Outcome.SURVIVED, f"nothing was found in {limit_s:g} s")
         if report.exists():
-            return told_by(load_report(report))
+            return classify_report(load_report(report))
         return Trial(Outcome.FAULT, " ".join(errors.split()))
 
 
-def told_by(report: ConformanceReport) -> Trial:
+def classify_report(report: ConformanceReport) -> Trial:
     """Classify a report. An adapter that answered no calls counts as a fault."""
     if report.verdict == "violates":
-        broken = (one.rule for one in (*report.findings, *report.refutations))
+        broken = (item.rule for item in (*report.findings, *report.refutations))
         return Trial(Outcome.VIOLATION, ", ".join(dict.fromkeys(broken)))
     if report.faults or not report.calls:
-        faults = (f"{one.kind} at {one.method}: {one.detail}" for one in report.faults)
+        faults = (f"{item.kind} at {item.method}: {item.detail}" for item in report.faults)
         return Trial(Outcome.FAULT, "; ".join(faults) or "no call was answered")
     left_out = (f"{name} {times}" for name, times in report.unsupported.items())
     return Trial(Outcome.SURVIVED, f"left out: {', '.join(left_out) or 'nothing'}")

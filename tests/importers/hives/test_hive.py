@@ -14,7 +14,7 @@ from clusckpt.importers.hives.hive import read_hive
 from clusckpt.importers.hives.pending_restores import Differences, differences
 from clusckpt.importers.reader import Contents
 from tests.fuzz.outcome import survives
-from tests.hives.hive_writer import hive_file, mended
+from tests.hives.hive_writer import hive_file, with_valid_checksum
 from tests.hives.trees import trees
 
 BLOB = EMPTY_KEY.with_value(Value("Blob", 3, b"12345"))
@@ -42,7 +42,7 @@ def changed(at: int, new: int, hive: bytes = GOOD, size: str = "I") -> bytes:
     """A hive with another number at a byte, and the checksum that the header then has."""
     written = bytearray(hive)
     struct.pack_into(f"<{size}", written, at, new)
-    return mended(bytes(written))
+    return with_valid_checksum(bytes(written))
 
 
 VALUE, ACME, ACME_LIST, TOP = place(b"vk"), place(b"nk"), place(b"lh"), place(b"nk", 2)

@@ -30,7 +30,7 @@ def _read(name: str) -> Facts:
     return reader.read(contents)
 
 
-def _told(facts: Facts) -> list[tuple[str, str, str, str]]:
+def _summary(facts: Facts) -> list[tuple[str, str, str, str]]:
     return [(one.kind.value, one.node, one.resource, one.about) for one in facts.sightings]
 
 
@@ -41,7 +41,7 @@ def test_events_as_xml() -> None:
     saved = Sighting(SightingKind.NOT_SAVED, 5, when, when, node="NODE1", status=1018, event=1080)
     container = "b5a571f2-c28b-48fa-b82f-a8c5a4b6d7e8"
 
-    assert _told(facts)[:2] == [
+    assert _summary(facts)[:2] == [
         ("not restored", "NODE1", "MSMQ-Dienst für G&W", r"SOFTWARE\MICROSOFT\MSMQ"),
         ("not restored", "NODE2", "Cluster Name", container),
     ]
@@ -51,7 +51,7 @@ def test_events_as_xml() -> None:
 
 def test_events_as_csv() -> None:
     """In the published English texts the names are certain."""
-    assert _told(_read("events-printed.csv")) == [
+    assert _summary(_read("events-printed.csv")) == [
         ("not restored", "NODE1", "SQL Server", r"Software\Acme"),
         ("not restored", "NODE2", "Cluster Name", "Crypto"),
     ]
@@ -61,7 +61,7 @@ def test_a_localised_text_is_not_guessed() -> None:
     """A German event is known by its number; what it names is said to be unread."""
     facts = _read("events-german.csv")
 
-    assert _told(facts) == [("not restored", "", "", "")]
+    assert _summary(facts) == [("not restored", "", "", "")]
     (unread,) = facts.unread
     assert unread.line == 2
     assert unread.reason == (
@@ -82,7 +82,7 @@ def test_a_localised_text_is_not_guessed() -> None:
 )
 def test_one_root_or_many(written: str) -> None:
     """Events are found with and without a root around them, and beside damaged ones."""
-    assert _told(read_event_xml(BytesIO(written.encode()), "a.xml")) == [
+    assert _summary(read_event_xml(BytesIO(written.encode()), "a.xml")) == [
         ("not restored", "N1", "SQL", r"Software\Acme")
     ]
 
@@ -103,7 +103,7 @@ def test_question_marks_of_an_ascii_export_are_no_letters() -> None:
     raw = (DATA / "events-printed.csv").read_bytes().replace(b"'SQL Server'", b"'B?ro'")
     facts = read_event_csv(BytesIO(raw), "a.csv")
 
-    assert _told(facts)[0] == ("not restored", "NODE1", "", "")
+    assert _summary(facts)[0] == ("not restored", "NODE1", "", "")
 
 
 @pytest.mark.parametrize(

@@ -83,17 +83,20 @@ def read(path: Path) -> Facts:
     return readers[0].read(contents)
 
 
-def told(
+def facts_by_name(
     entries: Iterator[GroupFacts] | Iterator[ResourceFacts],
 ) -> dict[str, dict[str, object]]:
     """What is said of each name, without identifiers, states and what is said to be none."""
     by_name: dict[str, dict[str, object]] = {}
     for entry in entries:
-        told_of_it = by_name.setdefault(entry.name, {})
-        for one in fields(entry):
-            said = getattr(entry, one.name)
-            if one.name not in {"name", "id", "whole", "online"} and said not in {one.default, ()}:
-                assert told_of_it.setdefault(one.name, said) == said
+        known = by_name.setdefault(entry.name, {})
+        for field in fields(entry):
+            said = getattr(entry, field.name)
+            if field.name not in {"name", "id", "whole", "online"} and said not in {
+                field.default,
+                (),
+            }:
+                assert known.setdefault(field.name, said) == said
     return by_name
 
 
@@ -101,7 +104,7 @@ def told(
 def test_every_form_says_the_same(form: str) -> None:
     """The same cluster, saved in each form, has the same nodes, groups, resources, checkpoints."""
     every = [read(path) for path in sorted((EXPORTS / form).iterdir())]
-    resources = told(one for facts in every for one in facts.resources)
+    resources = facts_by_name(one for facts in every for one in facts.resources)
 
     assert [facts.unread for facts in every] == [()] * len(every)
     assert [facts.owner_lists for facts in every] == [()] * len(every)
@@ -109,5 +112,5 @@ def test_every_form_says_the_same(form: str) -> None:
     assert any(facts.every_group for facts in every)
     assert any(facts.every_resource for facts in every)
     assert {facts.whole for facts in every} - {NO_KIND} == {EVERY_KIND}
-    assert told(one for facts in every for one in facts.groups) == GROUPS
+    assert facts_by_name(one for facts in every for one in facts.groups) == GROUPS
     assert resources == RESOURCES
