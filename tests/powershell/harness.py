@@ -11,7 +11,7 @@ The FailoverClusters cmdlets, `HKLM:`, `reg.exe`, remoting, services, `Read-Host
         answers=("yes", "yes"),  # to Read-Host, and to confirmation prompts
         arguments={"Apply": True},
     )
-    assert result.status == 0, left.errors
+    assert result.status == 0, result.errors
     assert result.resources["R"].state == "Online"
     assert result.registry["N1"] == {r"Software\Acme": {"Mode": "new"}}
     assert result.done == [...]  # the cmdlets that change something, in order
