@@ -344,7 +344,7 @@ def _continues_failover(event: AnyEvent) -> bool:
 
 
 def _has(state: ClusterState, write: _Write) -> bool:
-    """Return whether the current owner has the value; for a write on another node, that node."""
+    """Return whether the current owner has the value; for a write elsewhere, check that node."""
     if write.resource not in state.resources:
         return True  # nothing is restored any more
     node = fold(write.event.node) if write.is_elsewhere else state.owner_of(write.resource)

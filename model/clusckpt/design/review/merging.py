@@ -301,7 +301,7 @@ class DesignMerger:
         return group
 
     def _nodes(self, groups: Iterable[Group], resources: Iterable[Resource]) -> Iterator[str]:
-        """The nodes that are listed, and those that only own something."""
+        """Yield the listed nodes, then those that appear only as owners."""
         named = [*(self.cluster.get_list("nodes") or ())]
         named += [
             node for group in groups for node in (group.owner, *group.preferred_owners) if node

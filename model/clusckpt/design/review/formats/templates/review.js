@@ -31,10 +31,10 @@
     one.textContent = "Show details";
     return one;
   };
-  const tell = () => {
+  const showDetails = () => {
     if (!chosen) return panel.replaceChildren();
-    const told = ["summary", ".brief"].flatMap((part) => [...article(chosen).querySelector(part).childNodes]);
-    panel.replaceChildren(...told.map((node) => node.cloneNode(true)), link(chosen));
+    const details = ["summary", ".brief"].flatMap((part) => [...article(chosen).querySelector(part).childNodes]);
+    panel.replaceChildren(...details.map((node) => node.cloneNode(true)), link(chosen));
   };
   const draw = () => {
     const drawn = drawing.show(shown, chosen, failure);
@@ -45,12 +45,12 @@
   const choose = (id) => {
     chosen = id;
     if (id) article(id).open = true;
-    tell();
+    showDetails();
     draw();
   };
   const tellFailure = () => {
-    const told = section.querySelector(".outcome");
-    if (!failure) return told.replaceChildren();
+    const outcomeElement = section.querySelector(".outcome");
+    if (!failure) return outcomeElement.replaceChildren();
     const moved = Object.entries(failure.moves).map(([at, nodes]) =>
       `${map.resources[at].group} to ${nodes.map((node) => map.nodes[node]).join(" or ") || "no node"}`);
     const groups = [...new Set(moved)];
@@ -58,7 +58,7 @@
     const live = map.shared.filter((one) => one.id in failure.live && !one.accepted).length;
     const moves = groups.length ? `Group moves: ${groups.slice(0, 3).join(", ")}${more}.` : "No group has to move.";
     const all = map.shared.length === 1 ? "" : ` in ${live} of ${map.shared.length} keys or containers`;
-    told.textContent = `${moves} Afterwards, ${live ? `data can be lost${all}` : "no resources with a shared key are on the same node"}.`;
+    outcomeElement.textContent = `${moves} Afterwards, ${live ? `data can be lost${all}` : "no resources with a shared key are on the same node"}.`;
   };
   const drawing = clusterMap(section.querySelector(".drawing"), map, choose);
 
@@ -106,7 +106,7 @@
     for (const one of map.shared) article(one.id).hidden = !visible.has(one.id);
     filters.querySelector("output").textContent = `${shown.length} of ${map.shared.length} findings`;
     if (!visible.has(chosen)) chosen = shown[0]?.id ?? null;
-    tell();
+    showDetails();
     draw();
   };
   for (const kind of ["input", "change"]) filters?.addEventListener(kind, filter);
