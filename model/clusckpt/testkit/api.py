@@ -61,7 +61,7 @@ def conform(  # noqa: PLR0913 - the options of the command
         sandbox=Sandbox.under(key_prefix),
         required=frozenset(rule(name).id for name in require),
     )
-    with closing(_opened(system, timeout)) as opened:
+    with closing(_open_system(system, timeout)) as opened:
         if suite == "quick":
             result = run_quick(opened, opened.initialize(), plan, QuickOptions(frozenset(allowed)))
         else:
@@ -71,7 +71,9 @@ def conform(  # noqa: PLR0913 - the options of the command
     return report(result)
 
 
-def _opened(system: Factory | SystemUnderTest | Sequence[str], timeout: float) -> SystemUnderTest:
+def _open_system(
+    system: Factory | SystemUnderTest | Sequence[str], timeout: float
+) -> SystemUnderTest:
     if callable(system):
         return ObjectSystem(system, plain_clusters=True)
     if isinstance(system, Sequence) or not hasattr(system, "initialize"):

@@ -83,14 +83,16 @@ def _cell(rule: RuleID, reading: Reading) -> Cell:
     if without is None:
         entries = {
             Column.PROPERTIES: tuple(name for name, rules in properties() if rule in rules),
-            Column.INCIDENTS: _explained(rule, reading),
+            Column.INCIDENTS: _conforming_traces(rule, reading),
             Column.PLANTED_BUGS: _bugs(rule, reading),
         }
     empty = [column for column in Column if not entries[column]]
     found = {column: without or _reason(column, rule) for column in empty}
     reasons = {column: reason for column, reason in found.items() if reason is not None}
     against = tuple(
-        one.trace for one in predictions() if one.reading == reading.name and one.violated is rule
+        prediction.trace
+        for prediction in predictions()
+        if prediction.reading == reading.name and prediction.violated is rule
     )
     return Cell(rule, reading.name, entries, against, reasons)
 
@@ -108,12 +110,12 @@ def why_without(rule: RuleID, reading: Reading) -> str | None:
         return "the reading has no save at offline (A2)"
     if rule is RuleID.KB_CAPTURE_AT_ADD and not reading.captures_at_add:
         return "the reading does not capture when a checkpoint is added (A4)"
-    if rule in _BY_RESTORE and reading.product.restore_when == "continuous":
+    if rule in _RESTORE_RULES and reading.product.restore_when == "continuous":
         return "the product replicates continuously and has no restore step"
     return None
 
 
-_BY_RESTORE = frozenset(
+_RESTORE_RULES = frozenset(
     {
         RuleID.RESTORE_BEFORE_ONLINE,
         RuleID.OFFLINE_OVERWRITTEN,
@@ -122,18 +124,18 @@ _BY_RESTORE = frozenset(
     }
 )
 
-_SAID_BY_THE_PAGE = {
+_EQUIVALENT_PAGE_RULE = {
     RuleID.KB_CAPTURE_ONLINE: RuleID.CAPTURE_ONLINE,
     RuleID.KB_RESTORE_AT_ONLINE: RuleID.OFFLINE_OVERWRITTEN,
 }
 
 
-def _explained(rule: RuleID, reading: Reading) -> tuple[str, ...]:
+def _conforming_traces(rule: RuleID, reading: Reading) -> tuple[str, ...]:
     return tuple(
-        one.trace
-        for one in predictions()
-        if one.reading == reading.name
-        if one.verdict is VerdictKind.CONFORMS and is_tested_by(rule, one)
+        prediction.trace
+        for prediction in predictions()
+        if prediction.reading == reading.name
+        if prediction.verdict is VerdictKind.CONFORMS and is_tested_by(rule, prediction)
     )
 
 
@@ -144,7 +146,7 @@ def is_tested_by(rule: RuleID, prediction: Prediction) -> bool:
     """
     record = INCIDENTS.get(prediction.incident or "")
     declared = () if record is None else record.rules
-    return _SAID_BY_THE_PAGE.get(rule, rule) in prediction.tests or rule in declared
+    return _EQUIVALENT_PAGE_RULE.get(rule, rule) in prediction.tests or rule in declared
 
 
 def _bugs(rule: RuleID, reading: Reading) -> tuple[str, ...]:
@@ -157,7 +159,7 @@ def _reason(column: Column, rule: RuleID) -> str | None:
         judged = sorted({bug.judged_by.name for bug in GALLERY if bug.rule is rule})
         return f"the rule's planted bugs are tested under {', '.join(judged)}" if judged else None
     if column is Column.INCIDENTS:
-        if any(is_tested_by(rule, one) for one in predictions()):
+        if any(is_tested_by(rule, prediction) for prediction in predictions()):
             return "the incident traces that test this rule conform only under other readings"
         return "no published incident involves this rule"
     return None
@@ -171,7 +173,7 @@ TESTS_FILE = "rule-tests.json"
 
 
 @dataclass(frozen=True, slots=True)
-class Fault:
+class LinkError:
     """A required link that is missing, or a link that exists but is still listed as pending."""
 
     rule: RuleID
@@ -184,26 +186,26 @@ def links() -> Links:
     """Return the links of every rule."""
     found: defaultdict[RuleID, defaultdict[LinkKind, list[str]]]
     found = defaultdict(lambda: defaultdict(list))
-    for rule, kind, target in _declared():
+    for rule, kind, target in _declared_links():
         found[rule][kind].append(target)
     return {
         rule: {kind: tuple(sorted(set(found[rule][kind]))) for kind in LinkKind} for rule in RuleID
     }
 
 
-def faults() -> Iterator[Fault]:
+def faults() -> Iterator[LinkError]:
     """Yield every missing link that is not listed as pending, and every stale pending entry."""
     for rule, targets in links().items():
         for kind in LinkKind:
             pending = (rule, kind) in PENDING
             if pending and targets[kind]:
-                yield Fault(rule, kind, "it is listed as pending, but the link exists")
+                yield LinkError(rule, kind, "it is listed as pending, but the link exists")
             if kind in REQUIRED and not targets[kind] and not pending:
-                yield Fault(rule, kind, "the link is missing, and it is not listed as pending")
+                yield LinkError(rule, kind, "the link is missing, and it is not listed as pending")
 
 
-def _declared() -> Iterator[tuple[RuleID, LinkKind, str]]:
-    yield from _specified()
+def _declared_links() -> Iterator[tuple[RuleID, LinkKind, str]]:
+    yield from _specification_links()
     for name, rules in clauses():
         yield from ((rule, LinkKind.MODEL, name) for rule in rules)
     for name, rules in properties():
@@ -220,7 +222,7 @@ def _declared() -> Iterator[tuple[RuleID, LinkKind, str]]:
         yield from ((rule, LinkKind.TEST, test) for test in tests)
 
 
-def _specified() -> Iterator[tuple[RuleID, LinkKind, str]]:
+def _specification_links() -> Iterator[tuple[RuleID, LinkKind, str]]:
     for specification in (CHECKPOINTS, CALLS, LISTS, CONTAINERS):
         for action in specification.actions:
             yield from ((rule, LinkKind.SYSTEM, f"action {action.name}") for rule in action.rules)

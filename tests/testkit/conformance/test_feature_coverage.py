@@ -5,8 +5,8 @@ import pytest
 from clusckpt.oracle import VerdictKind
 from clusckpt.testkit.conformance import Budget, Plan, report, run
 from clusckpt.testkit.conformance.clusters import names_of
-from clusckpt.testkit.conformance.contents import one_of_each
-from clusckpt.testkit.conformance.feature_coverage import KINDS, kinds_tried
+from clusckpt.testkit.conformance.contents import sample_tree
+from clusckpt.testkit.conformance.feature_coverage import COVERAGE_ITEMS, covered_items
 from clusckpt.testkit.conformance.text import text
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
@@ -34,7 +34,7 @@ START = ResetParams(
         (Group("G"),),
         (Resource("R", "G", registry_checkpoints=(RegistryCheckpoint(ROOT),)),),
     ),
-    {"N1": one_of_each(ROOT, with_a_lot=True)},
+    {"N1": sample_tree(ROOT, with_a_lot=True)},
 )
 
 
@@ -55,10 +55,10 @@ class Promising(ModelSystem):
 
 def test_what_lies_under_a_root_is_tried() -> None:
     """A tree with one of each tries every kind of data; without an online it tries none."""
-    data = {kind for kind in KINDS if kind.group == "data"}
+    data = {kind for kind in COVERAGE_ITEMS if kind.group == "data"}
 
-    assert data <= kinds_tried(START, [OnlineClusterResource("R")])
-    assert not data & kinds_tried(START, [])
+    assert data <= covered_items(START, [OnlineClusterResource("R")])
+    assert not data & covered_items(START, [])
 
 
 def test_an_interrupt_gives_what_was_seen_so_far() -> None:

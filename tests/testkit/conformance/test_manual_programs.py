@@ -5,7 +5,7 @@ import pytest
 from clusckpt.core.rules import MSCS_PAGE_RULES
 from clusckpt.testkit.conformance import Program, execute
 from clusckpt.testkit.conformance.checked_run import JudgedRun
-from clusckpt.testkit.conformance.manual_programs import programs_by_hand
+from clusckpt.testkit.conformance.manual_programs import select_manual_programs
 from clusckpt.testkit.conformance.observations import decisive_parts
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_spec.formats.adapter import ObserveParams, ResetParams
@@ -75,7 +75,7 @@ def test_each_program_tests_something_new() -> None:
     system = ModelSystem(MSCS_PAGE)
     capabilities = system.initialize()
     rules = frozenset({RuleID.CAPTURE_ONLINE, RuleID.RESTORE_BEFORE_ONLINE, RuleID.ADD_REGISTRY})
-    programs = [*programs_by_hand(capabilities, MSCS_PAGE, rules)]
+    programs = [*select_manual_programs(capabilities, MSCS_PAGE, rules)]
     tested = [execute(system, capabilities, one, [MSCS_PAGE_RULES]).tested for one in programs]
 
     assert 1 <= len(programs) <= len(rules)

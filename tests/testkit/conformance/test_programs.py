@@ -7,9 +7,9 @@ from clusckpt.files.trace_checks import ClusterNames, event_faults, header_fault
 from clusckpt.files.trace_line import CALLS
 from clusckpt.testkit.conformance import Program
 from clusckpt.testkit.conformance.catalogue import CATALOGUE
-from clusckpt.testkit.conformance.program import shortened
+from clusckpt.testkit.conformance.program import shrink_program
 from clusckpt.testkit.conformance.programs import (
-    LONGEST_PROGRAM,
+    MAX_CALLS,
     callable_events,
     programs,
     scenarios_for,
@@ -44,7 +44,7 @@ def names_the_spare(program: Program) -> bool:
 def test_programs_are_meaningful(program: Program) -> None:
     """Every name is known where it is used, and no program is too long."""
     assert faults(program) == []
-    assert len(program.events) <= LONGEST_PROGRAM + MOST_CLOSING
+    assert len(program.events) <= MAX_CALLS + MOST_CLOSING
 
 
 @settings(max_examples=20, derandomize=True, database=None, deadline=None)
@@ -64,7 +64,7 @@ def test_shortening_tries_programs(program: Program) -> None:
         tried.append(part)
         return False
 
-    assert shortened(program, is_wanted) == program
+    assert shrink_program(program, is_wanted) == program
     assert tried
     assert [fault for one in tried if not names_the_spare(one) for fault in faults(one)] == []
 
@@ -74,7 +74,7 @@ def test_shortening_tries_programs(program: Program) -> None:
 def test_shortened_to_what_matters(program: Program) -> None:
     """Only the call that is looked for is left, on a cluster without what it does not name."""
     wanted = Program(program.start, (*program.events, NodeCrash("N1")))
-    short = shortened(wanted, lambda one: one.events[-1:] == (NodeCrash("N1"),))
+    short = shrink_program(wanted, lambda one: one.events[-1:] == (NodeCrash("N1"),))
 
     assert short.events == (NodeCrash("N1"),)
     assert short.start.cluster.resources == ()
@@ -93,7 +93,7 @@ def test_scenarios_need_their_calls() -> None:
 
     assert few == {OnlineClusterResource, RegSetValueEx}
     assert {one.name for one in scenarios_for(few)} == {
-        "changes in time",
+        "changes with delays",
         "no copy at first",
         "edit before online",
     }

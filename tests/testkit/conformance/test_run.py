@@ -10,7 +10,7 @@ import pytest
 from clusckpt.oracle import VerdictKind
 from clusckpt.testkit.conformance import Budget, Execution, Plan, Result, report, run
 from clusckpt.testkit.conformance.catalogue import CATALOGUE
-from clusckpt.testkit.conformance.search import Aim
+from clusckpt.testkit.conformance.search import Batch
 from clusckpt.testkit.conformance.session import Session
 from clusckpt.testkit.conformance.text import text
 from clusckpt.testkit.systems.model import ModelSystem
@@ -134,7 +134,7 @@ def test_the_same_seed_gives_the_same_run() -> None:
 
 def test_a_run_ends_when_nothing_new_is_left(monkeypatch: pytest.MonkeyPatch) -> None:
     """Where every scenario has run out of programs, the budget is not waited for."""
-    portions: list[Aim] = []
+    portions: list[Batch] = []
     module = sys.modules[run.__module__]
     monkeypatch.setattr(module.Swarm, "has_untried_pairs", False)
     monkeypatch.setattr(module, "search", lambda aim, _: portions.append(aim))

@@ -10,19 +10,19 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt.testkit.gallery import EXHIBITS, Exhibit, Kind
-from clusckpt.testkit.gallery.case import UNSEEN_BUGS, UNSEEN_CHOICES
+from clusckpt.testkit.gallery import EXHIBITS, GalleryCase, Kind
+from clusckpt.testkit.gallery.case import UNOBSERVABLE_BUGS, UNOBSERVABLE_CHOICES
 from clusckpt.testkit.gallery.cluster_cases import OVER_CLUSTER
 from clusckpt.testkit.gallery.generated import GENERATED_BUGS
 from clusckpt.testkit.gallery.model_cases import ALSO_BROKEN, MODEL_BUGS, OVER_MODEL
-from clusckpt.testkit.planted import GALLERY, LEGAL_BUT_ODD
+from clusckpt.testkit.planted import GALLERY, VALID_VARIANTS
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.register import RuleID
 
 FOLDER = Path(str(files("clusckpt") / "data" / "examples" / "small_cluster"))
 
 
-def exhibits(kind: Kind, over: str) -> list[Exhibit]:
+def exhibits(kind: Kind, over: str) -> list[GalleryCase]:
     """The exhibits of a kind over an implementation."""
     return [one for one in EXHIBITS.values() if (one.kind, one.over) == (kind, over)]
 
@@ -50,7 +50,7 @@ def test_there_are_enough() -> None:
     """At least 40 bugs and 10 oddities, of which 8 and 3 over real processes."""
     assert len(exhibits(Kind.BUG, OVER_MODEL)) >= 40
     assert len(exhibits(Kind.BUG, OVER_CLUSTER)) >= 8
-    assert len(exhibits(Kind.ODD, OVER_MODEL)) >= len(LEGAL_BUT_ODD) >= 10
+    assert len(exhibits(Kind.ODD, OVER_MODEL)) >= len(VALID_VARIANTS) >= 10
     assert len(exhibits(Kind.ODD, OVER_CLUSTER)) >= 3
 
 
@@ -66,9 +66,9 @@ def test_what_cannot_be_seen_is_said() -> None:
     """Every planted bug is exhibited, or it is said why it cannot be seen from outside."""
     shown = {one.name for one in MODEL_BUGS}
 
-    assert shown | UNSEEN_BUGS.keys() == {one.name for one in GALLERY}
-    assert shown & UNSEEN_BUGS.keys() == set()
-    assert all(UNSEEN_BUGS.values())
+    assert shown | UNOBSERVABLE_BUGS.keys() == {one.name for one in GALLERY}
+    assert shown & UNOBSERVABLE_BUGS.keys() == set()
+    assert all(UNOBSERVABLE_BUGS.values())
 
 
 def test_every_ambiguity_has_an_exhibit() -> None:
@@ -83,10 +83,10 @@ def test_every_ambiguity_has_an_exhibit() -> None:
         for kind in Kind
     )
 
-    assert wrong | allowed | UNSEEN_CHOICES.keys() == set(AmbiguityID)
+    assert wrong | allowed | UNOBSERVABLE_CHOICES.keys() == set(AmbiguityID)
     assert wrong & allowed == set()
-    assert (wrong | allowed) & UNSEEN_CHOICES.keys() == set()
-    assert all(UNSEEN_CHOICES.values())
+    assert (wrong | allowed) & UNOBSERVABLE_CHOICES.keys() == set()
+    assert all(UNOBSERVABLE_CHOICES.values())
 
 
 def test_lists_of_further_rules_are_short() -> None:

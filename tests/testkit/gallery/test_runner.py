@@ -7,7 +7,7 @@ import pytest
 from jsonschema import Draft202012Validator
 
 from clusckpt.testkit.conformance import Budget
-from clusckpt.testkit.gallery import EXHIBITS, Exhibit, Kind, Showing, gallery_report, shown
+from clusckpt.testkit.gallery import EXHIBITS, GalleryCase, Kind, Showing, gallery_report, run_case
 from clusckpt.testkit.gallery.result import dump_gallery, text
 from clusckpt.testkit.gallery.runner import showings
 from clusckpt.testkit.systems.model import ModelSystem
@@ -42,7 +42,7 @@ def made(kind: Kind, found: str, **further: object) -> Showing:
     )
 
 
-def as_odd(name: str) -> Exhibit:
+def as_odd(name: str) -> GalleryCase:
     """A bug that is exhibited as if it were allowed."""
     return replace(EXHIBITS[name], kind=Kind.ODD, rule=None, also_broken=())
 
@@ -50,7 +50,7 @@ def as_odd(name: str) -> Exhibit:
 @pytest.mark.parametrize("name", CAUGHT)
 def test_a_bug_is_caught(name: str) -> None:
     """Within a stated number of programs, for a right rule, by a short program."""
-    one = shown(EXHIBITS[name], Budget(CAUGHT[name]))
+    one = run_case(EXHIBITS[name], Budget(CAUGHT[name]))
 
     assert one.is_as_it_should_be, one
     assert one.found in EXHIBITS[name].right_rules
@@ -60,7 +60,7 @@ def test_a_bug_is_caught(name: str) -> None:
 @pytest.mark.parametrize("name", ODD)
 def test_the_odd_is_not_accused(name: str) -> None:
     """What is odd and allowed passes every program of the budget."""
-    one = shown(EXHIBITS[name], Budget(ODD[name]))
+    one = run_case(EXHIBITS[name], Budget(ODD[name]))
 
     assert one.is_as_it_should_be, one
     assert (one.found, one.programs) == ("", ODD[name])
@@ -68,7 +68,7 @@ def test_the_odd_is_not_accused(name: str) -> None:
 
 def test_what_is_forbidden_is_no_oddity() -> None:
     """A bug that is exhibited as an oddity is accused, and that is not as it should be."""
-    one = shown(as_odd("skip capture"), Budget(4))
+    one = run_case(as_odd("skip capture"), Budget(4))
 
     assert one.found == "CKPT-CAPTURE-ONLINE"
     assert not one.is_as_it_should_be
@@ -77,7 +77,7 @@ def test_what_is_forbidden_is_no_oddity() -> None:
 def test_what_is_allowed_is_no_bug() -> None:
     """The model that is exhibited as a bug is not caught, and that is not as it should be."""
     sound = replace(EXHIBITS["skip capture"], system=lambda: ModelSystem(MSCS_PAGE))
-    one = shown(sound, Budget(4))
+    one = run_case(sound, Budget(4))
 
     assert one.found == ""
     assert not one.is_as_it_should_be
@@ -87,13 +87,13 @@ def test_the_wrong_rule_does_not_count() -> None:
     """A bug that is caught for a rule that its exhibit does not name is not caught rightly."""
     other = replace(EXHIBITS["skip capture"], rule=RuleID.IN_BACKUP)
 
-    assert not shown(other, Budget(4)).is_as_it_should_be
+    assert not run_case(other, Budget(4)).is_as_it_should_be
 
 
 def test_what_does_not_start_is_a_fault() -> None:
     """An exhibit that does not start is neither caught nor free of accusation."""
     absent = replace(as_odd("skip capture"), system=lambda: ProcessSystem(["/nowhere/adapter"]))
-    one = shown(absent, Budget(4))
+    one = run_case(absent, Budget(4))
 
     assert one.faults[0].startswith("not started")
     assert not one.is_as_it_should_be

@@ -288,7 +288,7 @@ CODE_CONTROLS = (
     ),
     Control(
         "a list lacks a root",
-        codes.list_is_told,
+        codes.list_is_complete,
         RuleID.GET_REGISTRY,
         WITH_ROOT,
         GET,
@@ -296,7 +296,7 @@ CODE_CONTROLS = (
     ),
     Control(
         "a list changes something",
-        codes.list_is_told,
+        codes.list_is_complete,
         RuleID.GET_REGISTRY,
         WITH_ROOT,
         GET,
@@ -304,7 +304,7 @@ CODE_CONTROLS = (
     ),
     Control(
         "a list is in capitals",
-        codes.list_is_told,
+        codes.list_is_complete,
         RuleID.NAMES_CASELESS,
         WITH_ROOT,
         GET,
@@ -312,7 +312,7 @@ CODE_CONTROLS = (
     ),
     Control(
         "a list of containers has a root",
-        codes.list_is_told,
+        codes.list_is_complete,
         RuleID.GET_CRYPTO,
         (*WITH_ROOT, *WITH_CONTAINER),
         code("GET_CRYPTO_CHECKPOINTS"),

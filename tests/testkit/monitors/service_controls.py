@@ -63,7 +63,7 @@ SERVICE_CONTROLS = (
     ),
     Control(
         "a failed restore is not told",
-        restores.failed_restore_is_told,
+        restores.failed_restore_is_logged,
         RuleID.RESTORE_BEFORE_ONLINE,
         (*WITH_ROOT, OPENED),
         ONLINE,

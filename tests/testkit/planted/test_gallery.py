@@ -8,13 +8,13 @@ from clusckpt.core.names import FoldedPath
 from clusckpt.core.registry import RegistryKey, tree_from_written, walk
 from clusckpt.core.rules import rulebook
 from clusckpt.core.steps import step
-from clusckpt.testkit.planted import GALLERY, LEGAL_BUT_ODD, LegalButOdd, PlantedBug
+from clusckpt.testkit.planted import GALLERY, VALID_VARIANTS, PlantedBug, ValidVariant
 from clusckpt.testkit.planted.clauses import merged
 from clusckpt.testkit.planted.valid_variants import written_into
 from clusckpt_spec.register import RuleID
 
 
-def departures(exhibit: PlantedBug | LegalButOdd) -> int:
+def departures(exhibit: PlantedBug | ValidVariant) -> int:
     """How many things of an exhibit are not as documented under the reading that judges.
 
     The rulebook of another reading is one thing.
@@ -38,15 +38,15 @@ def test_bug_is_one_departure(bug: PlantedBug) -> None:
     assert bug.description.endswith(".")
 
 
-@pytest.mark.parametrize("odd", LEGAL_BUT_ODD, ids=lambda one: one.name)
-def test_oddity_is_at_most_one_departure(odd: LegalButOdd) -> None:
+@pytest.mark.parametrize("odd", VALID_VARIANTS, ids=lambda one: one.name)
+def test_oddity_is_at_most_one_departure(odd: ValidVariant) -> None:
     """An oddity changes one thing, or is a documented reading that is itself odd."""
     assert departures(odd) <= 1
 
 
 def test_every_rule_has_a_bug_of_its_own() -> None:
     """Each rule is broken by at least one bug, and no two exhibits have one name."""
-    names = [bug.name for bug in GALLERY] + [odd.name for odd in LEGAL_BUT_ODD]
+    names = [bug.name for bug in GALLERY] + [odd.name for odd in VALID_VARIANTS]
 
     assert {bug.rule for bug in GALLERY} == set(RuleID)
     assert len(names) == len(set(names))

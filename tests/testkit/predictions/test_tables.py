@@ -6,13 +6,13 @@ import pytest
 
 from clusckpt.oracle import VerdictKind
 from clusckpt.testkit.predictions import bundled_names, predictions
-from clusckpt.testkit.predictions.__main__ import written
+from clusckpt.testkit.predictions.__main__ import dump_table
 from clusckpt.testkit.predictions.bundled import data_file
 from clusckpt.testkit.predictions.verdicts import (
     EVIDENCE_FILE,
     PREDICTIONS_FILE,
-    predicted,
-    weighed,
+    compute_evidence,
+    compute_predictions,
 )
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.readings import READINGS
@@ -24,18 +24,18 @@ def _committed(file: str) -> str:
 
 def test_the_predictions_are_current() -> None:
     """The committed verdicts are those of the oracle: python -m clusckpt.testkit.predictions."""
-    assert _committed(PREDICTIONS_FILE) == written(predicted())
+    assert _committed(PREDICTIONS_FILE) == dump_table(compute_predictions())
 
 
 @pytest.fixture(scope="module")
 def evidence() -> dict[str, Any]:
     """The table of choices, made anew."""
-    return weighed()
+    return compute_evidence()
 
 
 def test_the_evidence_is_current(evidence: dict[str, Any]) -> None:
     """The committed evidence is that of the oracle: python -m clusckpt.testkit.predictions."""
-    assert _committed(EVIDENCE_FILE) == written(evidence)
+    assert _committed(EVIDENCE_FILE) == dump_table(evidence)
 
 
 def test_every_trace_has_a_verdict_under_every_reading() -> None:

@@ -11,7 +11,7 @@ import pytest
 from clusckpt.files.errors import UnusableInput
 from clusckpt.testkit.systems.command_lines import DOABLE, command_line
 from clusckpt.testkit.systems.console import ConsoleSystem
-from clusckpt.testkit.systems.prompts import MOST_TRIES, Dialogue
+from clusckpt.testkit.systems.prompts import MAX_ATTEMPTS, Dialogue
 from clusckpt.testkit.systems.system import FaultKind, SystemFault
 from clusckpt_spec.formats.adapter import Answer, ObserveParams, ResetParams
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
@@ -249,7 +249,7 @@ def test_a_wrong_answer_is_asked_again(
     ("answers", "detail"),
     [
         ([], "end of input"),
-        (["?"] * 2 * MOST_TRIES, "no valid answer after 100 attempts"),
+        (["?"] * 2 * MAX_ATTEMPTS, "no valid answer after 100 attempts"),
     ],
 )
 def test_a_person_who_has_gone(answers: list[str], detail: str) -> None:

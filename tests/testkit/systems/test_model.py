@@ -7,7 +7,7 @@ import pytest
 
 from clusckpt.core.rules import rulebook
 from clusckpt.oracle import VerdictKind, replay
-from clusckpt.testkit.planted import GALLERY, LEGAL_BUT_ODD
+from clusckpt.testkit.planted import GALLERY, VALID_VARIANTS
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt.testkit.systems.system import FaultKind, SystemFault, SystemUnderTest
@@ -271,7 +271,7 @@ def test_planted_bugs_are_noticed(name: str) -> None:
 )
 def test_oddities_are_not_accused(name: str) -> None:
     """An oddity that runs as an implementation is found to conform."""
-    (odd,) = [one for one in LEGAL_BUT_ODD if one.name == name]
+    (odd,) = [one for one in VALID_VARIANTS if one.name == name]
     header = Header(TRACE_FORMAT, CLUSTER, registry=START.registry, containers=START.containers)
     answers = told(ModelSystem(odd.rulebook, behaviour=odd.behaviour))
 

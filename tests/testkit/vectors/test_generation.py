@@ -7,10 +7,10 @@ from dataclasses import replace
 import pytest
 
 from clusckpt.testkit.vectors.bundled import committed, folder
-from clusckpt.testkit.vectors.cases import Teller, Told
-from clusckpt.testkit.vectors.files import file_of, rendered
-from clusckpt.testkit.vectors.script import Subject
-from clusckpt.testkit.vectors.topics import SUBJECTS
+from clusckpt.testkit.vectors.cases import CaseGenerator, GeneratedCase
+from clusckpt.testkit.vectors.files import file_of, serialize_topic
+from clusckpt.testkit.vectors.script import Topic
+from clusckpt.testkit.vectors.topics import TOPICS
 from clusckpt_spec.formats.vectors import Case
 
 WHOLE = "deletion"
@@ -31,18 +31,18 @@ def test_a_file_is_generated_byte_for_byte() -> None:
     assert file_of(WHOLE).content == folder().joinpath(f"{WHOLE}.json").read_bytes()
 
 
-@pytest.mark.parametrize("subject", SUBJECTS, ids=lambda one: one.name)
-def test_a_sample_of_every_file_is_generated(subject: Subject) -> None:
+@pytest.mark.parametrize("subject", TOPICS, ids=lambda one: one.name)
+def test_a_sample_of_every_file_is_generated(subject: Topic) -> None:
     """Scripts of each subject make the cases that are committed."""
     small = replace(subject, scripts=subject.scripts[::25])
-    cases = list(Teller(small).cases())
+    cases = list(CaseGenerator(small).cases())
     shipped = {case.id: case for case in committed()[f"{subject.name}.json"].cases}
 
     assert cases
     assert [summary(one) for one in cases] == [summary(shipped[one.id]) for one in cases]
 
 
-def summary(case: Told | Case) -> tuple[object, ...]:
+def summary(case: GeneratedCase | Case) -> tuple[object, ...]:
     """What a case says besides what follows from its ID."""
     return case.id, case.readings, case.rules, case.ambiguities, case.kills
 
@@ -64,7 +64,7 @@ def test_hashing_makes_no_difference() -> None:
 
 def test_a_file_without_cases_is_none_of_these() -> None:
     """Another content has another hash and is no committed file."""
-    empty = rendered(replace(SUBJECTS[0], scripts=()), [])
+    empty = serialize_topic(replace(TOPICS[0], scripts=()), [])
 
     assert empty.content != folder().joinpath("capture.json").read_bytes()
     assert empty.listed.cases == 0

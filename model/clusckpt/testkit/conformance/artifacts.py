@@ -61,7 +61,7 @@ main(sys.argv[1:])
 '''
 
 
-def script(program: Program, capabilities: Capabilities, rule: str, name: str) -> str:
+def replay_script(program: Program, capabilities: Capabilities, rule: str, name: str) -> str:
     """Return the source of a Python script that replays a program.
 
     Args:
@@ -80,11 +80,11 @@ def script(program: Program, capabilities: Capabilities, rule: str, name: str) -
         if not continues_burst(program.events, index):
             requests.append(["observe", asked])
     requests.append(["shutdown", {}])
-    lines = ",\n".join(_ascii(one) for one in requests)
+    lines = ",\n".join(_embedded_json(request) for request in requests)
     return _SCRIPT.format(name=name, rule=rule, requests=f"[{lines}]")
 
 
-def _ascii(value: object) -> str:
+def _embedded_json(value: object) -> str:
     """Encode JSON for embedding in a raw string, escaping quotes that would end the string."""
     return msgspec.json.encode(value).decode().replace('"""', '"\\u0022"')
 
@@ -98,7 +98,7 @@ def write_artifacts(result: Result, directory: Path) -> tuple[Path, ...]:
     make_folder(directory, "--artifacts")
     written: list[Path] = []
     for stem, finding in named(result):
-        for suffix, content in _contents(result, finding, stem):
+        for suffix, content in _artifact_contents(result, finding, stem):
             written.append(directory / f"{stem}{suffix}")
             write_file(written[-1], content.encode(), "--artifacts")
     return tuple(written)
@@ -111,21 +111,21 @@ def named(result: Result) -> list[tuple[str, Finding]]:
         counts[finding.rule] += 1
         suffix = f"-{counts[finding.rule]}" if counts[finding.rule] > 1 else ""
         named.append((f"{finding.rule}{suffix}", finding))
-    for at, reading in enumerate(result.plan.readings, start=1):
+    for position, reading in enumerate(result.plan.readings, start=1):
         if reading.name in result.refuted and result.refuted[reading.name] not in result.violations:
-            one = result.refuted[reading.name]
-            named.append((f"reading-{at}-{one.rule}", one))
+            refutation = result.refuted[reading.name]
+            named.append((f"reading-{position}-{refutation.rule}", refutation))
     return named
 
 
-def _contents(result: Result, finding: Finding, stem: str) -> list[tuple[str, str]]:
+def _artifact_contents(result: Result, finding: Finding, stem: str) -> list[tuple[str, str]]:
     trace = finding.counterexample[0]
-    told = f"violates {finding.rule} under {', '.join(finding.readings)}"
+    title = f"violates {finding.rule} under {', '.join(finding.readings)}"
     headed = msgspec.structs.replace(
-        trace, header=msgspec.structs.replace(trace.header, title=told)
+        trace, header=msgspec.structs.replace(trace.header, title=title)
     )
     done = Program(finding.execution.program.start, tuple(line.event for line in trace.lines))
     return [
         (".jsonl", dump_trace(headed)),
-        (".py", script(done, result.capabilities, finding.rule, f"{stem}.py")),
+        (".py", replay_script(done, result.capabilities, finding.rule, f"{stem}.py")),
     ]

@@ -14,7 +14,7 @@ from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.replay import LOST
 from clusckpt.oracle.underspecified import width
 from clusckpt.testkit.conformance.program import Program
-from clusckpt.testkit.conformance.rule_coverage import Refutable
+from clusckpt.testkit.conformance.rule_coverage import RuleCoverage
 from clusckpt.testkit.conformance.tolerances import is_unspecified
 from clusckpt.testkit.systems.system import Fault
 from clusckpt_spec.formats import events
@@ -22,7 +22,7 @@ from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Trace, TraceLine
 from clusckpt_spec.register import RuleID
 
-HAPPENINGS = (
+ENVIRONMENT_EVENTS = (
     events.NodeCrash
     | events.NodeJoin
     | events.QuorumChange
@@ -61,11 +61,11 @@ class Execution:
 
 def is_undecided(execution: Execution) -> bool:
     """Return whether some reading is undecided and no reading is known to conform."""
-    kinds = {one.kind for one in execution.judgement.reports.values()}
+    kinds = {report.kind for report in execution.judgement.reports.values()}
     return VerdictKind.UNDECIDED in kinds and VerdictKind.CONFORMS not in kinds
 
 
-_NARROW = 8
+_MAX_CHECKPOINTS_FOR_ACTIONS = 8
 """Actions are recorded for clusters with at most this many checkpoints; more add no new ones."""
 
 Reconsider = Callable[[Rulebook, Trace], Rulebook | None]
@@ -93,7 +93,7 @@ class JudgedRun:
         self.followers = {name: self._follower(rules) for name, rules in self.rulebooks.items()}
         self.lines: list[TraceLine] = []
         self.actions: set[str] = set()
-        self._refutable = Refutable(program.start)
+        self._refutable = RuleCoverage(program.start)
         self._kinds: set[object] = set()
         self.skipped = 0
         self.unsupported: Counter[str] = Counter()
@@ -118,7 +118,7 @@ class JudgedRun:
         )
         return all(
             not is_unspecified(state, event)
-            and (not isinstance(event, HAPPENINGS) or bool(step(state, event, rules)))
+            and (not isinstance(event, ENVIRONMENT_EVENTS) or bool(step(state, event, rules)))
             for state, rules in possible
         )
 
@@ -153,7 +153,7 @@ class JudgedRun:
     def _note_actions(self, follower: FactoredFollower, rules: Rulebook, line: TraceLine) -> None:
         """Record the actions of the first call of each kind, in one of the possible states."""
         kind = type(line.event), getattr(line.event, "code", None), line.returned
-        if kind in self._kinds or width(self.program.header) > _NARROW:
+        if kind in self._kinds or width(self.program.header) > _MAX_CHECKPOINTS_FOR_ACTIONS:
             return
         self._kinds.add(kind)
         with suppress(*LOST):

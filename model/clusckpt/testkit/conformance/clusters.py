@@ -5,8 +5,8 @@ from typing import Final
 from hypothesis import strategies as st
 
 from clusckpt.core.names import SEPARATOR
-from clusckpt.testkit.conformance.contents import VALUES, drawn_trees, one_of_each, stale
-from clusckpt.testkit.conformance.program import Names
+from clusckpt.testkit.conformance.contents import VALUES, drawn_trees, sample_tree, stale_tree
+from clusckpt.testkit.conformance.program import ProgramNames
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
@@ -32,7 +32,7 @@ def node_names(count: int) -> tuple[str, ...]:
     return tuple(f"N{number + 1}" for number in range(count))
 
 
-def names_of(application: str, nodes: int = 2, resources: int = 1, groups: int = 1) -> Names:
+def names_of(application: str, nodes: int = 2, resources: int = 1, groups: int = 1) -> ProgramNames:
     r"""Return the names that a program uses for one application's settings.
 
     The roots are the main key, a subkey of it, the main key in lower case, an unrelated key with
@@ -54,43 +54,45 @@ def names_of(application: str, nodes: int = 2, resources: int = 1, groups: int =
         f"{root}\\Sub\\Größe 1.0\\x\\y",
         root.upper(),
     )
-    return Names(node_names(nodes), GROUPS[:groups], RESOURCES[:resources], roots, keys, CONTAINERS)
+    return ProgramNames(
+        node_names(nodes), GROUPS[:groups], RESOURCES[:resources], roots, keys, CONTAINERS
+    )
 
 
-def _first_roots(roots: tuple[str, ...]) -> st.SearchStrategy[tuple[str, ...]]:
+def _initial_roots(roots: tuple[str, ...]) -> st.SearchStrategy[tuple[str, ...]]:
     """Draw the initial roots of a resource, preferring the main key so that resources overlap."""
-    one, below, _, apart, later = roots
+    main, below, _, apart, later = roots
     return st.sampled_from(
-        [(one,), (one,), (one, below), (below,), (apart,), (one, apart), (one, later), ()]
+        [(main,), (main,), (main, below), (below,), (apart,), (main, apart), (main, later), ()]
     )
 
 
 @st.composite
-def _registries(draw: st.DrawFn, names: Names) -> dict[str, WrittenTree]:
+def _registries(draw: st.DrawFn, names: ProgramNames) -> dict[str, WrittenTree]:
     """Draw either a sample tree with empty, stale or equal copies elsewhere, or random trees."""
     if draw(st.sampled_from([True, True, False])):
         root, _, apart, _, neighbour, *_ = names.keys
         with_a_lot = draw(st.sampled_from([False] * 5 + [True]))
-        whole = one_of_each(root, with_a_lot=with_a_lot)
-        whole |= {neighbour: {"v": "not the root"}, apart: {"v": "apart"}}
-        others = draw(st.sampled_from([{}, stale(whole), whole]))
-        return {node: others if at else whole for at, node in enumerate(names.nodes)}
+        tree = sample_tree(root, with_a_lot=with_a_lot)
+        tree |= {neighbour: {"v": "not the root"}, apart: {"v": "apart"}}
+        others = draw(st.sampled_from([{}, stale_tree(tree), tree]))
+        return {node: others if index else tree for index, node in enumerate(names.nodes)}
     return {node: draw(drawn_trees(names.keys[:-1])) for node in names.nodes}
 
 
 @st.composite
-def _plain_registries(draw: st.DrawFn, names: Names) -> dict[str, WrittenTree]:
+def _plain_registries(draw: st.DrawFn, names: ProgramNames) -> dict[str, WrittenTree]:
     """Draw a few keys with one value each, which is quick to set up by hand."""
     keys = names.keys
-    held = st.sampled_from([keys[:1], keys[:2], keys[:3], keys[1:2], ()])
+    key_sets = st.sampled_from([keys[:1], keys[:2], keys[:3], keys[1:2], ()])
     value = st.sampled_from(VALUES)
-    return {node: {key: {"v": draw(value)} for key in draw(held)} for node in names.nodes}
+    return {node: {key: {"v": draw(value)} for key in draw(key_sets)} for node in names.nodes}
 
 
 @st.composite
 def starts(
     draw: st.DrawFn, platform: Platform = "x64", *, plain: bool = False, nodes: int | None = None
-) -> tuple[ResetParams, Names]:
+) -> tuple[ResetParams, ProgramNames]:
     """Draw a cluster with two or three nodes and up to three resources, and the names to use.
 
     Args:
@@ -104,29 +106,29 @@ def starts(
     names = names_of(application, nodes, resources, draw(st.integers(1, resources)))
     entries = _resources(draw, names)
     owned = tuple(
-        Group(name, owner=names.nodes[0] if at == 0 else draw(st.sampled_from(names.nodes)))
-        for at, name in enumerate(names.groups)
+        Group(name, owner=names.nodes[0] if index == 0 else draw(st.sampled_from(names.nodes)))
+        for index, name in enumerate(names.groups)
     )
     cluster = Cluster(CLUSTER_FORMAT, names.nodes, owned, entries, platform=platform)
     registry = draw((_plain_registries if plain else _registries)(names))
     containers = draw(st.lists(st.sampled_from(CONTAINERS), unique=True, max_size=1))
-    held = {names.nodes[0]: dict.fromkeys(containers, "first")} if containers else {}
+    key_sets = {names.nodes[0]: dict.fromkeys(containers, "first")} if containers else {}
     filled = {node: tree for node, tree in registry.items() if tree}
-    return ResetParams(cluster, filled, held), names
+    return ResetParams(cluster, filled, key_sets), names
 
 
-def _resources(draw: st.DrawFn, names: Names) -> tuple[Resource, ...]:
+def _resources(draw: st.DrawFn, names: ProgramNames) -> tuple[Resource, ...]:
     """Draw resources. Each may depend on the previous one in its group.
 
     Only the first resource may be restricted to the first node, because only the first group is
     certain to start there.
     """
     made: list[Resource] = []
-    first_roots = _first_roots(names.roots)
-    for at, name in enumerate(names.resources):
-        group = names.groups[min(at, len(names.groups) - 1)]
+    first_roots = _initial_roots(names.roots)
+    for index, name in enumerate(names.resources):
+        group = names.groups[min(index, len(names.groups) - 1)]
         above = made[-1].name if made and made[-1].group == group else None
-        bound = draw(st.sampled_from([None, None, None, names.nodes[:1]])) if at == 0 else None
+        bound = draw(st.sampled_from([None, None, None, names.nodes[:1]])) if index == 0 else None
         roots = tuple(RegistryCheckpoint(key) for key in draw(first_roots))
         depends = above is not None and draw(st.sampled_from([False, True]))
         made.append(

@@ -30,21 +30,21 @@ def raw(kind: RegistryType, content: bytes) -> RawValue:
     return RawValue(kind.name, content.hex())
 
 
-def _bytes(content: bytes) -> RawValue:
+def _binary_value(content: bytes) -> RawValue:
     return raw(RegistryType.REG_BINARY, content)
 
 
-def _texts(*texts: str) -> bytes:
+def _multi_sz_bytes(*texts: str) -> bytes:
     """Encode NUL-terminated strings for REG_MULTI_SZ, without the final list terminator."""
-    return "".join(one + "\0" for one in texts).encode("utf-16-le")
+    return "".join(text + "\0" for text in texts).encode("utf-16-le")
 
 
-def _long(characters: int) -> str:
+def _long_text(characters: int) -> str:
     """Return a string with no repeating part, so that any truncation is detected."""
     return "".join(f"{number:05d};" for number in range(characters // 6 + 1))[:characters]
 
 
-_ONE_OF_EACH: Final[dict[str, WrittenKey]] = {
+_SAMPLE_TREE: Final[dict[str, WrittenKey]] = {
     "": {
         "v": 1,
         "": "the unnamed value",
@@ -52,9 +52,9 @@ _ONE_OF_EACH: Final[dict[str, WrittenKey]] = {
         "Zero": 0,
         "Most": 0xFFFFFFFF,
         "Highest bit": 0x80000000,
-        "Long": _long(1025),
-        "Path": raw(RegistryType.REG_EXPAND_SZ, _texts("%SystemRoot%\\App")),
-        "Servers": raw(RegistryType.REG_MULTI_SZ, _texts("one", "", "three") + b"\0\0"),
+        "Long": _long_text(1025),
+        "Path": raw(RegistryType.REG_EXPAND_SZ, _multi_sz_bytes("%SystemRoot%\\App")),
+        "Servers": raw(RegistryType.REG_MULTI_SZ, _multi_sz_bytes("one", "", "three") + b"\0\0"),
         "No servers": raw(RegistryType.REG_MULTI_SZ, b"\0\0"),
         "Key": raw(RegistryType.REG_BINARY, bytes((0x00, 0xFF, 0x0D, 0x0A, 0x00, 0x1A, 0x80))),
         "No bytes": raw(RegistryType.REG_BINARY, b""),
@@ -88,31 +88,31 @@ _ONE_OF_EACH: Final[dict[str, WrittenKey]] = {
 }
 """The sample tree, by path relative to its root."""
 
-_A_LOT: Final[dict[str, WrittenKey]] = {
+_LARGE_KEYS: Final[dict[str, WrittenKey]] = {
     "\\Many": {f"Item {number}": number for number in range(300)},
-    "\\Much": {"v": _long(33_000)},
+    "\\Much": {"v": _long_text(33_000)},
 }
 """Large keys and values. They are slow to observe, so few programs include them."""
 
-_SHELF: Final[tuple[WrittenValue, ...]] = (
+_VALUE_POOL: Final[tuple[WrittenValue, ...]] = (
     *VALUES,
-    *(value for key in _ONE_OF_EACH.values() for value in key.values()),
-    _long(256),
-    _long(33_000),
+    *(value for key in _SAMPLE_TREE.values() for value in key.values()),
+    _long_text(256),
+    _long_text(33_000),
     raw(RegistryType.REG_BINARY, bytes(range(256)) * 8),
-    raw(RegistryType.REG_MULTI_SZ, _texts(*map(str, range(300))) + b"\0\0"),
+    raw(RegistryType.REG_MULTI_SZ, _multi_sz_bytes(*map(str, range(300))) + b"\0\0"),
     raw(RegistryType.REG_QWORD, b"\xff" * 8),
-    raw(RegistryType.REG_LINK, _texts("\\Registry\\Machine")),
+    raw(RegistryType.REG_LINK, _multi_sz_bytes("\\Registry\\Machine")),
     raw(RegistryType.REG_FULL_RESOURCE_DESCRIPTOR, b"\0" * 16),
 )
-_NAMES: Final = (*VALUE_NAMES, "V", *(name for key in _ONE_OF_EACH.values() for name in key))
+_NAMES: Final = (*VALUE_NAMES, "V", *(name for key in _SAMPLE_TREE.values() for name in key))
 
 values = st.one_of(
     st.sampled_from(VALUES[::-1]),
-    st.sampled_from(_SHELF),
+    st.sampled_from(_VALUE_POOL),
     st.integers(0, 0xFFFFFFFF),
     st.text("aZ09 .,;%\\/\"'<&>=#\t\r\n\x7fÄßéЖ日\u2028𝄞", max_size=40),
-    st.binary(max_size=40).map(_bytes),
+    st.binary(max_size=40).map(_binary_value),
 )
 """A strategy for any value. Simple values are the most likely."""
 
@@ -123,26 +123,26 @@ value_names = st.one_of(
 )
 
 
-def one_of_each(root: str, *, with_a_lot: bool = False) -> WrittenTree:
+def sample_tree(root: str, *, with_a_lot: bool = False) -> WrittenTree:
     """Return the sample tree under a root, optionally with its large keys and values."""
-    shelves = _ONE_OF_EACH | _A_LOT if with_a_lot else _ONE_OF_EACH
-    return {root + below: dict(held) for below, held in shelves.items()}
+    keys = _SAMPLE_TREE | _LARGE_KEYS if with_a_lot else _SAMPLE_TREE
+    return {root + below: dict(values) for below, values in keys.items()}
 
 
-def stale(tree: WrittenTree) -> WrittenTree:
+def stale_tree(tree: WrittenTree) -> WrittenTree:
     """Return an outdated version of a tree, as on a node that has not owned it for a long time.
 
     Some keys are missing, values are old, and there are values that have since been deleted.
     """
     old: WrittenTree = {}
-    for at, (key, held) in enumerate(tree.items()):
-        if at % 2 == 0:
-            left: WrittenKey = dict.fromkeys((*[*held][::2], "Left behind"), "old")
+    for index, (key, values) in enumerate(tree.items()):
+        if index % 2 == 0:
+            left: WrittenKey = dict.fromkeys((*[*values][::2], "Left behind"), "old")
             old[key] = left
     return old
 
 
-def _spelling(named: tuple[str, WrittenValue]) -> str:
+def _folded_name(named: tuple[str, WrittenValue]) -> str:
     """Return the case-insensitive name of a value, for removing duplicates."""
     return fold(named[0])
 
@@ -153,6 +153,8 @@ def drawn_trees(draw: st.DrawFn, keys: Iterable[str]) -> WrittenTree:
     tree: WrittenTree = {}
     for key in keys:
         if draw(st.booleans()):
-            named = draw(st.lists(st.tuples(value_names, values), max_size=4, unique_by=_spelling))
+            named = draw(
+                st.lists(st.tuples(value_names, values), max_size=4, unique_by=_folded_name)
+            )
             tree[key] = dict(named)
     return tree

@@ -56,7 +56,7 @@ def execute(
     confined, fault, refused = sandbox.confine(program), None, 0
     run = None
     try:
-        for start in _starts(confined.start, capabilities):
+        for start in _fallback_starts(confined.start, capabilities):
             if not reset or set_up(system, start, sandbox):
                 run = judged(Program(start, confined.events))
                 break
@@ -89,12 +89,12 @@ def is_black_box(capabilities: Capabilities) -> bool:
 
 def set_up(system: SystemUnderTest, start: ResetParams, sandbox: Sandbox) -> bool:
     """Reset the system; return False if it does not support this cluster."""
-    with _refusals() as refusals:
+    with _catch_unsupported() as refusals:
         system.reset(sandbox.confine(Program(start, ())).start)
     return not refusals
 
 
-def _starts(start: ResetParams, capabilities: Capabilities) -> Iterator[ResetParams]:
+def _fallback_starts(start: ResetParams, capabilities: Capabilities) -> Iterator[ResetParams]:
     """Yield an initial state, then simpler versions for a system that refuses it."""
     replace = msgspec.structs.replace
     if capabilities.nodes not in {None, len(start.cluster.nodes)}:
@@ -104,7 +104,8 @@ def _starts(start: ResetParams, capabilities: Capabilities) -> Iterator[ResetPar
     if bare != start:
         yield bare
     resources = tuple(
-        replace(one, dependencies=(), crypto_checkpoints=()) for one in start.cluster.resources
+        replace(resource, dependencies=(), crypto_checkpoints=())
+        for resource in start.cluster.resources
     )
     cluster = replace(start.cluster, resources=resources, platform=capabilities.platform or "x64")
     plain = replace(bare, cluster=cluster)
@@ -122,7 +123,7 @@ def _starts(start: ResetParams, capabilities: Capabilities) -> Iterator[ResetPar
 
 
 @contextmanager
-def _refusals() -> Iterator[list[Fault]]:
+def _catch_unsupported() -> Iterator[list[Fault]]:
     """Catch and collect "unsupported" faults, which do not count against the system."""
     refusals: list[Fault] = []
     try:
@@ -148,7 +149,7 @@ def make_calls(
         if next(event_faults(event, names), None) or not run.can_happen(event):
             run.skipped += 1
         else:
-            with _refusals() as refusals:
+            with _catch_unsupported() as refusals:
                 answered.append((event, system.call(event)))
             run.unsupported[call_name(event)] += len(refusals)
         # Checking takes time, so it is postponed until a burst of writes has ended.
@@ -156,11 +157,11 @@ def make_calls(
             continue
         (*burst, (last, answer)), answered = answered, []
         for write in burst:
-            yield _checked(len(run.lines) + 2, *write, Observation(), names)
-        number, beside = len(run.lines) + 2, _beside(last, asked)
+            yield _validated_line(len(run.lines) + 2, *write, Observation(), names)
+        number, beside = len(run.lines) + 2, _observation_after(last, asked)
         if sparing:
             beside = decisive_parts(run, TraceLine(number, last, answer.returned), beside)
-        yield _checked(number, last, answer, system.observe(beside), names)
+        yield _validated_line(number, last, answer, system.observe(beside), names)
 
 
 def call_name(event: AnyEvent) -> str:
@@ -169,7 +170,7 @@ def call_name(event: AnyEvent) -> str:
     return f"{type(event).__name__}{code}"
 
 
-def _beside(event: AnyEvent, asked: ObserveParams) -> ObserveParams:
+def _observation_after(event: AnyEvent, asked: ObserveParams) -> ObserveParams:
     """Return what to observe after an event.
 
     In a trace, the checkpoint list observed after a list code is that code's output, so the
@@ -179,11 +180,11 @@ def _beside(event: AnyEvent, asked: ObserveParams) -> ObserveParams:
         return asked
     if control_code(event.code).needs_all_access:
         return asked
-    others = tuple(one for one in asked.checkpoints if fold(one) != fold(event.resource))
+    others = tuple(name for name in asked.checkpoints if fold(name) != fold(event.resource))
     return msgspec.structs.replace(asked, checkpoints=others)
 
 
-def _checked(
+def _validated_line(
     number: int, event: AnyEvent, answer: Answer, seen: Observation, names: ClusterNames
 ) -> TraceLine:
     """Build the trace line for a response, with the same validation as a line in a trace file.

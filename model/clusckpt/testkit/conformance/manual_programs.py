@@ -7,14 +7,14 @@ from clusckpt.oracle.blame import may_be_blamed
 from clusckpt.testkit.conformance.execution import execute
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.programs import callable_events, scenarios_for
-from clusckpt.testkit.conformance.search import Aim, simplest
+from clusckpt.testkit.conformance.search import Batch, simplest_program
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_spec.formats.adapter import Capabilities
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID
 
 
-def programs_by_hand(
+def select_manual_programs(
     capabilities: Capabilities, reading: Reading, rules: frozenset[RuleID] = frozenset()
 ) -> Iterator[Program]:
     """Yield the shortest program for each rule that no earlier program tests.
@@ -29,19 +29,27 @@ def programs_by_hand(
         rules: the rules to test; empty means all.
     """
     scenarios = scenarios_for(callable_events(capabilities.calls), rules)
-    aims = [Aim(capabilities.calls, one, seed=0) for one in scenarios if one.platform == "x64"]
-    programs = [*map(simplest, aims)]
-    tested = [_tested(program, capabilities, reading) for program in programs]
+    batches = [
+        Batch(capabilities.calls, scenario, seed=0)
+        for scenario in scenarios
+        if scenario.platform == "x64"
+    ]
+    programs = [*map(simplest_program, batches)]
+    tested = [_tested_rules(program, capabilities, reading) for program in programs]
     known: frozenset[RuleID] = frozenset()
     wanted = may_be_blamed(rules, capabilities.observes) or frozenset(RuleID)
-    for rule in (one for one in RuleID if one in wanted):
-        able = [at for at, one in enumerate(tested) if rule in one - known]
-        if able:
-            shortest = min(able, key=lambda at: len(programs[at].events))
+    for rule in (rule for rule in RuleID if rule in wanted):
+        candidates = [
+            index for index, rules_tested in enumerate(tested) if rule in rules_tested - known
+        ]
+        if candidates:
+            shortest = min(candidates, key=lambda index: len(programs[index].events))
             known |= tested[shortest]
             yield programs[shortest]
 
 
-def _tested(program: Program, capabilities: Capabilities, reading: Reading) -> frozenset[RuleID]:
+def _tested_rules(
+    program: Program, capabilities: Capabilities, reading: Reading
+) -> frozenset[RuleID]:
     system = ModelSystem(reading)
     return execute(system, capabilities, program, [rulebook(reading)], sparing=True).tested

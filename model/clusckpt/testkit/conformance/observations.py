@@ -47,31 +47,35 @@ def wanted(program: Program, observes: Iterable[Observable]) -> ObserveParams:
         program: the whole program; names that it uses later are observed from the start.
         observes: the observable parts, from the system's capabilities.
     """
-    able = frozenset(observes)
+    observable = frozenset(observes)
     cluster = program.start.cluster
     resources = _resources(program)
     groups = tuple(group.name for group in cluster.groups)
-    held = _held(program)
+    watched = _watched_keys(program)
     containers = _containers(program)
     nodes = cluster.nodes
     return ObserveParams(
-        states=resources if "states" in able else (),
-        owners=groups if "owners" in able else (),
-        groups=groups if "groups" in able else (),
-        checkpoints=resources if "checkpoints" in able else (),
-        registry=dict.fromkeys(nodes, _by_path(held)) if "registry" in able and held else {},
-        containers=dict.fromkeys(nodes, containers) if "containers" in able and containers else {},
-        stored=_stored(program, held) if "stored" in able else {},
-        backup_files=_backups(program) if "backup_files" in able else (),
+        states=resources if "states" in observable else (),
+        owners=groups if "owners" in observable else (),
+        groups=groups if "groups" in observable else (),
+        checkpoints=resources if "checkpoints" in observable else (),
+        registry=dict.fromkeys(nodes, _by_path(watched))
+        if "registry" in observable and watched
+        else {},
+        containers=dict.fromkeys(nodes, containers)
+        if "containers" in observable and containers
+        else {},
+        stored=_stored_copies(program, watched) if "stored" in observable else {},
+        backup_files=_backups(program) if "backup_files" in observable else (),
     )
 
 
 def _resources(program: Program) -> tuple[str, ...]:
     """Return the initial resources. Those created later cannot be observed from the start."""
-    return tuple(one.name for one in program.start.cluster.resources)
+    return tuple(resource.name for resource in program.start.cluster.resources)
 
 
-Held = dict[FoldedPath, tuple[Path, tuple[str, ...]]]
+WatchedKeys = dict[FoldedPath, tuple[Path, tuple[str, ...]]]
 """For each folded key path: the path as written, and the value names to observe."""
 
 
@@ -79,7 +83,7 @@ _MAX_STRAY_NAMES = 8
 """The number of written value names that are looked for in every key."""
 
 
-def _held(program: Program) -> Held:
+def _watched_keys(program: Program) -> WatchedKeys:
     """Return each key that a program names, as a path in the native view, without its parents.
 
     Each key is checked for its own values, and also for a few value names that the program writes
@@ -87,29 +91,33 @@ def _held(program: Program) -> Held:
     """
     platform = program.start.cluster.platform
     called = dict.fromkeys(
-        one.name
-        for one in program.events
-        if isinstance(one, events.RegSetValueEx | events.RegDeleteValue)
+        event.name
+        for event in program.events
+        if isinstance(event, events.RegSetValueEx | events.RegDeleteValue)
     )
-    found: dict[FoldedPath, tuple[Path, dict[str, str]]] = {}
+    keys: dict[FoldedPath, tuple[Path, dict[str, str]]] = {}
     for text, view, names in _named_keys(program):
         try:
             path = canonical(parse_path(text), view, platform=platform)
         except InvalidPath:
             continue
-        _, known = found.setdefault(
-            fold_path(path), (path, {fold(one): one for one in list(called)[:_MAX_STRAY_NAMES]})
+        _, known = keys.setdefault(
+            fold_path(path),
+            (
+                path,
+                {fold(value_name): value_name for value_name in list(called)[:_MAX_STRAY_NAMES]},
+            ),
         )
         for name in names:
             known.setdefault(fold(name), name)
-    return {place: (path, tuple(names.values())) for place, (path, names) in found.items()}
+    return {place: (path, tuple(names.values())) for place, (path, names) in keys.items()}
 
 
 def _named_keys(program: Program) -> Iterator[tuple[str, View, Iterable[str]]]:
     for tree in program.start.registry.values():
-        yield from ((key, "native", held) for key, held in tree.items())
+        yield from ((key, "native", values) for key, values in tree.items())
     for resource in program.start.cluster.resources:
-        yield from ((one.key, one.view, ()) for one in resource.registry_checkpoints)
+        yield from ((root.key, root.view, ()) for root in resource.registry_checkpoints)
     for event in program.events:
         if isinstance(event, events.RegistryWrite):
             yield event.key, event.view, (event.name,) if hasattr(event, "name") else ()
@@ -127,51 +135,59 @@ def _added_roots(program: Program) -> Iterator[tuple[str, str, View]]:
 
 
 def _containers(program: Program) -> tuple[str, ...]:
-    named = [one for held in program.start.containers.values() for one in held]
-    named += [one for entry in program.start.cluster.resources for one in entry.crypto_checkpoints]
-    named += [one.container for one in program.events if isinstance(one, events.CryptGenKey)]
-    return tuple({container_id(one): one for one in named}.values())
+    named = [
+        container for containers in program.start.containers.values() for container in containers
+    ]
+    named += [
+        container
+        for entry in program.start.cluster.resources
+        for container in entry.crypto_checkpoints
+    ]
+    named += [event.container for event in program.events if isinstance(event, events.CryptGenKey)]
+    return tuple({container_id(container): container for container in named}.values())
 
 
 def _backups(program: Program) -> tuple[str, ...]:
     """Return the paths of the backups that a program creates."""
-    made = (one.path for one in program.events if isinstance(one, events.BackupClusterDatabase))
+    made = (
+        event.path for event in program.events if isinstance(event, events.BackupClusterDatabase)
+    )
     return tuple(dict.fromkeys(made))
 
 
-def _stored(program: Program, held: Held) -> dict[str, dict[str, NamedValues]]:
+def _stored_copies(program: Program, watched: WatchedKeys) -> dict[str, dict[str, NamedValues]]:
     """Return the stored copies to observe: one for each root of each initial resource."""
     asked: dict[str, dict[str, NamedValues]] = {}
     seen: set[tuple[str, str]] = set()
     for resource, given, view in named_roots(program):
         if (fold(resource), fold(given)) not in seen:
             seen.add((fold(resource), fold(given)))
-            asked.setdefault(resource, {})[given] = _in_copy(given, view, held)
+            asked.setdefault(resource, {})[given] = _keys_in_copy(given, view, watched)
     return asked
 
 
 def named_roots(program: Program) -> Iterator[tuple[str, str, View]]:
     """Yield (resource, key, view) for each initial or added root of the initial resources."""
     for resource in program.start.cluster.resources:
-        yield from ((resource.name, one.key, one.view) for one in resource.registry_checkpoints)
+        yield from ((resource.name, root.key, root.view) for root in resource.registry_checkpoints)
     at_start = set(_resources(program))
     added = (root for root in _added_roots(program) if root[0] in at_start)
     yield from (root for root in added if _is_path(root[1]))
 
 
-def _in_copy(given: str, view: View, held: Held) -> NamedValues:
+def _keys_in_copy(given: str, view: View, watched: WatchedKeys) -> NamedValues:
     """Return the observed keys under a root, with paths that start with the root as given."""
     path = parse_path(given)
     root = fold_path(canonical(path, view))
     return {
         join_path((*path, *key[len(root) :])): values
-        for place, (key, values) in held.items()
+        for place, (key, values) in watched.items()
         if lies_under(root, place)
     }
 
 
-def _by_path(held: Held) -> NamedValues:
-    return {join_path(key): values for key, values in held.values()}
+def _by_path(watched: WatchedKeys) -> NamedValues:
+    return {join_path(key): values for key, values in watched.values()}
 
 
 def _is_path(text: str) -> bool:
@@ -182,7 +198,7 @@ def _is_path(text: str) -> bool:
     return True
 
 
-Plain = Any
+JsonData = Any
 """Part of an observation or of an observation request, as plain JSON data."""
 
 
@@ -200,14 +216,14 @@ def decisive_parts(run: JudgedRun, line: TraceLine, asked: ObserveParams) -> Obs
         asked: the full observation request.
     """
     try:
-        states = list(_possible(run, line))
+        states = list(_possible_states(run, line))
     except (TooManyCandidates, TooManyOrders):
         return asked
     views = [observation_of(StateView(state), asked, reading) for state, reading in states]
-    seen: list[Plain] = msgspec.to_builtins(views)
-    wanted: dict[str, Plain] = msgspec.to_builtins(asked)
+    seen: list[JsonData] = msgspec.to_builtins(views)
+    wanted: dict[str, JsonData] = msgspec.to_builtins(asked)
     open_parts = {
-        part: names if part == "logged" else _open(names, _within(seen, part))
+        part: names if part == "logged" else _differing_names(names, _children(seen, part))
         for part, names in wanted.items()
     }
     if open_parts.get("owners"):
@@ -215,7 +231,7 @@ def decisive_parts(run: JudgedRun, line: TraceLine, asked: ObserveParams) -> Obs
     return msgspec.convert(open_parts, ObserveParams)
 
 
-def _possible(run: JudgedRun, line: TraceLine) -> Iterator[tuple[ClusterState, Reading]]:
+def _possible_states(run: JudgedRun, line: TraceLine) -> Iterator[tuple[ClusterState, Reading]]:
     """Yield the possible states after a call and, unless it is a direct write, before it."""
     written = isinstance(line.event, RegistryWrite | CryptGenKey)
     for name, follower in run.followers.items():
@@ -228,19 +244,21 @@ def _possible(run: JudgedRun, line: TraceLine) -> Iterator[tuple[ClusterState, R
             yield candidate.state, rules.reading
 
 
-def _open(asked: Plain, seen: list[Plain]) -> Plain:
+def _differing_names(asked: JsonData, seen: list[JsonData]) -> JsonData:
     """Filter a request recursively to the names whose values differ between the observations."""
     if not isinstance(asked, dict):
-        return [name for name in asked if _differs(_within(seen, name))]
+        return [name for name in asked if _differs(_children(seen, name))]
     if not any(isinstance(below, dict) for below in asked.values()):
-        return {name: below for name, below in asked.items() if _differs(_within(seen, name))}
-    narrowed = {name: _open(below, _within(seen, name)) for name, below in asked.items()}
+        return {name: below for name, below in asked.items() if _differs(_children(seen, name))}
+    narrowed = {
+        name: _differing_names(below, _children(seen, name)) for name, below in asked.items()
+    }
     return {name: below for name, below in narrowed.items() if below}
 
 
-def _within(seen: Iterable[Plain], name: str) -> list[Plain]:
-    return [None if one is None else one.get(name) for one in seen]
+def _children(seen: Iterable[JsonData], name: str) -> list[JsonData]:
+    return [None if observation is None else observation.get(name) for observation in seen]
 
 
-def _differs(seen: list[Plain]) -> bool:
-    return any(one != seen[0] for one in seen)
+def _differs(seen: list[JsonData]) -> bool:
+    return any(observation != seen[0] for observation in seen)

@@ -8,7 +8,7 @@ import msgspec
 
 from clusckpt.oracle.minimization.shrinking import minimal, simpler_starts
 from clusckpt_spec.formats.adapter import ResetParams
-from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint
+from clusckpt_spec.formats.cluster import RegistryCheckpoint
 from clusckpt_spec.formats.events import AnyEvent, RegCreateKeyEx, RegSetValueEx
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
 from clusckpt_spec.formats.values import WrittenTree
@@ -34,7 +34,7 @@ class Program(msgspec.Struct, frozen=True):
 
 
 @dataclass(frozen=True, slots=True)
-class Names:
+class ProgramNames:
     """The names that the events of a program may use.
 
     `roots` and `containers` are used as checkpoints, and `keys` are written to. `spare` is a
@@ -50,50 +50,42 @@ class Names:
     spare: str = "R9"
 
 
-def first_owner(cluster: Cluster, resource: str) -> str:
-    """The node that owns the group of a resource at the start, as every program writes it.
-
-    >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Group, Resource
-    >>> groups, resources = (Group("G", "N2"),), (Resource("R", "G"),)
-    >>> first_owner(Cluster(CLUSTER_FORMAT, ("N1", "N2"), groups, resources), "R")
-    'N2'
-    """
-    owners = {group.name: group.owner or cluster.nodes[0] for group in cluster.groups}
-    group = next((one.group for one in cluster.resources if one.name == resource), None)
-    return cluster.nodes[0] if group is None else owners[group]
-
-
-def shortened(program: Program, still: Callable[[Program], bool]) -> Program:
+def shrink_program(program: Program, still_fails: Callable[[Program], bool]) -> Program:
     """Shrink a program by removing calls, roots and data, and by simplifying values.
 
     Args:
         program: a program that fails.
-        still: returns whether a smaller program still fails in the same way.
+        still_fails: returns whether a smaller program still fails in the same way.
 
     >>> from clusckpt_spec.formats.adapter import ResetParams
     >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster
     >>> from clusckpt_spec.formats.events import NodeCrash, NodeJoin
     >>> start = ResetParams(Cluster(CLUSTER_FORMAT, ("N1",), (), ()))
     >>> whole = Program(start, (NodeCrash("N1"), NodeJoin("N1"), NodeJoin("N1")))
-    >>> len(shortened(whole, lambda one: NodeCrash("N1") in one.events).events)
+    >>> len(shrink_program(whole, lambda item: NodeCrash("N1") in item.events).events)
     1
     """
     first = program.start
-    events = minimal(program.events, lambda fewer: bool(fewer) and still(Program(first, fewer)))
+    events = minimal(
+        program.events, lambda fewer: bool(fewer) and still_fails(Program(first, fewer))
+    )
     roots = minimal(
         tuple(
             (resource.name, root)
             for resource in first.cluster.resources
             for root in resource.registry_checkpoints
         ),
-        lambda fewer: still(Program(_with_roots(first, fewer), events)),
+        lambda fewer: still_fails(Program(_with_roots(first, fewer), events)),
     )
     start = _with_roots(first, roots)
-    written = minimal(_written(start), lambda fewer: still(Program(_holding(start, fewer), events)))
-    shorter = Program(_holding(start, written), events)
+    written = minimal(
+        _registry_items(start),
+        lambda fewer: still_fails(Program(_with_registry_items(start, fewer), events)),
+    )
+    shorter = Program(_with_registry_items(start, written), events)
     plainer = chain(_with_plain_values(shorter), _with_simpler_start(shorter))
-    simpler = next((one for one in plainer if still(one)), None)
-    return shorter if simpler is None else shortened(simpler, still)
+    simpler = next((candidate for candidate in plainer if still_fails(candidate)), None)
+    return shorter if simpler is None else shrink_program(simpler, still_fails)
 
 
 def _with_roots(start: ResetParams, roots: Sequence[tuple[str, RegistryCheckpoint]]) -> ResetParams:
@@ -108,41 +100,43 @@ def _with_roots(start: ResetParams, roots: Sequence[tuple[str, RegistryCheckpoin
     return replace(start, cluster=replace(start.cluster, resources=resources))
 
 
-_Written = tuple[str, str, str | None]
+_RegistryItem = tuple[str, str, str | None]
 """A node, a key and a value name. None stands for the key itself."""
 
 
-def _written(start: ResetParams) -> tuple[_Written, ...]:
+def _registry_items(start: ResetParams) -> tuple[_RegistryItem, ...]:
     """Return every key and value of the initial registries."""
     return tuple(
         (node, key, name)
         for node, tree in start.registry.items()
-        for key, held in tree.items()
-        for name in (None, *held)
+        for key, values in tree.items()
+        for name in (None, *values)
     )
 
 
-def _holding(start: ResetParams, written: Iterable[_Written]) -> ResetParams:
+def _with_registry_items(start: ResetParams, written: Iterable[_RegistryItem]) -> ResetParams:
     """Return an initial state with only the given keys and values, and the keys of those values."""
     registry: dict[str, WrittenTree] = {}
     for node, key, name in written:
-        held = registry.setdefault(node, {}).setdefault(key, {})
+        values = registry.setdefault(node, {}).setdefault(key, {})
         if name is not None:
-            held[name] = start.registry[node][key][name]
+            values[name] = start.registry[node][key][name]
     return msgspec.structs.replace(start, registry=registry)
 
 
 def _with_plain_values(program: Program) -> Iterator[Program]:
     """Yield variants of a program in which one written value is replaced by a small integer."""
     events = program.events
-    for at, event in enumerate(events):
+    for index, event in enumerate(events):
         if isinstance(event, RegSetValueEx) and not isinstance(event.value, int):
-            plain = msgspec.structs.replace(event, value=at)
-            yield Program(program.start, (*events[:at], plain, *events[at + 1 :]))
+            plain = msgspec.structs.replace(event, value=index)
+            yield Program(program.start, (*events[:index], plain, *events[index + 1 :]))
 
 
 def _with_simpler_start(program: Program) -> Iterator[Program]:
-    return (Program(one, program.events) for one in simpler_starts(program.start, program.events))
+    return (
+        Program(event, program.events) for event in simpler_starts(program.start, program.events)
+    )
 
 
 def continues_burst(calls: Sequence[AnyEvent], index: int) -> bool:

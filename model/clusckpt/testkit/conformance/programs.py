@@ -8,20 +8,20 @@ from hypothesis import strategies as st
 from clusckpt.testkit.conformance.catalogue import CATALOGUE
 from clusckpt.testkit.conformance.clusters import starts
 from clusckpt.testkit.conformance.contents import VALUE_NAMES, VALUES
-from clusckpt.testkit.conformance.program import Names, Program
+from clusckpt.testkit.conformance.program import Program, ProgramNames
 from clusckpt.testkit.conformance.scenarios import Cast, Scenario, casts
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Platform
 from clusckpt_spec.formats.events import AnyEvent, InternalEvent
 from clusckpt_spec.register import RuleID
 
-LONGEST_PROGRAM: Final = 18
+MAX_CALLS: Final = 18
 """The maximum number of calls before the closing ones. Longer programs find few more bugs."""
 
-MOST_PIECES: Final = 4
+MAX_PIECES: Final = 4
 """The maximum number of scenarios and single calls after the focus scenario."""
 
-OWN_CALLS: Final = frozenset(kind.__name__ for kind in get_args(InternalEvent))
+INTERNAL_CALLS: Final = frozenset(kind.__name__ for kind in get_args(InternalEvent))
 """Internal steps of the Cluster service. They cannot be called, so programs omit them."""
 
 
@@ -31,7 +31,7 @@ def callable_events(calls: Iterable[str]) -> frozenset[type[AnyEvent]]:
     >>> [kind.__name__ for kind in callable_events(["NodeCrash", "DllOnline", "Unheard"])]
     ['NodeCrash']
     """
-    named = frozenset(calls) - OWN_CALLS
+    named = frozenset(calls) - INTERNAL_CALLS
     return frozenset(kind for kind in get_args(AnyEvent) if kind.__name__ in named)
 
 
@@ -39,8 +39,8 @@ def scenarios_for(
     kinds: frozenset[type[AnyEvent]], rules: frozenset[RuleID] = frozenset()
 ) -> tuple[Scenario, ...]:
     """Return the scenarios that these event types allow, limited to `rules` if any matches."""
-    playable = [one for one in CATALOGUE if one.needs <= kinds]
-    about = [one for one in playable if not rules or one.rules & rules]
+    playable = [scenario for scenario in CATALOGUE if scenario.needs <= kinds]
+    about = [scenario for scenario in playable if not rules or scenario.rules & rules]
     return tuple(about or playable)
 
 
@@ -70,14 +70,14 @@ def programs(
     )
     piece = _pieces(names, kinds, scenarios_for(kinds))
     before = draw(st.lists(piece, max_size=1))
-    played = [] if focus is None else [draw(_played(focus, names, kinds))]
-    after = draw(st.lists(piece, min_size=not played, max_size=MOST_PIECES))
-    flat = [event for one in (*before, *played, *after) for event in one][:LONGEST_PROGRAM]
-    closing = [] if plain else [one for one in _closing(names) if type(one) in kinds]
+    played = [] if focus is None else [draw(_scenario_calls(focus, names, kinds))]
+    after = draw(st.lists(piece, min_size=not played, max_size=MAX_PIECES))
+    flat = [event for calls in (*before, *played, *after) for event in calls][:MAX_CALLS]
+    closing = [] if plain else [event for event in _closing_calls(names) if type(event) in kinds]
     return Program(start, (*flat, *closing))
 
 
-def _closing(names: Names) -> list[AnyEvent]:
+def _closing_calls(names: ProgramNames) -> list[AnyEvent]:
     """Return final calls that test whether changes are still captured, and restore every copy."""
     return [
         *(events.RegSetValueEx(node, names.roots[0], "v", "at the end") for node in names.nodes),
@@ -93,23 +93,23 @@ def _closing(names: Names) -> list[AnyEvent]:
 @st.composite
 def _pieces(
     draw: st.DrawFn,
-    names: Names,
+    names: ProgramNames,
     kinds: frozenset[type[AnyEvent]],
     playable: tuple[Scenario, ...],
 ) -> list[AnyEvent]:
     """Draw a scenario or, half as often, a single call."""
     if playable and draw(st.sampled_from([False, True, True])):
-        return draw(_played(draw(st.sampled_from(playable)), names, kinds))
-    possible = [one for one in single_calls(draw(casts(names))) if type(one) in kinds]
+        return draw(_scenario_calls(draw(st.sampled_from(playable)), names, kinds))
+    possible = [event for event in single_calls(draw(casts(names))) if type(event) in kinds]
     return [draw(st.sampled_from(possible))] if possible else []
 
 
 @st.composite
-def _played(
-    draw: st.DrawFn, scenario: Scenario, names: Names, kinds: frozenset[type[AnyEvent]]
+def _scenario_calls(
+    draw: st.DrawFn, scenario: Scenario, names: ProgramNames, kinds: frozenset[type[AnyEvent]]
 ) -> list[AnyEvent]:
     """Draw the calls of a scenario, omitting unsupported ones."""
-    return [one for one in scenario.pattern(draw(casts(names))) if type(one) in kinds]
+    return [event for event in scenario.pattern(draw(casts(names))) if type(event) in kinds]
 
 
 def single_calls(cast: Cast) -> list[AnyEvent]:

@@ -21,7 +21,7 @@ from clusckpt.oracle.evidence import with_choice
 from clusckpt.pages.counterexample import story
 from clusckpt.testkit.conformance.checked_run import Execution
 from clusckpt.testkit.conformance.clusters import node_names
-from clusckpt.testkit.conformance.program import Program, shortened
+from clusckpt.testkit.conformance.program import Program, shrink_program
 from clusckpt.testkit.conformance.quick_cases import CASES, SUITE, Case
 from clusckpt.testkit.conformance.result import Finding, Plan, Result, result_of, session_for
 from clusckpt.testkit.conformance.session import Session, SystemLost, broken_rule
@@ -144,7 +144,7 @@ class _QuickRun:
     def result(self) -> Result:
         began, interrupted, session = time.monotonic(), False, self._session
         for name, text in self._progress.traces.items():
-            self._done[name] = session.rejudged(
+            self._done[name] = session.recheck(
                 parse_trace(text, PROGRESS_FILE), self._progress.refused.get(name, {})
             )
         try:
@@ -202,7 +202,7 @@ class _QuickRun:
             calls = tuple(
                 event for event in case.events if type(event).__name__ in capabilities.calls
             )
-            execution = session.executed(Program(start, calls), reset=False)
+            execution = session.run_program(Program(start, calls), reset=False)
             if execution.fault:
                 raise SystemLost
             self._done[case.name] = execution
@@ -231,13 +231,13 @@ class _QuickRun:
         smallest = [finding.execution]
 
         def still_fails(program: Program) -> bool:
-            execution = self._session.broken_by(program, finding.readings[0])
+            execution = self._session.run_under_reading(program, finding.readings[0])
             if fails := broken_rule(execution.violation) is finding.rule:
                 smallest[0] = execution
             return fails
 
         with suppress(SystemLost, KeyboardInterrupt):
-            shortened(finding.execution.program, still_fails)
+            shrink_program(finding.execution.program, still_fails)
         return dataclasses.replace(finding, execution=smallest[0])
 
     def _record(self, case: Case, failure: Finding | None, reading: str) -> CaseRecord:

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Final
 
-from clusckpt.testkit.conformance.contents import one_of_each
+from clusckpt.testkit.conformance.contents import sample_tree
 from clusckpt.testkit.conformance.sandbox import BACKUP, TEST_CONTAINERS
 from clusckpt.testkit.conformance.scenarios import LARGE_BUFFER
 from clusckpt.testkit.conformance.swarm import MANY_ROOTS
@@ -123,7 +123,7 @@ def _backup_files(case: Case) -> None:
 def _data_follows_moves(case: Case) -> None:
     resource, group = case.resource(roots := case.keys(8))
     case.do(OnlineClusterResource(resource))
-    for key, values in one_of_each(roots[0], with_a_lot=True).items():
+    for key, values in sample_tree(roots[0], with_a_lot=True).items():
         case.do(
             events.RegCreateKeyEx("N1", key),
             *(events.RegSetValueEx("N1", key, *item) for item in values.items()),

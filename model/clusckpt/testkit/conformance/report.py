@@ -15,7 +15,7 @@ from clusckpt.oracle import VerdictKind
 from clusckpt.oracle.blame import blamed_instead
 from clusckpt.pages.counterexample import story
 from clusckpt.testkit.conformance.catalogue import CATALOGUE
-from clusckpt.testkit.conformance.feature_coverage import KINDS, Kind
+from clusckpt.testkit.conformance.feature_coverage import COVERAGE_ITEMS, CoverageItem
 from clusckpt.testkit.conformance.programs import callable_events
 from clusckpt.testkit.conformance.result import Finding, Result
 from clusckpt.testkit.conformance.swarm import Feature, pairs_of, supported
@@ -38,7 +38,7 @@ RuleVerdict = Literal["conforms", "violates", "not exercised"]
 
 def rule_results(result: Result) -> Iterator[tuple[RuleID, RuleVerdict, int, str]]:
     """Yield each rule's verdict, how many executions tested it and, if none did, the reason."""
-    broken = {one.rule for one in result.violations}
+    broken = {finding.rule for finding in result.violations}
     for rule in RuleID:
         times = result.tested[rule]
         if rule in broken:
@@ -46,18 +46,18 @@ def rule_results(result: Result) -> Iterator[tuple[RuleID, RuleVerdict, int, str
         elif times:
             yield rule, "conforms", times, ""
         else:
-            yield rule, "not exercised", 0, why_not(rule, result)
+            yield rule, "not exercised", 0, why_not_tested(rule, result)
 
 
-def why_not(rule: RuleID, result: Result) -> str:
+def why_not_tested(rule: RuleID, result: Result) -> str:
     """Return the reason why no execution tested a rule."""
     kinds = callable_events(result.capabilities.calls)
-    about = [one for one in CATALOGUE if rule in one.rules]
-    if about and not any(one.needs <= kinds for one in about):
-        nearest = min(about, key=lambda one: len(one.needs - kinds))
+    about = [scenario for scenario in CATALOGUE if rule in scenario.rules]
+    if about and not any(scenario.needs <= kinds for scenario in about):
+        nearest = min(about, key=lambda scenario: len(scenario.needs - kinds))
         missing = sorted(kind.__name__ for kind in nearest.needs - kinds)
         return f"the implementation does not support {' or '.join(missing)}"
-    if not any(_has(reading, rule) for reading in result.plan.readings):
+    if not any(_rule_applies(reading, rule) for reading in result.plan.readings):
         return "none of the selected readings has this rule"
     if result.plan.rules and rule not in result.plan.rules:
         return "not selected by --rules"
@@ -87,7 +87,7 @@ def _why_not_observed(rule: RuleID, result: Result) -> str:
     return "no program within the budget tested it; increase --budget or select it with --rules"
 
 
-def _has(reading: Reading, rule: RuleID) -> bool:
+def _rule_applies(reading: Reading, rule: RuleID) -> bool:
     """Return whether a rule applies under a reading. Two rules depend on an ambiguity choice."""
     if rule is RuleID.KB_SAVE_AT_OFFLINE:
         return reading.saves_at_offline
@@ -100,43 +100,49 @@ def report(result: Result) -> ConformanceReport:
     """Build the report for the result of a run."""
     against = result.violations
     exercised = [rule for rule in RULES if result.tested[rule]]
-    touched = {one for rule in exercised for one in RULES[rule].ambiguities}
+    touched = {ambiguity for rule in exercised for ambiguity in RULES[rule].ambiguities}
     is_random = not result.suite and not result.plan.by_hand
     features = supported(result.capabilities) if is_random else []
     return ConformanceReport(
         format=CONFORMANCE_FORMAT,
         implementation=result.capabilities.implementation,
         verdict=_verdict(result.verdict),
-        readings=tuple(_reading(result, one.name) for one in result.plan.readings),
+        readings=tuple(_reading_result(result, reading.name) for reading in result.plan.readings),
         consistent=result.consistent,
-        rules=tuple(RuleResult(*one) for one in rule_results(result)),
+        rules=tuple(RuleResult(*row) for row in rule_results(result)),
         seed=result.plan.seed,
         budget=result.suite or str(result.plan.budget),
         programs=result.programs,
         executions=result.executions,
         seconds=round(result.seconds, 1),
-        findings=tuple(_record(one, result) for one in against),
+        findings=tuple(_finding_record(finding, result) for finding in against),
         refutations=tuple(
-            _record(one, result) for one in result.refuted.values() if one not in against
+            _finding_record(finding, result)
+            for finding in result.refuted.values()
+            if finding not in against
         ),
         faults=tuple(
             FaultRecord(
-                str(one.fault.kind),
-                one.fault.method,
-                one.fault.detail,
-                one.fault.advice,
-                one.times,
+                str(recorded.fault.kind),
+                recorded.fault.method,
+                recorded.fault.detail,
+                recorded.fault.advice,
+                recorded.times,
             )
-            for one in result.faults
+            for recorded in result.faults
         ),
         undecided=result.undecided,
         calls=dict(sorted(result.calls.items())),
         unsupported=dict(sorted(result.unsupported.items())),
-        tried=tuple(_tried(one, result) for one in KINDS),
+        tried=tuple(_coverage_record(item, result) for item in COVERAGE_ITEMS),
         own_choices=tuple(
-            f"{one} {choice}: {AMBIGUITIES[one].question}"
-            for one, choice in sorted(
-                {one for name in result.consistent for one in result.own_choices[name].items()}
+            f"{ambiguity} {choice}: {AMBIGUITIES[ambiguity].question}"
+            for ambiguity, choice in sorted(
+                {
+                    ambiguity
+                    for name in result.consistent
+                    for ambiguity in result.own_choices[name].items()
+                }
             )
         ),
         interrupted=result.interrupted,
@@ -155,15 +161,16 @@ def report(result: Result) -> ConformanceReport:
         kit=version("clusckpt"),
         date=datetime.now(tz=UTC).date().isoformat(),
         actions=tuple(sorted(result.actions)),
-        ambiguities=tuple(sorted(touched, key=lambda one: int(one[1:]))),
+        ambiguities=tuple(sorted(touched, key=lambda name: int(name[1:]))),
     )
 
 
-def _tried(kind: Kind, result: Result) -> TriedRecord:
+def _coverage_record(kind: CoverageItem, result: Result) -> TriedRecord:
     """Return how many programs covered an item and, if none did, the reason."""
     programs = result.tried[kind]
     missing = sorted(
-        one.__name__ for one in kind.calls - callable_events(result.capabilities.calls)
+        event_type.__name__
+        for event_type in kind.calls - callable_events(result.capabilities.calls)
     )
     if programs:
         reason = ""
@@ -211,17 +218,17 @@ def _verdict(kind: VerdictKind) -> Verdict:
     return names[kind]
 
 
-def _reading(result: Result, name: str) -> ReadingResult:
-    broken = [one for one in result.findings if name in one.readings]
-    broken += [one for reading, one in result.refuted.items() if reading == name]
+def _reading_result(result: Result, name: str) -> ReadingResult:
+    broken = [finding for finding in result.findings if name in finding.readings]
+    broken += [finding for reading, finding in result.refuted.items() if reading == name]
     if broken:
         return ReadingResult(name, "violates", broken[0].rule)
-    return ReadingResult(name, "undecided" if result.is_unsure else "conforms")
+    return ReadingResult(name, "undecided" if result.is_inconclusive else "conforms")
 
 
-def _record(finding: Finding, result: Result) -> FindingRecord:
-    told = blamed_instead(result.capabilities.observes)
-    instead_of = {one for one in result.plan.rules if told.get(one) is finding.rule}
+def _finding_record(finding: Finding, result: Result) -> FindingRecord:
+    reported_as = blamed_instead(result.capabilities.observes)
+    instead_of = {rule for rule in result.plan.rules if reported_as.get(rule) is finding.rule}
     trace, violation = finding.counterexample
     return FindingRecord(
         rule=finding.rule,
@@ -250,8 +257,8 @@ def difference(old: ConformanceReport, new: ConformanceReport) -> Difference:
     A violated rule counts as fixed only if the newer run tested it. Otherwise it is reported as no
     longer covered.
     """
-    before: dict[str, str] = {one.rule: one.verdict for one in old.rules}
-    after: dict[str, str] = {one.rule: one.verdict for one in new.rules}
+    before: dict[str, str] = {rule.rule: rule.verdict for rule in old.rules}
+    after: dict[str, str] = {rule.rule: rule.verdict for rule in new.rules}
     none = "not exercised"
     pairs = [(rule, before.get(rule, none), now) for rule, now in after.items()]
     pairs += [(rule, was, none) for rule, was in before.items() if rule not in after]
@@ -265,7 +272,7 @@ def difference(old: ConformanceReport, new: ConformanceReport) -> Difference:
     )
 
 
-def told(found: Difference) -> tuple[str, ...]:
+def told(changes: Difference) -> tuple[str, ...]:
     """Format a difference as lines of text.
 
     >>> told(Difference(mended=("CKPT-IN-BACKUP",)))
@@ -274,7 +281,7 @@ def told(found: Difference) -> tuple[str, ...]:
     labels = {"mended": "fixed"}
     lines = [
         f"{labels.get(name, name.replace('_', ' '))}: {', '.join(rules)}"
-        for name, rules in msgspec.structs.asdict(found).items()
+        for name, rules in msgspec.structs.asdict(changes).items()
         if rules
     ]
     return tuple(lines) or ("no rule changed its result",)

@@ -9,11 +9,11 @@ from typing import Final
 
 from clusckpt.oracle import PRODUCT_READINGS, VerdictKind, Violation
 from clusckpt.testkit.conformance.checked_run import Execution
-from clusckpt.testkit.conformance.feature_coverage import Kind
+from clusckpt.testkit.conformance.feature_coverage import CoverageItem
 from clusckpt.testkit.conformance.sandbox import DEFAULT_SANDBOX, Sandbox
 from clusckpt.testkit.conformance.search import DEFAULT_BUDGET, Budget
 from clusckpt.testkit.conformance.session import (
-    FaultSeen,
+    RecordedFault,
     Session,
 )
 from clusckpt.testkit.conformance.swarm import Pair
@@ -25,7 +25,7 @@ from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID
 
-MOST_IN_PART: Final = 0.05
+MAX_PARTLY_CHECKED: Final = 0.05
 """If a larger share of the executions is only partly checked, the run is undecided."""
 
 
@@ -97,10 +97,10 @@ class Result:
     seconds: float
     findings: tuple[Finding, ...]
     refuted: Mapping[str, Finding]
-    faults: tuple[FaultSeen, ...]
+    faults: tuple[RecordedFault, ...]
     undecided: int
     tested: Counter[RuleID]
-    tried: Counter[Kind]
+    tried: Counter[CoverageItem]
     calls: Counter[str]
     actions: frozenset[str]
     unsupported: Counter[str]
@@ -134,7 +134,9 @@ class Result:
     @property
     def consistent(self) -> tuple[str, ...]:
         """The readings that are consistent with all observations."""
-        broken = {name for one in self.findings for name in one.readings} | set(self.refuted)
+        broken = {name for finding in self.findings for name in finding.readings} | set(
+            self.refuted
+        )
         names = (reading.name for reading in self.plan.readings)
         return tuple(name for name in names if name not in broken)
 
@@ -143,18 +145,18 @@ class Result:
         """`violates` if no reading is consistent, `undecided` if too little was checked."""
         if not self.consistent:
             return VerdictKind.VIOLATES
-        if self.is_unsure or self.interrupted or self.required_not_tested:
+        if self.is_inconclusive or self.interrupted or self.required_not_tested:
             return VerdictKind.UNDECIDED
         return VerdictKind.CONFORMS
 
     @property
-    def is_unsure(self) -> bool:
+    def is_inconclusive(self) -> bool:
         """Whether too little was checked to report conformance.
 
         An execution with too many possible states is still checked up to that point. A few such
         executions lose no more coverage than a smaller budget would.
         """
-        in_part = self.undecided > self.executions * MOST_IN_PART
+        in_part = self.undecided > self.executions * MAX_PARTLY_CHECKED
         in_part |= any(case.verdict == "undecided" for case in self.cases)
         return bool(self.faults) or in_part or not self.calls
 
@@ -197,7 +199,7 @@ def result_of(
         seconds=seconds,
         findings=findings,
         refuted=refuted,
-        faults=(*session.faults, *session.unkept()),
+        faults=(*session.faults, *session.missing_capabilities()),
         undecided=session.undecided,
         tested=session.tested,
         tried=session.tried,

@@ -43,7 +43,7 @@ _STATE_RULES: Final[dict[type, RuleID]] = {
 }
 
 
-class Refutable:
+class RuleCoverage:
     """Collects the tested rules of one program, line by line."""
 
     def __init__(self, start: ResetParams) -> None:
@@ -74,7 +74,7 @@ class Refutable:
         if isinstance(event, events.RegistryWrite | events.CaptureDelayPasses):
             self._has_waited = isinstance(event, events.CaptureDelayPasses)
         changed = self._changed(line.observed or Observation())
-        found = []
+        per_reading = []
         for follower, rules in followers:
             tested = set[RuleID]()
             for candidates, part in follower.witnesses(line):
@@ -83,9 +83,9 @@ class Refutable:
                 )
             if rules.delays_captures and not self._has_waited:
                 tested.discard(RuleID.CAPTURE_ONLINE)
-            found.append(tested)
-        if found:
-            self.rules |= set.intersection(*found)
+            per_reading.append(tested)
+        if per_reading:
+            self.rules |= set.intersection(*per_reading)
 
     def _changed(self, seen: Observation) -> set[tuple[Folded, Where]]:
         """Record observed values, and return the keys and containers that differ from before."""
@@ -122,13 +122,13 @@ class Refutable:
             yield RuleID.IN_BACKUP
         for place in observed_places(seen):
             if place.part in {Part.COPY, Part.LIST}:
-                yield from _latest(candidate, place.part, place.subject, place.where)
+                yield from _last_changed_by(candidate, place.part, place.subject, place.where)
             elif (place.subject, place.where) in changed:
                 yield from self._restored(candidate, place)
 
     def _restored(self, candidate: Candidate, place: Mismatch) -> Iterator[RuleID]:
         """Yield the rules that a restored value tests: the restore, and the capture of its copy."""
-        if RuleID.RESTORE_BEFORE_ONLINE not in _latest(
+        if RuleID.RESTORE_BEFORE_ONLINE not in _last_changed_by(
             candidate, place.part, place.subject, place.where
         ):
             return
@@ -148,10 +148,12 @@ class Refutable:
             )
             == 1
         ):
-            yield from _latest(candidate, Part.COPY, *copies.pop())
+            yield from _last_changed_by(candidate, Part.COPY, *copies.pop())
 
 
-def _latest(candidate: Candidate, part: Part, subject: Folded, where: Where) -> list[RuleID]:
+def _last_changed_by(
+    candidate: Candidate, part: Part, subject: Folded, where: Where
+) -> list[RuleID]:
     """Return the rule that last changed a place, if any. A database restore tests its backup."""
     changes = [
         (moment, rule)

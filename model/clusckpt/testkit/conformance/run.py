@@ -11,24 +11,24 @@ import msgspec
 
 from clusckpt.oracle.blame import blamed_instead, may_be_blamed
 from clusckpt.testkit.conformance.checked_run import Execution
-from clusckpt.testkit.conformance.manual_programs import programs_by_hand
-from clusckpt.testkit.conformance.program import Program, shortened
+from clusckpt.testkit.conformance.manual_programs import select_manual_programs
+from clusckpt.testkit.conformance.program import Program, shrink_program
 from clusckpt.testkit.conformance.programs import callable_events, scenarios_for
 from clusckpt.testkit.conformance.result import Finding, Plan, Result, result_of, session_for
-from clusckpt.testkit.conformance.search import PORTION, Aim, Enough, search
+from clusckpt.testkit.conformance.search import BATCH_SIZE, Batch, StopSearch, search
 from clusckpt.testkit.conformance.session import (
     Session,
     SystemLost,
     broken_rule,
-    keep,
-    kept,
+    save_program,
+    saved_programs,
 )
 from clusckpt.testkit.conformance.swarm import Swarm
-from clusckpt.testkit.systems.system import Guided, SystemUnderTest
+from clusckpt.testkit.systems.system import ShowsProgress, SystemUnderTest
 from clusckpt_spec.formats.adapter import Capabilities
 from clusckpt_spec.register import RuleID
 
-_PORTIONS_PER_SWARM: Final = 100
+_BATCHES_PER_SWARM: Final = 100
 """With a large budget, all pairs of features are covered again after this many batches."""
 
 Progress = Callable[[int], None]
@@ -52,26 +52,26 @@ def run(
         progress: called with the number of programs run so far.
     """
     session = session_for(system, capabilities, plan)
-    conductor = _Conductor(session, plan, progress)
+    loop = _SearchLoop(session, plan, progress)
     began = time.monotonic()
-    conductor.search()
+    loop.search()
     result = result_of(
         session,
         plan,
-        conductor.programs - conductor.not_run,
+        loop.programs - loop.not_run,
         time.monotonic() - began,
-        tuple(conductor.found),
-        conductor.refuted,
+        tuple(loop.findings),
+        loop.refuted,
     )
     return replace(
         result,
-        interrupted=conductor.interrupted,
-        programs_not_run=conductor.not_run,
-        pairs=frozenset(conductor.swarm.covered),
+        interrupted=loop.interrupted,
+        programs_not_run=loop.not_run,
+        pairs=frozenset(loop.swarm.covered),
     )
 
 
-class _Conductor:
+class _SearchLoop:
     """Runs batches of programs, and collects and shrinks the violations that they find."""
 
     def __init__(self, session: Session, plan: Plan, progress: Progress) -> None:
@@ -80,10 +80,10 @@ class _Conductor:
         self.swarm = Swarm(session.capabilities, plan.seed)
         self._latest: Execution | None = None
         self.lost = self.ended = self.interrupted = False
-        self.found: list[Finding] = []
+        self.findings: list[Finding] = []
         self.refuted: dict[str, Finding] = {}
-        self.known: set[RuleID] = set()
-        self.made: set[int] = set()
+        self.known_rules: set[RuleID] = set()
+        self.seen_programs: set[int] = set()
         self.shortest: tuple[RuleID, Execution] | None = None
         kinds = callable_events(session.capabilities.calls)
         self.scenarios = scenarios_for(kinds, plan.rules)
@@ -102,73 +102,77 @@ class _Conductor:
         self._search_refutations()
 
     def _search(self) -> None:
-        portion = in_vain = 0
-        self.found += self._findings_of_kept()
-        while not self._is_over(in_vain) and (not self.found or self.plan.keep_going):
+        batch = idle_batches = 0
+        self.findings += self._findings_of_saved()
+        while not self._is_over(idle_batches) and (not self.findings or self.plan.keep_going):
             # The simplest program of each scenario comes first: it gives the clearest failure.
-            if portion >= len(self.scenarios) and self.swarm.has_untried_pairs:
+            if batch >= len(self.scenarios) and self.swarm.has_untried_pairs:
                 self._search_swarm()
                 continue
-            if portion % _PORTIONS_PER_SWARM == 0:
+            if batch % _BATCHES_PER_SWARM == 0:
                 self.swarm.restart()
             self.shortest, made = None, self.programs
-            search(self._aim(portion), self._broken)
-            self.found += self._findings_of_portion()
-            portion += 1
-            in_vain = 0 if self.programs > made else in_vain + 1
+            search(self._batch(batch), self._check_program)
+            self.findings += self._findings_of_batch()
+            batch += 1
+            idle_batches = 0 if self.programs > made else idle_batches + 1
 
     def _search_swarm(self) -> None:
         self._latest = None
-        self.found += self._findings_of(self.swarm.program())
+        self.findings += self._findings_of(self.swarm.program())
         self._record_pairs()
 
     def _record_pairs(self) -> None:
         if self._latest is not None:
             self.swarm.record(self._latest)
 
-    def _findings_of_portion(self) -> list[Finding]:
+    def _findings_of_batch(self) -> list[Finding]:
         """Shrink, save and return the finding of the last batch, if it had one."""
         if self.shortest is None:
             return []
         rule, execution = self.shortest
-        self.known.add(rule)
+        self.known_rules.add(rule)
         finding = self._finding(rule, execution)
         if self.plan.database is not None:
-            keep(self.plan.database, rule, finding.execution.program)
+            save_program(self.plan.database, rule, finding.execution.program)
         return [finding]
 
-    def _findings_of_kept(self) -> list[Finding]:
+    def _findings_of_saved(self) -> list[Finding]:
         """Rerun the programs that earlier runs saved, and return their findings."""
-        programs = () if self.plan.database is None else kept(self.plan.database, self.plan.sandbox)
+        programs = (
+            ()
+            if self.plan.database is None
+            else saved_programs(self.plan.database, self.plan.sandbox)
+        )
         return [finding for program in programs for finding in self._findings_of(program)]
 
     def _findings_of(self, program: Program) -> list[Finding]:
         """Run a program and return its finding, unless that rule is already known to fail."""
         self.shortest = None
-        with suppress(Enough):
-            self._broken(program)
-        return self._findings_of_portion()
+        with suppress(StopSearch):
+            self._check_program(program)
+        return self._findings_of_batch()
 
     def _search_by_hand(self) -> None:
         """Run the manual programs, and show the person the progress."""
         session, plan = self.session, self.plan
-        programs = [*programs_by_hand(session.capabilities, plan.readings[0], plan.rules)]
+        programs = [*select_manual_programs(session.capabilities, plan.readings[0], plan.rules)]
         programs = programs[: plan.budget.programs]
         for number, program in enumerate(programs, start=1):
-            if isinstance(session.system, Guided):
-                session.system.begins(number, len(programs), len(program.events))
-            self.found += self._findings_of(program)
-            if self._is_over() or (self.found and not plan.keep_going):
+            if isinstance(session.system, ShowsProgress):
+                session.system.start_program(number, len(programs), len(program.events))
+            self.findings += self._findings_of(program)
+            if self._is_over() or (self.findings and not plan.keep_going):
                 return
 
-    def _aim(self, portion: int) -> Aim:
+    def _batch(self, batch: int) -> Batch:
         """Return a batch's settings. Scenarios take turns, each with its simplest program first."""
-        calls, seed = self.session.capabilities.calls, self.plan.seed + portion
+        calls, seed = self.session.capabilities.calls, self.plan.seed + batch
         fixed = self.session.capabilities.nodes, self.session.capabilities.platform
         if not self.scenarios:
-            return Aim(calls, None, seed, PORTION, *fixed)
-        turn, at = divmod(portion, len(self.scenarios))
-        return Aim(calls, self.scenarios[at], seed, PORTION + 1 if turn else 1, *fixed)
+            return Batch(calls, None, seed, BATCH_SIZE, *fixed)
+        turn, index = divmod(batch, len(self.scenarios))
+        return Batch(calls, self.scenarios[index], seed, BATCH_SIZE + 1 if turn else 1, *fixed)
 
     def _search_refutations(self) -> None:
         """Shrink the counterexample of each reading that failed while another one conformed."""
@@ -177,9 +181,9 @@ class _Conductor:
             if rule is not None:
                 self.refuted[name] = self._refutation(name, rule, execution)
 
-    def _is_over(self, in_vain: int = 0) -> bool:
+    def _is_over(self, idle_batches: int = 0) -> bool:
         """Return whether the run must stop, or a full round of scenarios gave no new program."""
-        if in_vain > len(self.scenarios):
+        if idle_batches > len(self.scenarios):
             return True
         programs = self.plan.budget.programs
         used_up = programs is not None and self.programs >= programs
@@ -190,15 +194,15 @@ class _Conductor:
     def _is_late(self) -> bool:
         return self.deadline is not None and time.monotonic() >= self.deadline
 
-    def _broken(self, program: Program) -> RuleID | None:
+    def _check_program(self, program: Program) -> RuleID | None:
         """Run and count a program, and return the rule that it violates if that is new."""
         if self.shortest is None and self._is_over():
-            raise Enough
-        said = hash(msgspec.json.encode(program))
-        if said in self.made:  # each batch starts with its scenario's simplest program
+            raise StopSearch
+        digest = hash(msgspec.json.encode(program))
+        if digest in self.seen_programs:  # each batch starts with its scenario's simplest program
             return None
-        execution = self._executed(program)
-        self.made.add(said)
+        execution = self._execute(program)
+        self.seen_programs.add(digest)
         self._latest = execution
         if self.shortest is None:
             self.programs += 1
@@ -207,7 +211,7 @@ class _Conductor:
         rule = broken_rule(execution.violation)
         if rule is None:
             self._note_refuted(execution)
-        if rule is None or not self._matters(rule) or rule in self.known:
+        if rule is None or not self._matters(rule) or rule in self.known_rules:
             return None
         if self._is_shorter(execution, rule):
             self.shortest = rule, execution
@@ -220,12 +224,12 @@ class _Conductor:
         known, shortest = self.shortest
         return rule is known and len(execution.trace.lines) < len(shortest.trace.lines)
 
-    def _executed(self, program: Program) -> Execution:
+    def _execute(self, program: Program) -> Execution:
         try:
-            return self.session.executed(program)
+            return self.session.run_program(program)
         except SystemLost:
             self.lost = True
-            raise Enough from None
+            raise StopSearch from None
 
     def _matters(self, rule: RuleID) -> bool:
         rules, observes = self.plan.rules, self.session.capabilities.observes
@@ -241,19 +245,19 @@ class _Conductor:
         everything = len(self.session.refuted) == len(self.plan.readings)
         if everything and not self.plan.keep_going:
             self.ended = True
-            raise Enough
+            raise StopSearch
 
     def _finding(self, rule: RuleID, execution: Execution) -> Finding:
         names = tuple(reading.name for reading in self.plan.readings)
-        return self._spared(rule, names, execution, self.session.executed)
+        return self._shrink(rule, names, execution, self.session.run_program)
 
     def _refutation(self, name: str, rule: RuleID, execution: Execution) -> Finding:
         if self.lost or self.interrupted:
             return Finding(rule, (name,), execution, steady=self.interrupted)
-        again = partial(self.session.broken_by, name=name)
-        return self._spared(rule, (name,), execution, again)
+        again = partial(self.session.run_under_reading, name=name)
+        return self._shrink(rule, (name,), execution, again)
 
-    def _spared(
+    def _shrink(
         self,
         rule: RuleID,
         readings: tuple[str, ...],
@@ -268,10 +272,10 @@ class _Conductor:
             return Finding(rule, readings, first, steady=True)
         seen, program = [first], first.program
 
-        def still(one: Program) -> bool:
+        def still(candidate: Program) -> bool:
             if self._is_late and len(seen) > 1:
                 return False
-            execution = again(one)
+            execution = again(candidate)
             if broken_rule(execution.violation) is not rule:
                 return False
             seen.append(execution)
@@ -280,7 +284,7 @@ class _Conductor:
         try:
             steady = still(program)
             if steady:
-                shorter = shortened(program, still)
+                shorter = shrink_program(program, still)
                 steady = self._is_late or still(shorter)
         except SystemLost:
             self.lost, steady = True, False

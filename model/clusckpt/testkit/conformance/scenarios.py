@@ -13,7 +13,7 @@ from typing import Final, Literal
 from hypothesis import strategies as st
 
 from clusckpt.testkit.conformance.contents import value_names, values
-from clusckpt.testkit.conformance.program import Names
+from clusckpt.testkit.conformance.program import ProgramNames
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Platform
 from clusckpt_spec.formats.events import AnyEvent
@@ -86,7 +86,7 @@ def scenario(
 
 
 @st.composite
-def casts(draw: st.DrawFn, names: Names) -> Cast:
+def casts(draw: st.DrawFn, names: ProgramNames) -> Cast:
     """Draw the parameters of a scenario, preferring the first names so that scenarios interact."""
     resource = draw(_mostly_first(names.resources))
     return Cast(

@@ -16,20 +16,20 @@ from clusckpt.testkit.conformance.scenarios import Scenario
 from clusckpt_spec.formats.cluster import Platform
 from clusckpt_spec.register import RuleID
 
-PORTION: Final = 4
+BATCH_SIZE: Final = 4
 """The number of consecutive programs with the same focus scenario, after the first round."""
 
 
-class Enough(BaseException):
+class StopSearch(BaseException):
     """Ends a search. It is not an `Exception`, which Hypothesis would treat as a test failure."""
 
 
-Broken = Callable[[Program], RuleID | None]
-"""Runs a program and returns the rule that it violates, if any. May raise `Enough`."""
+ProgramCheck = Callable[[Program], RuleID | None]
+"""Runs a program and returns the rule that it violates, if any. May raise `StopSearch`."""
 
 
 @dataclass(frozen=True, slots=True)
-class Aim:
+class Batch:
     """The settings of a batch: supported calls, focus scenario, seed and number of programs.
 
     The first program of a batch is always the simplest one.
@@ -43,39 +43,39 @@ class Aim:
     platform: Platform | None = None
 
 
-def search(aim: Aim, broken: Broken) -> None:
+def search(batch: Batch, broken: ProgramCheck) -> None:
     """Generate and run the programs of a batch until one violates a rule.
 
     Hypothesis's shrinker is disabled. The one in `program` knows the structure of programs, and
     gets the same result with fewer executions.
 
     Args:
-        aim: the settings of the batch.
+        batch: the settings of the batch.
         broken: runs a program and returns the rule that it violates, if any.
     """
 
     def is_found(program: Program) -> bool:
         if broken(program) is not None:
-            raise Enough
+            raise StopSearch
         return False
 
     # `find` raises if it finds nothing, which is not an error here.
-    with suppress(Enough, HypothesisException):
+    with suppress(StopSearch, HypothesisException):
         find(
-            programs(aim.calls, aim.focus, nodes=aim.nodes, platform=aim.platform),
+            programs(batch.calls, batch.focus, nodes=batch.nodes, platform=batch.platform),
             is_found,
-            settings=_settings(aim.programs),
-            random=Random(aim.seed),  # noqa: S311 - not used for security
+            settings=_settings(batch.programs),
+            random=Random(batch.seed),  # noqa: S311 - not used for security
         )
 
 
-def simplest(aim: Aim) -> Program:
+def simplest_program(batch: Batch) -> Program:
     """Return the simplest program for the focus scenario, with minimal registries."""
     program: Program = find(
-        programs(aim.calls, aim.focus, plain=True),
+        programs(batch.calls, batch.focus, plain=True),
         lambda _: True,
-        settings=_settings(aim.programs),
-        random=Random(aim.seed),  # noqa: S311 - as above
+        settings=_settings(batch.programs),
+        random=Random(batch.seed),  # noqa: S311 - as above
     )
     return program
 
@@ -93,10 +93,10 @@ def _settings(examples: int) -> settings:
     )
 
 
-MOST_PROGRAMS: Final = 1_000_000
-MOST_SECONDS: Final = 7 * 24 * 3600
+MAX_PROGRAMS: Final = 1_000_000
+MAX_SECONDS: Final = 7 * 24 * 3600
 
-_WRITTEN: Final = re.compile(r"(?P<number>[0-9]{1,9})(?P<unit>s?)")
+_BUDGET_PATTERN: Final = re.compile(r"(?P<number>[0-9]{1,9})(?P<unit>s?)")
 
 
 class BadBudget(ValueError):
@@ -134,17 +134,17 @@ def budget(*texts: str) -> Budget:
         return DEFAULT_BUDGET
     programs, seconds = None, None
     for text in texts:
-        found = _WRITTEN.fullmatch(text)
-        number = int(found["number"]) if found else 0
-        most = MOST_SECONDS if found and found["unit"] else MOST_PROGRAMS
-        if found is None or not 0 < number <= most:
+        match = _BUDGET_PATTERN.fullmatch(text)
+        number = int(match["number"]) if match else 0
+        maximum = MAX_SECONDS if match and match["unit"] else MAX_PROGRAMS
+        if match is None or not 0 < number <= maximum:
             message = (
                 f"invalid budget {text[:40]!r}; expected a number of programs from 1 to "
-                f"{MOST_PROGRAMS}, such as 200, or of seconds from 1 to {MOST_SECONDS}, such "
+                f"{MAX_PROGRAMS}, such as 200, or of seconds from 1 to {MAX_SECONDS}, such "
                 "as 60s"
             )
             raise BadBudget(message)
-        if found["unit"]:
+        if match["unit"]:
             seconds = number
         else:
             programs = number

@@ -18,7 +18,7 @@ from clusckpt.oracle import Judgement, Report, VerdictKind, for_products
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.testkit.conformance.checked_run import Execution, JudgedRun, is_undecided
 from clusckpt.testkit.conformance.execution import call_name, execute, is_black_box, set_up
-from clusckpt.testkit.conformance.feature_coverage import Kind, kinds_tried
+from clusckpt.testkit.conformance.feature_coverage import CoverageItem, covered_items
 from clusckpt.testkit.conformance.observations import wanted
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.sandbox import DEFAULT_SANDBOX, Sandbox
@@ -30,10 +30,10 @@ from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID
 
-MOST_REFUSED: Final = 10
+MAX_REFUSALS: Final = 10
 """A declared call that is refused this often, and never accepted, is reported as a fault."""
 
-MOST_FAULTS: Final = 5
+MAX_CONSECUTIVE_FAULTS: Final = 5
 """The run ends after this many consecutive faults."""
 
 
@@ -51,7 +51,7 @@ class Restartable(Protocol):
 
 
 @dataclass(frozen=True, slots=True)
-class FaultSeen:
+class RecordedFault:
     """A fault, the program that first caused it, and how often it occurred."""
 
     fault: Fault
@@ -90,33 +90,39 @@ class Session:
         self.with_status: set[str] = set()
         self.system, self.capabilities = system, capabilities
         self.readings = tuple(readings)
-        self.rulebooks: dict[str, Rulebook] = {one.name: of_products(one) for one in readings}
+        self.rulebooks: dict[str, Rulebook] = {
+            reading.name: of_products(reading) for reading in readings
+        }
         self.refuted: dict[str, Execution] = {}
-        self.faults: list[FaultSeen] = []
+        self.faults: list[RecordedFault] = []
         self.tested: Counter[RuleID] = Counter()
-        self.tried: Counter[Kind] = Counter()
+        self.tried: Counter[CoverageItem] = Counter()
         self.calls: Counter[str] = Counter()
         self.unsupported: Counter[str] = Counter()
         self.actions: set[str] = set()
         self.undecided = 0
         self.executions = 0
-        self._shown: dict[Observable, bool] = {}
+        self._was_observed: dict[Observable, bool] = {}
         self._latest: Program | None = None
-        self._in_a_row = 0
+        self._consecutive_faults = 0
 
-    def asked(self) -> list[Reading]:
+    def active_readings(self) -> list[Reading]:
         """Return the readings that are not refuted, or all of them if none is left."""
-        return [one for one in self.readings if one.name not in self.refuted] or [*self.readings]
+        return [reading for reading in self.readings if reading.name not in self.refuted] or [
+            *self.readings
+        ]
 
-    def executed(self, program: Program, *, reset: bool = True) -> Execution:
+    def run_program(self, program: Program, *, reset: bool = True) -> Execution:
         """Execute a program, check it under the remaining readings and record the result.
 
         Raises:
             SystemLost: after too many consecutive faults, or if a restart fails.
         """
-        asked = self.asked()
-        rulebooks = [self.rulebooks[one.name] for one in asked]
-        return self._recorded(self._with_all(self._execute(program, rulebooks, reset=reset)))
+        asked = self.active_readings()
+        rulebooks = [self.rulebooks[reading.name] for reading in asked]
+        return self._record(
+            self._check_refuted_readings(self._execute(program, rulebooks, reset=reset))
+        )
 
     def reset(self, start: ResetParams) -> bool:
         """Set a cluster up for several programs; return False if the system does not support it.
@@ -127,11 +133,11 @@ class Session:
         try:
             return set_up(self.system, start, self._sandbox)
         except SystemFault as error:
-            self.faults.append(FaultSeen(error.fault, Program(start, ())))
+            self.faults.append(RecordedFault(error.fault, Program(start, ())))
             self._restart(Program(start, ()))  # so that it can clean up at shutdown
             raise SystemLost from error
 
-    def rejudged(self, trace: Trace, refused: Mapping[str, int]) -> Execution:
+    def recheck(self, trace: Trace, refused: Mapping[str, int]) -> Execution:
         """Judge and record a program that an interrupted run has executed."""
         header = trace.header
         program = Program(
@@ -147,7 +153,7 @@ class Session:
         run.unsupported.update(refused)
         for line in trace.lines:
             run.follow(line)
-        return self._recorded(run.execution(None))
+        return self._record(run.execution(None))
 
     def replay(self, trace: Trace, rules: Rulebook) -> Report:
         """Check a recorded trace of this system against a rulebook."""
@@ -160,7 +166,7 @@ class Session:
         current, base = self.rulebooks[reading.name].reading, for_products(reading)
         return {name: choice for name, choice in current.choices.items() if choice != base[name]}
 
-    def _recorded(self, execution: Execution) -> Execution:
+    def _record(self, execution: Execution) -> Execution:
         lines = execution.trace.lines
         self.executions += bool(lines)
         self.answered.update(call_name(line.event) for line in lines)
@@ -172,13 +178,13 @@ class Session:
         self.actions |= execution.actions
         self.tested.update(execution.tested)
         called = [line.event for line in execution.trace.lines]
-        self.tried.update(kinds_tried(execution.program.start, called))
+        self.tried.update(covered_items(execution.program.start, called))
         self.undecided += is_undecided(execution)
-        self._note_shown(execution)
+        self._note_observed(execution)
         self._note_fault(execution)
         return execution
 
-    def unkept(self) -> Iterator[FaultSeen]:
+    def missing_capabilities(self) -> Iterator[RecordedFault]:
         """Yield a fault for each capability that the system declared but never provided."""
         if self._latest is None or self._sparing:
             return
@@ -188,29 +194,29 @@ class Session:
                 fault = Fault(
                     FaultKind.WRONG_ANSWER, "initialize", detail, f"did you mean {quoted(meant)}?"
                 )
-                yield FaultSeen(fault, self._latest)
+                yield RecordedFault(fault, self._latest)
         for call in self.capabilities.calls:
             # Control codes are counted one by one.
             refused = sum(
                 times for name, times in self.unsupported.items() if name.split()[0] == call
             )
-            if refused >= MOST_REFUSED and not self.calls[call]:
-                yield FaultSeen(_unkept(call, "calls"), self._latest, refused)
-        for part, is_shown in self._shown.items():
+            if refused >= MAX_REFUSALS and not self.calls[call]:
+                yield RecordedFault(_missing_capability(call, "calls"), self._latest, refused)
+        for part, is_shown in self._was_observed.items():
             if not is_shown:
-                yield FaultSeen(_unkept(part, "observes"), self._latest)
+                yield RecordedFault(_missing_capability(part, "observes"), self._latest)
 
-    def _note_shown(self, execution: Execution) -> None:
+    def _note_observed(self, execution: Execution) -> None:
         """Record which parts of an observation were requested, and which were ever returned."""
         self._latest = execution.program
         seen = [line.observed for line in execution.trace.lines if line.observed is not None]
         asked = wanted(execution.program, self.capabilities.observes)
         for part in self.capabilities.observes if seen else ():
             if getattr(asked, part):
-                shown = any(getattr(one, part) for one in seen)
-                self._shown[part] = self._shown.get(part, False) or shown
+                shown = any(getattr(observation, part) for observation in seen)
+                self._was_observed[part] = self._was_observed.get(part, False) or shown
 
-    def broken_by(self, program: Program, name: str) -> Execution:
+    def run_under_reading(self, program: Program, name: str) -> Execution:
         """Execute a program under one reading, without recording coverage.
 
         Raises:
@@ -245,7 +251,7 @@ class Session:
                 return other
         return None
 
-    def _with_all(self, execution: Execution) -> Execution:
+    def _check_refuted_readings(self, execution: Execution) -> Execution:
         """If a trace violates all remaining readings, check it under the refuted ones too."""
         if execution.violation is None or len(execution.judgement.reports) == len(self.readings):
             return execution
@@ -255,22 +261,22 @@ class Session:
             for name, rules in self.rulebooks.items()
         }
         # Reports from the readings that were not refuted earlier are the more informative.
-        broken = all(one.kind is VerdictKind.VIOLATES for one in reports.values())
+        broken = all(report.kind is VerdictKind.VIOLATES for report in reports.values())
         return replace(execution, judgement=Judgement(reports, tuple(known if broken else reports)))
 
     def _note_fault(self, execution: Execution) -> None:
         fault = execution.fault
         if fault is None:
-            self._in_a_row = 0
+            self._consecutive_faults = 0
             return
-        self._in_a_row += 1
-        for at, seen in enumerate(self.faults):
+        self._consecutive_faults += 1
+        for index, seen in enumerate(self.faults):
             if (seen.fault.kind, seen.fault.method) == (fault.kind, fault.method):
-                self.faults[at] = replace(seen, times=seen.times + 1)
+                self.faults[index] = replace(seen, times=seen.times + 1)
                 break
         else:
-            self.faults.append(FaultSeen(fault, execution.program))
-        if self._in_a_row >= MOST_FAULTS:
+            self.faults.append(RecordedFault(fault, execution.program))
+        if self._consecutive_faults >= MAX_CONSECUTIVE_FAULTS:
             raise SystemLost
         self._restart(execution.program)
 
@@ -279,11 +285,11 @@ class Session:
             try:
                 self.system.restart()
             except SystemFault as error:
-                self.faults.append(FaultSeen(error.fault, program))
+                self.faults.append(RecordedFault(error.fault, program))
                 raise SystemLost from error
 
 
-def _unkept(name: str, where: str) -> Fault:
+def _missing_capability(name: str, where: str) -> Fault:
     detail = f"it is declared in `{where}`, but the adapter never provided it"
     return Fault(FaultKind.UNSUPPORTED, name, detail, f"implement it, or remove it from `{where}`")
 
@@ -295,11 +301,11 @@ def broken_rule(report: Report | None) -> RuleID | None:
     return report.violation.rule
 
 
-LARGEST_KEPT: Final = 2**20
+MAX_SAVED_PROGRAM_BYTES: Final = 2**20
 """The maximum size of a saved program, in bytes."""
 
 
-def keep(directory: Path, rule: RuleID, program: Program) -> None:
+def save_program(directory: Path, rule: RuleID, program: Program) -> None:
     """Save the program that violates a rule, replacing any earlier one for that rule.
 
     Raises:
@@ -309,7 +315,7 @@ def keep(directory: Path, rule: RuleID, program: Program) -> None:
     write_file(directory / f"{rule}.json", msgspec.json.encode(program), "--database")
 
 
-def kept(directory: Path, sandbox: Sandbox = DEFAULT_SANDBOX) -> Iterator[Program]:
+def saved_programs(directory: Path, sandbox: Sandbox = DEFAULT_SANDBOX) -> Iterator[Program]:
     """Yield the programs saved in a directory, in rule order.
 
     Raises:
@@ -318,22 +324,22 @@ def kept(directory: Path, sandbox: Sandbox = DEFAULT_SANDBOX) -> Iterator[Progra
     for rule in RuleID:
         path = directory / f"{rule}.json"
         if path.is_file():
-            yield _program(path, sandbox)
+            yield _load_program(path, sandbox)
 
 
-def _program(path: Path, sandbox: Sandbox) -> Program:
+def _load_program(path: Path, sandbox: Sandbox) -> Program:
     try:
         with path.open("rb") as stream:
-            program = msgspec.json.decode(stream.read(LARGEST_KEPT), type=Program)
+            program = msgspec.json.decode(stream.read(MAX_SAVED_PROGRAM_BYTES), type=Program)
     except (OSError, msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
         raise _unusable(path, f"an invalid saved program ({error})") from error
     names = ClusterNames.of(program.start.cluster)
-    found = [fault for _, fault in header_faults(program.header)]
+    errors = [fault for _, fault in header_faults(program.header)]
     for event in program.events:
-        found += [fault for _, fault in event_faults(event, names)]
+        errors += [fault for _, fault in event_faults(event, names)]
         names.learn(event)
-    if found:
-        raise _unusable(path, found[0].came)
+    if errors:
+        raise _unusable(path, errors[0].came)
     sandbox.confine(program, str(path))
     return program
 

@@ -9,7 +9,7 @@ from xml.etree import ElementTree as ET
 from clusckpt.pages.junit import clean
 from clusckpt_spec.formats.conformance import ConformanceReport, FindingRecord, RuleResult
 
-SELDOM = 5
+RARELY_TRIED = 5
 """Coverage items with fewer programs than this are listed as rarely tried."""
 
 
@@ -17,10 +17,10 @@ def text(document: ConformanceReport) -> tuple[str, ...]:
     """Return the lines of the plain-text report."""
     return (
         *_verdict(document),
-        *_found(document),
+        *_findings(document),
         *_faults(document),
         *_cases(document),
-        *_tried(document),
+        *_coverage(document),
         *_pairs(document),
         *_rules(document),
         *_other_readings(document),
@@ -28,8 +28,8 @@ def text(document: ConformanceReport) -> tuple[str, ...]:
 
 
 def _verdict(document: ConformanceReport) -> Iterator[str]:
-    made = document.implementation
-    name = " ".join(part for part in (made.name, made.version) if part)
+    implementation = document.implementation
+    name = " ".join(part for part in (implementation.name, implementation.version) if part)
     yield f"{document.verdict}: {name}" + ("" if document.findings else f" ({_scope(document)})")
     if document.required_not_tested:
         yield f"  required, but not tested: {', '.join(document.required_not_tested)}"
@@ -39,7 +39,7 @@ def _verdict(document: ConformanceReport) -> Iterator[str]:
         for choice in document.own_choices:
             yield f"  implementation choice (left open by the documents): {choice}"
     elif document.findings:
-        asked = ", ".join(one.reading for one in document.readings)
+        asked = ", ".join(entry.reading for entry in document.readings)
         yield f"  no reading is consistent with all observations; checked: {asked}"
     if document.undecided:
         in_part = f"{document.undecided} of {document.executions} executions"
@@ -85,7 +85,7 @@ def _cases(document: ConformanceReport) -> Iterator[str]:
                 "; this contradicts windows-observed" if entry.specified in entry.refuted else ""
             )
             yield f"  {' or '.join(entry.possible)}, not {' or '.join(entry.refuted)}{differs}"
-    yield from _listed(
+    yield from _wrapped_list(
         "not decided", (entry.ambiguity for entry in document.decided if not entry.refuted)
     )
 
@@ -100,31 +100,31 @@ def _pairs(document: ConformanceReport) -> Iterator[str]:
     if len(missing) > _MAX_PAIRS:
         missing[_MAX_PAIRS:] = [f"and {len(missing) - _MAX_PAIRS} more (see --format json)"]
     if missing and not document.findings:
-        yield from _listed("pairs not covered", missing)
+        yield from _wrapped_list("pairs not covered", missing)
     if document.features_not_supported:
-        yield from _listed(
+        yield from _wrapped_list(
             "features that the adapter does not support", document.features_not_supported
         )
 
 
-def _found(document: ConformanceReport) -> Iterator[str]:
-    for one in document.findings:
-        whole = len(document.readings) > len(one.readings)
+def _findings(document: ConformanceReport) -> Iterator[str]:
+    for finding in document.findings:
+        whole = len(document.readings) > len(finding.readings)
         what = "the closest reading does not allow" if whole else "no reading allows"
         yield ""
-        yield f"violates {one.rule}: {what} the result of this program ({_calls(one)})"
-        yield from one.story
-        if one.instead_of:
-            rules = ", ".join(one.instead_of)
+        yield f"violates {finding.rule}: {what} the result of this program ({_calls(finding)})"
+        yield from finding.story
+        if finding.instead_of:
+            rules = ", ".join(finding.instead_of)
             yield (
                 f"   With what the adapter can observe, this is how a violation of {rules} appears."
             )
-        if not one.steady:
+        if not finding.steady:
             yield "   Not reproducible: the implementation behaved differently on a rerun."
 
 
-def _calls(one: FindingRecord) -> str:
-    return _plural(len(one.trace) - 1, "call")
+def _calls(finding: FindingRecord) -> str:
+    return _plural(len(finding.trace) - 1, "call")
 
 
 def _plural(number: int, noun: str) -> str:
@@ -132,46 +132,48 @@ def _plural(number: int, noun: str) -> str:
 
 
 def _faults(document: ConformanceReport) -> Iterator[str]:
-    for one in document.faults:
+    for fault in document.faults:
         yield ""
-        yield f"fault: {one.kind} at {one.method} (count: {one.times}): {one.detail}"
-        yield f"  hint: {one.advice}"
+        yield f"fault: {fault.kind} at {fault.method} (count: {fault.times}): {fault.detail}"
+        yield f"  hint: {fault.advice}"
 
 
-def _tried(document: ConformanceReport) -> Iterator[str]:
+def _coverage(document: ConformanceReport) -> Iterator[str]:
     """Yield the coverage of data, keys and life cycles, with the reason for each gap."""
     if not document.tried:
         return
     yield ""
-    for group, kinds in groupby(document.tried, key=lambda one: one.group):
-        yield from _listed(f"tried {group}", [one.kind for one in kinds if one.programs])
+    for group, kinds in groupby(document.tried, key=lambda item: item.group):
+        yield from _wrapped_list(f"tried {group}", [item.kind for item in kinds if item.programs])
     reasons: dict[str, list[str]] = {}
-    for one in document.tried:
-        if not one.programs:
-            reasons.setdefault(one.reason, []).append(one.kind)
+    for item in document.tried:
+        if not item.programs:
+            reasons.setdefault(item.reason, []).append(item.kind)
     for reason, names in reasons.items():
-        yield from _listed(f"not tried ({reason})", names)
-    seldom = [one.kind for one in document.tried if 0 < one.programs < SELDOM]
+        yield from _wrapped_list(f"not tried ({reason})", names)
+    seldom = [item.kind for item in document.tried if 0 < item.programs < RARELY_TRIED]
     if seldom and not document.suite and document.verdict == "conforms":
-        yield from _listed("rarely tried (increase --budget for more coverage)", seldom)
+        yield from _wrapped_list("rarely tried (increase --budget for more coverage)", seldom)
 
 
 def _rules(document: ConformanceReport) -> Iterator[str]:
-    tested = [one for one in document.rules if one.verdict != "not exercised"]
+    tested = [rule for rule in document.rules if rule.verdict != "not exercised"]
     yield ""
     yield f"exercised {len(tested)} of {len(document.rules)} rules"
-    for one in tested:
-        yield f"  {one.rule:28} {one.executions:5} execution{'s' * (one.executions != 1)}"
+    for rule in tested:
+        yield f"  {rule.rule:28} {rule.executions:5} execution{'s' * (rule.executions != 1)}"
     reasons: dict[str, list[str]] = {}
-    for one in document.rules:
-        if one.verdict == "not exercised":
-            reasons.setdefault(one.reason, []).append(one.rule)
+    for rule in document.rules:
+        if rule.verdict == "not exercised":
+            reasons.setdefault(rule.reason, []).append(rule.rule)
     for reason, rules in reasons.items():
         yield f"  not exercised: {reason}"
-        yield from _listed("", rules)
-    yield from _listed("calls", _counted(document.calls))
+        yield from _wrapped_list("", rules)
+    yield from _wrapped_list("calls", _counted(document.calls))
     if document.unsupported:
-        yield from _listed("skipped as unsupported or refused", _counted(document.unsupported))
+        yield from _wrapped_list(
+            "skipped as unsupported or refused", _counted(document.unsupported)
+        )
 
 
 def _other_readings(document: ConformanceReport) -> Iterator[str]:
@@ -180,17 +182,17 @@ def _other_readings(document: ConformanceReport) -> Iterator[str]:
         return
     yield ""
     yield "Note: the implementation differs from these other readings. This is not a violation."
-    for one in document.refutations:
-        yield f"  {one.readings[0]}, after {_calls(one)} ({one.rule}):"
-        yield f"    got      {textwrap.shorten(one.got, 200)}"
-        yield f"    allowed  {textwrap.shorten(' or '.join(one.allowed), 200)}"
+    for finding in document.refutations:
+        yield f"  {finding.readings[0]}, after {_calls(finding)} ({finding.rule}):"
+        yield f"    got      {textwrap.shorten(finding.got, 200)}"
+        yield f"    allowed  {textwrap.shorten(' or '.join(finding.allowed), 200)}"
 
 
 def _counted(calls: Mapping[str, int]) -> list[str]:
     return [f"{name} {count}" for name, count in calls.items()]
 
 
-def _listed(title: str, items: Iterable[str]) -> Iterator[str]:
+def _wrapped_list(title: str, items: Iterable[str]) -> Iterator[str]:
     """Yield a title and its comma-separated items, wrapped to the line width."""
     listed = ", ".join(items) or "none"
     yield from wrap(
@@ -211,8 +213,8 @@ def junit(document: ConformanceReport) -> str:
         name=clean(f"clusckpt conform {document.implementation.name}".strip()),
         time=str(document.seconds),
     )
-    for one in rules:
-        _add(suite, one, document)
+    for rule in rules:
+        _add_rule_case(suite, rule, document)
     for record in document.cases:
         case = ET.SubElement(
             suite, "testcase", classname=f"clusckpt.{document.suite}", name=record.name
@@ -223,14 +225,17 @@ def junit(document: ConformanceReport) -> str:
             ET.SubElement(case, tag, message=clean(record.detail.partition("\n")[0])).text = clean(
                 record.detail
             )
-    for rule in document.required_not_tested:
-        case = ET.SubElement(suite, "testcase", classname="clusckpt", name=f"--require {rule}")
+    for required in document.required_not_tested:
+        case = ET.SubElement(suite, "testcase", classname="clusckpt", name=f"--require {required}")
         ET.SubElement(case, "error", message="the rule was not tested")
     if document.faults:
         case = ET.SubElement(
             suite, "testcase", classname="clusckpt", name="the implementation answers"
         )
-        lines = [f"{one.kind}: {one.method}: {one.detail} ({one.times})" for one in document.faults]
+        lines = [
+            f"{fault.kind}: {fault.method}: {fault.detail} ({fault.times})"
+            for fault in document.faults
+        ]
         ET.SubElement(case, "error", message=clean(lines[0])).text = clean("\n".join(lines))
     for count, tag in (
         ("tests", "testcase"),
@@ -243,12 +248,12 @@ def junit(document: ConformanceReport) -> str:
     return ET.tostring(suite, encoding="unicode", xml_declaration=True) + "\n"
 
 
-def _add(suite: ET.Element, one: RuleResult, document: ConformanceReport) -> None:
-    case = ET.SubElement(suite, "testcase", classname="clusckpt", name=one.rule)
-    if one.verdict == "not exercised":
-        ET.SubElement(case, "skipped", message=clean(one.reason))
-    if one.verdict == "violates":
-        found = (*document.findings, *document.refutations)
-        record = next(record for record in found if record.rule == one.rule)
+def _add_rule_case(suite: ET.Element, rule: RuleResult, document: ConformanceReport) -> None:
+    case = ET.SubElement(suite, "testcase", classname="clusckpt", name=rule.rule)
+    if rule.verdict == "not exercised":
+        ET.SubElement(case, "skipped", message=clean(rule.reason))
+    if rule.verdict == "violates":
+        findings = (*document.findings, *document.refutations)
+        record = next(record for record in findings if record.rule == rule.rule)
         failure = ET.SubElement(case, "failure", message=clean(record.got))
         failure.text = clean("\n".join(record.story))

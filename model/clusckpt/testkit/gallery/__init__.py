@@ -4,18 +4,18 @@ Start with `case`, which defines a test case. `model_cases`, `cluster_cases` and
 the cases, `runner` runs the kit on them, and `result` builds the report.
 """
 
-from clusckpt.testkit.gallery.case import UNSEEN, Exhibit
+from clusckpt.testkit.gallery.case import UNSEEN, GalleryCase
 from clusckpt.testkit.gallery.result import gallery_report
-from clusckpt.testkit.gallery.runner import EXHIBITS, shown
+from clusckpt.testkit.gallery.runner import EXHIBITS, run_case
 from clusckpt_spec.formats.gallery import GalleryReport, Kind, Showing
 
 __all__ = [
     "EXHIBITS",
     "UNSEEN",
-    "Exhibit",
+    "GalleryCase",
     "GalleryReport",
     "Kind",
     "Showing",
     "gallery_report",
-    "shown",
+    "run_case",
 ]

@@ -13,7 +13,7 @@ from clusckpt_spec.register import RuleID
 
 
 @dataclass(frozen=True, slots=True)
-class Exhibit:
+class GalleryCase:
     """A gallery test case: an implementation with one planted bug, or a valid variant.
 
     Args:
@@ -46,7 +46,7 @@ class Exhibit:
 
 _SETTLED: Final = "a call returns only after its effects have completed"
 
-UNSEEN_BUGS: Final[Mapping[str, str]] = MappingProxyType(
+UNOBSERVABLE_BUGS: Final[Mapping[str, str]] = MappingProxyType(
     {
         "accept a second online request": (
             f"{_SETTLED}, so no request finds a resource that is still coming online"
@@ -66,7 +66,7 @@ UNSEEN_BUGS: Final[Mapping[str, str]] = MappingProxyType(
 )
 """Planted bugs that an adapter cannot reveal. The agreement check or a monitor detects them."""
 
-UNSEEN_CHOICES: Final[Mapping[AmbiguityID, str]] = MappingProxyType(
+UNOBSERVABLE_CHOICES: Final[Mapping[AmbiguityID, str]] = MappingProxyType(
     {
         **OUT_OF_ALPHABET,
         AmbiguityID.A3: f"{_SETTLED}, so no change happens while a resource is pending",
@@ -80,10 +80,11 @@ UNSEEN_CHOICES: Final[Mapping[AmbiguityID, str]] = MappingProxyType(
 
 UNSEEN: Final[Mapping[str, str]] = MappingProxyType(
     {
-        **UNSEEN_BUGS,
+        **UNOBSERVABLE_BUGS,
         **{
-            f"{one} {AMBIGUITIES[one].question}": reason[:1].lower() + reason[1:].rstrip(".")
-            for one, reason in UNSEEN_CHOICES.items()
+            f"{ambiguity} {AMBIGUITIES[ambiguity].question}": reason[:1].lower()
+            + reason[1:].rstrip(".")
+            for ambiguity, reason in UNOBSERVABLE_CHOICES.items()
         },
     }
 )

@@ -10,7 +10,7 @@ from functools import partial
 from importlib.resources import files
 from typing import Final
 
-from clusckpt.testkit.gallery.case import Exhibit
+from clusckpt.testkit.gallery.case import GalleryCase
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt_spec.formats.gallery import Kind
 from clusckpt_spec.readings import WINDOWS_OBSERVED
@@ -27,9 +27,9 @@ def _system(*arguments: str) -> ProcessSystem:
     return ProcessSystem([sys.executable, str(adapter), "--delay", DELAY, *arguments])
 
 
-def _bug(name: str, description: str, rule: RuleID, *also_broken: RuleID) -> Exhibit:
+def _bug(name: str, description: str, rule: RuleID, *also_broken: RuleID) -> GalleryCase:
     system = partial(_system, "--bug", name)
-    return Exhibit(
+    return GalleryCase(
         f"small cluster {name}",
         Kind.BUG,
         OVER_CLUSTER,
@@ -41,15 +41,15 @@ def _bug(name: str, description: str, rule: RuleID, *also_broken: RuleID) -> Exh
     )
 
 
-def _combined(name: str, description: str, rule: RuleID, *also_broken: RuleID) -> Exhibit:
+def _combined(name: str, description: str, rule: RuleID, *also_broken: RuleID) -> GalleryCase:
     """Return a case for a bug that needs several features at once, with asynchronous capture."""
     system = partial(_system, "--asynchronous", "--bug", name)
     return replace(_bug(name, description, rule, *also_broken), system=system)
 
 
-def _odd(name: str, description: str) -> Exhibit:
+def _valid_variant(name: str, description: str) -> GalleryCase:
     system = partial(_system, "--odd", name)
-    return Exhibit(
+    return GalleryCase(
         f"small cluster {name}", Kind.ODD, OVER_CLUSTER, description, WINDOWS_OBSERVED, system
     )
 
@@ -167,21 +167,31 @@ CLUSTER_BUGS: Final = (
     ),
 )
 
-CLUSTER_ODD: Final = (
-    _odd("captures at once", "A change is captured before the registry call returns."),
-    _odd("captures every tree", "Any change captures every tree, including unchanged ones."),
-    _odd("captures at online", "Every tree is captured again immediately after it is restored."),
-    _odd(
+CLUSTER_VARIANTS: Final = (
+    _valid_variant("captures at once", "A change is captured before the registry call returns."),
+    _valid_variant(
+        "captures every tree", "Any change captures every tree, including unchanged ones."
+    ),
+    _valid_variant(
+        "captures at online", "Every tree is captured again immediately after it is restored."
+    ),
+    _valid_variant(
         "puts captures off", "Each change restarts the timer, so one capture covers many changes."
     ),
-    _odd("restores the last root first", "The roots of a resource are restored in reverse order."),
-    _odd(
+    _valid_variant(
+        "restores the last root first", "The roots of a resource are restored in reverse order."
+    ),
+    _valid_variant(
         "notices what a restore changed",
         "A restore counts as a change for an online resource with the same key.",
     ),
-    _odd("saves what has failed", "Changes made before a resource failure are still captured."),
-    _odd("prefers the last node", "A move without a target node picks the last possible owner."),
-    _odd("refuses with another number", "An invalid root is rejected as invalid data."),
-    _odd("lists backwards", "The most recently added checkpoint is listed first."),
-    _odd("ends an empty list twice", "An empty list has two terminators."),
+    _valid_variant(
+        "saves what has failed", "Changes made before a resource failure are still captured."
+    ),
+    _valid_variant(
+        "prefers the last node", "A move without a target node picks the last possible owner."
+    ),
+    _valid_variant("refuses with another number", "An invalid root is rejected as invalid data."),
+    _valid_variant("lists backwards", "The most recently added checkpoint is listed first."),
+    _valid_variant("ends an empty list twice", "An empty list has two terminators."),
 )

@@ -17,7 +17,7 @@ from clusckpt.core.rules import WINDOWS_OBSERVED_RULES, Rulebook
 from clusckpt.core.rules.capture import ignored
 from clusckpt.core.state import Checkpoint, ClusterState
 from clusckpt.core.steps import Outcome, step
-from clusckpt.testkit.gallery.case import Exhibit
+from clusckpt.testkit.gallery.case import GalleryCase
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.system import SystemUnderTest
 from clusckpt_spec.formats import events
@@ -44,13 +44,13 @@ Lossy = Callable[[Value], Value | None]
 
 def _bug(
     name: str, description: str, rules: tuple[RuleID, ...], made: Callable[[], SystemUnderTest]
-) -> Exhibit:
-    return Exhibit(
+) -> GalleryCase:
+    return GalleryCase(
         name, Kind.BUG, OVER, description, WINDOWS_OBSERVED, made, rules[0], also_broken=rules[1:]
     )
 
 
-def _restoring(name: str, what: Callable[[RegistryKey], RegistryKey]) -> Exhibit:
+def _lossy_restore(name: str, what: Callable[[RegistryKey], RegistryKey]) -> GalleryCase:
     """Return a case whose restores apply a lossy function to the stored copy."""
     rules = replace(WINDOWS_OBSERVED_RULES, replacement=lambda _, copy: what(copy))
     return _bug(
@@ -62,20 +62,22 @@ def _each_value(lossy: Lossy) -> Callable[[RegistryKey], RegistryKey]:
     def made(key: RegistryKey) -> RegistryKey:
         kept = [(name, lossy(value)) for name, value in key.values.items()]
         values = HashTrieMap({name: value for name, value in kept if value is not None})
-        below = {name: (given, made(one)) for name, (given, one) in key.subkeys.items()}
+        below = {name: (given, made(subkey)) for name, (given, subkey) in key.subkeys.items()}
         return RegistryKey(values, HashTrieMap(below))
 
     return made
 
 
-def _contents() -> Iterator[Exhibit]:
+def _data_bugs() -> Iterator[GalleryCase]:
     """Yield bugs that drop one value type, or truncate data at a common size limit."""
     for kind in RegistryType:
         if kind not in (RegistryType.REG_FULL_RESOURCE_DESCRIPTOR, RegistryType.REG_LINK):
             lossy = partial(_without_type, kind)
-            yield _restoring(f"without {kind.name}", _each_value(lossy))
+            yield _lossy_restore(f"without {kind.name}", _each_value(lossy))
     for length in (0, 4, 255, 1024, 65_536):
-        yield _restoring(f"with at most {length} bytes of data", _each_value(partial(_cut, length)))
+        yield _lossy_restore(
+            f"with at most {length} bytes of data", _each_value(partial(_cut, length))
+        )
 
 
 def _without_type(kind: RegistryType, value: Value) -> Value | None:
@@ -86,19 +88,21 @@ def _cut(length: int, value: Value) -> Value:
     return Value(value.name, value.type, value.content[:length])
 
 
-def _names() -> Iterator[Exhibit]:
+def _name_bugs() -> Iterator[GalleryCase]:
     """Yield bugs that drop the values or keys whose names contain a certain character."""
     for character in " .=\\;é日":
-        yield _restoring(
+        yield _lossy_restore(
             f"without values that have {character!r} in their names",
             _each_value(partial(_without_character, character)),
         )
     for character in " .é日":
-        yield _restoring(
+        yield _lossy_restore(
             f"without keys that have {character!r} in their names",
             partial(_without_keys, partial(_has, character)),
         )
-    yield _restoring("without unnamed values", _each_value(lambda one: one if one.name else None))
+    yield _lossy_restore(
+        "without unnamed values", _each_value(lambda value: value if value.name else None)
+    )
 
 
 def _without_character(character: str, value: Value) -> Value | None:
@@ -118,13 +122,15 @@ def _without_keys(is_lost: Callable[[str, RegistryKey], bool], key: RegistryKey)
     return RegistryKey(key.values, HashTrieMap(kept))
 
 
-def _shapes() -> Iterator[Exhibit]:
+def _shape_bugs() -> Iterator[GalleryCase]:
     """Yield bugs that limit the depth of a tree or the number of values, or drop empty keys."""
     for levels in (0, 1, 3, 8):
-        yield _restoring(f"at most {levels} levels down", partial(_cut_below, levels))
-    for most in (1, 8, 64, 255):
-        yield _restoring(f"with at most {most} values in a key", partial(_with_few_values, most))
-    yield _restoring(
+        yield _lossy_restore(f"at most {levels} levels down", partial(_cut_below, levels))
+    for limit in (1, 8, 64, 255):
+        yield _lossy_restore(
+            f"with at most {limit} values in a key", partial(_with_few_values, limit)
+        )
+    yield _lossy_restore(
         "without empty keys",
         partial(_without_keys, lambda _, below: not below.values and not below.subkeys),
     )
@@ -134,20 +140,22 @@ def _cut_below(levels: int, key: RegistryKey) -> RegistryKey:
     if not levels:
         return RegistryKey(key.values, HashTrieMap())
     below = {
-        name: (given, _cut_below(levels - 1, one)) for name, (given, one) in key.subkeys.items()
+        name: (given, _cut_below(levels - 1, subkey))
+        for name, (given, subkey) in key.subkeys.items()
     }
     return RegistryKey(key.values, HashTrieMap(below))
 
 
-def _with_few_values(most: int, key: RegistryKey) -> RegistryKey:
-    values = HashTrieMap({name: key.values[name] for name in sorted(key.values)[:most]})
+def _with_few_values(limit: int, key: RegistryKey) -> RegistryKey:
+    values = HashTrieMap({name: key.values[name] for name in sorted(key.values)[:limit]})
     below = {
-        name: (given, _with_few_values(most, one)) for name, (given, one) in key.subkeys.items()
+        name: (given, _with_few_values(limit, subkey))
+        for name, (given, subkey) in key.subkeys.items()
     }
     return RegistryKey(values, HashTrieMap(below))
 
 
-class _DeafAfter(ModelSystem):
+class _StopsCapturingAfter(ModelSystem):
     """A model that stops capturing changes after the first event of a given type."""
 
     def __init__(self, event: type[AnyEvent]) -> None:
@@ -165,7 +173,7 @@ class _DeafAfter(ModelSystem):
         return answer
 
 
-def _orders() -> Iterator[Exhibit]:
+def _event_order_bugs() -> Iterator[GalleryCase]:
     """Yield bugs that stop capturing changes after a certain type of event."""
     for event in (
         events.OfflineClusterResource,
@@ -183,7 +191,7 @@ def _orders() -> Iterator[Exhibit]:
             f"notice no change after {name}",
             f"Changes are no longer captured after {name}.",
             _CAPTURES,
-            partial(_DeafAfter, event),
+            partial(_StopsCapturingAfter, event),
         )
 
 
@@ -191,13 +199,13 @@ Identity = Callable[[Folded, Checkpoint], object]
 """Maps a resource and a checkpoint to the name under which a faulty product stores the copy."""
 
 
-def _mixed_up(
+def _step_with_shared_copies(
     identity: Identity, state: ClusterState, event: AnyEvent, rules: Rulebook
 ) -> frozenset[Outcome]:
     """Apply an event so that all copies with the same storage name get the last stored contents."""
     return frozenset(
-        replace(one, state=_with_one_copy(identity, state, one.state))
-        for one in step(state, event, rules)
+        replace(outcome, state=_with_one_copy(identity, state, outcome.state))
+        for outcome in step(state, event, rules)
     )
 
 
@@ -216,7 +224,7 @@ def _with_one_copy(identity: Identity, before: ClusterState, after: ClusterState
     return replace(after, copies=copies)
 
 
-def _identities() -> Iterator[Exhibit]:
+def _shared_copy_bugs() -> Iterator[GalleryCase]:
     """Yield bugs in which different checkpoints share one stored copy file."""
     identities: dict[str, Identity] = {
         "the key": lambda _, entry: entry.folded_root,
@@ -229,9 +237,19 @@ def _identities() -> Iterator[Exhibit]:
             f"name copies after {what}",
             f"Two checkpoints share one stored copy if {what} is the same.",
             _SHARED,
-            partial(ModelSystem, WINDOWS_OBSERVED_RULES, behaviour=partial(_mixed_up, identity)),
+            partial(
+                ModelSystem,
+                WINDOWS_OBSERVED_RULES,
+                behaviour=partial(_step_with_shared_copies, identity),
+            ),
         )
 
 
-GENERATED_BUGS: Final = (*_contents(), *_names(), *_shapes(), *_orders(), *_identities())
+GENERATED_BUGS: Final = (
+    *_data_bugs(),
+    *_name_bugs(),
+    *_shape_bugs(),
+    *_event_order_bugs(),
+    *_shared_copy_bugs(),
+)
 """All generated cases."""

@@ -14,8 +14,8 @@ from functools import partial
 from types import MappingProxyType
 from typing import Final
 
-from clusckpt.testkit.gallery.case import UNSEEN_BUGS, Exhibit
-from clusckpt.testkit.planted import GALLERY, LEGAL_BUT_ODD, LegalButOdd, PlantedBug
+from clusckpt.testkit.gallery.case import UNOBSERVABLE_BUGS, GalleryCase
+from clusckpt.testkit.planted import GALLERY, VALID_VARIANTS, PlantedBug, ValidVariant
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.gallery import Kind
@@ -102,43 +102,45 @@ These are expected results for testing `oracle/blame.py`. The oracle never reads
 OVER_MODEL: Final = "model"
 
 
-def _system(one: PlantedBug | LegalButOdd) -> ModelSystem:
-    return ModelSystem(one.rulebook, behaviour=one.behaviour)
+def _system(variant: PlantedBug | ValidVariant) -> ModelSystem:
+    return ModelSystem(variant.rulebook, behaviour=variant.behaviour)
 
 
-def _bug(one: PlantedBug) -> Exhibit:
-    told = tuple(ALSO_BROKEN.get(one.name, {}))
-    follows, judge = one.rulebook.reading, one.judged_by
-    return Exhibit(
-        name=one.name,
+def _bug(bug: PlantedBug) -> GalleryCase:
+    also_broken = tuple(ALSO_BROKEN.get(bug.name, {}))
+    follows, judge = bug.rulebook.reading, bug.judged_by
+    return GalleryCase(
+        name=bug.name,
         kind=Kind.BUG,
         over=OVER_MODEL,
-        description=one.description,
+        description=bug.description,
         judged_by=judge,
-        system=partial(_system, one),
-        rule=one.rule,
-        also_broken=told,
+        system=partial(_system, bug),
+        rule=bug.rule,
+        also_broken=also_broken,
         ambiguities=frozenset(each for each in AmbiguityID if follows[each] != judge[each]),
     )
 
 
-def _odd(one: LegalButOdd) -> Exhibit:
-    system = partial(_system, one)
-    return Exhibit(one.name, Kind.ODD, OVER_MODEL, one.description, one.judged_by, system)
+def _valid_variant(variant: ValidVariant) -> GalleryCase:
+    system = partial(_system, variant)
+    return GalleryCase(
+        variant.name, Kind.ODD, OVER_MODEL, variant.description, variant.judged_by, system
+    )
 
 
-MODEL_BUGS: Final = tuple(_bug(one) for one in GALLERY if one.name not in UNSEEN_BUGS)
-MODEL_ODD: Final = tuple(map(_odd, LEGAL_BUT_ODD))
+MODEL_BUGS: Final = tuple(_bug(bug) for bug in GALLERY if bug.name not in UNOBSERVABLE_BUGS)
+MODEL_VARIANTS: Final = tuple(map(_valid_variant, VALID_VARIANTS))
 
 
 _A = AmbiguityID
 
 
-def _choosing(reading: Reading, choices: Mapping[AmbiguityID, str]) -> Reading:
+def _with_choices(reading: Reading, choices: Mapping[AmbiguityID, str]) -> Reading:
     """Return a reading with some choices replaced."""
-    told = ", ".join(f"{one} {choice}" for one, choice in choices.items())
+    suffix = ", ".join(f"{ambiguity} {choice}" for ambiguity, choice in choices.items())
     chosen = {**reading.choices, **choices}
-    return replace(reading, name=f"{reading.name}, {told}", choices=chosen)
+    return replace(reading, name=f"{reading.name}, {suffix}", choices=chosen)
 
 
 def _wrong_choice(
@@ -147,25 +149,29 @@ def _wrong_choice(
     rule: RuleID,
     *also_broken: RuleID,
     judged_by: Reading = MSCS_PAGE,
-) -> Exhibit:
-    (meaning,) = (one.meaning for one in AMBIGUITIES[ambiguity].choices if one.name == choice)
-    return Exhibit(
+) -> GalleryCase:
+    (meaning,) = (
+        option.meaning for option in AMBIGUITIES[ambiguity].choices if option.name == choice
+    )
+    return GalleryCase(
         f"choose {choice} for {ambiguity}",
         Kind.BUG,
         OVER_MODEL,
         f"{AMBIGUITIES[ambiguity].question} {meaning}",
         judged_by,
-        partial(ModelSystem, _choosing(judged_by, {ambiguity: choice})),
+        partial(ModelSystem, _with_choices(judged_by, {ambiguity: choice})),
         rule,
         also_broken,
         frozenset({ambiguity}),
     )
 
 
-def _other_choices(name: str, description: str, choices: Mapping[AmbiguityID, str]) -> Exhibit:
-    system = partial(ModelSystem, _choosing(MSCS_PAGE, choices))
+def _other_choices(name: str, description: str, choices: Mapping[AmbiguityID, str]) -> GalleryCase:
+    system = partial(ModelSystem, _with_choices(MSCS_PAGE, choices))
     chosen = frozenset(choices)
-    return Exhibit(name, Kind.ODD, OVER_MODEL, description, MSCS_PAGE, system, ambiguities=chosen)
+    return GalleryCase(
+        name, Kind.ODD, OVER_MODEL, description, MSCS_PAGE, system, ambiguities=chosen
+    )
 
 
 CHOICE_BUGS: Final = (
@@ -207,7 +213,7 @@ CHOICE_BUGS: Final = (
 )
 """Cases that differ from their reading in one observable choice."""
 
-CHOICE_ODD: Final = (
+CHOICE_VARIANTS: Final = (
     replace(
         _other_choices(
             "choose saved for A2",

@@ -27,18 +27,20 @@ def gallery_report(
     >>> str(report.caught), report.median_calls, report.is_as_it_should_be
     ('0 of 0', None, True)
     """
-    ordered = tuple(sorted(showings, key=lambda one: (one.kind, one.over, one.name)))
-    bugs = [one for one in ordered if one.kind == Kind.BUG]
-    odd = [one for one in ordered if one.kind == Kind.ODD]
-    caught = [one for one in bugs if one.is_as_it_should_be]
+    ordered = tuple(
+        sorted(showings, key=lambda showing: (showing.kind, showing.over, showing.name))
+    )
+    bugs = [showing for showing in ordered if showing.kind == Kind.BUG]
+    odd = [showing for showing in ordered if showing.kind == Kind.ODD]
+    caught = [showing for showing in bugs if showing.is_as_it_should_be]
     return GalleryReport(
         format=GALLERY_FORMAT,
         seed=seed,
         budget=str(budget),
         caught=Rate(len(caught), len(bugs)),
-        accused=Rate(sum(bool(one.found) for one in odd), len(odd)),
-        median_seconds=_median([one.seconds for one in caught]),
-        median_calls=_median([one.calls for one in caught]),
+        accused=Rate(sum(bool(showing.found) for showing in odd), len(odd)),
+        median_seconds=_median([showing.seconds for showing in caught]),
+        median_calls=_median([showing.calls for showing in caught]),
         showings=ordered,
         unseen=dict(unseen or {}),
     )
@@ -55,38 +57,39 @@ def dump_gallery(document: GalleryReport) -> str:
 
 def text(document: GalleryReport) -> tuple[str, ...]:
     """Return the lines of the plain-text report."""
-    return (*_all(document), *_unseen(document), *_totals(document))
+    return (*_case_lines(document), *_unobservable(document), *_totals(document))
 
 
-def _all(document: GalleryReport) -> Iterator[str]:
-    for one in document.showings:
-        mark = "as expected" if one.is_as_it_should_be else "UNEXPECTED"
-        kind = "bug" if one.kind == Kind.BUG else "valid variant"
-        yield f"{kind} ({one.over}): {one.name}: {_told(one)}; {mark}"
-        yield from _wrong(one)
+def _case_lines(document: GalleryReport) -> Iterator[str]:
+    for showing in document.showings:
+        mark = "as expected" if showing.is_as_it_should_be else "UNEXPECTED"
+        kind = "bug" if showing.kind == Kind.BUG else "valid variant"
+        yield f"{kind} ({showing.over}): {showing.name}: {_describe_result(showing)}; {mark}"
+        yield from _expectation(showing)
 
 
-def _told(one: Showing) -> str:
-    effort = f"{_counted(one.programs, 'program')}, {one.seconds:.1f} s"
-    if not one.found:
+def _describe_result(showing: Showing) -> str:
+    effort = f"{_counted(showing.programs, 'program')}, {showing.seconds:.1f} s"
+    if not showing.found:
         return f"no violation in {effort}"
-    again = "" if one.steady else ", not reproducible"
-    return f"violates {one.found} after {effort}, shrunk to {_counted(one.calls, 'call')}{again}"
+    again = "" if showing.steady else ", not reproducible"
+    calls = _counted(showing.calls, "call")
+    return f"violates {showing.found} after {effort}, shrunk to {calls}{again}"
 
 
-def _wrong(one: Showing) -> Iterator[str]:
+def _expectation(showing: Showing) -> Iterator[str]:
     """Yield the expected result and a hint if a test case had an unexpected result."""
-    if one.is_as_it_should_be:
+    if showing.is_as_it_should_be:
         return
-    if one.kind == Kind.BUG:
-        yield f"  expected: a violation of {' or '.join(one.right_rules)}"
+    if showing.kind == Kind.BUG:
+        yield f"  expected: a violation of {' or '.join(showing.right_rules)}"
     else:
         yield "  expected: no violation"
-    yield from (f"  fault: {fault}" for fault in one.faults)
-    yield f'  hint: run clusckpt gallery --only "{one.name}" with a larger --budget'
+    yield from (f"  fault: {fault}" for fault in showing.faults)
+    yield f'  hint: run clusckpt gallery --only "{showing.name}" with a larger --budget'
 
 
-def _unseen(document: GalleryReport) -> Iterator[str]:
+def _unobservable(document: GalleryReport) -> Iterator[str]:
     if document.unseen:
         yield ""
         yield "not tested, because the behavior cannot be observed through an adapter:"

@@ -7,64 +7,71 @@ from types import MappingProxyType
 from typing import Final
 
 from clusckpt.testkit.conformance import Budget, Plan, Result, run
-from clusckpt.testkit.gallery.case import Exhibit
-from clusckpt.testkit.gallery.cluster_cases import CLUSTER_BUGS, CLUSTER_ODD
+from clusckpt.testkit.gallery.case import GalleryCase
+from clusckpt.testkit.gallery.cluster_cases import CLUSTER_BUGS, CLUSTER_VARIANTS
 from clusckpt.testkit.gallery.generated import GENERATED_BUGS
-from clusckpt.testkit.gallery.model_cases import CHOICE_BUGS, CHOICE_ODD, MODEL_BUGS, MODEL_ODD
+from clusckpt.testkit.gallery.model_cases import (
+    CHOICE_BUGS,
+    CHOICE_VARIANTS,
+    MODEL_BUGS,
+    MODEL_VARIANTS,
+)
 from clusckpt.testkit.systems.system import SystemFault
 from clusckpt_spec.formats.gallery import Showing
 from clusckpt_spec.system.workers import in_parallel
 
 
-def shown(exhibit: Exhibit, budget: Budget, seed: int = 0) -> Showing:
+def run_case(case: GalleryCase, budget: Budget, seed: int = 0) -> Showing:
     """Run the kit on one case and return the result. The system is always closed afterwards.
 
     >>> from clusckpt.testkit.gallery import EXHIBITS
-    >>> one = shown(EXHIBITS["skip capture"], Budget(programs=4))
-    >>> one.found, one.is_as_it_should_be
+    >>> result = run_case(EXHIBITS["skip capture"], Budget(programs=4))
+    >>> result.found, result.is_as_it_should_be
     ('CKPT-CAPTURE-ONLINE', True)
     """
-    system = exhibit.system()
+    system = case.system()
     try:
         capabilities = system.initialize()
-        result = run(system, capabilities, Plan((exhibit.judged_by,), budget, seed))
+        result = run(system, capabilities, Plan((case.judged_by,), budget, seed))
     except SystemFault as error:
-        return _not_shown(exhibit, str(error))
+        return _faulted_result(case, str(error))
     finally:
         # A fault during shutdown does not affect the result.
         with suppress(SystemFault):
             system.close()
     if result.interrupted:
         raise KeyboardInterrupt
-    return _showing(exhibit, result)
+    return _case_result(case, result)
 
 
-def _showing(exhibit: Exhibit, result: Result) -> Showing:
+def _case_result(case: GalleryCase, result: Result) -> Showing:
     first = next(iter(result.findings), None)
     return Showing(
-        name=exhibit.name,
-        kind=exhibit.kind,
-        over=exhibit.over,
-        reading=exhibit.judged_by.name,
-        right_rules=tuple(sorted(rule.value for rule in exhibit.right_rules)),
+        name=case.name,
+        kind=case.kind,
+        over=case.over,
+        reading=case.judged_by.name,
+        right_rules=tuple(sorted(rule.value for rule in case.right_rules)),
         found="" if first is None else first.rule.value,
         programs=result.programs,
         executions=result.executions,
         seconds=round(result.seconds, 1),
         calls=0 if first is None else len(first.execution.trace.lines),
         steady=first is None or first.steady,
-        faults=tuple(f"{one.fault.kind}: {one.fault.detail}" for one in result.faults),
+        faults=tuple(
+            f"{recorded.fault.kind}: {recorded.fault.detail}" for recorded in result.faults
+        ),
         undecided=result.undecided,
     )
 
 
-def _not_shown(exhibit: Exhibit, fault: str) -> Showing:
+def _faulted_result(case: GalleryCase, fault: str) -> Showing:
     return Showing(
-        name=exhibit.name,
-        kind=exhibit.kind,
-        over=exhibit.over,
-        reading=exhibit.judged_by.name,
-        right_rules=tuple(sorted(rule.value for rule in exhibit.right_rules)),
+        name=case.name,
+        kind=case.kind,
+        over=case.over,
+        reading=case.judged_by.name,
+        right_rules=tuple(sorted(rule.value for rule in case.right_rules)),
         found="",
         programs=0,
         executions=0,
@@ -73,12 +80,12 @@ def _not_shown(exhibit: Exhibit, fault: str) -> Showing:
     )
 
 
-EXHIBITS: Final[Mapping[str, Exhibit]] = MappingProxyType(
+EXHIBITS: Final[Mapping[str, GalleryCase]] = MappingProxyType(
     {
-        one.name: one
-        for one in (
+        case.name: case
+        for case in (
             *(*MODEL_BUGS, *CHOICE_BUGS, *CLUSTER_BUGS, *GENERATED_BUGS),
-            *(*MODEL_ODD, *CHOICE_ODD, *CLUSTER_ODD),
+            *(*MODEL_VARIANTS, *CHOICE_VARIANTS, *CLUSTER_VARIANTS),
         )
     }
 )
@@ -97,9 +104,9 @@ def showings(names: Sequence[str], budget: Budget, seed: int, jobs: int) -> Iter
     Raises:
         WorkerCrashed: if a worker process exited early.
     """
-    work = partial(_shown, budget=budget, seed=seed)
+    work = partial(_run_named_case, budget=budget, seed=seed)
     yield from (showing for _, showing in in_parallel(work, names, jobs))
 
 
-def _shown(name: str, budget: Budget, seed: int) -> Showing:
-    return shown(EXHIBITS[name], budget, seed)
+def _run_named_case(name: str, budget: Budget, seed: int) -> Showing:
+    return run_case(EXHIBITS[name], budget, seed)

@@ -121,7 +121,7 @@ def list_changes_as_asked(
 
 
 @monitor_of(RuleID.GET_REGISTRY, RuleID.GET_CRYPTO, RuleID.NAMES_CASELESS)
-def list_is_told(
+def list_is_complete(
     _reading: Reading, before: ClusterState, event: AnyEvent, outcome: Outcome
 ) -> Iterator[Violation]:
     """Check that a list code returns every listed string, in its original letter case.
@@ -142,7 +142,7 @@ def list_is_told(
     expected = {entry.given for entry in _of_kind(before, request)}
     too_small = outcome.status is Status.ERROR_MORE_DATA and not output
     if not too_small and (outcome.status is not Status.ERROR_SUCCESS or output != expected):
-        alike = {fold(one) for one in output} == {fold(one) for one in expected}
+        alike = {fold(text) for text in output} == {fold(text) for text in expected}
         yield violation(
             RuleID.NAMES_CASELESS if alike and output != expected else rule,
             f"{outcome.status.name} with {sorted(output)}",
@@ -310,7 +310,7 @@ def _names_container(given: str) -> bool:
 
 def _is_unicode(given: str) -> bool:
     """Return whether a string contains neither a NUL nor an unpaired surrogate."""
-    return not any(one == "\0" or "\ud800" <= one <= "\udfff" for one in given)
+    return not any(character == "\0" or "\ud800" <= character <= "\udfff" for character in given)
 
 
 def _only_list_changed(
@@ -324,10 +324,10 @@ def _only_list_changed(
     changed = {*was.checkpoints} ^ {*now.checkpoints}
     under_way = {kind: getattr(was, kind) for kind in (*UNDER_WAY, "snapshots")}
     copies = after.copies
-    for one in changed:
-        copies = copies.discard((name, one))
-        if (name, one) in before.copies:
-            copies = copies.insert((name, one), before.copies[name, one])
+    for checkpoint in changed:
+        copies = copies.discard((name, checkpoint))
+        if (name, checkpoint) in before.copies:
+            copies = copies.insert((name, checkpoint), before.copies[name, checkpoint])
     spread = reading.product.restore_when == "continuous" or reading.replicates_eagerly
     reverted = replace(
         after.with_resource(name, replace(now, checkpoints=was.checkpoints, **under_way)),

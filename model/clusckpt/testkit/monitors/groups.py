@@ -154,7 +154,7 @@ def online_after_dependencies(
             if not _is_online(after, other):
                 yield violation(
                     RuleID.ONLINE_STATES,
-                    f"{name} is online while {other} is {_told(after, other)}",
+                    f"{name} is online while {other} is {_state_name(after, other)}",
                     f"{name} waits for {other}, on which it depends",
                 )
 
@@ -175,11 +175,11 @@ def offline_after_dependents(
             continue
         for other in sorted(_dependents(after, name)):
             between = _dependencies(after, other) & _dependents(after, name)
-            held_up = any(not _is_in(after, one, *_RUNNING) for one in between)
+            held_up = any(not _is_in(after, other, *_RUNNING) for other in between)
             if _is_in(after, other, *_RUNNING) and not held_up:
                 yield violation(
                     RuleID.OFFLINE_STATES,
-                    f"{name} is offline while its dependent {other} is {_told(after, other)}",
+                    f"{name} is offline while its dependent {other} is {_state_name(after, other)}",
                     f"{other} goes offline before {name}",
                 )
 
@@ -193,7 +193,7 @@ def _is_online(state: ClusterState, name: Folded) -> bool:
     return _is_in(state, name, ResourceState.ONLINE)
 
 
-def _told(state: ClusterState, name: Folded) -> str:
+def _state_name(state: ClusterState, name: Folded) -> str:
     return state_label(state.resources[name].state)
 
 
@@ -211,8 +211,10 @@ def _online_answers(before: ClusterState, name: Folded) -> list[_Answer]:
         return [(Status.ERROR_SUCCESS, ResourceState.ONLINE)]
     if resource.state not in RESTING:
         return []
-    at_rest = {one for one in _dependencies(before, name) if not _is_in(before, one, *_RUNNING)}
-    possible = [before.resources[one].possible_owners for one in {name, *at_rest}]
+    at_rest = {
+        other for other in _dependencies(before, name) if not _is_in(before, other, *_RUNNING)
+    }
+    possible = [before.resources[other].possible_owners for other in {name, *at_rest}]
     if not before.nodes[owner].up or not all(owner in owners for owners in possible):
         return [(Status.UNSPECIFIED_FAILURE, resource.state)]
     return [
@@ -232,7 +234,9 @@ def _offline_answers(before: ClusterState, name: Folded) -> list[_Answer]:
         return [(Status.ERROR_RESOURCE_FAILED, state)]
     if state is not ResourceState.ONLINE:
         return []
-    if any(_is_in(before, one, ResourceState.ONLINE_PENDING) for one in _dependents(before, name)):
+    if any(
+        _is_in(before, other, ResourceState.ONLINE_PENDING) for other in _dependents(before, name)
+    ):
         return [(Status.ERROR_INVALID_STATE, state)]
     return [
         (Status.ERROR_SUCCESS, ResourceState.OFFLINE),
@@ -253,7 +257,7 @@ def _wrong_answer(
         status.satisfied_by(outcome.status) and _is_in(after, name, state)
         for status, state in allowed
     ):
-        now = _told(after, name) if name in after.resources else "gone"
+        now = _state_name(after, name) if name in after.resources else "gone"
         yield violation(
             rule,
             f"{outcome.status.name}, and {name} is {now}",
@@ -338,38 +342,40 @@ def _wrong_return(
     persistent = {name for name in members if before.resources[name].persistent_online}
     wanted = persistent.union(*(_dependencies(before, name) for name in persistent))
     for name in members:
-        waits = outcome.status is not Status.ERROR_SUCCESS or _is_held_up(
+        waits = outcome.status is not Status.ERROR_SUCCESS or _has_reason_to_wait(
             reading, before, after, name
         )
         idle = not _is_online(after, name) and not waits
         if idle if name in wanted else _is_in(after, name, *_RUNNING):
             yield violation(
                 RuleID.MOVE_GROUP,
-                f"{name} is {_told(after, name)} after the move of {group}",
+                f"{name} is {_state_name(after, name)} after the move of {group}",
                 f"{name} {'Online' if name in wanted else 'not running'}, its persistent state",
             )
 
 
-def _is_held_up(reading: Reading, before: ClusterState, after: ClusterState, name: Folded) -> bool:
+def _has_reason_to_wait(
+    reading: Reading, before: ClusterState, after: ClusterState, name: Folded
+) -> bool:
     """Return whether its own failure or a provider's explains why a resource is not online."""
     if _is_in(after, name, ResourceState.FAILED):
         return online_may_fail(reading, before, after, name)
     needed = _dependencies(after, name)
     waits = _is_in(after, name, ResourceState.ONLINE_PENDING)
-    return waits and any(not _is_online(after, one) for one in needed)
+    return waits and any(not _is_online(after, other) for other in needed)
 
 
 def _dependencies(state: ClusterState, name: Folded) -> set[Folded]:
     """Return the direct and indirect providers of a resource within its group."""
     group, found, waiting = state.resources[name].group, set[Folded](), [name]
     while waiting:
-        for one in state.resources[waiting.pop()].dependencies - found:
-            if one in state.resources and state.resources[one].group == group:
-                found.add(one)
-                waiting.append(one)
+        for other in state.resources[waiting.pop()].dependencies - found:
+            if other in state.resources and state.resources[other].group == group:
+                found.add(other)
+                waiting.append(other)
     return found
 
 
 def _dependents(state: ClusterState, name: Folded) -> set[Folded]:
     """Return the direct and indirect dependents of a resource within its group."""
-    return {one for one in state.resources if name in _dependencies(state, one)}
+    return {other for other in state.resources if name in _dependencies(state, other)}

@@ -37,16 +37,16 @@ def monitor_of(*rules: RuleID) -> Callable[[Monitor], Monitor]:
 
 def monitors() -> Iterator[tuple[str, tuple[RuleID, ...]]]:
     """Yield the qualified name and the rules of every monitor."""
-    for one, rules in _MONITORS.items():
-        yield f"{one.__module__}.{one.__qualname__}", rules
+    for monitor, rules in _MONITORS.items():
+        yield f"{monitor.__module__}.{monitor.__qualname__}", rules
 
 
 def violations(
     reading: Reading, before: ClusterState, event: AnyEvent, outcome: Outcome
 ) -> Iterator[Violation]:
     """Yield the violations that all monitors find in a step."""
-    for one in _MONITORS:
-        yield from one(reading, before, event, outcome)
+    for monitor in _MONITORS:
+        yield from monitor(reading, before, event, outcome)
 
 
 def violation(rule: RuleID, got: str, allowed: str) -> Violation:

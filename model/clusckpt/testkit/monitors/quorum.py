@@ -18,7 +18,9 @@ def lost_quorum_stops_everything(
     after, rule = outcome.state, RuleID.FAILOVER
     if after.quorum is Quorum.LOST:
         up = sorted(name for name, node in after.nodes.items() if node.up)
-        running = sorted(name for name, one in after.resources.items() if one.state not in RESTING)
+        running = sorted(
+            name for name, resource in after.resources.items() if resource.state not in RESTING
+        )
         if up or running:
             yield violation(
                 rule,
@@ -48,7 +50,7 @@ def nothing_is_stored_without_room(
     writable = Quorum.ONLINE in (before.quorum, after.quorum)
     if writable or isinstance(event, RestoreClusterDatabase) or after.copies is before.copies:
         return
-    for (name, checkpoint), copy in sorted(after.copies.items(), key=lambda one: one[0]):
+    for (name, checkpoint), copy in sorted(after.copies.items(), key=lambda item: item[0]):
         if copy != before.copies.get((name, checkpoint)):
             yield violation(
                 RuleID.CAPTURE_ONLINE,

@@ -23,7 +23,7 @@ _CRYPTO_FAILED: Final = 1121
 
 
 @monitor_of(RuleID.RESTORE_BEFORE_ONLINE)
-def failed_restore_is_told(
+def failed_restore_is_logged(
     reading: Reading, before: ClusterState, _event: AnyEvent, outcome: Outcome
 ) -> Iterator[Violation]:
     """Check that an event is logged if an online continues after a blocked restore (A25)."""
@@ -54,8 +54,8 @@ def failure_has_a_cause(
     after = outcome.state
     for name, resource in sorted(after.resources.items()) if outcome.logged else ():
         for entry in resource.checkpoints.values():
-            told = _failure(name, entry) in outcome.logged
-            if told and not _is_blocked(reading, after, name, entry):
+            is_logged = _failure(name, entry) in outcome.logged
+            if is_logged and not _is_blocked(reading, after, name, entry):
                 yield violation(
                     RuleID.RESTORE_BEFORE_ONLINE,
                     f"the restore of {entry.given} of {name} failed without a cause",

@@ -58,7 +58,9 @@ class Run:
 
     def __str__(self) -> str:
         steps = enumerate(self.program, start=1)
-        return "\n".join(f"{at:3}. {one.event} -> {one.status.name}" for at, one in steps)
+        return "\n".join(
+            f"{number:3}. {recorded.event} -> {recorded.status.name}" for number, recorded in steps
+        )
 
 
 def started(
@@ -80,13 +82,13 @@ def started(
     return Run(rules, state, reading or rules.reading, behaviour)
 
 
-def first_violation(begun: Run, program: Program) -> tuple[Run, Violation] | None:
+def first_violation(initial: Run, program: Program) -> tuple[Run, Violation] | None:
     """Replay a program and return the run up to its first violation, or None if it has none.
 
     Impossible events are skipped, and an impossible status is replaced by a possible one, so that
     any subsequence of a program can be replayed. The returned run records what actually happened.
     """
-    run = begun
+    run = initial
     for happened in program:
         event, outcomes = happened.event, run.outcomes(happened.event)
         if outcomes:
@@ -98,36 +100,36 @@ def first_violation(begun: Run, program: Program) -> tuple[Run, Violation] | Non
     return None
 
 
-def shortened(begun: Run, program: Program) -> tuple[Run, Violation]:
+def shortened(initial: Run, program: Program) -> tuple[Run, Violation]:
     """Shrink a failing program until no event can be removed, and return its run and violation.
 
     A subsequence that violates a different rule first is rejected, because it shows another bug.
 
     Args:
-        begun: the run before its first event.
+        initial: the run before its first event.
         program: the recorded events.
 
     Raises:
         ValueError: if the program breaks no rule.
     """
-    found = first_violation(begun, program)
+    found = first_violation(initial, program)
     if found is None:
         message = "cannot shrink a program that violates no rule"
         raise ValueError(message)
     rule = found[1].rule
 
     def breaks_it(part: Program) -> bool:
-        first = first_violation(begun, part)
+        first = first_violation(initial, part)
         return first is not None and first[1].rule is rule
 
-    return first_violation(begun, minimal(found[0].program, breaks_it)) or found
+    return first_violation(initial, minimal(found[0].program, breaks_it)) or found
 
 
 def _choice(outcomes: list[Outcome], happened: Happening) -> int:
     """Return the index of the recorded outcome or, failing that, of one with the same status."""
     if happened.choice < len(outcomes) and outcomes[happened.choice].status is happened.status:
         return happened.choice
-    statuses = [one.status for one in outcomes]
+    statuses = [outcome.status for outcome in outcomes]
     return statuses.index(happened.status) if happened.status in statuses else 0
 
 

@@ -6,7 +6,7 @@ test vectors and the property tests all use these models.
 """
 
 from clusckpt.testkit.planted.bugs import GALLERY
-from clusckpt.testkit.planted.definitions import LegalButOdd, PlantedBug
-from clusckpt.testkit.planted.valid_variants import LEGAL_BUT_ODD
+from clusckpt.testkit.planted.definitions import PlantedBug, ValidVariant
+from clusckpt.testkit.planted.valid_variants import VALID_VARIANTS
 
-__all__ = ["GALLERY", "LEGAL_BUT_ODD", "LegalButOdd", "PlantedBug"]
+__all__ = ["GALLERY", "VALID_VARIANTS", "PlantedBug", "ValidVariant"]

@@ -5,8 +5,7 @@ from dataclasses import replace
 from clusckpt.core.rules import KB174070_RULES, MSCS_PAGE_RULES
 from clusckpt.core.rules.removal import compared_with_case
 from clusckpt.core.state import CheckpointKind
-from clusckpt.testkit.planted import clauses, codes
-from clusckpt.testkit.planted import service_faults as life
+from clusckpt.testkit.planted import clauses, codes, service_faults
 from clusckpt.testkit.planted.definitions import PlantedBug
 from clusckpt.testkit.planted.failure_bugs import DELAY_BUGS, FAILURE_BUGS
 from clusckpt_spec.api.control_codes import ControlCode
@@ -108,7 +107,7 @@ KB174070_BUGS: tuple[PlantedBug, ...] = (
         "restart without restore",
         RuleID.KB_RESTORE_AT_ONLINE,
         "A failed resource is restarted on its node without a restore.",
-        behaviour=life.restarted_as_it_is,
+        behaviour=service_faults.restarted_without_restore,
     ),
     PlantedBug(
         "no save at offline",
@@ -144,7 +143,7 @@ CODE_BUGS: tuple[PlantedBug, ...] = (
         "ignore the 32-bit view",
         RuleID.ADD_REGISTRY_32BIT,
         "The 32-bit add code adds the root in the native view.",
-        behaviour=codes.taken_for(
+        behaviour=codes.executed_as(
             ControlCode.ADD_REGISTRY_CHECKPOINT_32BIT, ControlCode.ADD_REGISTRY_CHECKPOINT
         ),
     ),
@@ -152,7 +151,7 @@ CODE_BUGS: tuple[PlantedBug, ...] = (
         "take the 64-bit view for the 32-bit one",
         RuleID.ADD_REGISTRY_64BIT,
         "The 64-bit add code adds a root under Wow6432Node.",
-        behaviour=codes.taken_for(
+        behaviour=codes.executed_as(
             ControlCode.ADD_REGISTRY_CHECKPOINT_64BIT, ControlCode.ADD_REGISTRY_CHECKPOINT_32BIT
         ),
     ),
@@ -172,7 +171,7 @@ CODE_BUGS: tuple[PlantedBug, ...] = (
         "take keys that cannot be exported",
         RuleID.ADD_CRYPTO,
         "A container is added although its keys cannot be exported.",
-        behaviour=codes.fixed_keys_taken,
+        behaviour=codes.unexportable_keys_added,
     ),
     PlantedBug(
         "list what failed to be added",
@@ -196,7 +195,7 @@ CODE_BUGS: tuple[PlantedBug, ...] = (
         "list roots for containers",
         RuleID.GET_CRYPTO,
         "The list code for key containers returns registry roots.",
-        behaviour=codes.taken_for(
+        behaviour=codes.executed_as(
             ControlCode.GET_CRYPTO_CHECKPOINTS, ControlCode.GET_REGISTRY_CHECKPOINTS
         ),
     ),
@@ -222,37 +221,37 @@ LIFE_BUGS: tuple[PlantedBug, ...] = (
         "accept a second online request",
         RuleID.ONLINE_STATES,
         "An online request is accepted while the resource is already coming online.",
-        behaviour=life.accepted_twice,
+        behaviour=service_faults.accepted_twice,
     ),
     PlantedBug(
         "answer success for a failed resource",
         RuleID.OFFLINE_STATES,
         "Taking a failed resource offline returns success.",
-        behaviour=life.failed_counts_as_offline,
+        behaviour=service_faults.failed_counts_as_offline,
     ),
     PlantedBug(
         "delete an online resource",
         RuleID.DELETE_STATES,
         "A resource is deleted although it is online.",
-        behaviour=life.deleted_while_online,
+        behaviour=service_faults.deleted_while_online,
     ),
     PlantedBug(
         "leave resources offline after a move",
         RuleID.MOVE_GROUP,
         "A move does not bring the resources back to their persistent state.",
-        behaviour=life.left_offline_by_a_move,
+        behaviour=service_faults.left_offline_by_a_move,
     ),
     PlantedBug(
         "run on after a crash",
         RuleID.FAILOVER,
         "Resources on a crashed node are still reported as running there.",
-        behaviour=life.online_after_a_crash,
+        behaviour=service_faults.online_after_a_crash,
     ),
     PlantedBug(
         "restore lists without copies",
         RuleID.RESTORE_DATABASE,
         "A database restore brings back the checkpoint lists but keeps the current stored copies.",
-        behaviour=life.lists_restored_alone,
+        behaviour=service_faults.lists_restored_alone,
     ),
 )
 """Bugs in resource states, moves, failover and database restores."""

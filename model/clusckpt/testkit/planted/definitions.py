@@ -33,7 +33,7 @@ class PlantedBug:
 
 
 @dataclass(frozen=True)
-class LegalButOdd:
+class ValidVariant:
     """An unusual variant of the model that violates no rule of the reading `judged_by`."""
 
     name: str

@@ -31,7 +31,7 @@ def kept_what_was_deleted(state: ClusterState, event: AnyEvent, rules: Rulebook)
     outcomes = step(state, event, rules)
     if not isinstance(event, _CAPTURES):
         return outcomes
-    return frozenset(replace(one, state=_merged(state, one.state)) for one in outcomes)
+    return frozenset(replace(outcome, state=_merged(state, outcome.state)) for outcome in outcomes)
 
 
 def armed_once(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
@@ -40,7 +40,9 @@ def armed_once(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcome
     The resource's `saved` field is reused to record that the notification has fired.
     """
     outcomes = step(state, event, rules)
-    return frozenset(replace(one, state=_disarmed(state, one.state)) for one in outcomes)
+    return frozenset(
+        replace(outcome, state=_disarmed(state, outcome.state)) for outcome in outcomes
+    )
 
 
 def captured_after_offline(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
@@ -49,8 +51,11 @@ def captured_after_offline(state: ClusterState, event: AnyEvent, rules: Rulebook
     if not isinstance(event, CaptureDelayPasses):
         return outcomes
     return frozenset(
-        replace(one, state=replace(one.state, copies=_trees(one.state, ResourceState.OFFLINE)))
-        for one in outcomes
+        replace(
+            outcome,
+            state=replace(outcome.state, copies=_trees(outcome.state, ResourceState.OFFLINE)),
+        )
+        for outcome in outcomes
     )
 
 
@@ -66,7 +71,9 @@ def captured_without_room(state: ClusterState, event: AnyEvent, rules: Rulebook)
     if state.quorum is not Quorum.FULL or not isinstance(event, RegistryWrite):
         return step(state, event, rules)
     outcomes = step(replace(state, quorum=Quorum.ONLINE), event, rules)
-    return frozenset(replace(one, state=replace(one.state, quorum=Quorum.FULL)) for one in outcomes)
+    return frozenset(
+        replace(outcome, state=replace(outcome.state, quorum=Quorum.FULL)) for outcome in outcomes
+    )
 
 
 def without(*kinds: type[AnyEvent]) -> Behaviour:

@@ -3,8 +3,7 @@
 from dataclasses import replace
 
 from clusckpt.core.rules import KB174070_RULES, WINDOWS_OBSERVED_RULES, rulebook
-from clusckpt.testkit.planted import delays
-from clusckpt.testkit.planted import service_faults as hardship
+from clusckpt.testkit.planted import delays, service_faults
 from clusckpt.testkit.planted.definitions import PlantedBug
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.events import OfflineClusterResource, OnlineClusterResource
@@ -21,7 +20,7 @@ from clusckpt_spec.register.record import RuleID
 _OBSERVED = WINDOWS_OBSERVED_RULES
 
 
-def _choosing(reading: Reading, ambiguity: AmbiguityID, choice: str) -> Reading:
+def _with_choice(reading: Reading, ambiguity: AmbiguityID, choice: str) -> Reading:
     """Return a reading with one choice replaced."""
     choices = {**reading.choices, ambiguity: choice}
     return replace(reading, name=f"{reading.name} with {ambiguity} {choice}", choices=choices)
@@ -56,14 +55,14 @@ DELAY_BUGS: tuple[PlantedBug, ...] = (
         "leave the save at offline to the timer",
         RuleID.KB_SAVE_AT_OFFLINE,
         "An orderly offline saves nothing, even if the latest changes have not been captured.",
-        rulebook(_choosing(WINDOWS_OBSERVED, AmbiguityID.A2, "not-saved")),
+        rulebook(_with_choice(WINDOWS_OBSERVED, AmbiguityID.A2, "not-saved")),
         WINDOWS_OBSERVED,
     ),
     PlantedBug(
         "hold on to a deleted root",
         RuleID.CAPTURE_ONLINE,
         "A root that is deleted and recreated while online is never captured again.",
-        rulebook(_choosing(MSCS_PAGE, AmbiguityID.A45, "not-followed")),
+        rulebook(_with_choice(MSCS_PAGE, AmbiguityID.A45, "not-followed")),
     ),
     PlantedBug(
         "save what is terminated",
@@ -89,20 +88,20 @@ FAILURE_BUGS: tuple[PlantedBug, ...] = (
         "A restore fails and the resource comes online, but no event is logged.",
         _OBSERVED,
         WINDOWS_OBSERVED,
-        hardship.failed_silently,
+        service_faults.failed_silently,
     ),
     PlantedBug(
         "survive a failed restore against the MUST",
         RuleID.RESTORE_BEFORE_ONLINE,
         "A restore fails and the resource comes online, though the reading forbids it.",
-        rulebook(_choosing(MS_CMRP, AmbiguityID.A25, "logged-and-survived")),
+        rulebook(_with_choice(MS_CMRP, AmbiguityID.A25, "logged-and-survived")),
         MS_CMRP,
     ),
     PlantedBug(
         "come online without a copy",
         RuleID.RESTORE_BEFORE_ONLINE,
         "A copy is missing and the resource comes online, though the reading forbids it.",
-        rulebook(_choosing(MS_CMRP, AmbiguityID.A27, "online-without-overwrite")),
+        rulebook(_with_choice(MS_CMRP, AmbiguityID.A27, "online-without-overwrite")),
         MS_CMRP,
     ),
     PlantedBug(
@@ -111,13 +110,13 @@ FAILURE_BUGS: tuple[PlantedBug, ...] = (
         "A restore that is blocked by an open key replaces part of the tree before it fails.",
         _OBSERVED,
         WINDOWS_OBSERVED,
-        hardship.restored_half_way,
+        service_faults.restored_half_way,
     ),
     PlantedBug(
         "give up after the first failure",
         RuleID.KB_RESTORE_AT_ONLINE,
         "After one restore fails, the resource's other checkpoints are not restored.",
-        rulebook(_choosing(WINDOWS_OBSERVED, AmbiguityID.A26, "all-or-nothing")),
+        rulebook(_with_choice(WINDOWS_OBSERVED, AmbiguityID.A26, "all-or-nothing")),
         WINDOWS_OBSERVED,
     ),
     PlantedBug(
@@ -127,19 +126,19 @@ FAILURE_BUGS: tuple[PlantedBug, ...] = (
             "A new resource inherits the backed-up checkpoints of a deleted resource with the "
             "same name."
         ),
-        behaviour=hardship.resurrected,
+        behaviour=service_faults.resurrected,
     ),
     PlantedBug(
         "come online before a dependency",
         RuleID.ONLINE_STATES,
         "A resource comes online while one of its providers is offline.",
-        behaviour=hardship.independent(OnlineClusterResource),
+        behaviour=service_faults.independent(OnlineClusterResource),
     ),
     PlantedBug(
         "go offline before a dependent",
         RuleID.OFFLINE_STATES,
         "A resource goes offline while one of its dependents is online.",
-        behaviour=hardship.independent(OfflineClusterResource),
+        behaviour=service_faults.independent(OfflineClusterResource),
     ),
     PlantedBug(
         "recreate copies from another node",
@@ -147,13 +146,13 @@ FAILURE_BUGS: tuple[PlantedBug, ...] = (
         "The recovery tool copies the trees of a node that does not own the resource.",
         KB174070_RULES,
         KB174070,
-        hardship.recreated_elsewhere,
+        service_faults.recreated_elsewhere,
     ),
     PlantedBug(
         "run on without a quorum",
         RuleID.FAILOVER,
         "The nodes keep running after the quorum is lost.",
-        behaviour=hardship.run_on_without_quorum,
+        behaviour=service_faults.run_on_without_quorum,
     ),
     PlantedBug(
         "keep what is captured from the peer",
@@ -161,7 +160,7 @@ FAILURE_BUGS: tuple[PlantedBug, ...] = (
         "A product that replicates continuously copies to the quorum but not to the other nodes.",
         rulebook(LIVE_PAIR),
         LIVE_PAIR,
-        hardship.kept_to_itself,
+        service_faults.not_replicated,
     ),
 )
 """Bugs that appear only after a failure, with a missing copy, or with dependencies."""

@@ -38,19 +38,21 @@ _NOT_RESTORED = 1024
 
 def failed_silently(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
     """Continue after a failed restore without logging an event."""
-    return frozenset(replace(one, logged=frozenset()) for one in step(state, event, rules))
+    return frozenset(replace(outcome, logged=frozenset()) for outcome in step(state, event, rules))
 
 
 def restored_half_way(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
     """Replace the values of the root before a restore fails on an open key."""
     outcomes = step(state, event, rules)
-    return frozenset(replace(one, state=_half_restored(one)) for one in outcomes)
+    return frozenset(replace(outcome, state=_half_restored(outcome)) for outcome in outcomes)
 
 
 def _half_restored(outcome: Outcome) -> ClusterState:
     state = outcome.state
-    told = {(one.resource, one.about) for one in outcome.logged if one.id == _NOT_RESTORED}
-    for name, given in sorted(told):
+    failures = {
+        (entry.resource, entry.about) for entry in outcome.logged if entry.id == _NOT_RESTORED
+    }
+    for name, given in sorted(failures):
         for entry in state.resources[name].checkpoints.values() if name in state.resources else ():
             copy, node = state.copies.get((name, entry.name)), state.owner_of(name)
             there = find(state.nodes[node].registry, entry.root) if entry.root else None
@@ -65,12 +67,14 @@ def resurrected(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcom
     outcomes = step(state, event, rules)
     if not isinstance(event, CreateClusterResource) or fold(event.resource) in state.resources:
         return outcomes
-    return frozenset(replace(one, state=_from_backups(one.state, event)) for one in outcomes)
+    return frozenset(
+        replace(outcome, state=_from_backups(outcome.state, event)) for outcome in outcomes
+    )
 
 
 def _from_backups(state: ClusterState, event: CreateClusterResource) -> ClusterState:
     name = fold(event.resource)
-    for _, backup in sorted(state.backups.items(), key=lambda one: one[0]):
+    for _, backup in sorted(state.backups.items(), key=lambda item: item[0]):
         old = backup.resources.get(name)
         if old is not None and name in state.resources:
             new = replace(state.resources[name], checkpoints=old.checkpoints)
@@ -88,12 +92,14 @@ def independent(*kinds: type[AnyEvent]) -> Behaviour:
         for name, resource in state.resources.items():
             loose = loose.with_resource(name, replace(resource, dependencies=frozenset()))
         outcomes = step(loose, event, rules)
-        return frozenset(replace(one, state=_bound(state, one.state)) for one in outcomes)
+        return frozenset(
+            replace(outcome, state=_with_dependencies(state, outcome.state)) for outcome in outcomes
+        )
 
     return behave
 
 
-def _bound(before: ClusterState, after: ClusterState) -> ClusterState:
+def _with_dependencies(before: ClusterState, after: ClusterState) -> ClusterState:
     """Return `after` with the dependencies of `before`."""
     for name, resource in after.resources.items():
         was = before.resources.get(name)
@@ -113,7 +119,7 @@ def recreated_elsewhere(state: ClusterState, event: AnyEvent, rules: Rulebook) -
     elsewhere = state.groups.insert(group, replace(state.groups[group], owner=others[0]))
     outcomes = step(replace(state, groups=elsewhere), event, rules)
     return frozenset(
-        replace(one, state=replace(one.state, groups=state.groups)) for one in outcomes
+        replace(outcome, state=replace(outcome.state, groups=state.groups)) for outcome in outcomes
     )
 
 
@@ -123,14 +129,16 @@ def run_on_without_quorum(state: ClusterState, event: AnyEvent, rules: Rulebook)
     if not isinstance(event, QuorumChange):
         return outcomes
     return frozenset(
-        replace(one, state=replace(state, quorum=one.state.quorum)) for one in outcomes
+        replace(outcome, state=replace(state, quorum=outcome.state.quorum)) for outcome in outcomes
     )
 
 
-def kept_to_itself(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
+def not_replicated(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
     """Never replicate a capture to the other nodes."""
     outcomes = step(state, event, rules)
-    return frozenset(replace(one, state=_with_nodes(state, event, one.state)) for one in outcomes)
+    return frozenset(
+        replace(outcome, state=_with_nodes(state, event, outcome.state)) for outcome in outcomes
+    )
 
 
 def _with_nodes(before: ClusterState, event: AnyEvent, after: ClusterState) -> ClusterState:
@@ -143,7 +151,7 @@ def _with_nodes(before: ClusterState, event: AnyEvent, after: ClusterState) -> C
     return replace(after, nodes=nodes)
 
 
-def restarted_as_it_is(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
+def restarted_without_restore(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
     """Restart a failed resource on the same node without restoring its trees.
 
     The resource's `left` field is reused to record the node on which it failed.
@@ -158,17 +166,19 @@ def restarted_as_it_is(state: ClusterState, event: AnyEvent, rules: Rulebook) ->
     outcomes = step(state, event, replace(rules, restoration=restores_no_tree))
     if not isinstance(event, DllOnline):
         return outcomes
-    return frozenset(replace(one, state=_forgotten(one.state, name)) for one in outcomes)
+    return frozenset(
+        replace(outcome, state=_clear_failed_node(outcome.state, name)) for outcome in outcomes
+    )
 
 
-def _forgotten(state: ClusterState, name: Folded) -> ClusterState:
+def _clear_failed_node(state: ClusterState, name: Folded) -> ClusterState:
     """Clear the record of the node on which a resource failed."""
     return state.with_resource(name, replace(state.resources[name], left=None))
 
 
 def accepted_twice(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
     """Accept a second online request while the first is pending."""
-    return _answered(
+    return _with_status(
         step(state, event, rules),
         _state_of(state, event, OnlineClusterResource) is ResourceState.ONLINE_PENDING,
         Status.ERROR_IO_PENDING,
@@ -177,7 +187,7 @@ def accepted_twice(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Out
 
 def failed_counts_as_offline(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
     """Return success for taking a failed resource offline, although it stays failed."""
-    return _answered(
+    return _with_status(
         step(state, event, rules),
         _state_of(state, event, OfflineClusterResource) is ResourceState.FAILED,
         Status.ERROR_SUCCESS,
@@ -197,10 +207,12 @@ def left_offline_by_a_move(state: ClusterState, event: AnyEvent, rules: Rulebook
     outcomes = step(state, event, rules)
     if not isinstance(event, MoveClusterGroup):
         return outcomes
-    pending = [one for one in outcomes if one.status is Status.ERROR_IO_PENDING]
+    pending = [outcome for outcome in outcomes if outcome.status is Status.ERROR_IO_PENDING]
     ended = frozenset(
-        replace(one, status=Status.ERROR_SUCCESS, state=_rested(one.state, fold(event.group)))
-        for one in pending
+        replace(
+            outcome, status=Status.ERROR_SUCCESS, state=_rested(outcome.state, fold(event.group))
+        )
+        for outcome in pending
     )
     return ended or outcomes
 
@@ -211,7 +223,8 @@ def online_after_a_crash(state: ClusterState, event: AnyEvent, rules: Rulebook) 
     if not isinstance(event, NodeCrash):
         return outcomes
     return frozenset(
-        replace(one, state=replace(one.state, resources=state.resources)) for one in outcomes
+        replace(outcome, state=replace(outcome.state, resources=state.resources))
+        for outcome in outcomes
     )
 
 
@@ -221,7 +234,7 @@ def lists_restored_alone(state: ClusterState, event: AnyEvent, rules: Rulebook) 
     if not isinstance(event, RestoreClusterDatabase):
         return outcomes
     return frozenset(
-        replace(one, state=replace(one.state, copies=state.copies)) for one in outcomes
+        replace(outcome, state=replace(outcome.state, copies=state.copies)) for outcome in outcomes
     )
 
 
@@ -237,9 +250,11 @@ def _name(event: AnyEvent) -> Folded:
     return fold(getattr(event, "resource", ""))
 
 
-def _answered(outcomes: Outcomes, wrongly: bool, status: Status) -> Outcomes:  # noqa: FBT001
+def _with_status(outcomes: Outcomes, wrongly: bool, status: Status) -> Outcomes:  # noqa: FBT001
     """Replace the status of all outcomes if `wrongly` is true."""
-    return frozenset(replace(one, status=status) for one in outcomes) if wrongly else outcomes
+    return (
+        frozenset(replace(outcome, status=status) for outcome in outcomes) if wrongly else outcomes
+    )
 
 
 def _at_rest(resource: Resource) -> Resource:

@@ -23,7 +23,7 @@ from clusckpt.core.state import Backup, CheckpointName, ClusterState, Quorum
 from clusckpt.core.steps import Outcome, step
 from clusckpt.oracle.evidence import with_choice
 from clusckpt.testkit.planted.clauses import captured
-from clusckpt.testkit.planted.definitions import LegalButOdd
+from clusckpt.testkit.planted.definitions import ValidVariant
 from clusckpt.testkit.planted.delays import without
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.states import ResourceState
@@ -44,7 +44,7 @@ def every_tree_captured(transition: Transition, node: Folded, changed: Changed) 
     state = transition.state
     for name, resource in state.hosted_on(node):
         if resource.state is ResourceState.ONLINE:
-            state = renewed(state, name, resource.checkpoints)
+            state = recaptured(state, name, resource.checkpoints)
     return transition.to(state)
 
 
@@ -60,11 +60,11 @@ def every_waiting_tree_captured(
     state = transition.state
     for name, resource in state.hosted_on(node):
         if resource.state is ResourceState.ONLINE:
-            state = renewed(state, name, resource.dirty | resource.doubtful)
+            state = recaptured(state, name, resource.dirty | resource.doubtful)
     return transition.to(state)
 
 
-def renewed_at_offline(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
+def recaptured_at_offline(state: ClusterState, event: AnyEvent, rules: Rulebook) -> Outcomes:
     """Capture the trees of an online resource before taking it offline.
 
     This has no visible effect if every change was captured immediately.
@@ -72,11 +72,11 @@ def renewed_at_offline(state: ClusterState, event: AnyEvent, rules: Rulebook) ->
     name = fold(event.resource) if isinstance(event, OfflineClusterResource) else Folded("")
     resource = state.resources.get(name)
     if resource is not None and resource.state is ResourceState.ONLINE:
-        state = renewed(state, name, resource.checkpoints)
+        state = recaptured(state, name, resource.checkpoints)
     return step(state, event, rules)
 
 
-def renewed(
+def recaptured(
     state: ClusterState, name: Folded, checkpoints: Collection[CheckpointName]
 ) -> ClusterState:
     """Replace the stored copies of these checkpoints with the owner's current trees.
@@ -123,71 +123,71 @@ def compared_in_lower_case(given: str) -> Folded:
     return Folded(given.lower())
 
 
-LEGAL_BUT_ODD: tuple[LegalButOdd, ...] = (
-    LegalButOdd(
+VALID_VARIANTS: tuple[ValidVariant, ...] = (
+    ValidVariant(
         "saves at offline, as KB174070 says",
         "An orderly offline saves every checkpoint, as KB174070 describes.",
         KB174070_RULES,
         KB174070,
     ),
-    LegalButOdd(
+    ValidVariant(
         "saves at offline, though the page does not ask for it",
         "Taking a resource offline refreshes every stored copy from the owner node.",
         MSCS_PAGE_RULES,
-        behaviour=renewed_at_offline,
+        behaviour=recaptured_at_offline,
     ),
-    LegalButOdd(
+    ValidVariant(
         "captures every tree at any change",
         "Any change captures more trees than necessary, but only for online resources.",
         replace(MSCS_PAGE_RULES, capture=every_tree_captured),
     ),
-    LegalButOdd(
+    ValidVariant(
         "restores into the names that are there",
         "A restore keeps the letter case of existing keys and values; names are case-insensitive.",
         replace(MSCS_PAGE_RULES, replacement=written_into),
     ),
-    LegalButOdd(
+    ValidVariant(
         "backs up resources as if at rest",
         "The backup contains every checkpoint but does not record which resources were running.",
         replace(MSCS_PAGE_RULES, backup=backed_up_at_rest),
     ),
-    LegalButOdd(
+    ValidVariant(
         "compares names in lower case",
         "Names are compared in lower case instead of upper case, which is not observable.",
         replace(MSCS_PAGE_RULES, comparison=compared_in_lower_case),
     ),
-    LegalButOdd(
+    ValidVariant(
         "captures at once, though it may wait",
         "Every change made while online is captured immediately and separately.",
         replace(WINDOWS_OBSERVED_RULES, capture=MSCS_PAGE_RULES.capture),
         WINDOWS_OBSERVED,
     ),
-    LegalButOdd(
+    ValidVariant(
         "captures all that waits at any change",
         "Each change triggers all pending captures on the node.",
         replace(WINDOWS_OBSERVED_RULES, capture=every_waiting_tree_captured),
         WINDOWS_OBSERVED,
     ),
-    LegalButOdd(
+    ValidVariant(
         "captures as late as it may",
         "Nothing is captured until the delay has passed; one capture then covers all changes.",
         WINDOWS_OBSERVED_RULES,
         WINDOWS_OBSERVED,
         without(CaptureCheckpoint, TakeSnapshot),
     ),
-    LegalButOdd(
+    ValidVariant(
         "follows a root that was made anew",
         "A key that replaces a deleted root is captured, as the documents specify.",
         rulebook(with_choice(WINDOWS_OBSERVED, AmbiguityID.A45, "followed")),
         with_choice(WINDOWS_OBSERVED, AmbiguityID.A45, "either"),
     ),
-    LegalButOdd(
+    ValidVariant(
         "captures what another resource restored",
         "A restore for one resource counts as a change that another resource captures immediately.",
         replace(WINDOWS_OBSERVED_RULES, recapture=MSCS_PAGE_RULES.capture),
         WINDOWS_OBSERVED,
     ),
-    LegalButOdd(
+    ValidVariant(
         "takes no notice of what another resource restored",
         (
             "A restore for one resource does not trigger a capture for another resource with "
@@ -196,7 +196,7 @@ LEGAL_BUT_ODD: tuple[LegalButOdd, ...] = (
         replace(WINDOWS_OBSERVED_RULES, recapture=ignored),
         WINDOWS_OBSERVED,
     ),
-    LegalButOdd(
+    ValidVariant(
         "takes no notice of changes between online and offline",
         "Changes made while a resource is coming online are neither captured nor overwritten.",
         replace(WINDOWS_OBSERVED_RULES, between=ignored),

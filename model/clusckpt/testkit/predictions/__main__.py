@@ -9,16 +9,19 @@ from clusckpt.testkit.predictions.bundled import data_file
 from clusckpt.testkit.predictions.verdicts import (
     EVIDENCE_FILE,
     PREDICTIONS_FILE,
-    predicted,
-    weighed,
+    compute_evidence,
+    compute_predictions,
 )
 
 
-def written(table: dict[str, Any]) -> str:
+def dump_table(table: dict[str, Any]) -> str:
     """Serialize a table in the format of the committed files."""
     return json.dumps(table, indent=2, ensure_ascii=False) + "\n"
 
 
 if __name__ == "__main__":
-    for file, table in ((PREDICTIONS_FILE, predicted()), (EVIDENCE_FILE, weighed())):
-        write_file(Path(str(data_file(file))), written(table).encode())
+    for file, table in (
+        (PREDICTIONS_FILE, compute_predictions()),
+        (EVIDENCE_FILE, compute_evidence()),
+    ):
+        write_file(Path(str(data_file(file))), dump_table(table).encode())

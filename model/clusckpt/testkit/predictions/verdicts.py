@@ -42,7 +42,7 @@ class Prediction:
     violated: RuleID | None = None
 
 
-def predicted() -> dict[str, Any]:
+def compute_predictions() -> dict[str, Any]:
     """Compute the contents of predictions.json by checking every trace."""
     return {name: _row(bundled_trace(name)) for name in bundled_names()}
 
@@ -57,8 +57,8 @@ def predictions() -> tuple[Prediction, ...]:
 def _row(trace: Trace) -> dict[str, Any]:
     header = trace.header
     reports = judge(header, trace.lines, tuple(READINGS.values())).reports
-    told = {"incident": header.incident} if header.incident is not None else {}
-    return told | {
+    incident = {"incident": header.incident} if header.incident is not None else {}
+    return incident | {
         "title": header.title,
         "source": header.source,
         "outcome": header.outcome,
@@ -92,40 +92,40 @@ def _read(document: Mapping[str, Any]) -> Iterator[Prediction]:
 
 EVIDENCE_FILE: Final = "evidence.json"
 
-NEXT_TO: Final = (WINDOWS_OBSERVED, MSCS_PAGE)
+BASE_READINGS: Final = (WINDOWS_OBSERVED, MSCS_PAGE)
 """The base readings in which single choices are varied."""
 
-Spoken = dict[str, dict[str, list[dict[str, Any]]]]
+ChoiceEvidence = dict[str, dict[str, list[dict[str, Any]]]]
 """For each choice, the traces that support it and those that refute it."""
 
 
-def weighed() -> dict[str, Any]:
+def compute_evidence() -> dict[str, Any]:
     """Compute the contents of evidence.json by trying every choice on every trace."""
-    return table({name: bundled_trace(name) for name in bundled_names()}, NEXT_TO)
+    return table({name: bundled_trace(name) for name in bundled_names()}, BASE_READINGS)
 
 
 def table(traces: Mapping[str, Trace], next_to: Sequence[Reading]) -> dict[str, Any]:
     """Return the evidence for each ambiguity, and list the ambiguities that have none."""
-    spoken: dict[AmbiguityID, Spoken] = {}
+    by_ambiguity: dict[AmbiguityID, ChoiceEvidence] = {}
     for name, trace in traces.items():
         for reading in next_to:
             for found in evidence(trace, reading):
-                choices = spoken.setdefault(found.ambiguity, _unweighed(found.ambiguity))
+                choices = by_ambiguity.setdefault(found.ambiguity, _empty_evidence(found.ambiguity))
                 for choice in found.supported:
                     _note(choices[choice]["supported"], name, trace, reading)
                 for choice in found.refuted:
                     _note(choices[choice]["refuted"], name, trace, reading)
     return {
         "ambiguities": {
-            ambiguity: {"question": record.question, "choices": spoken[ambiguity]}
+            ambiguity: {"question": record.question, "choices": by_ambiguity[ambiguity]}
             for ambiguity, record in AMBIGUITIES.items()
-            if ambiguity in spoken
+            if ambiguity in by_ambiguity
         },
-        "silent": [ambiguity for ambiguity in AMBIGUITIES if ambiguity not in spoken],
+        "silent": [ambiguity for ambiguity in AMBIGUITIES if ambiguity not in by_ambiguity],
     }
 
 
-def _unweighed(ambiguity: AmbiguityID) -> Spoken:
+def _empty_evidence(ambiguity: AmbiguityID) -> ChoiceEvidence:
     choices = AMBIGUITIES[ambiguity].choices
     return {choice.name: {"supported": [], "refuted": []} for choice in choices}
 

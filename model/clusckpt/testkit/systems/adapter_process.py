@@ -17,13 +17,13 @@ from typing import IO, Any
 from uuid import uuid4
 
 from clusckpt.files.messages import cut
-from clusckpt.testkit.systems.process_group import MARK, ProcessGroup, Survivor, own_group
+from clusckpt.testkit.systems.process_group import MARK, ProcessGroup, Survivor, new_group_options
 from clusckpt.testkit.systems.rpc import LONGEST_LINE
 
 CHUNK = 64 * 1024
 
 
-class End(Enum):
+class EndOfLines(Enum):
     """The reason why no more lines can be read."""
 
     CLOSED = auto()
@@ -42,7 +42,7 @@ class BoundedLines:
     (b'one', b'two', None)
     >>> os.close(ends[1])
     >>> lines.take(10)
-    <End.CLOSED: 1>
+    <EndOfLines.CLOSED: 1>
     >>> lines.stop()
     """
 
@@ -55,13 +55,13 @@ class BoundedLines:
         """
         self._descriptor = descriptor
         self._longest = longest
-        self._taken: queue.Queue[bytes | End] = queue.Queue(maxsize=1)
+        self._taken: queue.Queue[bytes | EndOfLines] = queue.Queue(maxsize=1)
         self._stopped = threading.Event()
         self._thread = threading.Thread(target=self._read, daemon=True)
         self._thread.start()
 
-    def take(self, wait_s: float) -> bytes | End | None:
-        """Return the next line without its terminator, an `End`, or None on timeout."""
+    def take(self, wait_s: float) -> bytes | EndOfLines | None:
+        """Return the next line without its terminator, an `EndOfLines`, or None on timeout."""
         try:
             return self._taken.get(timeout=max(wait_s, 0.001))
         except queue.Empty:
@@ -79,21 +79,21 @@ class BoundedLines:
         searched = 0
         while chunk := os.read(self._descriptor, CHUNK):
             rest += chunk
-            while (at := rest.find(b"\n", searched)) >= 0 and at <= self._longest:
-                self._put(bytes(rest[:at]).rstrip(b"\r"))
-                del rest[: at + 1]
+            while (end := rest.find(b"\n", searched)) >= 0 and end <= self._longest:
+                self._put(bytes(rest[:end]).rstrip(b"\r"))
+                del rest[: end + 1]
                 searched = 0
             if len(rest) > self._longest:
-                self._put(End.TOO_LONG)
+                self._put(EndOfLines.TOO_LONG)
                 return
             searched = len(rest)
             if self._stopped.is_set():
                 return
         if rest:
             self._put(bytes(rest))
-        self._put(End.CLOSED)
+        self._put(EndOfLines.CLOSED)
 
-    def _put(self, line: bytes | End) -> None:
+    def _put(self, line: bytes | EndOfLines) -> None:
         while not self._stopped.is_set():
             try:
                 self._taken.put(line, timeout=0.1)
@@ -104,8 +104,8 @@ class BoundedLines:
 
 _KEPT_BYTES = 8192
 _KEPT_LINES = 5
-_GLANCE_S = 0.1
-_LAST_WORDS_S = 0.5
+_POLL_S = 0.1
+_DRAIN_S = 0.5
 
 
 class AdapterProcess:
@@ -123,7 +123,7 @@ class AdapterProcess:
         """Start the process in its own process group."""
         mark = uuid4().hex
         self._grace_s = grace_s
-        group: dict[str, Any] = dict(own_group())
+        group: dict[str, Any] = dict(new_group_options())
         self._process = subprocess.Popen(  # noqa: S603 - the command is what the user asked for
             list(command),
             stdin=subprocess.PIPE,
@@ -134,8 +134,8 @@ class AdapterProcess:
             **group,
         )
         self.group = ProcessGroup(self._process.pid, mark)
-        self._lines = BoundedLines(_detached(self._process.stdout), LONGEST_LINE)
-        self._errors = _Tail(_detached(self._process.stderr))
+        self._lines = BoundedLines(_detach_descriptor(self._process.stdout), LONGEST_LINE)
+        self._errors = _Tail(_detach_descriptor(self._process.stderr))
         self._requests: SimpleQueue[bytes | None] = SimpleQueue()
         self._writer = threading.Thread(target=self._write, daemon=True)
         self._writer.start()
@@ -144,19 +144,19 @@ class AdapterProcess:
         """Queue a line for the adapter's standard input, without blocking."""
         self._requests.put(line)
 
-    def take(self, deadline: float) -> bytes | End | None:
-        """Return the next line of standard output, an `End`, or None after the deadline.
+    def take(self, deadline: float) -> bytes | EndOfLines | None:
+        """Return the next line of standard output, an `EndOfLines`, or None after the deadline.
 
         Args:
             deadline: a value of `time.monotonic()`.
         """
         while (left := deadline - time.monotonic()) > 0:
             ended = self._process.poll() is not None
-            taken = self._lines.take(_LAST_WORDS_S if ended else min(left, _GLANCE_S))
+            taken = self._lines.take(_DRAIN_S if ended else min(left, _POLL_S))
             if taken is not None:
                 return taken
             if ended:
-                return End.CLOSED
+                return EndOfLines.CLOSED
         return None
 
     def exit_status(self, wait_s: float) -> int | None:
@@ -184,8 +184,8 @@ class AdapterProcess:
         self.group.end(self._grace_s)
         with contextlib.suppress(OSError):
             self._process.kill()  # on Windows, taskkill may be missing or denied
-        self.exit_status(_LAST_WORDS_S)
-        self._writer.join(_LAST_WORDS_S)
+        self.exit_status(_DRAIN_S)
+        self._writer.join(_DRAIN_S)
         self._lines.stop()
         self._errors.stop()
 
@@ -210,7 +210,7 @@ class _Tail:
         self._thread.start()
 
     def text(self) -> str:
-        self._thread.join(_GLANCE_S)
+        self._thread.join(_POLL_S)
         return self._kept.decode(errors="replace")
 
     def stop(self) -> None:
@@ -223,7 +223,7 @@ class _Tail:
             self._kept = (self._kept + chunk)[-_KEPT_BYTES:]
 
 
-def _detached(stream: IO[bytes] | None) -> int:
+def _detach_descriptor(stream: IO[bytes] | None) -> int:
     """Close a `Popen` stream and return a duplicate descriptor, which the caller must close."""
     if stream is None:
         message = "the adapter's standard streams must be pipes"

@@ -24,7 +24,7 @@ from clusckpt_spec.formats.values import RawValue, RegistryType
 _OPEN = (
     "[Microsoft.Win32.RegistryKey]::OpenBaseKey('LocalMachine', '{base}').OpenSubKey({key}, $true)"
 )
-_STEPS: Final[dict[type[events.Event], str]] = {
+_INSTRUCTIONS: Final[dict[type[events.Event], str]] = {
     events.RegCreateKeyEx: "on {node}: reg add {path}{view} /f",
     events.RegDeleteValue: "on {node}: reg delete {path}{view} {value_name} /f",
     events.RegDeleteTree: "on {node}: reg delete {path}{view} /f",
@@ -97,16 +97,20 @@ _CODES: Final = {
 _SEND = "send the control code {code} to {resource} from your own program: {buffers}"
 _BEYOND_CMDLETS = ("input_bytes", "host_node", "caller")
 _WILDCARD: Final = re.compile(r"[*?\[\]]")
-_CHOOSING: Final = re.compile(
+_SELECT_BY_NAME: Final = re.compile(
     r"\b(?!Add-ClusterResource)(?P<cmdlet>\w+-Cluster\w+) "
     r"-(?:Resource)?Name \{(?P<what>group|resource)\}"
 )
 """Matches a cmdlet that selects a group or a resource by name."""
 
-_ROOMY: Final = 4096
+_LARGE_BUFFER: Final = 4096
 """A buffer of this many bytes is treated like a cmdlet's, which fits any list."""
 
-DOABLE: Final = (*(one.__name__ for one in _STEPS), "RegSetValueEx", "ClusterResourceControl")
+DOABLE: Final = (
+    *(field.__name__ for field in _INSTRUCTIONS),
+    "RegSetValueEx",
+    "ClusterResourceControl",
+)
 """The names of the calls that a person can make."""
 
 
@@ -120,32 +124,32 @@ def command_line(event: AnyEvent) -> str:
     "Start-ClusterResource -Name 'Bob''s'"
     """
     if isinstance(event, RegSetValueEx):
-        template = _setting(event)
+        template = _set_value_template(event)
     elif isinstance(event, ClusterResourceControl):
-        template = _sending(event)
+        template = _control_code_template(event)
     else:
-        template = _STEPS[type(event)]
-    names = (str(getattr(event, one, "")) for one in ("group", "resource"))
-    return escaped(literally(template, tuple(names)).format_map(_fields(event)))
+        template = _INSTRUCTIONS[type(event)]
+    names = (str(getattr(event, field, "")) for field in ("group", "resource"))
+    return escaped(without_wildcards(template, tuple(names)).format_map(_fields(event)))
 
 
-def literally(template: str, names: Sequence[str]) -> str:
+def without_wildcards(template: str, names: Sequence[str]) -> str:
     """Rewrite a command template so that none of these names is treated as a wildcard.
 
-    >>> literally("Start-ClusterResource -Name {resource}", ["SQL"])
+    >>> without_wildcards("Start-ClusterResource -Name {resource}", ["SQL"])
     'Start-ClusterResource -Name {resource}'
-    >>> literally("Start-ClusterResource -Name {resource}", ["SQL [1]"])
+    >>> without_wildcards("Start-ClusterResource -Name {resource}", ["SQL [1]"])
     'Get-ClusterResource | Where-Object Name -In {resource} | Start-ClusterResource'
     """
     if not any(map(_WILDCARD.search, names)):
         return template
 
-    def compared(found: re.Match[str]) -> str:
-        getting = f"Get-Cluster{found['what'].title()}"
-        chosen = f"{getting} | Where-Object Name -In {{{found['what']}}}"
-        return chosen if found["cmdlet"] == getting else f"{chosen} | {found['cmdlet']}"
+    def compared(match: re.Match[str]) -> str:
+        getting = f"Get-Cluster{match['what'].title()}"
+        chosen = f"{getting} | Where-Object Name -In {{{match['what']}}}"
+        return chosen if match["cmdlet"] == getting else f"{chosen} | {match['cmdlet']}"
 
-    return _CHOOSING.sub(compared, template)
+    return _SELECT_BY_NAME.sub(compared, template)
 
 
 def _fields(event: AnyEvent) -> dict[str, str]:
@@ -169,7 +173,7 @@ def _fields(event: AnyEvent) -> dict[str, str]:
     }
 
 
-def _setting(event: RegSetValueEx) -> str:
+def _set_value_template(event: RegSetValueEx) -> str:
     """Return the template that sets a value, using a .reg file if `reg add` cannot express it.
 
     Windows PowerShell drops an empty argument, and ends an argument at an embedded double quote.
@@ -186,33 +190,34 @@ def _setting(event: RegSetValueEx) -> str:
         # Without quotes, PowerShell could take 12e3 for a number and write it out.
         data = f" /d {quoted_for_powershell(value.hex)}" if value.hex else ""
         return f"{start} /t REG_BINARY{data} /f"
-    return (
-        f"on {{node}}: import a .reg file that gives {{path}}{{view}} {{name}}={_imported(value)}"
-    )
+    data = _reg_file_data(value)
+    return f"on {{node}}: import a .reg file that gives {{path}}{{view}} {{name}}={data}"
 
 
-def _imported(value: RawValue) -> str:
+def _reg_file_data(value: RawValue) -> str:
     """Format a value in .reg file syntax, as its type number and bytes."""
-    pairs = [value.hex[at : at + 2] for at in range(0, len(value.hex), 2)]
+    pairs = [value.hex[index : index + 2] for index in range(0, len(value.hex), 2)]
     return f"hex({RegistryType[value.type].value:x}):{','.join(pairs)}"
 
 
-def _sending(event: ClusterResourceControl) -> str:
+def _control_code_template(event: ClusterResourceControl) -> str:
     """Return the cmdlet for a control code, or an instruction if no cmdlet can express the call."""
     try:
         name = control_code(event.code).published_name
     except UnknownControlCode:
         name = ""
-    said = any(getattr(event, one) is not None for one in _BEYOND_CMDLETS)
-    tight = event.output_null or (event.output_size is not None and event.output_size < _ROOMY)
-    plain = not said and not tight
-    if plain and name in _CODES and _can_be_said(name, event.input or ""):
+    needs_program = any(getattr(event, field) is not None for field in _BEYOND_CMDLETS)
+    tight = event.output_null or (
+        event.output_size is not None and event.output_size < _LARGE_BUFFER
+    )
+    plain = not needs_program and not tight
+    if plain and name in _CODES and _cmdlet_can_express(name, event.input or ""):
         return _CODES[name]
     buffers = msgspec.json.encode(event).decode()
     return _SEND.replace("{buffers}", buffers.replace("{", "{{").replace("}", "}}"))
 
 
-def _can_be_said(code: str, given: str) -> bool:
+def _cmdlet_can_express(code: str, given: str) -> bool:
     """Return whether the cmdlet for a control code can address exactly this input."""
     if "_GET_" in code:
         return True

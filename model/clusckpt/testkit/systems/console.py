@@ -8,8 +8,8 @@ from msgspec.structs import replace
 
 from clusckpt.core.names import fold
 from clusckpt.testkit.systems.command_lines import DOABLE, command_line
-from clusckpt.testkit.systems.console_view import seen_by, status_fault
-from clusckpt.testkit.systems.prompts import BACK, Check, Dialogue, SessionEnded, TakenBack
+from clusckpt.testkit.systems.console_view import ask_observation, status_fault
+from clusckpt.testkit.systems.prompts import BACK, AnswerUndone, Check, Dialogue, SessionEnded
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import (
@@ -73,20 +73,20 @@ class ConsoleSystem:
     def __init__(self, dialogue: Dialogue) -> None:
         """Use a dialogue to communicate with the person."""
         self._dialogue = dialogue
-        self._calls = self._most_calls = 0
+        self._calls = self._max_calls = 0
         self._nodes: tuple[str, ...] = ()
         self._down: set[str] = set()
         self._start: ResetParams | None = None
-        self._is_told = False
+        self._hints_shown = False
 
     def initialize(self) -> Capabilities:
         """Declare every call except the internal steps of the Cluster service."""
         implementation = Implementation("a person at a console", version("clusckpt"))
         return Capabilities(ADAPTER_PROTOCOL, implementation, DOABLE, _OBSERVES)
 
-    def begins(self, number: int, of: int, calls: int) -> None:
+    def start_program(self, number: int, of: int, calls: int) -> None:
         """Show which program is starting."""
-        self._most_calls = calls
+        self._max_calls = calls
         self._dialogue.tell("")
         self._dialogue.tell(f"Program {number} of {of}")
 
@@ -98,10 +98,10 @@ class ConsoleSystem:
         again = " again, as for the previous program" if start == self._start else ""
         self._start = start
         self._dialogue.tell(f"Set up{again}:")
-        for step in _steps(start):
+        for step in _setup_instructions(start):
             self._dialogue.tell(f"  {step}")
-        if not self._is_told:
-            self._is_told = True
+        if not self._hints_shown:
+            self._hints_shown = True
             for line in _HINTS:
                 self._dialogue.tell(line)
 
@@ -113,7 +113,7 @@ class ConsoleSystem:
             fault = Fault(FaultKind.REFUSES, method, detail, "remove the call from the program")
             raise SystemFault(fault)
         self._calls += 1
-        of = f" of {self._most_calls}" if self._most_calls else ""
+        of = f" of {self._max_calls}" if self._max_calls else ""
         step = f"Step {self._calls}{of}. {method}: {command_line(event)}"
         if isinstance(event, _WITHOUT_STATUS):
             self._note_nodes(event)
@@ -124,7 +124,7 @@ class ConsoleSystem:
             "an error number, a name such as ERROR_ALREADY_EXISTS, or none"
         )
         answer = self._ask(method, question, status_fault)
-        return Answer(None if answer == _NONE else _status(answer))
+        return Answer(None if answer == _NONE else _parse_status(answer))
 
     def _note_nodes(self, event: AnyEvent) -> None:
         """Track which nodes are powered off, because they cannot be observed."""
@@ -140,12 +140,12 @@ class ConsoleSystem:
             return self._ask("observe", question, check)
 
         registry, containers = self._up(wanted.registry), self._up(wanted.containers)
-        able = replace(wanted, registry=registry, containers=containers)
+        observable = replace(wanted, registry=registry, containers=containers)
         first = self._dialogue.asked
         while True:
             try:
-                return seen_by(ask, able, self._nodes)
-            except TakenBack:
+                return ask_observation(ask, observable, self._nodes)
+            except AnswerUndone:
                 if not self._dialogue.rewind(first):
                     raise
 
@@ -157,12 +157,12 @@ class ConsoleSystem:
         while True:
             try:
                 return work()
-            except TakenBack:
+            except AnswerUndone:
                 self._dialogue.rewind(0)
                 self._start = None
 
     def _up(self, asked: dict[str, T]) -> dict[str, T]:
-        return {node: one for node, one in asked.items() if fold(node) not in self._down}
+        return {node: request for node, request in asked.items() if fold(node) not in self._down}
 
     def close(self) -> None:
         """Do nothing. The cluster is left as it is."""
@@ -171,15 +171,15 @@ class ConsoleSystem:
         try:
             return self._dialogue.ask(question, check)
         except SessionEnded as error:
-            fault = Fault(FaultKind.REFUSES, method, str(error), self._dialogue.way_on)
+            fault = Fault(FaultKind.REFUSES, method, str(error), self._dialogue.resume_hint)
             raise SystemFault(fault) from error
 
 
-def _status(answer: str) -> int | str:
+def _parse_status(answer: str) -> int | str:
     return answer if answer.startswith(("ERROR_", "NTE_", "UNSPECIFIED_")) else int(answer, 0)
 
 
-def _steps(start: ResetParams) -> Iterator[str]:
+def _setup_instructions(start: ResetParams) -> Iterator[str]:
     """Yield the setup instructions for an initial state."""
     cluster = start.cluster
     bits = "" if cluster.platform == "x64" else " running 32-bit Windows"
@@ -189,7 +189,7 @@ def _steps(start: ResetParams) -> Iterator[str]:
         yield f"the group {group.name}{owner}"
     for resource in cluster.resources:
         needs = ", ".join(resource.dependencies) or "nothing"
-        roots = [f"{one.key} ({one.view} view)" for one in resource.registry_checkpoints]
+        roots = [f"{root.key} ({root.view} view)" for root in resource.registry_checkpoints]
         kept = ", ".join([*roots, *resource.crypto_checkpoints]) or "none"
         hosts = (
             "every node"

@@ -10,14 +10,14 @@ from clusckpt.core.names import Folded, fold
 from clusckpt.files.key_checks import key_fault, value_fault
 from clusckpt.files.messages import listed
 from clusckpt.pages.powershell import quoted_for_powershell
-from clusckpt.testkit.systems.command_lines import literally
+from clusckpt.testkit.systems.command_lines import without_wildcards
 from clusckpt.testkit.systems.prompts import Check
 from clusckpt.testkit.systems.reg_query import (
-    NotPrinted,
     PrintedKey,
-    is_printed,
+    RegQueryError,
+    is_not_found_message,
+    is_reg_query_output,
     printed_keys,
-    says_not_found,
 )
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
@@ -35,7 +35,7 @@ from clusckpt_spec.formats.values import WrittenValue
 def status_fault(answer: str) -> str | None:
     """Validate a status: a 32-bit decimal or 0x number, a status name, or `none`.
 
-    >>> [status_fault(one) is None for one in ("183", "0x80090016", "NTE_BAD_KEY", "none", "ok")]
+    >>> [status_fault(item) is None for item in ("183", "0x80090016", "NTE_BAD_KEY", "none", "ok")]
     [True, True, True, True, False]
     """
     if answer == "none" or answer in Status.__members__:
@@ -47,20 +47,10 @@ def status_fault(answer: str) -> str | None:
     return None if fits else f"a 32-bit number, none, or one of {', '.join(Status.__members__)}"
 
 
-def one_of(names: Iterable[str]) -> Check:
-    """Return a validator that accepts only these names.
-
-    >>> one_of(["Online", "Offline"])("Up")
-    '"Online", "Offline"'
-    """
-    allowed = list(names)
-    return lambda answer: None if answer in allowed else listed(allowed)
-
-
-def parted(answer: str) -> tuple[str, ...]:
+def split_answer(answer: str) -> tuple[str, ...]:
     """Split a comma-separated answer.
 
-    >>> parted("Online, Offline")
+    >>> split_answer("Online, Offline")
     ('Online', 'Offline')
     """
     return tuple(part.strip() for part in answer.split(","))
@@ -73,19 +63,19 @@ def several_of(names: Iterable[str], number: int) -> Check:
     '2 of "Online", "Offline"'
     """
     allowed = list(names)
-    told = listed(allowed) if number == 1 else f"{number} of {listed(allowed)}"
+    expected = listed(allowed) if number == 1 else f"{number} of {listed(allowed)}"
 
     def check(answer: str) -> str | None:
-        parts = parted(answer)
-        return None if len(parts) == number and set(parts) <= set(allowed) else told
+        parts = split_answer(answer)
+        return None if len(parts) == number and set(parts) <= set(allowed) else expected
 
     return check
 
 
-def anything(answer: str) -> str | None:
+def non_empty(answer: str) -> str | None:
     """Validate that an answer is not empty.
 
-    >>> anything(""), anything("x")
+    >>> non_empty(""), non_empty("x")
     ('a non-empty answer', None)
     """
     return None if answer else "a non-empty answer"
@@ -100,49 +90,54 @@ _VALUE = 'text in double quotes, a number, {"type": …, "hex": …}, absent, no
 _RESOURCE_STATES = tuple(map(state_label, ResourceState))
 
 
-def seen_by(ask: Ask, wanted: ObserveParams, nodes: tuple[str, ...]) -> Observation:
+def ask_observation(ask: Ask, wanted: ObserveParams, nodes: tuple[str, ...]) -> Observation:
     """Ask for each requested observation, omitting those that the person cannot see.
 
-    >>> seen_by(lambda question, check: "Online", ObserveParams(states=("SQL",)), ("N1",)).states
+    >>> wanted = ObserveParams(states=("SQL",))
+    >>> ask_observation(lambda question, check: "Online", wanted, ("N1",)).states
     {'SQL': 'Online'}
     """
     return Observation(
-        states=_each(
+        states=_ask_each(
             ask, wanted.states, "Get-ClusterResource -Name {resource}: State", _RESOURCE_STATES
         ),
-        owners=_each(ask, wanted.owners, "Get-ClusterGroup -Name {group}: OwnerNode", nodes),
-        registry={node: _tree(ask, node, keys) for node, keys in wanted.registry.items()},
+        owners=_ask_each(ask, wanted.owners, "Get-ClusterGroup -Name {group}: OwnerNode", nodes),
+        registry={node: _ask_tree(ask, node, keys) for node, keys in wanted.registry.items()},
         containers={
-            node: {text: keys for text in texts if (keys := _keys(ask, node, text)) != _UNSEEN}
+            node: {
+                text: keys for text in texts if (keys := _ask_container(ask, node, text)) != _UNSEEN
+            }
             for node, texts in wanted.containers.items()
         },
         checkpoints={
-            name: roots for name in wanted.checkpoints if (roots := _roots(ask, name)) is not None
+            name: roots
+            for name in wanted.checkpoints
+            if (roots := _ask_roots(ask, name)) is not None
         },
     )
 
 
-def _each(
+def _ask_each(
     ask: Ask, names: Sequence[str], question: str, allowed: tuple[str, ...]
 ) -> dict[str, str]:
     """Ask one question about several names, and omit those answered with `unseen`."""
     if not names:
         return {}
     listed = ", ".join(map(quoted_for_powershell, names))
-    shown = literally(question, names).format(resource=listed, group=listed)
+    shown = without_wildcards(question, names).format(resource=listed, group=listed)
     order = " of each, in this order, separated by commas" if len(names) > 1 else ""
     answer = ask(f"{shown}{order}? (or {_UNSEEN})", several_of((*allowed, _UNSEEN), len(names)))
-    answers = zip(names, parted(answer), strict=True)
-    return {name: one for name, one in answers if one != _UNSEEN}
+    answers = zip(names, split_answer(answer), strict=True)
+    return {name: reply for name, reply in answers if reply != _UNSEEN}
 
 
-def _tree(ask: Ask, node: str, keys: NamedValues) -> ObservedTree:
+def _ask_tree(ask: Ask, node: str, keys: NamedValues) -> ObservedTree:
     printed: dict[Folded, PrintedKey] = {}
-    answers = ((key, _key(ask, node, key, names, printed)) for key, names in keys.items())
-    return {key: held for key, held in answers if held != _UNSEEN}
+    answers = ((key, _ask_key(ask, node, key, names, printed)) for key, names in keys.items())
+    return {key: values for key, values in answers if values != _UNSEEN}
 
 
-def _key(
+def _ask_key(
     ask: Ask, node: str, key: str, names: tuple[str, ...], printed: dict[Folded, PrintedKey]
 ) -> ObservedKey | Literal["unseen"]:
     """Ask for the values of a key. The first answer also shows whether the key exists.
@@ -153,22 +148,22 @@ def _key(
     query = f"on {quoted_for_powershell(node)}: reg query {path}"
     if not names:
         there = ask(f"{query}: is the key there?", partial(_presence_fault, key=key))
-        return _PRESENCE.get(there, None if says_not_found(there) else {})
-    held: dict[str, WrittenValue | None] = {}
+        return _PRESENCE.get(there, None if is_not_found_message(there) else {})
+    values: dict[str, WrittenValue | None] = {}
     for name in names:
-        if fold(key) not in printed or not printed[fold(key)].tells(name):
+        if fold(key) not in printed or not printed[fold(key)].covers(name):
             question = f"{query}: what is the value {name or '(Default)'}? Enter {_VALUE}"
             answer = ask(question, partial(_value_fault, key=key, name=name))
             if answer == _UNSEEN:
                 return _UNSEEN
-            if answer == _NO_KEY or (says_not_found(answer) and not held):
+            if answer == _NO_KEY or (is_not_found_message(answer) and not values):
                 return None
-            if not is_printed(answer):
-                held[name] = _value(answer)
+            if not is_reg_query_output(answer):
+                values[name] = _parse_value(answer)
                 continue
             printed |= printed_keys(answer, key, name)
-        held[name] = printed[fold(key)].values.get(fold(name))
-    return held
+        values[name] = printed[fold(key)].values.get(fold(name))
+    return values
 
 
 _PRESENCE: Final[dict[str, ObservedKey | Literal["unseen"]]] = {
@@ -179,15 +174,15 @@ _PRESENCE: Final[dict[str, ObservedKey | Literal["unseen"]]] = {
 
 
 def _presence_fault(answer: str, key: str) -> str | None:
-    if answer in _PRESENCE or says_not_found(answer):
+    if answer in _PRESENCE or is_not_found_message(answer):
         return None
-    return _printed_fault(answer, key, None) if is_printed(answer) else listed(_PRESENCE)
+    return _printed_fault(answer, key, None) if is_reg_query_output(answer) else listed(_PRESENCE)
 
 
 def _value_fault(answer: str, key: str, name: str) -> str | None:
-    if answer in {_ABSENT, _NO_KEY, _UNSEEN} or says_not_found(answer):
+    if answer in {_ABSENT, _NO_KEY, _UNSEEN} or is_not_found_message(answer):
         return None
-    if is_printed(answer):
+    if is_reg_query_output(answer):
         return _printed_fault(answer, key, name)
     try:
         value = msgspec.json.decode(answer.encode(), type=WrittenValue)
@@ -200,30 +195,30 @@ def _value_fault(answer: str, key: str, name: str) -> str | None:
 def _printed_fault(answer: str, key: str, name: str | None) -> str | None:
     try:
         printed_keys(answer, key, name)
-    except NotPrinted as error:
+    except RegQueryError as error:
         return str(error)
     return None
 
 
-def _value(answer: str) -> WrittenValue | None:
-    if answer == _ABSENT or says_not_found(answer):
+def _parse_value(answer: str) -> WrittenValue | None:
+    if answer == _ABSENT or is_not_found_message(answer):
         return None
     value: WrittenValue = msgspec.json.decode(answer.encode(), type=WrittenValue)
     return value
 
 
-def _keys(ask: Ask, node: str, text: str) -> str | None:
+def _ask_container(ask: Ask, node: str, text: str) -> str | None:
     question = (
         f"on {quoted_for_powershell(node)}: which keys are in the machine key container "
         f"{quoted_for_powershell(text)}? Enter the label that you gave them, {_ABSENT}, or "
         f"{_UNSEEN}"
     )
-    answer = ask(question, anything)
+    answer = ask(question, non_empty)
     return None if answer == _ABSENT else answer
 
 
-def _roots(ask: Ask, name: str) -> tuple[str, ...] | None:
-    command = literally(
+def _ask_roots(ask: Ask, name: str) -> tuple[str, ...] | None:
+    command = without_wildcards(
         "Get-ClusterCheckpoint -ResourceName {resource} -RegistryCheckpoint", [name]
     )
     question = (
@@ -232,18 +227,18 @@ def _roots(ask: Ask, name: str) -> tuple[str, ...] | None:
         f"{_UNSEEN})"
     )
     answer = ask(question, _roots_fault)
-    return None if answer == _UNSEEN else _listed(answer)
+    return None if answer == _UNSEEN else _parse_roots(answer)
 
 
 def _roots_fault(answer: str) -> str | None:
     if answer == _UNSEEN:
         return None
     try:
-        roots = _listed(answer)
+        roots = _parse_roots(answer)
     except (msgspec.DecodeError, UnicodeError, RecursionError):
         return f"a JSON list of strings with each backslash doubled, or {_UNSEEN}"
     return next((fault.allowed for root in roots if (fault := key_fault(root))), None)
 
 
-def _listed(answer: str) -> tuple[str, ...]:
+def _parse_roots(answer: str) -> tuple[str, ...]:
     return msgspec.json.decode(answer.encode(), type=tuple[str, ...])

@@ -15,7 +15,7 @@ from clusckpt.files.messages import quoted
 from clusckpt.testkit.systems.system import Fault, FaultKind
 
 _EXAMPLE: Final = "python adapter.py"
-_LONGEST_FIRST_LINE: Final = 256
+_MAX_SHEBANG_BYTES: Final = 256
 _NOT_EXECUTABLE: Final = (errno.EACCES, errno.EPERM, errno.ENOEXEC)
 
 
@@ -30,16 +30,16 @@ def not_started(command: Sequence[str], error: Exception) -> Fault:
     >>> print(fault.detail)
     program "adaptr" not found
     """
-    detail, advice = _explained(command, error)
+    detail, advice = _diagnose(command, error)
     return Fault(FaultKind.NOT_STARTED, "initialize", detail, advice)
 
 
-def _explained(command: Sequence[str], error: Exception) -> tuple[str, str]:
+def _diagnose(command: Sequence[str], error: Exception) -> tuple[str, str]:
     """Return the cause of the failure and a hint."""
     if not command or not command[0]:
         return "no command was given", f"give a program and its arguments, such as {_EXAMPLE}"
     program, number = command[0], getattr(error, "errno", None)
-    if advice := _spelled_otherwise(command):
+    if advice := _quoting_hint(command):
         return f"program {quoted(program)} not found", advice
     if number in _NOT_EXECUTABLE:
         advice = f"put the interpreter first, as in {_EXAMPLE}, or make the file executable"
@@ -48,12 +48,12 @@ def _explained(command: Sequence[str], error: Exception) -> tuple[str, str]:
         reason = getattr(error, "strerror", None) or str(error)
         return f"cannot start {quoted(program)} ({reason})", "check the command"
     if there := shutil.which(program):
-        return _without_interpreter(program, Path(there))
+        return _diagnose_existing_file(program, Path(there))
     advice = "check the name or install the program; pass each argument separately"
     return f"program {quoted(program)} not found", advice
 
 
-def _spelled_otherwise(command: Sequence[str]) -> str:
+def _quoting_hint(command: Sequence[str]) -> str:
     """Return a hint if the program exists but the command is misquoted or lacks its folder."""
     program = command[0]
     for number in range(len(command), 1, -1):
@@ -69,13 +69,13 @@ def _spelled_otherwise(command: Sequence[str]) -> str:
     return ""
 
 
-def _without_interpreter(program: str, there: Path) -> tuple[str, str]:
+def _diagnose_existing_file(program: str, there: Path) -> tuple[str, str]:
     """Explain "not found" for a file that exists: a missing extension, loader or interpreter."""
     if there.suffix != Path(program).suffix:  # cmd.exe appends .cmd, but CreateProcess does not
         advice = f"use the full file name: {quoted(there.name)}"
         return f"{quoted(program)} is missing its file extension", advice
     with there.open("rb") as file:
-        first = file.readline(_LONGEST_FIRST_LINE).removesuffix(b"\n")
+        first = file.readline(_MAX_SHEBANG_BYTES).removesuffix(b"\n")
     if not first.startswith(b"#!"):
         detail = f"{quoted(program)} needs a dynamic loader that is not installed"
         return detail, "use a program built for this machine"

@@ -69,12 +69,12 @@ def canonical_text(value: object) -> str:
     if hasattr(value, "__match_args__"):
         return _text_of_record(value)
     if isinstance(value, Mapping):
-        entries = [f"{canonical_text(key)}:{canonical_text(one)}" for key, one in value.items()]
+        entries = [f"{canonical_text(key)}:{canonical_text(item)}" for key, item in value.items()]
         return "{" + " ".join(sorted(entries)) + "}"
     if isinstance(value, AbstractSet):
-        return "{" + " ".join(sorted(canonical_text(one) for one in value)) + "}"
+        return "{" + " ".join(sorted(canonical_text(item) for item in value)) + "}"
     if isinstance(value, tuple | list):
-        return "(" + " ".join(canonical_text(one) for one in value) + ")"
+        return "(" + " ".join(canonical_text(item) for item in value) + ")"
     return repr(value)
 
 
@@ -91,13 +91,19 @@ Behaviour = Callable[[ClusterState, AnyEvent, Rulebook], frozenset[Outcome]]
 Choose = Callable[[ClusterState, AnyEvent], Outcome | None]
 """Selects one outcome of an event in a state, or returns None if the event is impossible."""
 
-_CHANGES_HANDS = (FailoverClusterGroup, FailbackClusterGroup)
-_UNASKED = (*_CHANGES_HANDS, BringOnline)
-_AFTER = (NodeCrash, NodeJoin, FailClusterResource, QuorumChange, RestoreClusterDatabase)
+_OWNER_CHANGES = (FailoverClusterGroup, FailbackClusterGroup)
+_RECOVERY_STEPS = (*_OWNER_CHANGES, BringOnline)
+_RECOVERY_TRIGGERS = (
+    NodeCrash,
+    NodeJoin,
+    FailClusterResource,
+    QuorumChange,
+    RestoreClusterDatabase,
+)
 """The events after which the Cluster service may fail over or restart resources by itself."""
 
 
-def settled(
+def settle(
     outcome: Outcome, event: AnyEvent, rules: Rulebook, choose: Choose
 ) -> tuple[ClusterState, frozenset[LogEntry]]:
     """Run internal steps until none is pending, and return the final state and the log entries.
@@ -117,21 +123,25 @@ def settled(
     ...     return min(step(state, event), key=str)
     >>> crash = NodeCrash("N1")
     >>> crashed = first(two_nodes(), crash)
-    >>> settled(crashed, crash, MSCS_PAGE_RULES, first)[0].owner_of("A")
+    >>> settle(crashed, crash, MSCS_PAGE_RULES, first)[0].owner_of("A")
     'N2'
     """
     state, logged = outcome.state, outcome.logged
     done: set[InternalEvent] = set()
-    while (internal := _next(state, rules, done, unasked=isinstance(event, _AFTER))) is not None:
-        if isinstance(internal, _CHANGES_HANDS):
-            done = {one for one in done if isinstance(one, _CHANGES_HANDS)}
+    while (
+        internal := _next_internal_step(
+            state, rules, done, unasked=isinstance(event, _RECOVERY_TRIGGERS)
+        )
+    ) is not None:
+        if isinstance(internal, _OWNER_CHANGES):
+            done = {step_taken for step_taken in done if isinstance(step_taken, _OWNER_CHANGES)}
         done.add(internal)
         if (further := choose(state, internal)) is not None:
             state, logged = further.state, logged | further.logged
     return state, logged
 
 
-def _next(
+def _next_internal_step(
     state: ClusterState, rules: Rulebook, done: set[InternalEvent], *, unasked: bool
 ) -> InternalEvent | None:
     """Return the next internal step, if any. Failover and failback take priority."""
@@ -139,19 +149,19 @@ def _next(
         event
         for event in internal_events(state, rules)
         if event not in done
-        and not _waits(state, event)
-        and (unasked or not isinstance(event, _UNASKED))
+        and not _is_timer_capture(state, event)
+        and (unasked or not isinstance(event, _RECOVERY_STEPS))
     ]
     return min(possible, key=_rank, default=None)
 
 
 def _rank(event: InternalEvent) -> int:
-    if isinstance(event, _CHANGES_HANDS):
+    if isinstance(event, _OWNER_CHANGES):
         return 0
     return 2 if isinstance(event, DllTerminate) else 1
 
 
-def _waits(state: ClusterState, event: InternalEvent) -> bool:
+def _is_timer_capture(state: ClusterState, event: InternalEvent) -> bool:
     """Return whether an event is a timer capture, as opposed to a save while going offline."""
     if not isinstance(event, CaptureStep):
         return False
@@ -214,7 +224,7 @@ class ModelSystem:
             raise _refusal(
                 type(event).__name__, detail, "make the call only when its preconditions hold"
             )
-        state, logged = settled(outcome, event, self._rules, self._chosen)
+        state, logged = settle(outcome, event, self._rules, self._chosen)
         self._view = StateView(state, event, outcome.listing, logged)
         names.learn(event)
         return _answer(outcome)

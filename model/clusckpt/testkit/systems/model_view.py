@@ -71,17 +71,23 @@ def observation_of(view: StateView, wanted: ObserveParams, reading: Reading) -> 
             for name in asked.owners
             if fold(name) in groups
         },
-        registry={node: _tree(state, node, keys) for node, keys in _up(state, asked.registry)},
+        registry={
+            node: _tree(state, node, keys) for node, keys in _on_active_nodes(state, asked.registry)
+        },
         containers={
-            node: {text: _keys(state, node, text) for text in texts}
-            for node, texts in _up(state, asked.containers)
+            node: {text: _container_keys(state, node, text) for text in texts}
+            for node, texts in _on_active_nodes(state, asked.containers)
         },
         stored={
-            resource: {root: _stored(state, resource, root, keys) for root, keys in roots.items()}
+            resource: {
+                root: _stored_copy(state, resource, root, keys) for root, keys in roots.items()
+            }
             for resource, roots in asked.stored.items()
         },
         checkpoints={
-            name: _listed(view, fold(name)) for name in asked.checkpoints if fold(name) in resources
+            name: _checkpoint_list(view, fold(name))
+            for name in asked.checkpoints
+            if fold(name) in resources
         },
         groups={
             name: group_label(group_state(state, fold(name)))
@@ -89,14 +95,14 @@ def observation_of(view: StateView, wanted: ObserveParams, reading: Reading) -> 
             if fold(name) in groups
         },
         logged=_logged(view) if wanted.logged else None,
-        backup_files={path: _files(state, path, reading) for path in asked.backup_files},
+        backup_files={path: _backup_files(state, path, reading) for path in asked.backup_files},
     )
 
 
-def _up(state: ClusterState, asked: Mapping[str, T]) -> list[tuple[str, T]]:
+def _on_active_nodes(state: ClusterState, asked: Mapping[str, T]) -> list[tuple[str, T]]:
     return [
-        (name, one)
-        for name, one in asked.items()
+        (name, request)
+        for name, request in asked.items()
         if (node := state.nodes.get(fold(name))) is not None and node.up
     ]
 
@@ -109,12 +115,12 @@ def _tree(state: ClusterState, node: str, keys: NamedValues) -> ObservedTree:
     }
 
 
-def _keys(state: ClusterState, node: str, text: str) -> str | None:
+def _container_keys(state: ClusterState, node: str, text: str) -> str | None:
     there = state.nodes[fold(node)].containers.get(container_id(text))
     return None if there is None else there.keys
 
 
-def _stored(
+def _stored_copy(
     state: ClusterState, resource: str, root: str, keys: NamedValues
 ) -> ObservedTree | None:
     copy = copy_of(state, fold(resource), root)
@@ -129,22 +135,22 @@ def _stored(
     }
 
 
-def _listed(view: StateView, resource: Folded) -> tuple[str, ...]:
+def _checkpoint_list(view: StateView, resource: Folded) -> tuple[str, ...]:
     """Return the output of the list code that was just sent, or else the resource's roots."""
     event = view.event
     asked = isinstance(event, ClusterResourceControl) and fold(event.resource) == resource
     if asked and view.listing is not None:
         return view.listing.strings
     entries = view.state.resources[resource].checkpoints.values()
-    return tuple(sorted(one.given for one in entries if one.root))
+    return tuple(sorted(entry.given for entry in entries if entry.root))
 
 
 def _logged(view: StateView) -> tuple[LoggedEvent, ...]:
-    entries = sorted(view.logged, key=lambda one: (one.id, one.resource, one.about))
-    return tuple(LoggedEvent(one.id, one.resource, one.about) for one in entries)
+    entries = sorted(view.logged, key=lambda entry: (entry.id, entry.resource, entry.about))
+    return tuple(LoggedEvent(entry.id, entry.resource, entry.about) for entry in entries)
 
 
-def _files(state: ClusterState, path: str, reading: Reading) -> tuple[str, ...]:
+def _backup_files(state: ClusterState, path: str, reading: Reading) -> tuple[str, ...]:
     """Return the file names in a backup, with 0 for each character that is unspecified."""
     backup = state.backups.get(fold(path))
     patterns = manifest(backup, reading) if backup is not None else frozenset()

@@ -12,16 +12,16 @@ from clusckpt.files.key_checks import bytes_fault
 from clusckpt.files.locations import Found, spelled
 from clusckpt.files.messages import closest, cut, did_you_mean, quoted, shown
 from clusckpt.files.trace_checks import ClusterNames, observation_faults
-from clusckpt.testkit.systems.adapter_process import AdapterProcess, End
+from clusckpt.testkit.systems.adapter_process import AdapterProcess, EndOfLines
 from clusckpt.testkit.systems.launch_errors import not_started
 from clusckpt.testkit.systems.rpc import (
     LONGEST_LINE,
     ErrorCode,
     Parameters,
     Response,
-    decoded_response,
+    decode_response,
     encoded_request,
-    response_behind_text,
+    split_trailing_response,
 )
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
 from clusckpt_spec.api.status import Status
@@ -41,36 +41,36 @@ from clusckpt_spec.formats.trace import LEAST_STATUS, MOST_STATUS, Observation
 T = TypeVar("T")
 
 
-class WrongResult(ValueError):
+class InvalidResult(ValueError):
     """The result in a response does not match the schema for its method."""
 
 
-def decoded_result(response: Response, kind: type[T]) -> T:
+def decode_result(response: Response, kind: type[T]) -> T:
     """Decode the result of a response.
 
     Raises:
         WrongResult: if the result does not have the expected type.
 
-    >>> from clusckpt.testkit.systems.rpc import decoded_response
-    >>> response = decoded_response(b'{"jsonrpc": "2.0", "id": 1, "result": {"returned": 5}}')
-    >>> decoded_result(response, Answer)
+    >>> from clusckpt.testkit.systems.rpc import decode_response
+    >>> response = decode_response(b'{"jsonrpc": "2.0", "id": 1, "result": {"returned": 5}}')
+    >>> decode_result(response, Answer)
     Answer(returned=5, output=None, bytes_returned=None)
     """
     raw = response.result
     if isinstance(raw, msgspec.UnsetType):
         message = "the response has no result"
-        raise WrongResult(message)
+        raise InvalidResult(message)
     try:
         result = msgspec.json.decode(raw, type=kind)
         fields = msgspec.json.decode(raw)
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
-        raise WrongResult(cut(str(error))) from error
-    if isinstance(result, msgspec.Struct) and (wrong := _misspelt(fields, result)):
-        raise WrongResult(wrong)
+        raise InvalidResult(cut(str(error))) from error
+    if isinstance(result, msgspec.Struct) and (wrong := _misspelled_field(fields, result)):
+        raise InvalidResult(wrong)
     return result
 
 
-def _misspelt(fields: dict[str, object], result: msgspec.Struct) -> str | None:
+def _misspelled_field(fields: dict[str, object], result: msgspec.Struct) -> str | None:
     """Describe an unknown field that resembles a known one. Other unknown fields are ignored."""
     known = result.__struct_fields__
     for name in fields.keys() - set(known):
@@ -79,10 +79,10 @@ def _misspelt(fields: dict[str, object], result: msgspec.Struct) -> str | None:
     return None
 
 
-def checked_answer(answer: Answer) -> str | None:
+def answer_error(answer: Answer) -> str | None:
     """Return an error message if an answer has an invalid status or output, otherwise None.
 
-    >>> checked_answer(Answer("ERROR_SUCESS"))
+    >>> answer_error(Answer("ERROR_SUCESS"))
     'unknown status "ERROR_SUCESS" (did you mean "ERROR_SUCCESS"?)'
     """
     returned = answer.returned
@@ -96,26 +96,26 @@ def checked_answer(answer: Answer) -> str | None:
     return None if fault is None else f"{fault.came} at output; expected {fault.allowed}"
 
 
-def checked_observation(observation: Observation, names: ClusterNames) -> str | None:
+def observation_error(observation: Observation, names: ClusterNames) -> str | None:
     """Return an error message if an observation has an invalid name, state, key or value.
 
     >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster
     >>> names = ClusterNames.of(Cluster(CLUSTER_FORMAT, ("N1",), (), ()))
-    >>> checked_observation(Observation(owners={"G": "N1"}), names)
+    >>> observation_error(Observation(owners={"G": "N1"}), names)
     'unknown group "G" at owners.G; expected a group of the cluster: none'
     """
-    return _first(observation_faults(observation, names))
+    return _first_error(observation_faults(observation, names))
 
 
-def _first(found: Iterator[Found]) -> str | None:
+def _first_error(found: Iterator[Found]) -> str | None:
     for location, fault in found:
         return f"{fault.came} at {spelled(location)}; expected {fault.allowed}"
     return None
 
 
-MOST_NOISE_LINES = 100
-MOST_NOISE_BYTES = 64 * 1024
-MOST_NOISE_KEPT = 1000
+MAX_NOISE_LINES = 100
+MAX_NOISE_BYTES = 64 * 1024
+MAX_NOISE_KEPT = 1000
 
 _SETTLE_S = 0.3
 _SILENCE = 0.1
@@ -124,7 +124,7 @@ _SILENCE = 0.1
 _PROTOCOL_ONLY = "write only protocol messages to standard output, and log to standard error"
 
 
-class Conversation:
+class RpcClient:
     """The JSON-RPC exchange with one adapter process. Request IDs start at 1.
 
     Args:
@@ -146,60 +146,62 @@ class Conversation:
         self._number += 1
         self.process.send(encoded_request(self._number, method, parameters))
         deadline = time.monotonic() + self._timeout_s
-        heard: list[str] = []
+        ignored: list[str] = []
         size = 0
-        while isinstance(line := self.process.take(self._patience(deadline, heard)), bytes):
-            response = decoded_response(line)
+        while isinstance(line := self.process.take(self._line_deadline(deadline, ignored)), bytes):
+            response = decode_response(line)
             if response is not None and response.id == self._taken_from_log:
                 continue  # already extracted from a line of log output
             if response is not None:
-                return self._in_order(response, method)
-            text, response = self._parted(line)
-            heard.append(text)
-            self._hear(method, text)
+                return self._check_id(response, method)
+            text, response = self._split_noise(line)
+            ignored.append(text)
+            self._record_noise(method, text)
             if response is not None:
                 return response
             size += len(line)
-            if len(heard) > MOST_NOISE_LINES or size > MOST_NOISE_BYTES:
-                detail = f"no response in {size} bytes of output; received {_told(heard)}"
+            if len(ignored) > MAX_NOISE_LINES or size > MAX_NOISE_BYTES:
+                detail = (
+                    f"no response in {size} bytes of output; received {_describe_noise(ignored)}"
+                )
                 return Fault(FaultKind.FLOODS, method, detail, _PROTOCOL_ONLY)
-        return self._no_response(method, line, heard)
+        return self._no_response(method, line, ignored)
 
-    def _patience(self, deadline: float, heard: list[str]) -> float:
+    def _line_deadline(self, deadline: float, ignored: list[str]) -> float:
         """Return the deadline for the next line of output.
 
         A process that prints text and then goes silent before its first response is probably not an
         adapter, but a server or an interactive program, so it gets a shorter deadline. A larger
         timeout allows a slower start. After the first response, every call gets the full timeout.
         """
-        if self._number > 1 or not heard:
+        if self._number > 1 or not ignored:
             return deadline
         return min(deadline, time.monotonic() + self._timeout_s * _SILENCE)
 
-    def _parted(self, line: bytes) -> tuple[str, Response | None]:
+    def _split_noise(self, line: bytes) -> tuple[str, Response | None]:
         """Split a non-protocol line into its text and the awaited response, if that follows it."""
-        parted = response_behind_text(line)
+        parted = split_trailing_response(line)
         if parted is None or parted[1].id != self._number:
             return line[:_SHOWN_BYTES].decode(errors="replace"), None
         self._taken_from_log = self._number
         return parted
 
-    def _in_order(self, response: Response, method: str) -> Response | Fault:
+    def _check_id(self, response: Response, method: str) -> Response | Fault:
         """Return the response if it matches the last request, otherwise a fault."""
-        if response.id == self._number or response.refuses_unread:
+        if response.id == self._number or response.is_error_without_id:
             return response
         detail = f"the response has id {response.id!r:.40}; expected {self._number}"
         advice = "respond to each request once, in order, with the id of the request"
         return Fault(FaultKind.OUT_OF_ORDER, method, detail, advice)
 
-    def _no_response(self, method: str, came: End | None, heard: list[str]) -> Fault:
+    def _no_response(self, method: str, came: EndOfLines | None, ignored: list[str]) -> Fault:
         """Return the fault for closed output, an overlong line or a timeout."""
-        if came is End.TOO_LONG:
+        if came is EndOfLines.TOO_LONG:
             detail = f"an output line is longer than {LONGEST_LINE} bytes"
             return Fault(FaultKind.FLOODS, method, detail, "send shorter responses")
-        status = self.process.exit_status(_SETTLE_S) if came is End.CLOSED else None
-        if heard and not status:
-            detail = f"no response; received {_told(heard)}"
+        status = self.process.exit_status(_SETTLE_S) if came is EndOfLines.CLOSED else None
+        if ignored and not status:
+            detail = f"no response; received {_describe_noise(ignored)}"
             return Fault(FaultKind.GARBAGE, method, detail, _PROTOCOL_ONLY)
         if came is None:
             detail = f"no response within {self._timeout_s:g} s"
@@ -212,37 +214,37 @@ class Conversation:
         if status is None:
             detail = "the adapter closed its standard output but is still running"
             return Fault(FaultKind.HANGS, method, detail, "keep standard output open")
-        wrote = f"; standard output: {cut(heard[0])}" if heard else ""
+        wrote = f"; standard output: {cut(ignored[0])}" if ignored else ""
         detail = f"the adapter exited with status {status} before responding{wrote}"
         advice = "check the adapter's standard error for the cause"
         return Fault(FaultKind.CRASHED, method, detail, advice)
 
-    def _hear(self, method: str, text: str) -> None:
+    def _record_noise(self, method: str, text: str) -> None:
         """Record a line of output that is not a response."""
-        if len(self._noise) < MOST_NOISE_KEPT:
+        if len(self._noise) < MAX_NOISE_KEPT:
             self._noise.append(Fault(FaultKind.GARBAGE, method, cut(text), _PROTOCOL_ONLY))
 
 
 _SHOWN_BYTES = 400
 
 
-def _told(heard: list[str]) -> str:
+def _describe_noise(ignored: list[str]) -> str:
     """Describe non-protocol output by its number of lines and its first line.
 
-    >>> _told(["ready", "waiting"]), _told(["ready"])
+    >>> _describe_noise(["ready", "waiting"]), _describe_noise(["ready"])
     ('2 lines that are not JSON-RPC, starting with "ready"', 'a line that is not JSON-RPC: "ready"')
     """
-    first = quoted(heard[0])
-    if len(heard) == 1:
+    first = quoted(ignored[0])
+    if len(ignored) == 1:
         return f"a line that is not JSON-RPC: {first}"
-    return f"{len(heard)} lines that are not JSON-RPC, starting with {first}"
+    return f"{len(ignored)} lines that are not JSON-RPC, starting with {first}"
 
 
-MOST_SHOWN = 5
+MAX_PROCESSES_SHOWN = 5
 
 
 _NO_CLUSTER = Cluster(CLUSTER_FORMAT, (), (), ())
-_NOTHING_HAPPENED = (
+_NO_EFFECT_CODES = (
     ErrorCode.METHOD_NOT_FOUND,
     ErrorCode.INVALID_PARAMS,
     ErrorCode.CANNOT_HAPPEN,
@@ -270,7 +272,7 @@ class ProcessSystem:
         self._command = tuple(command)
         self._timeout_s = timeout_s
         self._grace_s = grace_s
-        self._running: Conversation | None = None
+        self._running: RpcClient | None = None
         self._is_waiting = False
         self._names = ClusterNames.of(_NO_CLUSTER)
         self.noise: list[Fault] = []
@@ -280,9 +282,11 @@ class ProcessSystem:
         if self._running is None:
             self._start()
         asked = InitializeParams(ADAPTER_PROTOCOL, version("clusckpt"))
-        able = self._ask("initialize", asked, Capabilities)
-        named = Implementation(cut(able.implementation.name), cut(able.implementation.version))
-        return msgspec.structs.replace(able, implementation=named)
+        capabilities = self._ask("initialize", asked, Capabilities)
+        named = Implementation(
+            cut(capabilities.implementation.name), cut(capabilities.implementation.version)
+        )
+        return msgspec.structs.replace(capabilities, implementation=named)
 
     def restart(self) -> Capabilities:
         """Terminate the adapter, then start and initialize a new one. Call `reset` next."""
@@ -298,14 +302,14 @@ class ProcessSystem:
         """Make a call and return its validated answer."""
         method = type(event).__name__
         answer = self._ask(method, event_parameters(event), Answer)
-        self._check(method, checked_answer(answer))
+        self._check(method, answer_error(answer))
         self._names.learn(event)
         return answer
 
     def observe(self, wanted: ObserveParams) -> Observation:
         """Request an observation and validate it."""
         observation = self._ask("observe", wanted, Observation)
-        self._check("observe", checked_observation(observation, self._names))
+        self._check("observe", observation_error(observation, self._names))
         return observation
 
     def close(self) -> None:
@@ -333,8 +337,13 @@ class ProcessSystem:
                 Fault(FaultKind.HANGS, "shutdown", detail, "exit after responding to shutdown")
             )
         if left := process.left_behind(_SETTLE_S):
-            told = ", ".join(f"{one.pid} ({cut(one.command)})" for one in left[:MOST_SHOWN])
-            detail = f"{len(left)} processes were still running after the adapter exited: {told}"
+            processes = ", ".join(
+                f"{survivor.pid} ({cut(survivor.command)})"
+                for survivor in left[:MAX_PROCESSES_SHOWN]
+            )
+            detail = (
+                f"{len(left)} processes were still running after the adapter exited: {processes}"
+            )
             advice = "stop all child processes before the adapter exits"
             raise SystemFault(Fault(FaultKind.LEFT_BEHIND, "shutdown", detail, advice))
 
@@ -343,7 +352,7 @@ class ProcessSystem:
             process = AdapterProcess(self._command, self._grace_s)
         except (OSError, ValueError, IndexError) as error:
             raise SystemFault(not_started(self._command, error)) from error
-        self._running = Conversation(process, self.noise, self._timeout_s)
+        self._running = RpcClient(process, self.noise, self._timeout_s)
 
     def _end(self) -> None:
         running, self._running = self._running, None
@@ -365,8 +374,8 @@ class ProcessSystem:
             advice = "if the adapter does not support this call, remove it from `calls`"
             raise SystemFault(Fault(_kind_of(response.error.code), method, detail, advice))
         try:
-            return decoded_result(response, kind)
-        except WrongResult as error:
+            return decode_result(response, kind)
+        except InvalidResult as error:
             raise self._wrong(method, str(error)) from error
 
     def _check(self, method: str, wrong: str | None) -> None:
@@ -389,7 +398,7 @@ class ProcessSystem:
 
 def _kind_of(code: int) -> FaultKind:
     """Map a JSON-RPC error code to a kind of fault."""
-    return FaultKind.UNSUPPORTED if code in _NOTHING_HAPPENED else FaultKind.REFUSES
+    return FaultKind.UNSUPPORTED if code in _NO_EFFECT_CODES else FaultKind.REFUSES
 
 
 def event_parameters(event: AnyEvent) -> dict[str, Any]:

@@ -47,9 +47,9 @@ class ProcessGroup:
             return [
                 Survivor(int(entry.name), _command(entry))
                 for entry in sorted(_PROC.iterdir(), key=lambda entry: entry.name)
-                if entry.name.isdigit() and _runs(entry, self)
+                if entry.name.isdigit() and _is_live_member(entry, self)
             ]
-        return [Survivor(self.leader, "its process group")] if _group_answers(self.leader) else []
+        return [Survivor(self.leader, "its process group")] if _group_exists(self.leader) else []
 
     def left_after(self, wait_s: float) -> list[Survivor]:
         """Wait up to `wait_s` seconds for all processes to exit, and return the remaining ones."""
@@ -89,7 +89,7 @@ class ProcessGroup:
                 continue
 
 
-def _runs(entry: Path, group: ProcessGroup) -> bool:
+def _is_live_member(entry: Path, group: ProcessGroup) -> bool:
     """Return whether a process is alive and either belongs to the group or has its marker."""
     try:
         fields = (entry / "stat").read_bytes().rpartition(b")")[2].split()
@@ -110,7 +110,7 @@ def _command(entry: Path) -> str:
     return " ".join(word.decode(errors="replace") for word in words if word)
 
 
-def _group_answers(leader: int) -> bool:
+def _group_exists(leader: int) -> bool:
     try:
         os.killpg(leader, 0)
     except (AttributeError, OSError):
@@ -118,10 +118,10 @@ def _group_answers(leader: int) -> bool:
     return True
 
 
-def own_group() -> dict[str, object]:
+def new_group_options() -> dict[str, object]:
     """Return the `Popen` arguments that start a process in a new process group.
 
-    >>> len(own_group())
+    >>> len(new_group_options())
     1
     """
     flags = getattr(subprocess, "CREATE_NEW_PROCESS_GROUP", None)

@@ -16,11 +16,11 @@ import msgspec
 from clusckpt.files.atomic_write import write_file
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import cut, escaped, quoted
-from clusckpt.testkit.systems.reg_query import FIRST_WORD
+from clusckpt.testkit.systems.reg_query import KEY_PREFIX
 
-LONGEST_ANSWER: Final = 64 * 1024
-MOST_TRIES: Final = 100
-_MOST_SESSION_BYTES: Final = 64 * 1024 * 1024
+MAX_ANSWER_LENGTH: Final = 64 * 1024
+MAX_ATTEMPTS: Final = 100
+_MAX_SESSION_BYTES: Final = 64 * 1024 * 1024
 
 BACK: Final = "back"
 """The input that undoes the previous answer."""
@@ -50,7 +50,7 @@ class SessionEnded(Exception):
     """The input ended, or the person gave no valid answer within the attempt limit."""
 
 
-class TakenBack(UnusableInput):
+class AnswerUndone(UnusableInput):
     """The person undid the last answer. Call `Dialogue.rewind` to ask that question again."""
 
     def __init__(self, session: Path | None) -> None:
@@ -60,7 +60,7 @@ class TakenBack(UnusableInput):
         super().__init__(str(session or "the console"), None, came, "another answer", advice)
 
 
-class Answered(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+class SavedAnswer(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     """One line of a session file: a question and its answer."""
 
     question: str
@@ -92,13 +92,13 @@ class Dialogue:
         self._answers = answers
         self._questions = questions
         self._session = session
-        self._known = list(_answered(session))
-        self._told: list[str] = []
+        self._known = list(_load_session(session))
+        self._pending_lines: list[str] = []
         self._ended = ""
         self.asked = 0
 
     @property
-    def way_on(self) -> str:
+    def resume_hint(self) -> str:
         """The instruction for resuming a session that has ended."""
         if self._session is None:
             return "start again and answer in the form that each question asks for"
@@ -108,14 +108,14 @@ class Dialogue:
 
     def tell(self, text: str) -> None:
         """Queue an instruction for the next question. It is dropped if that answer is replayed."""
-        self._told.append(text)
+        self._pending_lines.append(text)
 
     def rewind(self, asked: int) -> bool:
         """Go back to just after `asked` questions. Return False if one of those has no answer."""
         if asked > len(self._known):
             return False
         self.asked = asked
-        self._told.clear()
+        self._pending_lines.clear()
         return True
 
     def ask(self, question: str, check: Check) -> str:
@@ -130,37 +130,37 @@ class Dialogue:
             TakenBack: if the person undoes the previous answer.
             UnusableInput: if the saved answer does not fit, or the file cannot be written.
         """
-        told, self._told = self._told, []
+        instructions, self._pending_lines = self._pending_lines, []
         if self.asked < len(self._known):
             answered = self._known[self.asked]
-            self._refuse_other(answered, question, check)
+            self._check_saved(answered, question, check)
         else:
             if not self._ended:
-                self._write(*told, question)
-            answered = Answered(question, self._usable(check))
-            self._keep(answered)
+                self._write(*instructions, question)
+            answered = SavedAnswer(question, self._read_valid(check))
+            self._record(answered)
         self.asked += 1
         return answered.answer
 
-    def _usable(self, check: Check) -> str:
-        for _ in range(MOST_TRIES):
-            answer = self._next()
+    def _read_valid(self, check: Check) -> str:
+        for _ in range(MAX_ATTEMPTS):
+            answer = self._read_answer()
             if answer == BACK:
-                self._take_back()
+                self._undo()
             elif answer:
-                allowed = check(answer) if len(answer) <= LONGEST_ANSWER else "a shorter answer"
+                allowed = check(answer) if len(answer) <= MAX_ANSWER_LENGTH else "a shorter answer"
                 if allowed is None:
                     return answer
                 self._write(f"invalid answer {quoted(answer)}; expected {allowed}")
-        return self._end(f"no valid answer after {MOST_TRIES} attempts")
+        return self._end(f"no valid answer after {MAX_ATTEMPTS} attempts")
 
-    def _next(self) -> str:
+    def _read_answer(self) -> str:
         """Read one line, or pasted `reg query` output that ends with two empty lines."""
         line = self._line("> ")
-        if not line.startswith(FIRST_WORD):
+        if not line.startswith(KEY_PREFIX):
             return line.strip()
         lines, size = [line], len(line)
-        while size <= LONGEST_ANSWER and any(lines[-2:]):
+        while size <= MAX_ANSWER_LENGTH and any(lines[-2:]):
             lines.append(
                 line := self._line("" if line else "enter one more empty line to finish > ")
             )
@@ -177,31 +177,31 @@ class Dialogue:
         self._questions.write(prompt)
         self._questions.flush()
         try:
-            line = self._answers.readline(LONGEST_ANSWER + 2)
+            line = self._answers.readline(MAX_ANSWER_LENGTH + 2)
         except KeyboardInterrupt:
             line = ""
         return line.rstrip("\r\n") if line else self._end("end of input")
 
     def _end(self, reason: str) -> NoReturn:
         self._ended = reason
-        self._write("", f"Stopped: {reason}. To continue, {self.way_on}")
+        self._write("", f"Stopped: {reason}. To continue, {self.resume_hint}")
         raise SessionEnded(reason)
 
-    def _take_back(self) -> None:
+    def _undo(self) -> None:
         """Remove the last answer, including from the session file."""
         if not self._known:
             self._write("there is no answer to undo")
             return
         self._known.pop()
         self._save()
-        raise TakenBack(self._session)
+        raise AnswerUndone(self._session)
 
     def _write(self, *lines: str) -> None:
         for line in lines:
             self._questions.write(f"{escaped(line)}\n")
         self._questions.flush()
 
-    def _refuse_other(self, answered: Answered, question: str, check: Check) -> None:
+    def _check_saved(self, answered: SavedAnswer, question: str, check: Check) -> None:
         is_same = question in {answered.question, _reworded(answered.question)}
         if is_same and check(answered.answer) is None:
             return
@@ -213,13 +213,13 @@ class Dialogue:
         advice = "use the options that the session was started with, or choose a new session file"
         raise UnusableInput(str(self._session), None, came, allowed, advice)
 
-    def _keep(self, answered: Answered) -> None:
+    def _record(self, answered: SavedAnswer) -> None:
         self._known.append(answered)
         self._save()
 
     def _save(self) -> None:
         if self._session is not None:
-            lines = [msgspec.json.encode(one) + b"\n" for one in self._known]
+            lines = [msgspec.json.encode(saved) + b"\n" for saved in self._known]
             write_file(self._session, b"".join(lines), "--console")
 
 
@@ -230,21 +230,26 @@ def _reworded(question: str) -> str:
     return question
 
 
-def _answered(session: Path | None) -> Iterator[Answered]:
+def _load_session(session: Path | None) -> Iterator[SavedAnswer]:
     """Return the entries of a session file, or none if it does not exist yet."""
     if session is None or not session.exists():
         return iter(())
     try:
         with session.open("rb") as file:
-            content = file.read(_MOST_SESSION_BYTES)
+            content = file.read(_MAX_SESSION_BYTES)
     except OSError as error:
         raise _unusable(session, error) from error
-    return iter([_line(session, at, one) for at, one in enumerate(content.splitlines(), start=1)])
+    return iter(
+        [
+            _parse_session_line(session, number, line)
+            for number, line in enumerate(content.splitlines(), start=1)
+        ]
+    )
 
 
-def _line(session: Path, number: int, line: bytes) -> Answered:
+def _parse_session_line(session: Path, number: int, line: bytes) -> SavedAnswer:
     try:
-        return msgspec.json.decode(line, type=Answered)
+        return msgspec.json.decode(line, type=SavedAnswer)
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
         came = f"an invalid session line ({cut(str(error))})"
         allowed = 'a line such as {"question": "…", "answer": "…"}'

@@ -19,7 +19,7 @@ from clusckpt.importers.hives.reg_query import (
 )
 from clusckpt_spec.formats.values import RawValue, WrittenValue
 
-FIRST_WORD: Final = "HKEY_"
+KEY_PREFIX: Final = "HKEY_"
 """The prefix of the line that starts a key."""
 
 _HIVE: Final = "HKEY_LOCAL_MACHINE\\"
@@ -27,7 +27,7 @@ _INDENT: Final = "    "
 _NO_CONTENT: Final = re.compile(r"\s*|End of search: .*")
 
 
-class NotPrinted(ValueError):
+class RegQueryError(ValueError):
     """The pasted output does not answer the question. The message describes what is expected."""
 
 
@@ -37,27 +37,27 @@ class PrintedKey:
 
     values: dict[Folded, WrittenValue]
 
-    def tells(self, name: str) -> bool:
+    def covers(self, name: str) -> bool:
         """Return whether the output shows if a value exists. With /v, only one value is printed.
 
-        >>> PrintedKey({fold("a"): 1}).tells("b"), PrintedKey({}).tells("b")
+        >>> PrintedKey({fold("a"): 1}).covers("b"), PrintedKey({}).covers("b")
         (False, True)
         """
         return fold(name) in self.values or len(self.values) != 1
 
 
-def says_not_found(answer: str) -> bool:
+def is_not_found_message(answer: str) -> bool:
     """Return whether an answer is the error that `reg query` prints for a missing key."""
     return answer.casefold() == NOT_FOUND.casefold()
 
 
-def is_printed(answer: str) -> bool:
+def is_reg_query_output(answer: str) -> bool:
     """Return whether an answer looks like `reg query` output: keys, or a single value line.
 
-    >>> is_printed("Mode    REG_DWORD    0x2"), is_printed('"text"')
+    >>> is_reg_query_output("Mode    REG_DWORD    0x2"), is_reg_query_output('"text"')
     (True, False)
     """
-    return answer.startswith(FIRST_WORD) or _is_value(answer)
+    return answer.startswith(KEY_PREFIX) or _is_value(answer)
 
 
 def _is_value(answer: str) -> bool:
@@ -80,36 +80,36 @@ def printed_keys(answer: str, key: str, name: str | None = None) -> dict[Folded,
     {'MODE': 2}
     """
     alone = _is_value(answer)
-    keys = _parsed(f"{_HIVE}{key}\n{_INDENT}{answer}" if alone else answer)
+    keys = _parse_output(f"{_HIVE}{key}\n{_INDENT}{answer}" if alone else answer)
     if fold(key) not in keys:
         message = f"the output of reg query for HKLM\\{key}"
-        raise NotPrinted(message)
+        raise RegQueryError(message)
     values = keys[fold(key)].values
-    translated = name == "" and any(one.startswith("(") for one in values)
+    translated = name == "" and any(value_name.startswith("(") for value_name in values)
     if name is not None and fold(name) not in values and (alone or translated):
         message = f"the line for the value {name or '(Default)'}, or its data"
-        raise NotPrinted(message)
+        raise RegQueryError(message)
     return keys
 
 
-def _parsed(text: str) -> dict[Folded, PrintedKey]:
+def _parse_output(text: str) -> dict[Folded, PrintedKey]:
     keys: dict[Folded, PrintedKey] = {}
     values: dict[Folded, WrittenValue] = {}
     for line in text.split("\n"):
         if line.startswith(_HIVE):
             values = {}
             keys[fold(line.removeprefix(_HIVE).rstrip())] = PrintedKey(values)
-        elif found := VALUE_LINE.fullmatch(line):
-            name = "" if found["name"] in DEFAULT_NAMES else found["name"]
-            if name or found["data"] != NOT_SET:
-                values[fold(name)] = _written(found["type"], found["data"] or "", line)
+        elif match := VALUE_LINE.fullmatch(line):
+            name = "" if match["name"] in DEFAULT_NAMES else match["name"]
+            if name or match["data"] != NOT_SET:
+                values[fold(name)] = _parse_value(match["type"], match["data"] or "", line)
         elif not _NO_CONTENT.fullmatch(line):
             message = f"reg query output, not {quoted(line)}"
-            raise NotPrinted(message)
+            raise RegQueryError(message)
     return keys
 
 
-def _written(kind: str, data: str, line: str) -> WrittenValue:
+def _parse_value(kind: str, data: str, line: str) -> WrittenValue:
     """Convert a printed value to its representation in traces."""
     content = printed_bytes(kind, data)
     if content is not None:
@@ -122,4 +122,4 @@ def _written(kind: str, data: str, line: str) -> WrittenValue:
         if value_fault(value) is None:
             return value
     message = f"data that matches the value's type, not {quoted(line)}"
-    raise NotPrinted(message)
+    raise RegQueryError(message)

@@ -68,7 +68,7 @@ class Response(msgspec.Struct, frozen=True, omit_defaults=True):
         return (self.result is msgspec.UNSET) is (self.error is not None)
 
     @property
-    def refuses_unread(self) -> bool:
+    def is_error_without_id(self) -> bool:
         """Whether this is the error response to a request whose ID could not be read."""
         return self.id is None and self.error is not None
 
@@ -83,31 +83,31 @@ def encoded_request(number: int, method: str, parameters: Parameters) -> bytes:
     return msgspec.json.encode(request) + b"\n"
 
 
-def encoded_result(number: int | str | None, result: object) -> bytes:
+def encode_result(number: int | str | None, result: object) -> bytes:
     r"""Encode a response with a result as one line.
 
-    >>> encoded_result(1, None)
+    >>> encode_result(1, None)
     b'{"jsonrpc":"2.0","id":1,"result":null}\n'
     """
     return msgspec.json.encode({"jsonrpc": "2.0", "id": number, "result": result}) + b"\n"
 
 
-def encoded_error(number: int | str | None, code: ErrorCode, message: str) -> bytes:
+def encode_error(number: int | str | None, code: ErrorCode, message: str) -> bytes:
     r"""Encode a response with an error as one line.
 
-    >>> encoded_error(None, ErrorCode.PARSE_ERROR, "no JSON")
+    >>> encode_error(None, ErrorCode.PARSE_ERROR, "no JSON")
     b'{"jsonrpc":"2.0","id":null,"error":{"code":-32700,"message":"no JSON"}}\n'
     """
     response = Response("2.0", number, error=RpcError(code.value, message))
     return msgspec.json.encode(response) + b"\n"
 
 
-def decoded_response(line: bytes) -> Response | None:
+def decode_response(line: bytes) -> Response | None:
     """Decode a line as a response, or return None if it is not one.
 
-    >>> decoded_response(b'{"jsonrpc": "2.0", "id": 1, "result": null}').id
+    >>> decode_response(b'{"jsonrpc": "2.0", "id": 1, "result": null}').id
     1
-    >>> decoded_response(b"connecting ...") is None
+    >>> decode_response(b"connecting ...") is None
     True
     """
     try:
@@ -117,25 +117,26 @@ def decoded_response(line: bytes) -> Response | None:
     return response if response.is_complete else None
 
 
-_MOST_BRACES: Final = 16
+_MAX_BRACES: Final = 16
 
 
-def response_behind_text(line: bytes) -> tuple[str, Response] | None:
+def split_trailing_response(line: bytes) -> tuple[str, Response] | None:
     """Split a line into leading text and a trailing response, or return None if it has none.
 
     This occurs when an adapter logs to standard output without a final newline.
 
-    >>> text, response = response_behind_text(b'ready {"jsonrpc": "2.0", "id": 1, "result": null}')
+    >>> line = b'ready {"jsonrpc": "2.0", "id": 1, "result": null}'
+    >>> text, response = split_trailing_response(line)
     >>> text, response.id
     ('ready', 1)
     """
-    at = line.find(b"{", 1) if b'"jsonrpc"' in line else -1
-    for _ in range(_MOST_BRACES):
-        if at < 0:
+    start = line.find(b"{", 1) if b'"jsonrpc"' in line else -1
+    for _ in range(_MAX_BRACES):
+        if start < 0:
             break
-        if (response := decoded_response(line[at:])) is not None:
-            return line[:at].decode(errors="replace").strip(), response
-        at = line.find(b"{", at + 1)
+        if (response := decode_response(line[start:])) is not None:
+            return line[:start].decode(errors="replace").strip(), response
+        start = line.find(b"{", start + 1)
     return None
 
 
@@ -144,7 +145,7 @@ T = TypeVar("T")
 Method = Callable[[msgspec.Raw], Any]
 
 
-class _WrongParameters(Exception):
+class _InvalidParams(Exception):
     """The parameters of a request are invalid for its method."""
 
 
@@ -163,12 +164,12 @@ def serve(system: SystemUnderTest, requests: IO[bytes], responses: IO[bytes]) ->
     try:
         while line := requests.readline(LONGEST_LINE + 1):
             if len(line) > LONGEST_LINE:
-                _write(responses, encoded_error(None, ErrorCode.INVALID_REQUEST, "line too long"))
+                _write(responses, encode_error(None, ErrorCode.INVALID_REQUEST, "line too long"))
                 return
             if not line.strip():
                 continue
-            request, error = _decoded(line)
-            _write(responses, error if request is None else _answered(request, methods))
+            request, error = _decode_request(line)
+            _write(responses, error if request is None else _handle_request(request, methods))
             if request is not None and request.method == "shutdown":
                 return
     finally:
@@ -180,18 +181,18 @@ def _write(responses: IO[bytes], line: bytes) -> None:
     responses.flush()
 
 
-def _decoded(line: bytes) -> tuple[Request, bytes] | tuple[None, bytes]:
+def _decode_request(line: bytes) -> tuple[Request, bytes] | tuple[None, bytes]:
     """Return the request on a line, or None and the encoded error response."""
     try:
         return msgspec.json.decode(line, type=Request), b""
     except msgspec.ValidationError as error:
         code = ErrorCode.INVALID_REQUEST
-        return None, encoded_error(None, code, f"invalid JSON-RPC 2.0 request: {cut(str(error))}")
+        return None, encode_error(None, code, f"invalid JSON-RPC 2.0 request: {cut(str(error))}")
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
-        return None, encoded_error(None, ErrorCode.PARSE_ERROR, f"invalid JSON: {cut(str(error))}")
+        return None, encode_error(None, ErrorCode.PARSE_ERROR, f"invalid JSON: {cut(str(error))}")
 
 
-def _answered(request: Request, methods: dict[str, Method]) -> bytes:
+def _handle_request(request: Request, methods: dict[str, Method]) -> bytes:
     """Execute a request and return the encoded response, which is empty for a notification."""
     number = None if request.id is msgspec.UNSET else request.id
     response = _response(number, request, methods)
@@ -202,15 +203,15 @@ def _response(number: int | str | None, request: Request, methods: dict[str, Met
     method = methods.get(request.method)
     if method is None:
         message = f'unknown method "{cut(request.method)}"'
-        return encoded_error(number, ErrorCode.METHOD_NOT_FOUND, message)
+        return encode_error(number, ErrorCode.METHOD_NOT_FOUND, message)
     try:
-        return encoded_result(number, method(request.params))
-    except _WrongParameters as error:
-        return encoded_error(number, ErrorCode.INVALID_PARAMS, str(error))
+        return encode_result(number, method(request.params))
+    except _InvalidParams as error:
+        return encode_error(number, ErrorCode.INVALID_PARAMS, str(error))
     except SystemFault as error:
         unsupported = error.fault.kind is FaultKind.UNSUPPORTED
         code = ErrorCode.INVALID_PARAMS if unsupported else ErrorCode.CANNOT_HAPPEN
-        return encoded_error(number, code, f"{error.fault.detail} ({error.fault.advice})")
+        return encode_error(number, code, f"{error.fault.detail} ({error.fault.advice})")
 
 
 def _methods(system: SystemUnderTest) -> dict[str, Method]:
@@ -224,16 +225,16 @@ def _methods(system: SystemUnderTest) -> dict[str, Method]:
         "observe": lambda given: system.observe(_parameters(given, ObserveParams)),
         "shutdown": lambda _: None,
     }
-    return methods | {call: _calling(system, call) for call in CALLS}
+    return methods | {call: _call_handler(system, call) for call in CALLS}
 
 
-def _calling(system: SystemUnderTest, call: str) -> Method:
+def _call_handler(system: SystemUnderTest, call: str) -> Method:
     def method(given: msgspec.Raw) -> object:
         fields: dict[str, object] = _parameters(given, dict)
         try:
             event = msgspec.convert(fields | {"call": call}, CALLS[call])
         except msgspec.ValidationError as error:
-            raise _WrongParameters(cut(str(error))) from error
+            raise _InvalidParams(cut(str(error))) from error
         return system.call(event)
 
     return method
@@ -243,4 +244,4 @@ def _parameters(given: msgspec.Raw, kind: type[T]) -> T:
     try:
         return msgspec.json.decode(given, type=kind)
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
-        raise _WrongParameters(cut(str(error))) from error
+        raise _InvalidParams(cut(str(error))) from error

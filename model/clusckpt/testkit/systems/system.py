@@ -42,10 +42,10 @@ class SystemUnderTest(Protocol):
 
 
 @runtime_checkable
-class Guided(Protocol):
+class ShowsProgress(Protocol):
     """A system under test that displays the progress of a run, such as the console."""
 
-    def begins(self, number: int, of: int, calls: int) -> None:
+    def start_program(self, number: int, of: int, calls: int) -> None:
         """Announce that program `number` of `of` is starting, with at most `calls` calls."""
         ...
 

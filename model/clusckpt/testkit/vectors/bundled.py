@@ -120,9 +120,12 @@ def unaccounted(known: Ledger, ids: set[str]) -> list[str]:
     """
     gone = {*known.ids} - ids - {*known.withdrawn}
     return [
-        *(f"{one} was removed without a reason in the ledger" for one in sorted(gone)),
-        *(f"{one} is not in the ledger" for one in sorted(ids - {*known.ids})),
-        *(f"{one} is withdrawn but still generated" for one in sorted(ids & {*known.withdrawn})),
+        *(f"{case_id} was removed without a reason in the ledger" for case_id in sorted(gone)),
+        *(f"{case_id} is not in the ledger" for case_id in sorted(ids - {*known.ids})),
+        *(
+            f"{case_id} is withdrawn but still generated"
+            for case_id in sorted(ids & {*known.withdrawn})
+        ),
     ]
 
 
@@ -157,13 +160,15 @@ def _results(file: VectorFile, step: Step, before: Flat) -> Iterator[str]:
 
 def _answer(result: Result | NearMiss) -> str:
     listed = "" if result.listed is None else f" and list {[*sum(result.listed, ())]}"
-    return " or ".join(str(one) for one in result.returned) + listed
+    return " or ".join(str(status) for status in result.returned) + listed
 
 
 def _changes(file: VectorFile, result: Result | NearMiss, before: Flat) -> str:
     after = flat(file.observations[result.observed])
-    changed = [f"{at} = {now}" for at, now in after.items() if before.get(at) != now]
-    gone = [f"{at} is removed" for at in before if at not in after]
+    changed = [
+        f"{location} = {now}" for location, now in after.items() if before.get(location) != now
+    ]
+    gone = [f"{location} is removed" for location in before if location not in after]
     return "; ".join(changed + gone) or "no change"
 
 
@@ -176,13 +181,13 @@ def flat(observation: Observation) -> Flat:
     return dict(_flat("", msgspec.to_builtins(observation)))
 
 
-def _flat(at: str, part: Any) -> Iterator[tuple[str, str]]:  # noqa: ANN401 - any JSON
+def _flat(location: str, part: Any) -> Iterator[tuple[str, str]]:  # noqa: ANN401 - any JSON
     if isinstance(part, dict) and part:
         for name, entry in part.items():
-            yield from _flat(f"{at} {name}".strip(), entry)
+            yield from _flat(f"{location} {name}".strip(), entry)
     elif part is None:
-        yield at, "absent"
+        yield location, "absent"
     elif isinstance(part, (list, tuple)):
-        yield at, ", ".join(map(str, part)) or "none"
+        yield location, ", ".join(map(str, part)) or "none"
     else:
-        yield at, str(part)
+        yield location, str(part)

@@ -9,18 +9,18 @@ import msgspec
 
 from clusckpt.core.rules import rulebook
 from clusckpt.testkit.planted import GALLERY, PlantedBug
-from clusckpt.testkit.vectors.exploration import Model, Note, Seen
+from clusckpt.testkit.vectors.exploration import Model, Note, VisibleResult
 from clusckpt.testkit.vectors.mutants import (
-    Held,
+    BugReplay,
     Miss,
-    Rival,
+    Mutant,
     bugs_against,
     differs,
-    held,
     other_choices,
+    replay_bug,
 )
-from clusckpt.testkit.vectors.paths import Leg, Paths
-from clusckpt.testkit.vectors.script import Script, Subject
+from clusckpt.testkit.vectors.paths import Paths, PathStep
+from clusckpt.testkit.vectors.script import Script, Topic
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.vectors import Start
 from clusckpt_spec.readings import READINGS
@@ -33,142 +33,153 @@ Returned = int | Literal["failing"]
 
 
 @dataclass(frozen=True, slots=True)
-class Told:
+class GeneratedCase:
     """A generated test vector, before its observations are replaced by indexes into a file."""
 
     id: str
     script: Script
     readings: tuple[str, ...]
-    legs: tuple[Leg, ...]
+    steps: tuple[PathStep, ...]
     ambiguities: tuple[str, ...]
-    held: tuple[tuple[PlantedBug, Held], ...]
+    replays: tuple[tuple[PlantedBug, BugReplay], ...]
 
     @property
     def kills(self) -> tuple[str, ...]:
         """The planted bugs that fail the case."""
-        return tuple(bug.name for bug, one in self.held if one.killed)
+        return tuple(bug.name for bug, replay in self.replays if replay.killed)
 
     @property
     def notes(self) -> frozenset[Note]:
         """The rules and actions that apply along the chosen path."""
         ways = [
             reached.notes
-            for leg in self.legs
-            for sight, reached in leg.sights.items()
-            if sight.observed == leg.observed
+            for step in self.steps
+            for visible, reached in step.results.items()
+            if visible.observed == step.observed
         ]
         return frozenset().union(*ways)
 
     @property
     def rules(self) -> tuple[str, ...]:
         """The rules that determine the results, and those that a near miss violates."""
-        broken = {bug.rule for bug, one in self.held if one.misses}
+        broken = {bug.rule for bug, replay in self.replays if replay.misses}
         found = self.notes | broken
         return tuple(rule.value for rule in RuleID if rule in found)
 
     def misses(self, number: int) -> list[Miss]:
         """Return the distinct near misses at a step."""
-        known: dict[tuple[Seen, tuple[Status, ...]], Miss] = {}
-        for _, one in self.held:
-            for miss in one.misses.get(number, ()):
-                known.setdefault((miss.sight, miss.returned), miss)
+        known: dict[tuple[VisibleResult, tuple[Status, ...]], Miss] = {}
+        for _, replay in self.replays:
+            for miss in replay.misses.get(number, ()):
+                known.setdefault((miss.visible, miss.returned), miss)
         return list(known.values())
 
 
-class Teller:
+class CaseGenerator:
     """Generates the test vectors of one topic."""
 
-    def __init__(self, subject: Subject) -> None:
+    def __init__(self, topic: Topic) -> None:
         """Start with empty caches."""
-        self._subject = subject
+        self._topic = topic
         self._paths: dict[tuple[str, str], Paths] = {}
-        self._rivals: dict[tuple[object, ...], Rival] = {}
+        self._mutants: dict[tuple[object, ...], Mutant] = {}
 
-    def cases(self) -> Iterator[Told]:
+    def cases(self) -> Iterator[GeneratedCase]:
         """Yield each distinct case, in the order of the scripts and readings."""
         known: set[str] = set()
-        for script in self._subject.scripts:
-            for legs, readings in self._ways(script):
-                identity = identified(self._subject.name, self._start(script), legs)
+        for script in self._topic.scripts:
+            for steps, readings in self._distinct_paths(script):
+                identity = case_id(self._topic.name, self._start(script), steps)
                 if identity not in known:
                     known.add(identity)
-                    yield self._told(identity, script, readings, legs)
+                    yield self._case(identity, script, readings, steps)
 
     def _start(self, script: Script) -> Start:
-        return self._subject.starts[script.start]
+        return self._topic.starts[script.start]
 
-    def _ways(self, script: Script) -> list[tuple[tuple[Leg, ...], tuple[str, ...]]]:
+    def _distinct_paths(self, script: Script) -> list[tuple[tuple[PathStep, ...], tuple[str, ...]]]:
         """Return the distinct paths of a script, each with the readings that produce it."""
-        found: dict[bytes, tuple[tuple[Leg, ...], list[str]]] = {}
+        found: dict[bytes, tuple[tuple[PathStep, ...], list[str]]] = {}
         for name in READINGS:
-            legs = self._along(script, name)
-            if len(legs) == len(script.program):
-                found.setdefault(content(legs), (legs, []))[1].append(name)
-        return [(legs, tuple(names)) for legs, names in found.values()]
+            steps = self._along(script, name)
+            if len(steps) == len(script.program):
+                found.setdefault(content(steps), (steps, []))[1].append(name)
+        return [(steps, tuple(names)) for steps, names in found.values()]
 
-    def _along(self, script: Script, reading: str) -> tuple[Leg, ...]:
+    def _along(self, script: Script, reading: str) -> tuple[PathStep, ...]:
         key = script.start, reading
         if key not in self._paths:
             model = Model(rulebook(READINGS[reading]), is_noted=True)
             self._paths[key] = Paths(model, self._start(script))
         return self._paths[key].along(script.program)
 
-    def _told(
-        self, identity: str, script: Script, readings: tuple[str, ...], legs: tuple[Leg, ...]
-    ) -> Told:
-        bugs = bugs_against(self._subject.rules, frozenset(readings))
-        return Told(
+    def _case(
+        self, identity: str, script: Script, readings: tuple[str, ...], steps: tuple[PathStep, ...]
+    ) -> GeneratedCase:
+        bugs = bugs_against(self._topic.rules, frozenset(readings))
+        return GeneratedCase(
             identity,
             script,
             readings,
-            legs,
-            tuple(self._ambiguities(script, readings[0], legs)),
-            tuple((bug, self._held(bug, script, legs)) for bug in bugs),
+            steps,
+            tuple(self._ambiguities(script, readings[0], steps)),
+            tuple((bug, self._replay(bug, script, steps)) for bug in bugs),
         )
 
-    def _held(self, bug: PlantedBug, script: Script, legs: tuple[Leg, ...]) -> Held:
+    def _replay(self, bug: PlantedBug, script: Script, steps: tuple[PathStep, ...]) -> BugReplay:
         model = Model(bug.rulebook, bug.behaviour)
-        return held(bug, self._rival(model, script, bug.judged_by.name, GALLERY.index(bug)), legs)
+        return replay_bug(
+            bug, self._mutant(model, script, bug.judged_by.name, GALLERY.index(bug)), steps
+        )
 
-    def _ambiguities(self, script: Script, reading: str, legs: tuple[Leg, ...]) -> Iterator[str]:
-        for ambiguity in self._subject.ambiguities:
+    def _ambiguities(
+        self, script: Script, reading: str, steps: tuple[PathStep, ...]
+    ) -> Iterator[str]:
+        for ambiguity in self._topic.ambiguities:
             books = other_choices(READINGS[reading], ambiguity)
             rivals = [
-                self._rival(Model(book), script, reading, ambiguity, number)
+                self._mutant(Model(book), script, reading, ambiguity, number)
                 for number, book in enumerate(books)
             ]
-            if any(differs(rival, legs) for rival in rivals):
+            if any(differs(rival, steps) for rival in rivals):
                 yield ambiguity.value
 
-    def _rival(self, model: Model, script: Script, *key: object) -> Rival:
+    def _mutant(self, model: Model, script: Script, *key: object) -> Mutant:
         key = script.start, *key
-        if key not in self._rivals:
-            self._rivals[key] = Rival(model, self._start(script))
-        return self._rivals[key]
+        if key not in self._mutants:
+            self._mutants[key] = Mutant(model, self._start(script))
+        return self._mutants[key]
 
 
-def identified(file: str, start: Start, legs: tuple[Leg, ...]) -> str:
+def case_id(file: str, start: Start, steps: tuple[PathStep, ...]) -> str:
     """Return the ID of a case. It is a hash of the contents, so its meaning never changes."""
-    said = file.encode() + msgspec.json.encode(start) + content(legs)
-    return sha256(said).hexdigest()[:ID_DIGITS]
+    data = file.encode() + msgspec.json.encode(start) + content(steps)
+    return sha256(data).hexdigest()[:ID_DIGITS]
 
 
-def content(legs: tuple[Leg, ...]) -> bytes:
+def content(steps: tuple[PathStep, ...]) -> bytes:
     """Serialize the events and allowed results of a path as JSON."""
-    return msgspec.json.encode([_said(leg) for leg in legs])
+    return msgspec.json.encode([_step_content(step) for step in steps])
 
 
-def _said(leg: Leg) -> list[Any]:
+def _step_content(step: PathStep) -> list[Any]:
     allowed = [
-        [statuses(leg.sights[one].returned), one.observed.decode(), one.listed, one.sizes]
-        for one in in_order(leg)
+        [
+            statuses(step.results[visible].returned),
+            visible.observed.decode(),
+            visible.listed,
+            visible.sizes,
+        ]
+        for visible in in_order(step)
     ]
-    return [leg.planned.event, allowed, leg.observed.decode()]
+    return [step.planned.event, allowed, step.observed.decode()]
 
 
-def in_order(leg: Leg) -> list[Seen]:
+def in_order(step: PathStep) -> list[VisibleResult]:
     """Return the allowed results of a step in a deterministic order."""
-    return sorted(leg.sights, key=lambda one: (one.observed, repr((one.listed, one.sizes))))
+    return sorted(
+        step.results, key=lambda visible: (visible.observed, repr((visible.listed, visible.sizes)))
+    )
 
 
 def statuses(returned: frozenset[Status] | tuple[Status, ...]) -> tuple[Returned, ...]:
@@ -177,7 +188,7 @@ def statuses(returned: frozenset[Status] | tuple[Status, ...]) -> tuple[Returned
     >>> statuses((Status.ERROR_SUCCESS, Status.UNSPECIFIED_FAILURE))
     (0, 'failing')
     """
-    numbers = sorted(int(one) for one in returned if one is not Status.UNSPECIFIED_FAILURE)
+    numbers = sorted(int(status) for status in returned if status is not Status.UNSPECIFIED_FAILURE)
     return (
         (*numbers, "failing") if any(status.is_any_failure for status in returned) else (*numbers,)
     )

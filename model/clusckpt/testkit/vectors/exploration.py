@@ -25,7 +25,7 @@ from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
 from clusckpt_spec.formats.vectors import Start
 from clusckpt_spec.register import RuleID
 
-MOST_STATES = 600
+MAX_STATES = 600
 """A program that reaches more possible states than this produces no test vector."""
 
 Note: TypeAlias = RuleID | str
@@ -40,7 +40,7 @@ Listed = tuple[tuple[str, ...], ...] | None
 
 
 @dataclass(frozen=True, slots=True)
-class Seen:
+class VisibleResult:
     """The visible result of an event, except for its status.
 
     `observed` is an observation encoded as JSON. For a list code, `listed` has the output and
@@ -66,11 +66,11 @@ class Reached:
     notes: Notes
 
 
-Sights = dict[Seen, Reached]
+Results = dict[VisibleResult, Reached]
 
 
 class TooManyStates(Exception):
-    """The number of possible states exceeds `MOST_STATES`."""
+    """The number of possible states exceeds `MAX_STATES`."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -86,7 +86,7 @@ class Model:
 
 
 @dataclass(frozen=True, slots=True)
-class _Way:
+class _Route:
     """A reachable state, with the response, log entries and notes collected on the way to it."""
 
     state: int
@@ -97,7 +97,7 @@ class _Way:
     sizes: tuple[int, ...] = ()
 
 
-class Follower:
+class Explorer:
     """Explores one model from one initial state, with caching."""
 
     def __init__(self, model: Model, start: Start) -> None:
@@ -105,15 +105,15 @@ class Follower:
         self._model, self._watch = model, start.watch
         self._numbers: dict[ClusterState, int] = {}
         self._states: list[ClusterState] = []
-        self._moves: dict[int, list[tuple[bool, _Way]]] = {}
-        self._reach: dict[int, list[_Way]] = {}
-        self._outcomes: dict[tuple[int, AnyEvent], list[_Way]] = {}
+        self._moves: dict[int, list[tuple[bool, _Route]]] = {}
+        self._reach: dict[int, list[_Route]] = {}
+        self._outcomes: dict[tuple[int, AnyEvent], list[_Route]] = {}
         self._seen: dict[tuple[int, Log], bytes] = {}
         given = start.registry, start.containers
         header = Header(TRACE_FORMAT, start.cluster, registry=given[0], containers=given[1])
-        self.begun: States = frozenset({self._number(initial_state(header))})
+        self.initial: States = frozenset({self._number(initial_state(header))})
 
-    def sights(self, states: States, event: AnyEvent) -> Sights:
+    def results(self, states: States, event: AnyEvent) -> Results:
         """Return every possible result of an event, or none if the event is impossible.
 
         Args:
@@ -121,30 +121,34 @@ class Follower:
             event: the event to apply.
 
         Raises:
-            TooManyStates: if more than `MOST_STATES` are possible on the way.
+            TooManyStates: if more than `MAX_STATES` are possible on the way.
         """
-        found: defaultdict[Seen, list[_Way]] = defaultdict(list)
-        for way in self._ways(states, event):
-            observed = self._observed(way.state, way.log)
-            found[Seen(observed, way.listed, way.sizes)].append(way)
-        return {sight: self._reached(ways) for sight, ways in found.items()}
+        found: defaultdict[VisibleResult, list[_Route]] = defaultdict(list)
+        for route in self._routes(states, event):
+            observed = self._observed(route.state, route.log)
+            found[VisibleResult(observed, route.listed, route.sizes)].append(route)
+        return {visible: self._reached(routes) for visible, routes in found.items()}
 
-    def _ways(self, states: States, event: AnyEvent) -> set[_Way]:
-        before = {way for state in states for way in self._from(state)}
+    def _routes(self, states: States, event: AnyEvent) -> set[_Route]:
+        before = {route for state in states for route in self._reachable_from(state)}
         answered = {
             _joined(first, then) for first in before for then in self._after(first.state, event)
         }
-        found = {_joined(then, last, then) for then in answered for last in self._from(then.state)}
-        if len(found) > MOST_STATES:
+        found = {
+            _joined(then, last, then)
+            for then in answered
+            for last in self._reachable_from(then.state)
+        }
+        if len(found) > MAX_STATES:
             raise TooManyStates
         return found
 
-    def _reached(self, ways: list[_Way]) -> Reached:
+    def _reached(self, routes: list[_Route]) -> Reached:
         return Reached(
-            frozenset(way.status for way in ways),
-            frozenset(way.status for way in ways if self._is_settled(way.state)),
-            frozenset(way.state for way in ways),
-            frozenset().union(*(way.notes for way in ways)),
+            frozenset(route.status for route in routes),
+            frozenset(route.status for route in routes if self._is_settled(route.state)),
+            frozenset(route.state for route in routes),
+            frozenset().union(*(route.notes for route in routes)),
         )
 
     def _is_settled(self, state: int) -> bool:
@@ -159,45 +163,45 @@ class Follower:
             self._seen[known] = msgspec.json.encode(observation)
         return self._seen[known]
 
-    def _from(self, state: int) -> list[_Way]:
+    def _reachable_from(self, state: int) -> list[_Route]:
         """Return the states that internal steps can reach from a state, including itself."""
         if state not in self._reach:
             notes: dict[tuple[int, Log], Notes] = {}
             waiting = {(state, Log()): Notes()}
             while waiting:
-                place, told = waiting.popitem()
-                if place in notes and told <= notes[place]:
+                place, collected = waiting.popitem()
+                if place in notes and collected <= notes[place]:
                     continue
-                notes[place] = told = notes.get(place, Notes()) | told
-                if len(notes) > MOST_STATES:
+                notes[place] = collected = notes.get(place, Notes()) | collected
+                if len(notes) > MAX_STATES:
                     raise TooManyStates
-                for _, way in self._internal_steps(place[0]):
-                    after = way.state, place[1] | way.log
-                    waiting[after] = waiting.get(after, Notes()) | told | way.notes
-            self._reach[state] = [_Way(*place, told) for place, told in notes.items()]
+                for _, route in self._internal_steps(place[0]):
+                    after = route.state, place[1] | route.log
+                    waiting[after] = waiting.get(after, Notes()) | collected | route.notes
+            self._reach[state] = [_Route(*place, collected) for place, collected in notes.items()]
         return self._reach[state]
 
-    def _internal_steps(self, state: int) -> list[tuple[bool, _Way]]:
+    def _internal_steps(self, state: int) -> list[tuple[bool, _Route]]:
         """Return the possible internal steps, each with a flag for whether it is a capture."""
         if state not in self._moves:
             self._moves[state] = [
-                (isinstance(event, CaptureStep), way)
+                (isinstance(event, CaptureStep), route)
                 for event in internal_events(self._states[state], self._model.rules)
-                for way in self._after(state, event)
+                for route in self._after(state, event)
             ]
         return self._moves[state]
 
-    def _after(self, state: int, event: AnyEvent) -> list[_Way]:
+    def _after(self, state: int, event: AnyEvent) -> list[_Route]:
         known = state, event
         if known not in self._outcomes:
             found = self._model.behaviour(self._states[state], event, self._model.rules)
-            self._outcomes[known] = [self._way(event, one) for one in found]
+            self._outcomes[known] = [self._route(event, outcome) for outcome in found]
         return self._outcomes[known]
 
-    def _way(self, event: AnyEvent, one: Outcome) -> _Way:
-        number, log = self._number(one.state), one.logged if self._watch.logged else Log()
-        notes = Notes(_notes(event, one)) if self._model.is_noted else Notes()
-        return _Way(number, log, notes, one.status, _listed(one), _sizes(one))
+    def _route(self, event: AnyEvent, outcome: Outcome) -> _Route:
+        number, log = self._number(outcome.state), outcome.logged if self._watch.logged else Log()
+        notes = Notes(_notes(event, outcome)) if self._model.is_noted else Notes()
+        return _Route(number, log, notes, outcome.status, _listed(outcome), _sizes(outcome))
 
     def _number(self, state: ClusterState) -> int:
         number = self._numbers.setdefault(state, len(self._states))
@@ -206,11 +210,11 @@ class Follower:
         return number
 
 
-def _joined(first: _Way, then: _Way, answer: _Way | None = None) -> _Way:
+def _joined(first: _Route, then: _Route, answer: _Route | None = None) -> _Route:
     """Concatenate two paths. The response is that of `answer` if given, otherwise of `then`."""
-    told = answer or then
+    response = answer or then
     log, notes = first.log | then.log, first.notes | then.notes
-    return _Way(then.state, log, notes, told.status, told.listed, told.sizes)
+    return _Route(then.state, log, notes, response.status, response.listed, response.sizes)
 
 
 def _listed(outcome: Outcome) -> Listed:

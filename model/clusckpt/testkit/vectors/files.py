@@ -9,11 +9,11 @@ from hashlib import sha256
 import msgspec
 
 from clusckpt.testkit.vectors.bundled import MANIFEST_NAME
-from clusckpt.testkit.vectors.cases import Teller, Told, in_order, statuses
-from clusckpt.testkit.vectors.exploration import Seen
-from clusckpt.testkit.vectors.paths import Leg
-from clusckpt.testkit.vectors.script import Subject
-from clusckpt.testkit.vectors.topics import SUBJECTS
+from clusckpt.testkit.vectors.cases import CaseGenerator, GeneratedCase, in_order, statuses
+from clusckpt.testkit.vectors.exploration import VisibleResult
+from clusckpt.testkit.vectors.paths import PathStep
+from clusckpt.testkit.vectors.script import Topic
+from clusckpt.testkit.vectors.topics import TOPICS
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.vectors import (
@@ -32,14 +32,14 @@ from clusckpt_spec.readings import READINGS
 from clusckpt_spec.register import RuleID
 from clusckpt_spec.system.workers import in_parallel
 
-STATUSES = {one.name: one.value for one in Status}
+STATUSES = {status.name: status.value for status in Status}
 """The numbers of the status names."""
 
 Counts = dict[str, Counter[str]]
 
 
 @dataclass(frozen=True, slots=True)
-class Written:
+class SerializedFile:
     """A serialized vector file, with its manifest entry and coverage counts."""
 
     name: str
@@ -48,40 +48,38 @@ class Written:
     counts: Counts
 
 
-def generated(subjects: Iterable[Subject] = SUBJECTS) -> dict[str, bytes]:
+def generated(topics: Iterable[Topic] = TOPICS) -> dict[str, bytes]:
     """Generate the topics in parallel, and return all files and the manifest by name."""
-    names = [subject.name for subject in subjects]
+    names = [topic.name for topic in topics]
     made = dict(in_parallel(file_of, names, os.cpu_count() or 1))
-    written = [made[at] for at in range(len(names))]
-    files = {one.name: one.content for one in written}
+    written = [made[index] for index in range(len(names))]
+    files = {file.name: file.content for file in written}
     return files | {MANIFEST_NAME: manifest(written)}
 
 
-def file_of(subject: str) -> Written:
+def file_of(subject: str) -> SerializedFile:
     """Generate the vector file for the topic with this name."""
-    (chosen,) = (one for one in SUBJECTS if one.name == subject)
-    return rendered(chosen, list(Teller(chosen).cases()))
+    (chosen,) = (topic for topic in TOPICS if topic.name == subject)
+    return serialize_topic(chosen, list(CaseGenerator(chosen).cases()))
 
 
-def rendered(subject: Subject, cases: list[Told]) -> Written:
+def serialize_topic(topic: Topic, cases: list[GeneratedCase]) -> SerializedFile:
     """Serialize cases as compact JSON, with one case per line."""
-    places = _Places()
-    said = [_case(one, places) for one in cases]
-    whole = VectorFile(
-        VECTORS_FORMAT, subject.name, subject.title, STATUSES, subject.starts, (), ()
-    )
+    places = _ObservationTable()
+    entries = [_case(case, places) for case in cases]
+    whole = VectorFile(VECTORS_FORMAT, topic.name, topic.title, STATUSES, topic.starts, (), ())
     head = msgspec.json.encode(whole).removesuffix(b'"observations":[],"cases":[]}')
     lists = [
         b'"observations":[\n' + b",\n".join(places.listed) + b"\n]",
-        b'"cases":[\n' + b",\n".join(map(msgspec.json.encode, said)) + b"\n]",
+        b'"cases":[\n' + b",\n".join(map(msgspec.json.encode, entries)) + b"\n]",
     ]
     content = head + b"\n" + b",\n".join(lists) + b"}\n"
-    steps = sum(len(one.steps) for one in said)
+    steps = sum(len(case.steps) for case in entries)
     digest = sha256(content).hexdigest()
-    counts = counted(cases)
+    counts = coverage_counts(cases)
     rules = dict(sorted(counts["rules"].items()))
-    listed = ListedFile(len(said), steps, len(content), digest, rules)
-    return Written(f"{subject.name}.json", content, listed, counts)
+    listed = ListedFile(len(entries), steps, len(content), digest, rules)
+    return SerializedFile(f"{topic.name}.json", content, listed, counts)
 
 
 def ids_of(files: dict[str, bytes]) -> set[str]:
@@ -91,38 +89,40 @@ def ids_of(files: dict[str, bytes]) -> set[str]:
     return {case.id for file in decoded for case in file.cases}
 
 
-def manifest(written: list[Written]) -> bytes:
+def manifest(written: list[SerializedFile]) -> bytes:
     """Serialize the manifest of the files as indented JSON."""
     parts = {name: Counter[str]() for name in Coverage.__struct_fields__}
-    for one in written:
-        for name, counts in one.counts.items():
+    for file in written:
+        for name, counts in file.counts.items():
             parts[name] += counts
     whole = VectorManifest(
         VECTORS_MANIFEST,
-        sum(one.listed.cases for one in written),
-        {one.name: one.listed for one in written},
+        sum(file.listed.cases for file in written),
+        {file.name: file.listed for file in written},
         Coverage(**{name: dict(sorted(counts.items())) for name, counts in parts.items()}),
     )
     return msgspec.json.format(msgspec.json.encode(whole), indent=1) + b"\n"
 
 
-def counted(cases: list[Told]) -> Counts:
+def coverage_counts(cases: list[GeneratedCase]) -> Counts:
     """Count the cases in which each rule, event, action and other item occurs."""
-    facts: dict[str, Callable[[Told], Iterable[str]]] = {
-        "rules": lambda one: one.rules,
-        "events": lambda one: {type(leg.planned.event).__name__ for leg in one.legs},
-        "actions": lambda one: {note for note in one.notes if not isinstance(note, RuleID)},
+    facts: dict[str, Callable[[GeneratedCase], Iterable[str]]] = {
+        "rules": lambda case: case.rules,
+        "events": lambda case: {type(path_step.planned.event).__name__ for path_step in case.steps},
+        "actions": lambda case: {note for note in case.notes if not isinstance(note, RuleID)},
         "statuses": _statuses,
-        "choices": lambda one: (
-            f"{name}={READINGS[one.readings[0]][AmbiguityID(name)]}" for name in one.ambiguities
+        "choices": lambda case: (
+            f"{name}={READINGS[case.readings[0]][AmbiguityID(name)]}" for name in case.ambiguities
         ),
-        "readings": lambda one: one.readings,
-        "bugs": lambda one: {bug.name for bug, held in one.held if held.misses},
+        "readings": lambda case: case.readings,
+        "bugs": lambda case: {bug.name for bug, replay in case.replays if replay.misses},
     }
-    return {name: Counter(fact for one in cases for fact in of(one)) for name, of in facts.items()}
+    return {
+        name: Counter(fact for case in cases for fact in of(case)) for name, of in facts.items()
+    }
 
 
-class _Places:
+class _ObservationTable:
     """Assigns an index to each distinct observation in a file."""
 
     def __init__(self) -> None:
@@ -136,42 +136,42 @@ class _Places:
         return place
 
 
-def _case(told: Told, places: _Places) -> Case:
+def _case(generated: GeneratedCase, places: _ObservationTable) -> Case:
     return Case(
-        id=told.id,
-        title=told.script.title,
-        start=told.script.start,
-        readings=told.readings,
-        rules=told.rules,
-        steps=tuple(_step(told, number, places) for number in range(len(told.legs))),
-        ambiguities=told.ambiguities,
-        kills=told.kills,
+        id=generated.id,
+        title=generated.script.title,
+        start=generated.script.start,
+        readings=generated.readings,
+        rules=generated.rules,
+        steps=tuple(_step(generated, number, places) for number in range(len(generated.steps))),
+        ambiguities=generated.ambiguities,
+        kills=generated.kills,
     )
 
 
-def _step(told: Told, number: int, places: _Places) -> Step:
-    leg: Leg = told.legs[number]
-    sights = in_order(leg)
-    allowed = tuple(_result(leg, one, places) for one in sights)
+def _step(generated: GeneratedCase, number: int, places: _ObservationTable) -> Step:
+    path_step: PathStep = generated.steps[number]
+    results = in_order(path_step)
+    allowed = tuple(_result(path_step, visible, places) for visible in results)
     missed = tuple(
         NearMiss(
-            statuses(one.returned),
-            places.of(one.sight.observed),
-            one.bug.rule.value,
-            one.bug.name,
-            one.sight.listed,
-            one.sight.sizes,
+            statuses(miss.returned),
+            places.of(miss.visible.observed),
+            miss.bug.rule.value,
+            miss.bug.name,
+            miss.visible.listed,
+            miss.visible.sizes,
         )
-        for one in told.misses(number)
+        for miss in generated.misses(number)
     )
-    return Step(leg.planned.event, allowed, sights.index(leg.chosen), missed)
+    return Step(path_step.planned.event, allowed, results.index(path_step.chosen), missed)
 
 
-def _result(leg: Leg, sight: Seen, places: _Places) -> Result:
-    returned = statuses(leg.sights[sight].returned)
-    return Result(returned, places.of(sight.observed), sight.listed, sight.sizes)
+def _result(path_step: PathStep, visible: VisibleResult, places: _ObservationTable) -> Result:
+    returned = statuses(path_step.results[visible].returned)
+    return Result(returned, places.of(visible.observed), visible.listed, visible.sizes)
 
 
-def _statuses(one: Told) -> set[str]:
-    reached = [there for leg in one.legs for there in leg.sights.values()]
+def _statuses(case: GeneratedCase) -> set[str]:
+    reached = [there for path_step in case.steps for there in path_step.results.values()]
     return {Status(status).name for there in reached for status in there.returned}

@@ -10,11 +10,17 @@ from clusckpt.core.rules import Rulebook
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle.minimization.trials import RETURNED, parts
 from clusckpt.oracle.verdict import Slice
-from clusckpt.testkit.vectors.cases import Returned, Told, identified, statuses
-from clusckpt.testkit.vectors.exploration import Follower, Model, Seen, States, TooManyStates
-from clusckpt.testkit.vectors.files import rendered
-from clusckpt.testkit.vectors.paths import Leg, seen_as
-from clusckpt.testkit.vectors.script import Planned, Script, Subject
+from clusckpt.testkit.vectors.cases import GeneratedCase, Returned, case_id, statuses
+from clusckpt.testkit.vectors.exploration import (
+    Explorer,
+    Model,
+    States,
+    TooManyStates,
+    VisibleResult,
+)
+from clusckpt.testkit.vectors.files import serialize_topic
+from clusckpt.testkit.vectors.paths import PathStep, states_observed_as
+from clusckpt.testkit.vectors.script import PlannedEvent, Script, Topic
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.adapter import NamedValues, ObserveParams
 from clusckpt_spec.formats.events import RegDeleteValue, RegSetValueEx
@@ -69,30 +75,30 @@ def watched(trace: Trace) -> ObserveParams:
     """Return what to observe at each step: the slice's items, and all states, owners and roots."""
     cluster = trace.header.cluster
     seen = [line.observed for line in trace.lines if line.observed is not None]
-    names = tuple(one.name for one in cluster.resources)
-    groups = tuple(one.name for one in cluster.groups)
+    names = tuple(resource.name for resource in cluster.resources)
+    groups = tuple(group.name for group in cluster.groups)
     named = _named(trace)
     registry = {node: dict(named) for node in cluster.nodes} if named else {}
     containers: dict[str, tuple[str, ...]] = {}
     stored: dict[str, dict[str, NamedValues]] = {}
-    for one in seen:
-        for node, tree in one.registry.items():
+    for observation in seen:
+        for node, tree in observation.registry.items():
             registry[node] = _with(registry.get(node, {}), tree)
-        for node, held in one.containers.items():
+        for node, held in observation.containers.items():
             containers[node] = tuple(dict.fromkeys((*containers.get(node, ()), *held)))
-        for resource, roots in one.stored.items():
+        for resource, roots in observation.stored.items():
             copies = stored.setdefault(resource, {})
             for root, copy in roots.items():
                 copies[root] = _with(copies.get(root, {}), copy or {})
     return ObserveParams(
-        states=_all(names, (name for one in seen for name in one.states)),
-        owners=_all(groups, (name for one in seen for name in one.owners)),
-        groups=_all((), (name for one in seen for name in one.groups)),
-        checkpoints=_all(names, (name for one in seen for name in one.checkpoints)),
+        states=_all(names, (name for observation in seen for name in observation.states)),
+        owners=_all(groups, (name for observation in seen for name in observation.owners)),
+        groups=_all((), (name for observation in seen for name in observation.groups)),
+        checkpoints=_all(names, (name for observation in seen for name in observation.checkpoints)),
         registry=registry,
         containers=containers,
         stored=stored,
-        backup_files=_all((), (path for one in seen for path in one.backup_files)),
+        backup_files=_all((), (path for observation in seen for path in observation.backup_files)),
         logged=any(part[0] == "logged" for line in trace.lines for part in parts(line)),
     )
 
@@ -122,7 +128,7 @@ def _all(first: tuple[str, ...], further: Iterator[str]) -> tuple[str, ...]:
 
 
 START: Final = "slice"
-MOST_WAYS: Final = 200
+MAX_PATHS: Final = 200
 """The maximum number of paths through a slice to try."""
 
 
@@ -143,21 +149,23 @@ def regression_vector(found: Slice, rules: Rulebook, name: str) -> VectorFile:
     """
     header = found.trace.header
     start = Start(header.cluster, watched(found.trace), header.registry, header.containers)
-    legs = _legs(found.trace.lines, Follower(Model(rules, is_noted=True), start))
+    steps = _first_path(found.trace.lines, Explorer(Model(rules, is_noted=True), start))
     title = header.title or f"a slice of {name}"
-    script = Script(title, START, tuple(leg.planned for leg in legs))
-    subject = Subject(name, title, frozenset(), (), {START: start}, (script,))
-    told = Told(identified(name, start, legs), script, (rules.reading.name,), legs, (), ())
-    file = msgspec.json.decode(rendered(subject, [told]).content, type=VectorFile)
-    return _with_near_miss(file, found, legs[-1])
+    script = Script(title, START, tuple(path_step.planned for path_step in steps))
+    topic = Topic(name, title, frozenset(), (), {START: start}, (script,))
+    generated = GeneratedCase(
+        case_id(name, start, steps), script, (rules.reading.name,), steps, (), ()
+    )
+    file = msgspec.json.decode(serialize_topic(topic, [generated]).content, type=VectorFile)
+    return _with_near_miss(file, found, steps[-1])
 
 
-def _legs(lines: tuple[TraceLine, ...], follower: Follower) -> tuple[Leg, ...]:
+def _first_path(lines: tuple[TraceLine, ...], explorer: Explorer) -> tuple[PathStep, ...]:
     """Return the first path that matches every observation before the last line."""
-    ways = _ways(lines, follower, follower.begun)
-    for _, legs in zip(range(MOST_WAYS), ways, strict=False):
-        if legs:
-            return legs
+    paths = _paths(lines, explorer, explorer.initial)
+    for _, steps in zip(range(MAX_PATHS), paths, strict=False):
+        if steps:
+            return steps
     message = (
         "no vector: a test vector needs possible events, at most 600 candidate states, and one "
         "run that matches all earlier observations; use the slice as the test instead"
@@ -165,52 +173,58 @@ def _legs(lines: tuple[TraceLine, ...], follower: Follower) -> tuple[Leg, ...]:
     raise NoVector(message)
 
 
-def _ways(
-    lines: tuple[TraceLine, ...], follower: Follower, states: States
-) -> Iterator[tuple[Leg, ...]]:
+def _paths(
+    lines: tuple[TraceLine, ...], explorer: Explorer, states: States
+) -> Iterator[tuple[PathStep, ...]]:
     """Yield the paths through the events, and an empty tuple for each dead end."""
     line, *rest = lines
     try:
-        sights = follower.sights(states, line.event)
+        results = explorer.results(states, line.event)
     except TooManyStates:
-        sights = {}
-    fitting = [one for one in sights if not rest or _fits(line, one, sights[one].returned)]
+        results = {}
+    fitting = [
+        visible
+        for visible in results
+        if not rest or _fits(line, visible, results[visible].returned)
+    ]
     if not fitting:
         yield ()
-    for chosen in sorted(fitting, key=lambda one: (not sights[one].settled, _order(one))):
-        leg = Leg(Planned(line.event), sights, chosen)
+    for chosen in sorted(
+        fitting, key=lambda visible: (not results[visible].settled, _order(visible))
+    ):
+        path_step = PathStep(PlannedEvent(line.event), results, chosen)
         if not rest:
-            yield (leg,)
+            yield (path_step,)
             continue
-        further = seen_as(sights, chosen.observed)
-        for legs in _ways(tuple(rest), follower, further):
-            yield (leg, *legs) if legs else ()
+        further = states_observed_as(results, chosen.observed)
+        for steps in _paths(tuple(rest), explorer, further):
+            yield (path_step, *steps) if steps else ()
 
 
-def _fits(line: TraceLine, sight: Seen, returned: frozenset[Status]) -> bool:
+def _fits(line: TraceLine, visible: VisibleResult, returned: frozenset[Status]) -> bool:
     if line.returned is not None:
         number = status_number(line.returned)
-        if not any(one.satisfied_by(number) for one in returned):
+        if not any(status.satisfied_by(number) for status in returned):
             return False
-    return agrees(line, msgspec.json.decode(sight.observed, type=Observation))
+    return agrees(line, msgspec.json.decode(visible.observed, type=Observation))
 
 
-def _order(sight: Seen) -> tuple[bytes, str]:
-    return sight.observed, repr((sight.listed, sight.sizes))
+def _order(visible: VisibleResult) -> tuple[bytes, str]:
+    return visible.observed, repr((visible.listed, visible.sizes))
 
 
-def _with_near_miss(file: VectorFile, found: Slice, leg: Leg) -> VectorFile:
+def _with_near_miss(file: VectorFile, found: Slice, path_step: PathStep) -> VectorFile:
     """Add the last line's result to the final step of the file, as a forbidden result."""
     case, line = file.cases[0], found.trace.lines[-1]
     step = case.steps[-1]
     right = step.allowed[step.chosen]
     seen = _patched(file.observations[right.observed], line)
-    returned: tuple[Returned, ...] = statuses(leg.sights[leg.chosen].returned)
+    returned: tuple[Returned, ...] = statuses(path_step.results[path_step.chosen].returned)
     if line.returned is not None:
         returned = (status_number(line.returned),)
     if any(
-        file.observations[one.observed] == seen and not {*returned}.isdisjoint(one.returned)
-        for one in step.allowed
+        file.observations[result.observed] == seen and not {*returned}.isdisjoint(result.returned)
+        for result in step.allowed
     ):
         message = "no vector: a test vector cannot express the last observation"
         raise NoVector(message)

@@ -10,26 +10,26 @@ from hashlib import sha256
 import msgspec
 
 from clusckpt.testkit.vectors.exploration import (
-    Follower,
+    Explorer,
     Model,
     Reached,
-    Seen,
-    Sights,
+    Results,
     States,
     TooManyStates,
+    VisibleResult,
 )
-from clusckpt.testkit.vectors.script import Planned, Program
+from clusckpt.testkit.vectors.script import PlannedEvent, Program
 from clusckpt_spec.formats.trace import Observation
 from clusckpt_spec.formats.vectors import Start
 
 
 @dataclass(frozen=True, slots=True)
-class Leg:
+class PathStep:
     """One step of a path: an event, its allowed results, and the result to continue from."""
 
-    planned: Planned
-    sights: Sights
-    chosen: Seen
+    planned: PlannedEvent
+    results: Results
+    chosen: VisibleResult
 
     @property
     def observed(self) -> bytes:
@@ -42,13 +42,13 @@ class Paths:
 
     def __init__(self, model: Model, start: Start) -> None:
         """Start with an empty cache."""
-        self._follower = Follower(model, start)
-        self._known: dict[Program, tuple[Leg, States] | None] = {}
+        self._explorer = Explorer(model, start)
+        self._known: dict[Program, tuple[PathStep, States] | None] = {}
 
-    def along(self, program: Program) -> tuple[Leg, ...]:
+    def along(self, program: Program) -> tuple[PathStep, ...]:
         """Return the path of a program, up to an impossible event or too many possible states."""
-        legs: list[Leg] = []
-        states = self._follower.begun
+        steps: list[PathStep] = []
+        states = self._explorer.initial
         for number in range(1, len(program) + 1):
             prefix = program[:number]
             if prefix not in self._known:
@@ -56,41 +56,43 @@ class Paths:
             found = self._known[prefix]
             if found is None:
                 break
-            legs.append(found[0])
+            steps.append(found[0])
             states = found[1]
-        return tuple(legs)
+        return tuple(steps)
 
-    def _leg(self, states: States, prefix: Program) -> tuple[Leg, States] | None:
+    def _leg(self, states: States, prefix: Program) -> tuple[PathStep, States] | None:
         try:
-            found = self._follower.sights(states, prefix[-1].event)
+            found = self._explorer.results(states, prefix[-1].event)
         except TooManyStates:
             return None
         if not found:
             return None
         chosen = _chosen(found, prefix)
-        return Leg(prefix[-1], found, chosen), seen_as(found, chosen.observed)
+        return PathStep(prefix[-1], found, chosen), states_observed_as(found, chosen.observed)
 
 
-def seen_as(found: Sights, observed: bytes) -> States:
+def states_observed_as(found: Results, observed: bytes) -> States:
     """Return the states that produce an observation, whatever the status."""
-    fitting = [one.states for sight, one in found.items() if sight.observed == observed]
+    fitting = [visible.states for sight, visible in found.items() if sight.observed == observed]
     return frozenset().union(*fitting)
 
 
-def _chosen(found: Sights, prefix: Program) -> Seen:
+def _chosen(found: Results, prefix: Program) -> VisibleResult:
     """Choose one suitable result to continue from, by a hash of the events so far."""
     wanted = prefix[-1].state
-    fitting = [one for one, reached in found.items() if _fits(one, reached, wanted)]
+    fitting = [visible for visible, reached in found.items() if _fits(visible, reached, wanted)]
     ordered = sorted(fitting or found, key=_order)
-    told = msgspec.json.encode([[one.event, one.state, one.draw] for one in prefix])
-    return ordered[int.from_bytes(sha256(told).digest()[:4], "big") % len(ordered)]
+    encoded = msgspec.json.encode(
+        [[planned.event, planned.state, planned.draw] for planned in prefix]
+    )
+    return ordered[int.from_bytes(sha256(encoded).digest()[:4], "big") % len(ordered)]
 
 
-def _fits(sight: Seen, reached: Reached, wanted: str | None) -> bool:
+def _fits(visible: VisibleResult, reached: Reached, wanted: str | None) -> bool:
     if wanted is None:
         return bool(reached.settled)
-    return wanted in msgspec.json.decode(sight.observed, type=Observation).states.values()
+    return wanted in msgspec.json.decode(visible.observed, type=Observation).states.values()
 
 
-def _order(sight: Seen) -> tuple[bytes, str, tuple[int, ...]]:
-    return sight.observed, repr(sight.listed), sight.sizes
+def _order(visible: VisibleResult) -> tuple[bytes, str, tuple[int, ...]]:
+    return visible.observed, repr(visible.listed), visible.sizes

@@ -11,7 +11,7 @@ from clusckpt_spec.register import RuleID
 
 
 @dataclass(frozen=True, slots=True)
-class Planned:
+class PlannedEvent:
     """An event, with an optional preference for the result to continue from.
 
     `state` selects a result in which some resource has that state, such as `OnlinePending`. By
@@ -24,7 +24,7 @@ class Planned:
     draw: int = 0
 
 
-Program: TypeAlias = tuple[Planned, ...]
+Program: TypeAlias = tuple[PlannedEvent, ...]
 
 
 @dataclass(frozen=True, slots=True)
@@ -37,7 +37,7 @@ class Script:
 
 
 @dataclass(frozen=True, slots=True)
-class Subject:
+class Topic:
     """The definition of one vector file: its initial states and scripts.
 
     The scripts are also replayed on the planted bugs that violate `rules`, and on readings with
@@ -52,19 +52,19 @@ class Subject:
     scripts: tuple[Script, ...]
 
 
-def program(*parts: AnyEvent | Planned | Iterable[AnyEvent | Planned]) -> Program:
+def program(*parts: AnyEvent | PlannedEvent | Iterable[AnyEvent | PlannedEvent]) -> Program:
     """Flatten events and nested sequences of events into a program.
 
     >>> from clusckpt_spec.formats.events import NodeCrash, NodeJoin
-    >>> [one.event for one in program(NodeCrash("N1"), [NodeJoin("N1")])]
+    >>> [item.event for item in program(NodeCrash("N1"), [NodeJoin("N1")])]
     [NodeCrash(node='N1'), NodeJoin(node='N1')]
     """
-    planned: list[Planned] = []
+    planned: list[PlannedEvent] = []
     for part in parts:
-        if isinstance(part, Planned):
+        if isinstance(part, PlannedEvent):
             planned.append(part)
         elif isinstance(part, Iterable):
             planned.extend(program(*part))
         else:
-            planned.append(Planned(part))
+            planned.append(PlannedEvent(part))
     return tuple(planned)

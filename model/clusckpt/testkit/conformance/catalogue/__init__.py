@@ -5,7 +5,7 @@ from typing import Final
 from clusckpt.testkit.conformance.catalogue.changes import CHANGES, RESTORES
 from clusckpt.testkit.conformance.catalogue.codes import CODES
 from clusckpt.testkit.conformance.catalogue.containers import CONTAINERS
-from clusckpt.testkit.conformance.catalogue.lifecycle import FAILURES, LIFE
+from clusckpt.testkit.conformance.catalogue.lifecycle import FAILURES, LIFECYCLE
 from clusckpt.testkit.conformance.scenarios import Scenario
 
 __all__ = ["CATALOGUE"]
@@ -15,7 +15,7 @@ CATALOGUE: Final[tuple[Scenario, ...]] = (
     *RESTORES,
     *CODES,
     *CONTAINERS,
-    *LIFE,
+    *LIFECYCLE,
     *FAILURES,
 )
 """All scenarios, in the order in which a run focuses on them."""

@@ -41,7 +41,7 @@ def _change_then_crash(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({OnlineClusterResource, RegSetValueEx}, CAPTURE_RULES)
-def _changes_in_time(cast: Cast) -> list[AnyEvent]:
+def _changes_with_delays(cast: Cast) -> list[AnyEvent]:
     later = 7 if cast.value != 7 else 8  # noqa: PLR2004 - any value that is not the first one
     passes = CaptureDelayPasses()
     return [
@@ -54,7 +54,7 @@ def _changes_in_time(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({OnlineClusterResource, RegDeleteValue}, CAPTURE_RULES)
-def _deletion_in_time(cast: Cast) -> list[AnyEvent]:
+def _deletion_with_delay(cast: Cast) -> list[AnyEvent]:
     passes = CaptureDelayPasses()
     deleted = RegDeleteValue(cast.node, cast.key, cast.name)
     return [OnlineClusterResource(cast.resource), write(cast), passes, deleted, passes]
@@ -63,7 +63,7 @@ def _deletion_in_time(cast: Cast) -> list[AnyEvent]:
 @scenario(
     {OnlineClusterResource, ClusterResourceControl}, {RuleID.INSTANCES, RuleID.KB_CAPTURE_AT_ADD}
 )
-def _one_key_for_two(cast: Cast) -> list[AnyEvent]:
+def _shared_key(cast: Cast) -> list[AnyEvent]:
     return [
         control(cast, "ADD_REGISTRY_CHECKPOINT", cast.root),
         ClusterResourceControl(cast.other, "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT", cast.root),
@@ -87,7 +87,7 @@ def _moved_before_the_capture(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({OnlineClusterResource, RegDeleteValue, RegDeleteTree, MoveClusterGroup}, CAPTURE_RULES)
-def _less_than_before(cast: Cast) -> list[AnyEvent]:
+def _deletions_follow_a_move(cast: Cast) -> list[AnyEvent]:
     """Delete a value and a key, which must not reappear on the next node."""
     return [
         OnlineClusterResource(cast.resource),
@@ -100,7 +100,7 @@ def _less_than_before(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({OnlineClusterResource, RegDeleteTree, RegSetValueEx}, CAPTURE_RULES)
-def _key_made_anew(cast: Cast) -> list[AnyEvent]:
+def _subkey_recreated(cast: Cast) -> list[AnyEvent]:
     """Delete and recreate a subkey of the root. Its new contents must be captured."""
     below = f"{cast.root}\\Sub"
     return [
@@ -115,7 +115,7 @@ def _key_made_anew(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({OnlineClusterResource, RegDeleteTree, RegSetValueEx}, {RuleID.ROOT_DELETED})
-def _root_made_anew(cast: Cast) -> list[AnyEvent]:
+def _root_recreated(cast: Cast) -> list[AnyEvent]:
     return [
         OnlineClusterResource(cast.resource),
         RegDeleteTree(cast.node, cast.root),
@@ -157,13 +157,13 @@ def _no_copy_at_first(cast: Cast) -> list[AnyEvent]:
 
 CHANGES: Final[tuple[Scenario, ...]] = (
     _change_then_crash,
-    _changes_in_time,
-    _deletion_in_time,
-    _one_key_for_two,
+    _changes_with_delays,
+    _deletion_with_delay,
+    _shared_key,
     _moved_before_the_capture,
-    _less_than_before,
-    _key_made_anew,
-    _root_made_anew,
+    _deletions_follow_a_move,
+    _subkey_recreated,
+    _root_recreated,
     _parent_deleted,
     _no_copy_at_first,
 )
@@ -204,7 +204,7 @@ def _edit_while_failed(cast: Cast) -> list[AnyEvent]:
     {OnlineClusterResource, RegSetValueEx, MoveClusterGroup},
     {*RESTORE_RULES, RuleID.MOVE_GROUP, RuleID.INSTANCES},
 )
-def _there_and_back(cast: Cast) -> list[AnyEvent]:
+def _move_and_move_back(cast: Cast) -> list[AnyEvent]:
     return [
         OnlineClusterResource(cast.resource),
         write(cast),
@@ -242,7 +242,7 @@ RESTORES: Final[tuple[Scenario, ...]] = (
     _offline_edit,
     _edit_before_online,
     _edit_while_failed,
-    _there_and_back,
+    _move_and_move_back,
     _root_deleted,
     _failed_without_its_root,
 )

@@ -21,7 +21,7 @@ from clusckpt_spec.formats.events import (
 )
 from clusckpt_spec.register import RuleID
 
-_VIEWED: Final = "Software\\Viewed"
+_VIEW_TEST_KEY: Final = "Software\\Viewed"
 """A key that is in no initial state."""
 
 
@@ -62,7 +62,7 @@ def _added_while_online(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({ClusterResourceControl}, {RuleID.ADD_REGISTRY, RuleID.GET_REGISTRY})
-def _not_a_path(cast: Cast) -> list[AnyEvent]:
+def _invalid_paths(cast: Cast) -> list[AnyEvent]:
     # An add of a listed root would fail anyway, as a duplicate.
     unlisted = cast.root + "\\Unlisted"
     return [
@@ -78,49 +78,49 @@ def _not_a_path(cast: Cast) -> list[AnyEvent]:
     {ClusterResourceControl, RegSetValueEx},
     {RuleID.ADD_REGISTRY_32BIT, RuleID.ADD_REGISTRY_64BIT, RuleID.DELETE_REGISTRY},
 )
-def _narrow_view(cast: Cast) -> list[AnyEvent]:
+def _32_bit_view(cast: Cast) -> list[AnyEvent]:
     return [
-        *_of_both_views(cast),
-        control(cast, "ADD_REGISTRY_CHECKPOINT_32BIT", _VIEWED),
-        control(cast, "ADD_REGISTRY_CHECKPOINT_64BIT", _VIEWED),
+        *_write_both_views(cast),
+        control(cast, "ADD_REGISTRY_CHECKPOINT_32BIT", _VIEW_TEST_KEY),
+        control(cast, "ADD_REGISTRY_CHECKPOINT_64BIT", _VIEW_TEST_KEY),
         control(cast, "GET_REGISTRY_CHECKPOINTS", None),
         OnlineClusterResource(cast.resource),
-        RegSetValueEx(cast.node, _VIEWED, cast.name, "changed", "32"),
+        RegSetValueEx(cast.node, _VIEW_TEST_KEY, cast.name, "changed", "32"),
         MoveClusterGroup(cast.group, cast.second),
-        control(cast, "DELETE_REGISTRY_CHECKPOINT", _VIEWED),
+        control(cast, "DELETE_REGISTRY_CHECKPOINT", _VIEW_TEST_KEY),
     ]
 
 
 @scenario({ClusterResourceControl, RegSetValueEx}, {RuleID.ADD_REGISTRY_64BIT})
-def _wide_view(cast: Cast) -> list[AnyEvent]:
+def _64_bit_view(cast: Cast) -> list[AnyEvent]:
     return [
-        *_of_both_views(cast),
-        control(cast, "ADD_REGISTRY_CHECKPOINT_64BIT", _VIEWED),
+        *_write_both_views(cast),
+        control(cast, "ADD_REGISTRY_CHECKPOINT_64BIT", _VIEW_TEST_KEY),
         OnlineClusterResource(cast.resource),
-        RegSetValueEx(cast.node, _VIEWED, cast.name, "changed", "64"),
+        RegSetValueEx(cast.node, _VIEW_TEST_KEY, cast.name, "changed", "64"),
         MoveClusterGroup(cast.group, cast.second),
     ]
 
 
-def _of_both_views(cast: Cast) -> list[AnyEvent]:
+def _write_both_views(cast: Cast) -> list[AnyEvent]:
     """Write different contents to the same key in each view."""
     return [
-        RegSetValueEx(cast.node, _VIEWED, cast.name, "wide", "64"),
-        RegSetValueEx(cast.node, _VIEWED, cast.name, "narrow", "32"),
+        RegSetValueEx(cast.node, _VIEW_TEST_KEY, cast.name, "wide", "64"),
+        RegSetValueEx(cast.node, _VIEW_TEST_KEY, cast.name, "narrow", "32"),
     ]
 
 
 @scenario({ClusterResourceControl, RegSetValueEx}, {RuleID.ADD_REGISTRY_32BIT}, platform="x86")
-def _only_view(cast: Cast) -> list[AnyEvent]:
+def _32_bit_view_on_x86(cast: Cast) -> list[AnyEvent]:
     return [
-        RegSetValueEx(cast.node, _VIEWED, cast.name, "only"),
-        control(cast, "ADD_REGISTRY_CHECKPOINT_32BIT", _VIEWED),
+        RegSetValueEx(cast.node, _VIEW_TEST_KEY, cast.name, "only"),
+        control(cast, "ADD_REGISTRY_CHECKPOINT_32BIT", _VIEW_TEST_KEY),
         control(cast, "GET_REGISTRY_CHECKPOINTS", None),
     ]
 
 
 @scenario({ClusterResourceControl, RegSetValueEx}, {RuleID.ADD_REGISTRY})
-def _within_another(cast: Cast) -> list[AnyEvent]:
+def _nested_roots(cast: Cast) -> list[AnyEvent]:
     outer, inner, *_ = cast.roots
     return [
         RegSetValueEx(cast.node, inner, cast.name, cast.value),
@@ -144,7 +144,7 @@ def _read_only_handle(cast: Cast) -> list[AnyEvent]:
     {ClusterResourceControl},
     {RuleID.TYPE_GET_REGISTRY, RuleID.TYPE_GET_CRYPTO},
 )
-def _asked_of_a_type(cast: Cast) -> list[AnyEvent]:
+def _resource_type_codes(cast: Cast) -> list[AnyEvent]:
     return [
         control(cast, "ADD_REGISTRY_CHECKPOINT", cast.root),
         control(cast, "TYPE_GET_REGISTRY_CHECKPOINTS", None),
@@ -184,13 +184,13 @@ def _no_such_container(cast: Cast) -> list[AnyEvent]:
 CODES: Final[tuple[Scenario, ...]] = (
     _added_and_listed,
     _added_while_online,
-    _not_a_path,
-    _narrow_view,
-    _wide_view,
-    _only_view,
-    _within_another,
+    _invalid_paths,
+    _32_bit_view,
+    _64_bit_view,
+    _32_bit_view_on_x86,
+    _nested_roots,
     _read_only_handle,
-    _asked_of_a_type,
+    _resource_type_codes,
     _listed_in_any_buffer,
     _no_such_container,
 )

@@ -64,7 +64,7 @@ def _container_added_extended(cast: Cast) -> list[AnyEvent]:
     {CryptGenKey, ClusterResourceControl},
     {RuleID.ADD_CRYPTO, RuleID.ADD_CRYPTO_EX, RuleID.GET_CRYPTO},
 )
-def _container_with_fixed_keys(cast: Cast) -> list[AnyEvent]:
+def _container_not_exportable(cast: Cast) -> list[AnyEvent]:
     return [
         CryptGenKey(cast.node, cast.container, "fixed", exportable=False),
         control(cast, "ADD_CRYPTO_CHECKPOINT", cast.container),
@@ -133,7 +133,7 @@ def _container_deleted_before_backup(cast: Cast) -> list[AnyEvent]:
 CONTAINERS: Final[tuple[Scenario, ...]] = (
     _container,
     _container_added_extended,
-    _container_with_fixed_keys,
+    _container_not_exportable,
     _container_by_both_names,
     _container_with_a_backslash,
     _container_changed_online,

@@ -101,7 +101,7 @@ def _deleted_after_backup(cast: Cast) -> list[AnyEvent]:
         RuleID.NOT_PASSED_TO_DLL,
     },
 )
-def _wrong_moment(cast: Cast) -> list[AnyEvent]:
+def _requests_in_wrong_state(cast: Cast) -> list[AnyEvent]:
     return [
         OnlineClusterResource(cast.resource),
         OnlineClusterResource(cast.resource),
@@ -171,7 +171,7 @@ def _node_joins_later(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({OnlineClusterResource, FailClusterResource}, {*CAPTURE_RULES, *RESTORE_RULES})
-def _fails_again_and_again(cast: Cast) -> list[AnyEvent]:
+def _repeated_failures(cast: Cast) -> list[AnyEvent]:
     return [
         OnlineClusterResource(cast.resource),
         write(cast),
@@ -197,16 +197,16 @@ def _restore_refused(cast: Cast) -> list[AnyEvent]:
     ]
 
 
-LIFE: Final[tuple[Scenario, ...]] = (
+LIFECYCLE: Final[tuple[Scenario, ...]] = (
     _restore_refused,
     _removed_edited_added_again,
     _node_joins_later,
-    _fails_again_and_again,
+    _repeated_failures,
     _resource_deleted,
     _resource_created,
     _backed_up,
     _deleted_after_backup,
-    _wrong_moment,
+    _requests_in_wrong_state,
     _left_by_its_dependent,
     _owner_lost,
 )
@@ -252,7 +252,7 @@ def _changed_after_a_failed_restore(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({OnlineClusterResource, QuorumChange}, {*CAPTURE_RULES, RuleID.FAILOVER})
-def _quorum_troubles(cast: Cast) -> list[AnyEvent]:
+def _quorum_full_then_lost(cast: Cast) -> list[AnyEvent]:
     return [
         OnlineClusterResource(cast.resource),
         QuorumChange("full"),
@@ -281,6 +281,6 @@ FAILURES: Final[tuple[Scenario, ...]] = (
     _one_of_two_blocked,
     _key_in_use,
     _changed_after_a_failed_restore,
-    _quorum_troubles,
+    _quorum_full_then_lost,
     _copy_lost,
 )

@@ -1,6 +1,6 @@
 """The topics of the test vectors. Each defines the scripts of one file; start with `common`."""
 
-from clusckpt.testkit.vectors.script import Subject
+from clusckpt.testkit.vectors.script import Topic
 from clusckpt.testkit.vectors.topics.codes import CODES
 from clusckpt.testkit.vectors.topics.containers import CONTAINERS
 from clusckpt.testkit.vectors.topics.copies import CAPTURE, RESTORE
@@ -9,7 +9,7 @@ from clusckpt.testkit.vectors.topics.failures import FAILURES
 from clusckpt.testkit.vectors.topics.lifecycle import INSTANCES, LIFE
 from clusckpt.testkit.vectors.topics.steps import STEPWISE
 
-SUBJECTS: tuple[Subject, ...] = (
+TOPICS: tuple[Topic, ...] = (
     CAPTURE,
     RESTORE,
     CODES,
@@ -23,4 +23,4 @@ SUBJECTS: tuple[Subject, ...] = (
 )
 """All topics, in manifest order."""
 
-__all__ = ["SUBJECTS"]
+__all__ = ["TOPICS"]

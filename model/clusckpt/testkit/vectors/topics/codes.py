@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import msgspec
 
-from clusckpt.testkit.vectors.script import Subject
+from clusckpt.testkit.vectors.script import Topic
 from clusckpt.testkit.vectors.topics.common import (
     BELOW,
     OFFLINE,
@@ -89,7 +89,7 @@ def _calls() -> dict[str, ClusterResourceControl]:
 CALLS: dict[str, Part] = {name: (call,) for name, call in _calls().items()}
 AMBIGUITIES = tuple(AmbiguityID(f"A{number}") for number in (*range(4, 20), 22, 33, 37, 38, 41, 43))
 
-CODES = Subject(
+CODES = Topic(
     "codes",
     "Control codes for registry checkpoints",
     frozenset(
@@ -130,8 +130,8 @@ CODES = Subject(
         *(script for name in ADDS for script in combined("x86", given(GIVEN, name))),
         *combined("bare", SETTLED, CALLS),
         *(
-            replace(one, title=f"with a root, {one.title}")
-            for one in some(combined("root", SETTLED, CALLS), 2)
+            replace(script, title=f"with a root, {script.title}")
+            for script in some(combined("root", SETTLED, CALLS), 2)
         ),
         *combined("root", SETTLED, given(GIVEN, DELETE)),
     ),

@@ -9,7 +9,7 @@ from itertools import product
 
 import msgspec
 
-from clusckpt.testkit.vectors.script import Planned, Script, program
+from clusckpt.testkit.vectors.script import PlannedEvent, Script, program
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.formats.adapter import ObserveParams
 from clusckpt_spec.formats.cluster import (
@@ -36,7 +36,7 @@ from clusckpt_spec.formats.events import (
 from clusckpt_spec.formats.values import WrittenKey
 from clusckpt_spec.formats.vectors import Start
 
-Part = Sequence[AnyEvent | Planned]
+Part = Sequence[AnyEvent | PlannedEvent]
 
 ROOT, BELOW = "Software\\A", "Software\\A\\B"
 BOX = "1\\\\Box"
@@ -45,8 +45,8 @@ ONLINE, OFFLINE, FAIL = (
     OfflineClusterResource("A"),
     FailClusterResource("A"),
 )
-ARRIVING, LEAVING = Planned(ONLINE, "OnlinePending"), Planned(OFFLINE, "OfflinePending")
-FAILED = Planned(FAIL, "Failed")
+ARRIVING, LEAVING = PlannedEvent(ONLINE, "OnlinePending"), PlannedEvent(OFFLINE, "OfflinePending")
+FAILED = PlannedEvent(FAIL, "Failed")
 """A fails, and is not restarted yet."""
 
 SETTLED: dict[str, Part] = {"offline": (), "online": (ONLINE,), "failed": (ONLINE, FAILED)}
@@ -83,9 +83,9 @@ def code(name: str, given: str | None = ROOT, resource: str = "A") -> ClusterRes
 def given(strings: Mapping[str, str | None], *codes: str) -> dict[str, Part]:
     """Return a titled script part for each combination of a control code and an input string."""
     return {
-        f"{name.lower()} with {one}": (code(name, text),)
+        f"{name.lower()} with {title}": (code(name, text),)
         for name in codes
-        for one, text in strings.items()
+        for title, text in strings.items()
     }
 
 
@@ -114,28 +114,28 @@ def start(
 ) -> Start:
     """Return an initial state in which N1 has the containers, and each key with a distinct `v`."""
     owners = {"GA": "N1", "GB": nodes[-1]}
-    named = [one for one in owners if one in {entry.group for entry in resources}]
-    groups = tuple(Group(one, owners[one], tuple(preferred)) for one in named)
+    named = [group for group in owners if group in {entry.group for entry in resources}]
+    groups = tuple(Group(group, owners[group], tuple(preferred)) for group in named)
     cluster = Cluster(CLUSTER_FORMAT, tuple(nodes), groups, resources, platform=platform)
-    names = tuple(one.name for one in resources)
+    names = tuple(resource.name for resource in resources)
     watch = ObserveParams(
         states=names,
         owners=tuple(named),
         checkpoints=names,
         registry={node: dict(keys) for node in nodes},
         containers={node: tuple(boxes) for node in nodes} if boxes else {},
-        stored={one.name: _watched(one, keys) for one in resources},
+        stored={resource.name: _watched(resource, keys) for resource in resources},
         backup_files=tuple(backups),
         logged=logged,
     )
-    there: dict[str, WrittenKey] = {key: {"v": 100 + at} for at, key in enumerate(keys)}
+    there: dict[str, WrittenKey] = {key: {"v": 100 + index} for index, key in enumerate(keys)}
     kept = {"N1": dict.fromkeys(boxes, "first")} if boxes else {}
     return Start(cluster, watch, {"N1": there}, kept)
 
 
 def combined(begin: str, *choices: Mapping[str, Part]) -> Iterator[Script]:
     """Yield a script for each way to take one part from each of the choices, in order."""
-    for taken in product(*(one.items() for one in choices)):
+    for taken in product(*(parts.items() for parts in choices)):
         title = ", ".join(name for name, _ in taken if name)
         yield Script(title, begin, program(*(part for _, part in taken)))
 
@@ -143,16 +143,16 @@ def combined(begin: str, *choices: Mapping[str, Part]) -> Iterator[Script]:
 def some(scripts: Iterable[Script], one_in: int) -> Iterator[Script]:
     """Yield a deterministic sample of about one in `one_in` scripts, chosen by a hash."""
     for script in scripts:
-        told = msgspec.json.encode([script.start, script.title])
-        if int.from_bytes(sha256(told).digest()[:4], "big") % one_in == 0:
+        encoded = msgspec.json.encode([script.start, script.title])
+        if int.from_bytes(sha256(encoded).digest()[:4], "big") % one_in == 0:
             yield script
 
 
 def _watched(
-    one: Resource, keys: Mapping[str, tuple[str, ...]]
+    watched: Resource, keys: Mapping[str, tuple[str, ...]]
 ) -> dict[str, dict[str, tuple[str, ...]]]:
     """Return the keys to observe in each root's stored copy. The first key is the default root."""
-    roots = [entry.key for entry in one.registry_checkpoints] or list(keys)[:1]
+    roots = [entry.key for entry in watched.registry_checkpoints] or list(keys)[:1]
     return {
         root: {key: names for key, names in keys.items() if key.startswith(root)} for root in roots
     }

@@ -1,6 +1,6 @@
 """Vector scripts for crypto checkpoints: their control codes, captures and restores."""
 
-from clusckpt.testkit.vectors.script import Subject
+from clusckpt.testkit.vectors.script import Topic
 from clusckpt.testkit.vectors.topics.common import (
     AWAY,
     BOX,
@@ -78,7 +78,7 @@ RETURN: dict[str, Part] = {
 }
 
 
-CONTAINERS = Subject(
+CONTAINERS = Topic(
     "containers",
     "Key containers and their control codes",
     frozenset(

@@ -1,6 +1,6 @@
 """Vector scripts for capturing registry changes, and for restoring them before an online."""
 
-from clusckpt.testkit.vectors.script import Planned, Subject
+from clusckpt.testkit.vectors.script import PlannedEvent, Topic
 from clusckpt.testkit.vectors.topics.common import (
     AWAY,
     BACK,
@@ -54,7 +54,7 @@ AFTER: dict[str, Part] = {
     "then it moves": (AWAY,),
 }
 AGAIN: dict[str, Part] = {
-    f"{name}, draw {draw}": (DELAY, *(Planned(one, draw=draw) for one in changes), DELAY)
+    f"{name}, draw {draw}": (DELAY, *(PlannedEvent(event, draw=draw) for event in changes), DELAY)
     for name, changes in {
         "a value is set": (write(2),),
         "a value is set twice, in time": (write(2), DELAY, write(3)),
@@ -64,7 +64,7 @@ AGAIN: dict[str, Part] = {
     for draw in range(4)
 }
 LAST: dict[str, Part] = {
-    f"changed last, draw {draw}": (Planned(write(5), draw=draw),) for draw in range(4)
+    f"changed last, draw {draw}": (PlannedEvent(write(5), draw=draw),) for draw in range(4)
 }
 ANEW: dict[str, Part] = {
     "the root is deleted and written again": (DROP, write(8)),
@@ -77,7 +77,7 @@ ENDED: dict[str, Part] = {
     "then offline, changed, and the delay passes": (OFFLINE, write(6), DELAY),
 }
 
-CAPTURE = Subject(
+CAPTURE = Topic(
     "capture",
     "Capturing registry changes",
     frozenset(
@@ -106,7 +106,7 @@ RUN: dict[str, Part] = {
     "never online": (),
     "was online": (ONLINE, OFFLINE),
     "was online and changed": (ONLINE, write(), OFFLINE),
-    "has failed and is changed": (ONLINE, FAILED, Planned(write(7), "Failed")),
+    "has failed and is changed": (ONLINE, FAILED, PlannedEvent(write(7), "Failed")),
     "has failed": (ONLINE, write(), FAILED),
 }
 OFFLINE_CHANGES: dict[str, Part] = {
@@ -127,7 +127,7 @@ RETURN: dict[str, Part] = {
     "then it moves": (AWAY,),
 }
 
-RESTORE = Subject(
+RESTORE = Topic(
     "restore",
     "Restoring a tree before its resource comes online",
     frozenset(

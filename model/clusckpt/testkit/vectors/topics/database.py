@@ -1,6 +1,6 @@
 """Vector scripts for cluster database backups, and for creating and deleting resources."""
 
-from clusckpt.testkit.vectors.script import Subject
+from clusckpt.testkit.vectors.script import Topic
 from clusckpt.testkit.vectors.topics.common import (
     ARRIVING,
     AWAY,
@@ -73,7 +73,7 @@ RESTORED: dict[str, Part] = {
     ),
 }
 
-BACKUP = Subject(
+BACKUP = Topic(
     "backup",
     "Backing up and restoring the cluster database",
     frozenset({RuleID.IN_BACKUP, RuleID.RESTORE_DATABASE, RuleID.DELETED_WITH_RESOURCE}),
@@ -125,7 +125,7 @@ AFTER: dict[str, Part] = {
     "changed and offline": (write(6), OFFLINE),
 }
 
-DELETION = Subject(
+DELETION = Topic(
     "deletion",
     "Deleting resources and checkpoints",
     frozenset(

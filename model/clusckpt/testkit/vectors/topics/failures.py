@@ -1,6 +1,6 @@
 """Vector scripts for failed restores and captures: blocked keys, lost copies, quorum failures."""
 
-from clusckpt.testkit.vectors.script import Planned, Subject
+from clusckpt.testkit.vectors.script import PlannedEvent, Topic
 from clusckpt.testkit.vectors.topics.common import (
     AWAY,
     BELOW,
@@ -81,7 +81,7 @@ THEN: dict[str, Part] = {
     "offline with the quorum back": (write(5), ONCE_MORE, OFFLINE),
 }
 LATE: dict[str, Part] = {
-    f"recreated, draw {draw}": (Planned(write(3), draw=draw), RecreateCheckpoints("A"))
+    f"recreated, draw {draw}": (PlannedEvent(write(3), draw=draw), RecreateCheckpoints("A"))
     for draw in range(3)
 }
 LOGGED = start(
@@ -90,7 +90,7 @@ LOGGED = start(
     logged=True,
 )
 
-FAILURES = Subject(
+FAILURES = Topic(
     "failures",
     "Failed restores and captures",
     frozenset(

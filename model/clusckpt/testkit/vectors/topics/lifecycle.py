@@ -1,6 +1,6 @@
 """Vector scripts for resource states, dependencies, moves, failover and shared keys."""
 
-from clusckpt.testkit.vectors.script import Subject
+from clusckpt.testkit.vectors.script import Topic
 from clusckpt.testkit.vectors.topics.common import (
     AWAY,
     BACK,
@@ -64,7 +64,7 @@ NEEDED: dict[str, Part] = {
     "both crash": (ONLINE, CRASH),
 }
 
-LIFE = Subject(
+LIFE = Topic(
     "life",
     "States, moves and failovers",
     frozenset({RuleID.ONLINE_STATES, RuleID.OFFLINE_STATES, RuleID.MOVE_GROUP, RuleID.FAILOVER}),
@@ -110,7 +110,7 @@ ADDS: dict[str, Part] = {
     "B adds what is below": (TOGETHER, code("ADD_REGISTRY_CHECKPOINT", BELOW, "B")),
 }
 
-INSTANCES = Subject(
+INSTANCES = Topic(
     "instances",
     "Resources that share a key",
     frozenset({RuleID.INSTANCES, RuleID.RESTORE_BEFORE_ONLINE, RuleID.MOVE_GROUP}),

@@ -1,6 +1,6 @@
 """Vector scripts with explicit internal steps, for implementations that can expose them."""
 
-from clusckpt.testkit.vectors.script import Subject
+from clusckpt.testkit.vectors.script import Topic
 from clusckpt.testkit.vectors.topics.common import (
     ARRIVING,
     BELOW,
@@ -84,7 +84,7 @@ STEPS: dict[str, Part] = {
     "another crash": (NodeCrash("N2"),),
 }
 
-STEPWISE = Subject(
+STEPWISE = Topic(
     "steps",
     "Internal steps of the cluster service",
     frozenset(
