@@ -28,14 +28,12 @@ RESTORE_RULES: Final = frozenset(
     {RuleID.RESTORE_BEFORE_ONLINE, RuleID.TREE_REPLACED, RuleID.KB_RESTORE_AT_ONLINE}
 )
 
-Pattern = Callable[["Cast"], list[AnyEvent]]
-
 
 @dataclass(frozen=True, slots=True)
 class Cast:
     """The parameters of a scenario: names and a value, drawn once and used throughout it.
 
-    `roots` are all the roots of the program, in the order that `clusters.names_of` describes.
+    `roots` are all the roots of the program, in the order that `clusters` documents.
     """
 
     resource: str
@@ -50,6 +48,9 @@ class Cast:
     value: WrittenValue
     spare: str
     roots: tuple[str, ...]
+
+
+Pattern = Callable[[Cast], list[AnyEvent]]
 
 
 @dataclass(frozen=True, slots=True)
