@@ -11,7 +11,7 @@ from tests.programs import program
 VOID = {"meta", "br", "rect", "path", "circle", "input"}
 
 
-class Reader(HTMLParser):
+class HtmlReader(HTMLParser):
     """An HTML parser that records elements and text, and checks that tags are properly nested."""
 
     def __init__(self, text: str) -> None:

@@ -22,7 +22,7 @@ from rich.table import Table
 from clusckpt.core.rules import Rulebook, rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import Outcome, step
-from clusckpt.testkit.monitors import Run, shortened, started
+from clusckpt.testkit.monitors import Run, shrink_run, start_run
 from clusckpt_proofs.agreement import Carrier
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.readings import READINGS
@@ -63,7 +63,7 @@ def run_batch(batch: Batch) -> BatchResult:
     try:
         check(batch, events)
     except RuleBroken as broken:
-        run, violation = shortened(broken.begun, broken.run.program)
+        run, violation = shrink_run(broken.begun, broken.run.program)
         found = str(RuleBroken(violation, broken.begun, run))
     except Exception as error:  # noqa: BLE001 - a crash of the model is also a failure
         notes = "\n".join(getattr(error, "__notes__", ()))
@@ -79,7 +79,7 @@ def _model(batch: Batch, events: Iterator[int]) -> None:
         return step(state, event, rules)
 
     def begin(state: ClusterState) -> Run:
-        return started(rules, state, behaviour=counted)
+        return start_run(rules, state, behaviour=counted)
 
     check_model(begin, _settings(batch), batch.seed)
 

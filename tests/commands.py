@@ -14,7 +14,7 @@ from clusckpt.cli import main
 
 
 @dataclass(frozen=True)
-class Done:
+class CommandResult:
     """The exit status and output of a command."""
 
     returncode: int
@@ -22,12 +22,12 @@ class Done:
     stderr: str
 
 
-def run(*arguments: str | Path) -> Done:
+def run(*arguments: str | Path) -> CommandResult:
     """Run `clusckpt` with stdout like a Windows pipe with a code page. It must write UTF-8."""
     written = BytesIO()
     with TextIOWrapper(written, "cp1252") as pipe:
         status, stderr = run_into(pipe, *arguments)
-        return Done(status, written.getvalue().decode("utf-8"), stderr)
+        return CommandResult(status, written.getvalue().decode("utf-8"), stderr)
 
 
 def run_into(stdout: TextIO, *arguments: str | Path) -> tuple[int, str]:

@@ -19,7 +19,7 @@ from hypothesis.stateful import (
 
 from clusckpt.core.names import FoldedPath, fold, join_path
 from clusckpt.core.rules import Rulebook
-from clusckpt.core.state import RESTING, Checkpoint, ClusterState, Quorum
+from clusckpt.core.state import STOPPED, Checkpoint, ClusterState, Quorum
 from clusckpt.core.steps import internal_events, step
 from clusckpt.stateful import CheckpointMachine
 from clusckpt.testkit.monitors import Run, Violation
@@ -529,7 +529,7 @@ def _run(machine: type[RuleBasedStateMachine], how: settings, first: int | None)
 def _unwanted(state: ClusterState) -> ClusterState:
     """The same state, except that no resource at rest is to come online by itself."""
     for name, resource in state.resources.items():
-        if resource.state in RESTING:
+        if resource.state in STOPPED:
             state = state.with_resource(name, replace(resource, persistent_online=False))
     return state
 

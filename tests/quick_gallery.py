@@ -6,13 +6,16 @@ from unittest.mock import patch
 from clusckpt.testkit.conformance import Budget, Plan, quick
 from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
 from clusckpt.testkit.conformance.quick_cases import CASES
-from clusckpt.testkit.gallery import EXHIBITS
+from clusckpt.testkit.gallery import GALLERY_CASES
 from clusckpt_spec.system.workers import in_parallel
 
 
 def failed_cases(name):
     """Return the cases that a gallery implementation fails, with all disruptions allowed."""
-    exhibit, options = EXHIBITS[name], QuickOptions(frozenset(case.disruption for case in CASES))
+    exhibit, options = (
+        GALLERY_CASES[name],
+        QuickOptions(frozenset(case.disruption for case in CASES)),
+    )
     # Deciding ambiguities takes time and changes no verdict.
     with closing(exhibit.system()) as system, patch.object(quick, "AMBIGUITIES", {}):
         result = run_quick(
@@ -23,14 +26,14 @@ def failed_cases(name):
 
 def main():
     """Run the quick suite on every gallery implementation."""
-    failed, names = {}, list(EXHIBITS)
+    failed, names = {}, list(GALLERY_CASES)
     for index, cases in in_parallel(failed_cases, names, 2):
         name = names[index]
         failed[name] = cases
-        print(EXHIBITS[name].kind, name, sorted(cases), flush=True)  # noqa: T201
+        print(GALLERY_CASES[name].kind, name, sorted(cases), flush=True)  # noqa: T201
     default = {case.name for case in CASES if not case.disruption}
     for kind in ("bug", "odd"):
-        results = [cases for name, cases in failed.items() if EXHIBITS[name].kind == kind]
+        results = [cases for name, cases in failed.items() if GALLERY_CASES[name].kind == kind]
         print(  # noqa: T201
             f"{kind}: {sum(bool(cases & default) for cases in results)} of {len(results)} fail, "
             f"{sum(map(bool, results))} with disruptions"

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from clusckpt.core.rules import MSCS_PAGE_RULES, Rulebook
-from clusckpt.core.rules.removal import compared_with_case
+from clusckpt.core.rules.removal import case_sensitive
 from clusckpt_spec.readings import MSCS_PAGE, Reading
 from tests import campaign
 
@@ -38,7 +38,7 @@ def test_what_is_found_is_told(
     """Given a model that minds case, it ends with status 1, the rule and a short program."""
 
     def faulty(_: Reading) -> Rulebook:
-        return replace(MSCS_PAGE_RULES, comparison=compared_with_case)
+        return replace(MSCS_PAGE_RULES, comparison=case_sensitive)
 
     monkeypatch.setattr(campaign, "rulebook", faulty)
     status = campaign.main([*SMALL, "--agreement", "0"])

@@ -4,16 +4,16 @@ import pytest
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.facts import Facts
-from clusckpt.importers.reader import Contents, Reader
+from clusckpt.importers.reader import FileContents, Reader
 from tests.fuzz.outcome import survives
 
-INPUT = Contents("input", b"any text")
+INPUT = FileContents("input", b"any text")
 
 
 def reader(raised: Exception) -> Reader:
     """A reader that recognises everything and reads nothing."""
 
-    def read(_: Contents) -> Facts:
+    def read(_: FileContents) -> Facts:
         raise raised
 
     return Reader("a made-up format", lambda _: True, read)

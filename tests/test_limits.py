@@ -6,7 +6,7 @@ from pathlib import Path
 from clusckpt.core import names
 from clusckpt.core.registry import tree
 from clusckpt.design.collisions import conflicts
-from clusckpt.design.fleet import discovery as clusters
+from clusckpt.design.fleet import discovery
 from clusckpt.design.plans import replay as plan_replay
 from clusckpt.design.repairs import verification
 from clusckpt.design.review import document, findings, report
@@ -14,10 +14,10 @@ from clusckpt.design.review.formats import markdown, page, sarif
 from clusckpt.explain import free_text, traces
 from clusckpt.files import json_text, source_text, syntax, toml_text, yaml_text
 from clusckpt.importers.hives import reg_text
-from clusckpt.importers.logs import collector as seen
+from clusckpt.importers.logs import collector
 from clusckpt.importers.powershell import clixml
 from clusckpt.oracle import candidates, clock_skew
-from clusckpt.oracle.replay import MOST_VIOLATIONS
+from clusckpt.oracle.replay import MAX_VIOLATIONS
 from clusckpt.testkit.systems import rpc
 from clusckpt_proofs.queries import bounded
 
@@ -32,29 +32,29 @@ LIMITS = {
     "Characters in one line of TOML": toml_text.LINE_LIMIT,
     "Elements in a CLIXML file": clixml.ELEMENT_LIMIT,
     "Nesting depth of CLIXML": clixml.DEPTH_LIMIT,
-    "Lines in a `.reg` file": reg_text.MOST_LINES,
-    "Relevant entries in one log": seen.MOST_KEPT,
-    "Files of one cluster in a fleet": clusters.MOST_FILES,
-    "Characters in one component of a key path": tree.LONGEST_KEY_NAME,
-    "Characters in a value name": tree.LONGEST_VALUE_NAME,
-    "Levels in a key path (Windows allows 512)": names.MOST_LEVELS,
-    "Bytes in one adapter message": rpc.LONGEST_LINE,
-    "Possible states": candidates.LARGEST_SET,
-    "Lines whose order is unknown because of clock skew": clock_skew.LONGEST_WINDOW,
-    "Violations in one trace": MOST_VIOLATIONS,
+    "Lines in a `.reg` file": reg_text.MAX_LINES,
+    "Relevant entries in one log": collector.MAX_KEPT,
+    "Files of one cluster in a fleet": discovery.MAX_FILES,
+    "Characters in one component of a key path": tree.MAX_KEY_NAME_LENGTH,
+    "Characters in a value name": tree.MAX_VALUE_NAME_LENGTH,
+    "Levels in a key path (Windows allows 512)": names.MAX_LEVELS,
+    "Bytes in one adapter message": rpc.MAX_LINE_BYTES,
+    "Possible states": candidates.MAX_CANDIDATES,
+    "Lines whose order is unknown because of clock skew": clock_skew.MAX_WINDOW_LINES,
+    "Violations in one trace": MAX_VIOLATIONS,
     "Trace lines that `explain` searches": traces.MAX_LINES,
     "Characters of free text for `explain`": free_text.MAX_LENGTH,
     "Nodes, resources or keys in `prove --scope`": bounded.MAX_SIZE,
-    "Pairs of overlapping roots": conflicts.MOST_OVERLAPS,
-    "Conflicts in the simulation of node failures": report.MOST_CONFLICTS,
-    "Findings in a design that gets repairs": findings.MOST_REPAIRS,
-    "Findings with a witness": document.MOST_WITNESSES,
-    "Conflicts listed for one finding": document.MOST_CONFLICTS,
+    "Pairs of overlapping roots": conflicts.MAX_OVERLAPS,
+    "Conflicts in the simulation of node failures": report.MAX_CONFLICTS,
+    "Findings in a design that gets repairs": findings.MAX_REPAIRS,
+    "Findings with a witness": document.MAX_WITNESSES,
+    "Conflicts listed for one finding": document.MAX_CONFLICTS,
     "Dependents of a resource in a repair replay": verification.MAX_DEPENDENTS,
     "States in a repair replay": plan_replay.MAX_STATES,
-    "Findings in an HTML report": page.MOST_FINDINGS,
-    "Findings in a Markdown report": markdown.MOST_FINDINGS,
-    "Results in a SARIF report": sarif.MOST_RESULTS,
+    "Findings in an HTML report": page.MAX_FINDINGS,
+    "Findings in a Markdown report": markdown.MAX_FINDINGS,
+    "Results in a SARIF report": sarif.MAX_RESULTS,
 }
 
 

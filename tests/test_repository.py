@@ -33,7 +33,7 @@ TOP_LEVEL = {
     "spec",
     "tests",
 }
-LONGEST_MODULE = 600
+MAX_MODULE = 600
 SHORTEST_REASON = 15
 IGNORED_RULE = re.compile(r'^ *"(?P<code>[A-Z]+[0-9]*)",(?: # (?P<reason>.*))?$', re.MULTILINE)
 PINNED = re.compile(r"^(?P<name>[a-z0-9-]+)==(?P<version>[^ ]+)", re.MULTILINE)
@@ -85,7 +85,7 @@ def test_modules_are_short() -> None:
         for path in python_modules()
     }
 
-    assert {path: lines for path, lines in lengths.items() if lines > LONGEST_MODULE} == {}
+    assert {path: lines for path, lines in lengths.items() if lines > MAX_MODULE} == {}
 
 
 def test_ignored_rules_have_reasons() -> None:

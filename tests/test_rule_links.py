@@ -29,7 +29,7 @@ def test_marked_tests_exist() -> None:
 
 def test_there_is_no_orphan() -> None:
     """Every rule has every required link, or it is pending; nothing pending is there already."""
-    assert [f"{fault.rule} {fault.kind}: {fault.reason}" for fault in links.faults()] == []
+    assert [f"{fault.rule} {fault.kind}: {fault.reason}" for fault in links.link_errors()] == []
 
 
 def test_an_orphan_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
@@ -40,7 +40,7 @@ def test_an_orphan_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(links, "links", lambda: fewer)
     monkeypatch.setattr(links, "PENDING", {**PENDING, (rule, LinkKind.PROOF): "not so"})
 
-    found = {(fault.rule, fault.kind) for fault in links.faults()}
+    found = {(fault.rule, fault.kind) for fault in links.link_errors()}
     assert found == {(rule, LinkKind.VECTOR), (rule, LinkKind.PROOF)}
 
 

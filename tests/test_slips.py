@@ -117,7 +117,7 @@ def test_a_campaign_counts_and_goes_on(
 {OTHER_NAME}
   left out: NodeCrash 2
 
-3 slips: 0 found by a violation, 1 by a fault, 1 harmless, 1 missed
+3 mutants: 0 found by a violation, 1 by a fault, 1 harmless, 1 missed
 found: 50.0% of the 2 that are not harmless
 """
     )
@@ -133,9 +133,7 @@ def test_nothing_is_drawn_for_a_cluster_that_does_not_conform(
     monkeypatch.setattr(slips, "tried", lambda *_: Trial(Outcome.FAULT, "no such option"))
 
     assert slips.main([]) == 2
-    assert capsys.readouterr().out == (
-        "The cluster has to conform without a slip, but: no such option\n"
-    )
+    assert capsys.readouterr().out == "The unmodified cluster does not conform: no such option\n"
 
 
 def test_harmless_slips_can_still_be_made() -> None:

@@ -14,7 +14,7 @@ import z3
 
 from clusckpt_proofs import unbounded
 from clusckpt_proofs.obligation import Answer, Kind, Obligation, Result, Verdict
-from clusckpt_spec.system.solver import solved
+from clusckpt_spec.system.solver import check_interruptibly
 from clusckpt_spec.system.terms import Term
 
 SHARED_TIMEOUT_MILLISECONDS = 500
@@ -70,7 +70,7 @@ class Batch:
         solver.set("timeout", min(SHARED_TIMEOUT_MILLISECONDS, unbounded.TIMEOUT_MILLISECONDS))
         solver.push()
         solver.add(last)
-        answer = solved(solver)
+        answer = check_interruptibly(solver)
         solver.pop()
         return bool(answer == z3.unsat)
 

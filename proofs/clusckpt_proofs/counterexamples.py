@@ -185,7 +185,7 @@ def _is_executable(violation: Violation) -> bool:
         return False
 
 
-def told_as_traces(reading: Reading) -> Iterator[tuple[Violation, Trace]]:
+def counterexample_traces(reading: Reading) -> Iterator[tuple[Violation, Trace]]:
     """Yield each counterexample of a reading, with its run as a trace of the reference model."""
     for invariant in PUBLISHED_RULES:
         if not is_guaranteed(invariant, reading) and is_applicable(invariant, reading):

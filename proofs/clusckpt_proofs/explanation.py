@@ -34,7 +34,7 @@ class Explanation:
     ending: str
 
 
-def explained(obligation: Obligation) -> Explanation:
+def explain_obligation(obligation: Obligation) -> Explanation:
     """Discharge an obligation and return its explanation."""
     answer = obligation.discharge()
     rules = tuple(f"{rule}: {RULES[rule].title}" for rule in obligation.rules)

@@ -16,7 +16,7 @@ from clusckpt_proofs.obligation import Answer, Kind, Obligation, Result
 from clusckpt_proofs.unbounded import TIMEOUT_MILLISECONDS
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.system.clause import Action, Invariant
-from clusckpt_spec.system.solver import solved
+from clusckpt_spec.system.solver import check_interruptibly
 from clusckpt_spec.system.symbols import Scope, enumerated
 from clusckpt_spec.system.system import Specification, TransitionSystem
 from clusckpt_spec.system.terms import Term, ground
@@ -73,7 +73,7 @@ class FiniteSystem:
         for action, relation in self.relations:
             solver.push()
             solver.add(relation.translate(solver.ctx))
-            answer = solved(solver)
+            answer = check_interruptibly(solver)
             if answer == z3.sat:
                 return self._decode(action, solver, (*asserted, relation))
             if answer == z3.unknown:
@@ -88,7 +88,7 @@ class FiniteSystem:
         negation = z3.Not(invariant.formula(self.system.before, without=premise))
         solver, asserted = self._new_solver(negation)
         solver.add(self.initial.translate(solver.ctx))
-        answer = solved(solver)
+        answer = check_interruptibly(solver)
         if answer == z3.unknown:
             return str(solver.reason_unknown())
         satisfiable = answer == z3.sat

@@ -17,7 +17,7 @@ from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import Action, ActionTheorem, Invariant, StepTheorem
 from clusckpt_spec.system.independence import INDEPENDENCE, RULES, independent, twin
-from clusckpt_spec.system.solver import solved
+from clusckpt_spec.system.solver import check_interruptibly
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import Scope, Sorts, declare, enumerated, unbounded
 from clusckpt_spec.system.system import Specification, TransitionSystem
@@ -52,7 +52,7 @@ def small_counterexample(
         solver = z3.Solver()
         solver.set("timeout", SEARCH_MILLISECONDS)
         solver.add(*(z3.simplify(ground(term)) for term in build(small)))
-        if solved(solver) == z3.sat:
+        if check_interruptibly(solver) == z3.sat:
             return decode(small, action, solver.model()).description
     return ()
 
@@ -154,7 +154,7 @@ def check_unsat(refutation: list[Term]) -> Answer:
     solver = z3.Solver()
     solver.set("timeout", TIMEOUT_MILLISECONDS)
     solver.add(*refutation)
-    answer = solved(solver)
+    answer = check_interruptibly(solver)
     if answer == z3.unsat:
         return Answer(Result.HOLDS)
     if answer == z3.sat:

@@ -19,8 +19,8 @@ from clusckpt.core.names import fold
 from clusckpt.core.registry import RegistryKey, Value
 from clusckpt.importers.hives.hive import read_hive
 from clusckpt.importers.hives.reg_text import read_reg
-from clusckpt.importers.hives.reg_writer import reg_file
-from clusckpt.importers.hives.tree_builder import GrowingKey, grown
+from clusckpt.importers.hives.reg_writer import format_reg_file
+from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
 from tests.hives.hive_writer import hive_file
 from tests.programs import hivex_python
 
@@ -58,16 +58,16 @@ def write(values: int, hive: Path, export: Path) -> None:
     """Write the hive and the `.reg` file, without keeping their tree in memory."""
     tree = made(values)
     hive.write_bytes(hive_file(tree))
-    export.write_bytes(reg_file(tree, ("HKEY_LOCAL_MACHINE", "Software")))
+    export.write_bytes(format_reg_file(tree, ("HKEY_LOCAL_MACHINE", "Software")))
 
 
 def made(values: int) -> RegistryKey:
     """Return a tree with the given number of 50-byte values, ten per key."""
-    top = GrowingKey("")
+    top = KeyBuilder("")
     for number in range(0, values, VALUES_OF_A_KEY):
         group, name = str(number // (VALUES_OF_A_KEY * KEYS_OF_A_KEY)), f"Key{number}"
-        key = top.subkeys.setdefault(fold(group), GrowingKey(group))
-        key.subkeys[fold(name)] = GrowingKey(
+        key = top.subkeys.setdefault(fold(group), KeyBuilder(group))
+        key.subkeys[fold(name)] = KeyBuilder(
             name,
             {
                 fold(f"Value{at}"): Value(
@@ -76,7 +76,7 @@ def made(values: int) -> RegistryKey:
                 for at in range(VALUES_OF_A_KEY)
             },
         )
-    return grown(top)
+    return build_tree(top)
 
 
 def measure(table: Table, reader: str, path: Path, read: Callable[[bytes], object]) -> None:

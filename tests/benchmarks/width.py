@@ -18,7 +18,7 @@ from rich.table import Table
 from clusckpt import WINDOWS_OBSERVED_RULES, load_trace
 from clusckpt.oracle import replay
 from clusckpt.oracle.factored.transitions import transitions_for
-from clusckpt.oracle.minimization import sliced
+from clusckpt.oracle.minimization import minimize_trace
 from clusckpt.pytest_plugin import CheckpointOracle, RuleBroken
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 
@@ -112,7 +112,7 @@ def through_plugin(trace):
 def _minimized(path):
     trace, rules = load_trace(path), WINDOWS_OBSERVED_RULES
     violation = replay(trace.header, trace.lines, rules).violation
-    return sliced(trace.header, trace.lines, rules, violation).is_shortest
+    return minimize_trace(trace.header, trace.lines, rules, violation).is_shortest
 
 
 def _seconds(work, expected):

@@ -12,8 +12,7 @@ from jsonschema import Draft202012Validator
 from typer.testing import CliRunner, Result
 
 from clusckpt.cli.app import app
-from clusckpt.oracle import rule_coverage as tested
-from clusckpt.oracle import underspecified
+from clusckpt.oracle import rule_coverage, underspecified
 from clusckpt_spec.formats.check import CheckReport
 from tests.commands import run
 from tests.test_released import RELEASED, has_all
@@ -110,7 +109,7 @@ def test_a_lost_change_is_a_violation_wherever_it_stands(
     ends: list[dict[str, object]],
 ) -> None:
     """Early in a trace and beyond what is tried again, after an orderly move and after a crash."""
-    monkeypatch.setattr(underspecified, "MOST_LINES", 50)
+    monkeypatch.setattr(underspecified, "MAX_SEARCH_LINES", 50)
     # No other node is left to which the resource might have gone instead.
     crash = {"call": "NodeCrash", "node": "NODE-B"}
     before = [WRITE | {"name": "Other", "value": at % 7} for at in range(lines_before)]
@@ -186,7 +185,7 @@ def test_beyond_the_lines_that_are_gone_through(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, last: dict[str, object], told: str
 ) -> None:
     """A trace is said to have tested nothing only if no later line may have."""
-    monkeypatch.setattr(tested, "MOST_STATES", 5)
+    monkeypatch.setattr(rule_coverage, "MAX_BASIS_STATES", 5)
 
     assert told in _run(_written(tmp_path, *[WRITE] * 20, last)).stdout
 

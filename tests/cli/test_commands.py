@@ -15,7 +15,7 @@ from typer.testing import CliRunner, Result
 from clusckpt.cli.app import app
 from clusckpt.cli.prove import exit_status
 from clusckpt.cli.rules import UNEXPLAINED
-from clusckpt.design.advice import EVERY_ADVICE
+from clusckpt.design.advice import ALL_ADVICE
 from clusckpt_spec.readings import READINGS
 from clusckpt_spec.register import RULES
 from tests.commands import run
@@ -279,9 +279,9 @@ def test_rules_lists_all_advice() -> None:
     text = _run("rules", "--advice").stdout
     document = json.loads(_run("rules", "--advice", "--format", "json").stdout)
 
-    assert [one["id"] for one in document] == [one.id for one in EVERY_ADVICE]
-    assert all(f"{one.id} ({one.level}): {one.title[:40]}" in text for one in EVERY_ADVICE)
-    assert text.count("  example: ") == text.count("  source: ") == len(EVERY_ADVICE)
+    assert [one["id"] for one in document] == [one.id for one in ALL_ADVICE]
+    assert all(f"{one.id} ({one.level}): {one.title[:40]}" in text for one in ALL_ADVICE)
+    assert text.count("  example: ") == text.count("  source: ") == len(ALL_ADVICE)
 
 
 def test_rules_shows_one_piece_of_advice(tmp_path: Path) -> None:
@@ -311,7 +311,7 @@ def test_rules_shows_one() -> None:
     for part in (
         "Whenever anything changes on the checkpointed registry tree",
         "captured_while_online",
-        "clusckpt.core.rules.capture.captured",
+        "clusckpt.core.rules.capture.capture_now",
         "checkpoints/captured_while_online",
         "test_",
         "RC01",

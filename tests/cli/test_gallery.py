@@ -6,7 +6,7 @@ import pytest
 from typer.testing import CliRunner
 
 from clusckpt.cli.app import app
-from clusckpt.testkit.gallery import EXHIBITS
+from clusckpt.testkit.gallery import GALLERY_CASES
 
 BUG = ("--only", "skip capture")
 ODD = ("--only", "restores into the names that are there")
@@ -57,7 +57,7 @@ def test_the_exhibits_are_listed() -> None:
 
     assert status == 0
     assert "bug  skip capture: " in output
-    assert len(output.splitlines()) == len(EXHIBITS)
+    assert len(output.splitlines()) == len(GALLERY_CASES)
 
 
 @pytest.mark.parametrize(

@@ -45,7 +45,7 @@ def nobody() -> Iterator[int]:
     os.close(writing)
 
 
-def told(reason: str) -> str:
+def write_error(reason: str) -> str:
     """What is said of standard output."""
     return f"clusckpt: standard output: cannot write: {reason}\n"
 
@@ -68,7 +68,7 @@ def ended(command: str, stdout: int) -> tuple[int, str]:
 def test_a_full_disk_is_told(command: str) -> None:
     """Every command writes through the one stream that notices."""
     with Path("/dev/full").open("w", encoding="utf-8") as stdout:
-        assert run_into(stdout, *command.split()) == (2, told("No space left on device"))
+        assert run_into(stdout, *command.split()) == (2, write_error("No space left on device"))
 
 
 @POSIX
@@ -83,9 +83,9 @@ def test_a_reader_who_has_seen_enough_is_not(command: str) -> None:
 @pytest.mark.parametrize(
     ("streams", "status", "stderr"),
     [
-        (">&-", 2, told("Bad file descriptor")),
+        (">&-", 2, write_error("Bad file descriptor")),
         (">&- 2>&-", 2, ""),
-        (">/dev/full", 2, told("No space left on device")),
+        (">/dev/full", 2, write_error("No space left on device")),
         (">/dev/full 2>/dev/full", 2, ""),
         ("--output {} >&- 2>&- <&-", 1, ""),
         ("--output {} >/dev/full", 1, ""),

@@ -3,7 +3,7 @@
 import pytest
 
 from clusckpt.core.backups import has_file_name, manifest
-from clusckpt.core.rules.removal import backed_up, backup_without_crypto
+from clusckpt.core.rules.removal import backup_without_crypto, full_backup
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.cluster import Resource
 from clusckpt_spec.formats.events import CryptGenKey
@@ -39,7 +39,7 @@ def test_files_of_a_backup(cluster: Driver, choice: str, crypto: str, registry: 
     """Each copy is a numbered file in the folder of its resource, named by GUID or name (A35)."""
     reading = rules_with({AmbiguityID.A35: choice}).reading
 
-    assert manifest(backed_up(cluster.state), reading) == OWN | {
+    assert manifest(full_backup(cluster.state), reading) == OWN | {
         f"{GUID}\\00000001.{crypto}",
         f"{GUID}\\00000002.{registry}",
         f"B\\00000001.{registry}",

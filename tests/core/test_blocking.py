@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from clusckpt.core.blocking import blocked, blocked_keys, without_blocks
+from clusckpt.core.blocking import blocked_keys, is_blocked, without_blocks
 from clusckpt.core.names import FoldedPath, fold, fold_path, parse_path
 from clusckpt.core.state import Node
 from clusckpt.examples import two_nodes
@@ -38,9 +38,9 @@ def test_blocked_keys_of_a_tree(node: Node, root: str, expected: list[FoldedPath
 def test_blocked_keys(node: Node) -> None:
     """Each key that is open or unwritable is blocked, by either."""
     assert blocked_keys(node, OPEN[:1]) == [OPEN, DENIED]
-    assert blocked(node, OPEN)
-    assert blocked(node, DENIED)
-    assert not blocked(node, OPEN[:-1])
+    assert is_blocked(node, OPEN)
+    assert is_blocked(node, DENIED)
+    assert not is_blocked(node, OPEN[:-1])
 
 
 def test_without_blocks(node: Node) -> None:

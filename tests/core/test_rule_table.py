@@ -5,7 +5,7 @@ from pkgutil import resolve_name
 import pytest
 
 from clusckpt.testkit import rule_table
-from clusckpt.testkit.rule_table import Cell, Column, properties, table, why_without
+from clusckpt.testkit.rule_table import Cell, Column, properties, table, why_not_applicable
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.readings import LIVE_PAIR, MSCS_PAGE, READINGS, Reading
 from clusckpt_spec.register import RuleID
@@ -62,13 +62,13 @@ def test_a_reading_can_lack_a_rule() -> None:
         {},
     )
 
-    assert why_without(RuleID.KB_CAPTURE_AT_ADD, later) == (
+    assert why_not_applicable(RuleID.KB_CAPTURE_AT_ADD, later) == (
         "the reading does not capture when a checkpoint is added (A4)"
     )
-    assert why_without(RuleID.RESTORE_BEFORE_ONLINE, LIVE_PAIR) == (
+    assert why_not_applicable(RuleID.RESTORE_BEFORE_ONLINE, LIVE_PAIR) == (
         "the product replicates continuously and has no restore step"
     )
-    assert why_without(RuleID.CAPTURE_ONLINE, LIVE_PAIR) is None
+    assert why_not_applicable(RuleID.CAPTURE_ONLINE, LIVE_PAIR) is None
 
 
 def test_a_trace_can_speak_against_a_reading() -> None:

@@ -9,7 +9,7 @@ from pathlib import Path
 import pytest
 from typer.testing import CliRunner
 
-from clusckpt.cli import explain as explaining
+from clusckpt.cli import explain as explain_command
 from clusckpt.cli.app import app
 from clusckpt.design.review.inputs import design_of
 from clusckpt.explain.answer import explain
@@ -115,7 +115,7 @@ def test_a_terminal_asks_even_if_the_text_is_clear(monkeypatch, capsys, typed, v
     keyboard.isatty = lambda: True
     monkeypatch.setattr("sys.stdin", keyboard)
     monkeypatch.setattr("sys.stdout.isatty", lambda: True)
-    answer = explain(explaining.interview(Incident(Facts(), Names(), locate(Names())), BASE))
+    answer = explain(explain_command.interview(Incident(Facts(), Names(), locate(Names())), BASE))
 
     assert (answer.verdict, answer.confirmed) == (verdict, confirmed)
     assert QUESTIONS["starts"].text in capsys.readouterr().err

@@ -11,7 +11,7 @@ import pytest
 
 import clusckpt
 import clusckpt_proofs
-from clusckpt.files.atomic_write import make_folder, replaced, write_file
+from clusckpt.files.atomic_write import atomic_writer, make_folder, write_file
 from clusckpt.files.errors import UnusableInput
 
 POSIX = pytest.mark.skipif(sys.platform == "win32", reason="Windows has no such files")
@@ -59,7 +59,7 @@ def test_half_a_file_is_never_there(
         path.write_text(old)
 
     def write_half() -> None:
-        with replaced(path) as stream:
+        with atomic_writer(path) as stream:
             stream.write(b"new")
             stream.flush()
             raise ending

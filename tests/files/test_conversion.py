@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.files.conversion import converted
+from clusckpt.files.conversion import to_struct
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.locations import FileLine
 from clusckpt_spec.formats.cluster import Cluster
@@ -27,13 +27,13 @@ def cluster_with(**fields: object) -> dict[str, object]:
 def message_of(content: object, kind: type) -> str:
     """Convert a document that does not fit and give the message."""
     with pytest.raises(UnusableInput) as refused:
-        converted(content, kind, FileLine("a"))
+        to_struct(content, kind, FileLine("a"))
     return str(refused.value)
 
 
 def test_document_that_fits() -> None:
     """A document that fits becomes the structure."""
-    assert converted(cluster_with(), Cluster, FileLine("a")).nodes == ("N1",)
+    assert to_struct(cluster_with(), Cluster, FileLine("a")).nodes == ("N1",)
 
 
 @pytest.mark.parametrize(

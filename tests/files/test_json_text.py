@@ -8,7 +8,7 @@ from hypothesis import strategies as st
 
 from clusckpt.files import json_text
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.json_text import json_steps, parse_json
+from clusckpt.files.json_text import json_tokens, parse_json
 from clusckpt.files.syntax import assemble
 
 DEEP = (
@@ -46,7 +46,7 @@ def test_both_readings_agree(content: object, ascii_only: bool, indent: int | No
     text = json.dumps(content, ensure_ascii=ascii_only, indent=indent)
 
     assert parse_json(text, "a.json") == content
-    assert assemble(json_steps(text, "a.json"), "a.json") == content
+    assert assemble(json_tokens(text, "a.json"), "a.json") == content
 
 
 @pytest.mark.parametrize("levels", [33, 100, 100_000])

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 from typer import BadParameter
 
-from clusckpt.cli.explain import checked_key
+from clusckpt.cli.explain import parse_key_option
 from clusckpt.files.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.reading_file import load_reading
@@ -71,7 +71,7 @@ def test_a_part_of_a_key(tmp_path: Path, place: str) -> None:
 def test_a_key_in_an_option() -> None:
     """What is told on the command line keeps to it, too."""
     with pytest.raises(BadParameter, match=r"overlong key component .*256 characters\)"):
-        checked_key(TOO_LONG)
+        parse_key_option(TOO_LONG)
 
 
 def test_a_key_in_a_reading(tmp_path: Path) -> None:

@@ -6,9 +6,9 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from clusckpt.files.json_text import json_steps
+from clusckpt.files.json_text import json_tokens
 from clusckpt.files.locations import Location, line_at
-from clusckpt.files.yaml_text import yaml_steps
+from clusckpt.files.yaml_text import yaml_tokens
 
 YAML = """# a comment
 nodes: [N1, N2]
@@ -49,13 +49,13 @@ JSON = """
 )
 def test_line_at(location: Location, in_yaml: int, in_json: int) -> None:
     """A location has the line of its name, or of the nearest place above that exists."""
-    assert line_at(yaml_steps(YAML, "a"), location) == in_yaml
-    assert line_at(json_steps(JSON, "a"), location) == in_json
+    assert line_at(yaml_tokens(YAML, "a"), location) == in_yaml
+    assert line_at(json_tokens(JSON, "a"), location) == in_json
 
 
 def test_nothing_has_no_line() -> None:
     """A document without contents has no lines to name."""
-    assert line_at(yaml_steps("# only a comment", "a"), ("nodes",)) is None
+    assert line_at(yaml_tokens("# only a comment", "a"), ("nodes",)) is None
 
 
 PLAIN = st.recursive(
@@ -81,7 +81,7 @@ def locations_of(content: object, at: Location = ()) -> list[Location]:
 def test_every_location_is_found(content: object) -> None:
     """In indented JSON each value stands on a line of its own, and each is found in order."""
     text = json.dumps(content, indent=1)
-    lines = [line_at(json_steps(text, "a"), at) for at in locations_of(content)]
+    lines = [line_at(json_tokens(text, "a"), at) for at in locations_of(content)]
 
     assert lines == sorted(set(lines), key=lambda line: line or 0)
-    assert lines == [line_at(yaml_steps(text, "a"), at) for at in locations_of(content)]
+    assert lines == [line_at(yaml_tokens(text, "a"), at) for at in locations_of(content)]

@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.files.locations import Fault, FileLine, Location, spelled, value_at
+from clusckpt.files.locations import Fault, FileLine, Location, format_location, value_at
 
 CONTENT = {"resources": [{"name": "R"}]}
 
@@ -18,7 +18,7 @@ CONTENT = {"resources": [{"name": "R"}]}
 )
 def test_spelled(location: Location, expected: str) -> None:
     """Fields are joined by dots, places in lists stand in brackets, nothing breaks the line."""
-    assert spelled(location) == expected
+    assert format_location(location) == expected
 
 
 @pytest.mark.parametrize(

@@ -7,10 +7,10 @@ from clusckpt.files.messages import (
     cut,
     did_you_mean,
     escaped,
+    format_value,
     listed,
     quoted,
-    shown,
-    typed,
+    shell_command,
 )
 
 
@@ -49,7 +49,7 @@ def test_long_text_is_cut() -> None:
 )
 def test_shown(value: object, expected: str) -> None:
     """Single values are shown in the notation of JSON, and others by their size."""
-    assert shown(value) == expected
+    assert format_value(value) == expected
 
 
 def test_listed() -> None:
@@ -87,4 +87,4 @@ def test_commands_are_for_the_shell_that_is_there(
     """A command that is printed can be typed as it is."""
     monkeypatch.setattr("sys.platform", platform)
 
-    assert typed(["clusckpt", "check", r"C:\my traces\a.jsonl"]) == expected
+    assert shell_command(["clusckpt", "check", r"C:\my traces\a.jsonl"]) == expected

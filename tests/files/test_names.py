@@ -1,7 +1,7 @@
 """Names in files must be unique, valid and defined in the cluster."""
 
 from clusckpt.files.key_checks import KnownNames, duplicate_faults, invalid_name_faults
-from clusckpt.files.locations import Fault, Found
+from clusckpt.files.locations import Fault, LocatedFault
 
 
 def of_nodes(names: list[str]) -> list[tuple[tuple[str | int, ...], str]]:
@@ -16,7 +16,7 @@ def test_repeated() -> None:
         "each node at most once; names are case-insensitive (CKPT-NAMES-CASELESS)",
         "remove or rename one of the two",
     )
-    expected: list[Found] = [(("nodes", 2), fault)]
+    expected: list[LocatedFault] = [(("nodes", 2), fault)]
 
     assert list(duplicate_faults("node", of_nodes(["N1", "N2", "n1"]))) == expected
     assert list(duplicate_faults("node", of_nodes(["N1", "N2"]))) == []

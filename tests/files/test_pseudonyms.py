@@ -10,11 +10,11 @@ from typer.testing import CliRunner
 
 from clusckpt.cli.app import app
 from clusckpt.core.rules import MSCS_PAGE_RULES, rulebook
-from clusckpt.design.review import Terms, document_of, read_design, review_design
+from clusckpt.design.review import ReviewOptions, document_of, read_design, review_design
 from clusckpt.design.review.inputs import ReviewInput
-from clusckpt.design.review.pseudonyms import with_stand_ins
+from clusckpt.design.review.pseudonyms import with_pseudonyms
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.pseudonyms import StandIns, dump_stand_ins, load_stand_ins
+from clusckpt.files.pseudonyms import Pseudonyms, dump_pseudonyms, load_pseudonyms
 from clusckpt.files.trace_file import dump_trace, load_trace, parse_trace
 from clusckpt.oracle import replay
 from clusckpt_spec.formats.cluster import Cluster
@@ -30,7 +30,7 @@ DESIGNS = [
 
 def _outcome(given: ReviewInput) -> tuple[int, list[tuple[str, int]], int]:
     """What a review comes to, without any name."""
-    found = document_of(review_design(given, Terms(rules=MSCS_PAGE_RULES)))
+    found = document_of(review_design(given, ReviewOptions(rules=MSCS_PAGE_RULES)))
     kinds = sorted((one.severity, len(one.resources)) for one in found.findings)
     return found.status, kinds, len(found.advice)
 
@@ -39,7 +39,7 @@ def _outcome(given: ReviewInput) -> tuple[int, list[tuple[str, int]], int]:
 def test_a_review_comes_to_the_same(design: Path) -> None:
     """With stand-ins there are the same findings and advice, and nothing more is proved."""
     given = read_design([design])
-    changed = with_stand_ins(given, StandIns())
+    changed = with_pseudonyms(given, Pseudonyms())
 
     assert _outcome(changed) == _outcome(given)
     assert len(review_design(changed).free) <= len(review_design(given).free)
@@ -49,7 +49,7 @@ def test_a_review_comes_to_the_same(design: Path) -> None:
 def test_a_trace_gets_the_same_verdict(incident: Path) -> None:
     """Every reading judges a trace of an incident as before, at the same line, by the same rule."""
     trace = load_trace(incident)
-    stand_ins = StandIns()
+    stand_ins = Pseudonyms()
     written = dump_trace(stand_ins.whole_trace(trace, str(incident)))
     changed = parse_trace(written, "changed")
     names = {json.dumps(name) for named in stand_ins.given.values() for name in named}
@@ -88,7 +88,7 @@ def test_no_name_is_left() -> None:
         registry_checkpoints=[{"key": one} for one in keys],
         crypto_checkpoints=[r"1\Contoso CSP\Payroll key"],
     )
-    (changed,) = (replaced := StandIns().cluster(design)).resources
+    (changed,) = (replaced := Pseudonyms().cluster(design)).resources
 
     assert (replaced.nodes, changed.name) == (("Node1.domain1.example", "Node2"), "Resource1")
     assert (changed.group, changed.type) == ("Group1", "Type1")
@@ -103,7 +103,7 @@ def test_no_name_is_left() -> None:
 
 def test_a_name_in_other_case_has_its_stand_in_in_other_case() -> None:
     """What a reading tells apart stays apart, and what it takes for the same stays so."""
-    stand_ins = StandIns()
+    stand_ins = Pseudonyms()
     named = [stand_ins.key(one) for one in ("Acme", "ACME", "Acme", "Other", "acme")]
 
     assert named == ["Key1", "key1", "Key1", "Key2", "KEy1"]
@@ -111,10 +111,10 @@ def test_a_name_in_other_case_has_its_stand_in_in_other_case() -> None:
 
 def test_names_keep_their_stand_ins(tmp_path: Path) -> None:
     """The list of an earlier report is gone on with."""
-    first, path = StandIns(), tmp_path / "names.json"
+    first, path = Pseudonyms(), tmp_path / "names.json"
     first.node("SQL1"), first.key(r"Software\Acme")
-    path.write_text(dump_stand_ins(first), encoding="utf-8")
-    again = load_stand_ins(path)
+    path.write_text(dump_pseudonyms(first), encoding="utf-8")
+    again = load_pseudonyms(path)
 
     assert json.loads(path.read_text("utf-8"))["nodes"] == {"SQL1": "Node1"}
     assert [again.node("SQL2"), again.node("sql1"), again.key("Acme")] == ["Node2", "node1", "Key1"]
@@ -127,7 +127,7 @@ def test_the_bytes_of_a_buffer_are_refused() -> None:
     line = event(trace.lines[0], observed=event(trace.lines[0].observed, bytes_returned=12))
 
     with pytest.raises(UnusableInput) as refused:
-        StandIns().line(line, "t.jsonl")
+        Pseudonyms().line(line, "t.jsonl")
     assert str(refused.value).startswith(
         "t.jsonl:2: got buffer data that cannot be pseudonymized (bytes_returned); allowed: a "
         "trace without"

@@ -3,21 +3,21 @@
 import pytest
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.syntax import DEPTH_LIMIT, Step, assemble
+from clusckpt.files.syntax import DEPTH_LIMIT, Token, assemble
 
 
 def test_assemble() -> None:
     """Objects and lists come out as the steps describe them."""
     steps = [
-        Step("mapping", 1),
-        Step("scalar", 1, "nodes"),
-        Step("sequence", 1),
-        Step("scalar", 2, "N1"),
-        Step("scalar", 3, None),
-        Step("end", 4),
-        Step("scalar", 5, "name"),
-        Step("scalar", 5, ""),
-        Step("end", 6),
+        Token("mapping", 1),
+        Token("scalar", 1, "nodes"),
+        Token("sequence", 1),
+        Token("scalar", 2, "N1"),
+        Token("scalar", 3, None),
+        Token("end", 4),
+        Token("scalar", 5, "name"),
+        Token("scalar", 5, ""),
+        Token("end", 6),
     ]
 
     assert assemble(steps, "a.json") == {"nodes": ["N1", None], "name": ""}
@@ -31,10 +31,10 @@ def test_no_steps() -> None:
 def test_key_twice() -> None:
     """The second of two equal keys is refused on its own line."""
     steps = [
-        Step("mapping", 1),
-        Step("scalar", 2, "name"),
-        Step("scalar", 2, "a"),
-        Step("scalar", 3, "name"),
+        Token("mapping", 1),
+        Token("scalar", 2, "name"),
+        Token("scalar", 2, "a"),
+        Token("scalar", 3, "name"),
     ]
     with pytest.raises(UnusableInput) as refused:
         assemble(steps, "a.yaml")
@@ -45,11 +45,11 @@ def test_key_twice() -> None:
     )
 
 
-@pytest.mark.parametrize("key", [Step("scalar", 2, 7), Step("scalar", 2), Step("mapping", 2)])
-def test_key_that_is_not_text(key: Step) -> None:
+@pytest.mark.parametrize("key", [Token("scalar", 2, 7), Token("scalar", 2), Token("mapping", 2)])
+def test_key_that_is_not_text(key: Token) -> None:
     """A number, null or an object is no key."""
     with pytest.raises(UnusableInput) as refused:
-        assemble([Step("mapping", 1), key], "a.yaml")
+        assemble([Token("mapping", 1), key], "a.yaml")
 
     assert str(refused.value) == (
         "a.yaml:2: got non-string key; allowed: field names and other keys as strings; next: put "
@@ -59,11 +59,11 @@ def test_key_that_is_not_text(key: Step) -> None:
 
 def test_depth() -> None:
     """The limit is reached without harm, and one level more is refused."""
-    deep = [Step("sequence", 1)] * DEPTH_LIMIT
+    deep = [Token("sequence", 1)] * DEPTH_LIMIT
     with pytest.raises(UnusableInput) as refused:
-        assemble([*deep, Step("mapping", 9)], "a.yaml")
+        assemble([*deep, Token("mapping", 9)], "a.yaml")
 
-    assert isinstance(assemble([*deep, Step("scalar", 1, 1)], "a.yaml"), list)
+    assert isinstance(assemble([*deep, Token("scalar", 1, 1)], "a.yaml"), list)
     assert str(refused.value) == (
         "a.yaml:9: got lists and objects nested deeper than 32 levels; allowed: at most 32 "
         "levels; the formats need fewer than 10; next: check that this is the right file"

@@ -10,8 +10,8 @@ from pathlib import Path
 import atheris
 
 with atheris.instrument_imports(include=["clusckpt"]):
-    from clusckpt.importers.detection import EVERY_READER
-    from clusckpt.importers.reader import Contents
+    from clusckpt.importers.detection import ALL_READERS
+    from clusckpt.importers.reader import FileContents
     from tests.fuzz.outcome import survives
     from tests.hives.hive_writer import with_valid_checksum
 
@@ -27,14 +27,14 @@ FOUND = Path(".venv", "fuzzed")
 
 def main(arguments: list[str]) -> int:
     """Run the fuzzer, which exits the process. Return only if the reader name is unknown."""
-    readers = {reader.name: reader for reader in EVERY_READER}
+    readers = {reader.name: reader for reader in ALL_READERS}
     if not arguments or arguments[0] not in readers:
         sys.stdout.write("\n  ".join([USAGE, *sorted(readers)]) + "\n")
         return 2
     reader = readers[arguments[0]]
 
     def try_once(raw: bytes) -> None:
-        if not survives(reader, Contents("input", with_valid_checksum(raw))):
+        if not survives(reader, FileContents("input", with_valid_checksum(raw))):
             message = "a message that does not fit on one line"
             raise AssertionError(message)
 

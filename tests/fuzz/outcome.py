@@ -1,10 +1,10 @@
 """The property that fuzzing checks: a reader handles arbitrary bytes without crashing."""
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.importers.reader import Contents, Reader
+from clusckpt.importers.reader import FileContents, Reader
 
 
-def survives(reader: Reader, contents: Contents) -> bool:
+def survives(reader: Reader, contents: FileContents) -> bool:
     """Return whether a reader returns facts or rejects the input with a one-line message.
 
     Any other exception propagates.

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from clusckpt.core.registry import walk
 from clusckpt.importers.hives.hive import read_hive
-from clusckpt.importers.hives.pending_restores import Differences, differences
+from clusckpt.importers.hives.pending_restores import Differences, compare_trees
 from tests.hives.peer import read_by_hivex
 
 
@@ -19,7 +19,7 @@ def main(paths: list[str]) -> int:
     status = 0
     for path in map(Path, paths):
         tree = read_hive(path.read_bytes(), str(path))
-        same = differences(read_by_hivex(path), tree) == Differences((), (), ())
+        same = compare_trees(read_by_hivex(path), tree) == Differences((), (), ())
         keys = [key for _, key in walk(tree)]
         count = f"{len(keys)} keys, {sum(len(key.values) for key in keys)} values"
         sys.stdout.write(f"{path}: {count}: {'same as' if same else 'DIFFERENT from'} hivex\n")

@@ -7,7 +7,7 @@ people have posted. None of this data comes from a running cluster.
 from collections.abc import Iterable
 from uuid import NAMESPACE_DNS, uuid5
 
-from clusckpt.core.buffers import encoded
+from clusckpt.core.buffers import encode_list
 from clusckpt.core.names import fold
 from clusckpt.core.registry import EMPTY_KEY, RegistryKey, Value, put_key, value_of
 from clusckpt_spec.formats.cluster import Cluster, Resource
@@ -56,7 +56,7 @@ def _key(**values: str | list[str]) -> RegistryKey:
 def _value(name: str, written: str | list[str]) -> Value:
     if isinstance(written, str):
         return value_of(name, written)
-    return Value(name, RegistryType.REG_MULTI_SZ, encoded(written))
+    return Value(name, RegistryType.REG_MULTI_SZ, encode_list(written))
 
 
 def _numbered(entries: Iterable[str]) -> RegistryKey:

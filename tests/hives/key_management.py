@@ -13,7 +13,7 @@ from clusckpt.core.names import join_path, parse_path
 from clusckpt.core.registry import RegistryKey, put_key
 from clusckpt.core.registry.serialization import key_from_written
 from clusckpt.files.cluster_file import load_cluster
-from clusckpt.importers.hives.reg_writer import reg_file
+from clusckpt.importers.hives.reg_writer import format_reg_file
 from clusckpt_spec.formats.cluster import Resource
 from tests.hives.cluster_database import cluster_database, identifier
 from tests.hives.hive_writer import hive_file
@@ -31,9 +31,9 @@ def key_management_files() -> Mapping[str, bytes]:
     instance = next(one for one in design.resources if one.name == "SQL Server (B)")
     return {
         "CLUSDB": hive_file(database, name="Cluster"),
-        "cluster.reg": reg_file(database, (MACHINE, "Cluster")),
+        "cluster.reg": format_reg_file(database, (MACHINE, "Cluster")),
         _saved_at(instance): hive_file(_provider("B"), name=SHARED_KEY[-1]),
-        "N1.reg": reg_file(_provider("A"), (MACHINE, *SHARED_KEY)),
+        "N1.reg": format_reg_file(_provider("A"), (MACHINE, *SHARED_KEY)),
     }
 
 

@@ -2,7 +2,7 @@
 
 from hypothesis import strategies as st
 
-from clusckpt.core.buffers import encoded
+from clusckpt.core.buffers import encode_list
 from clusckpt.core.registry import EMPTY_KEY, RegistryKey, Value, put_key
 from clusckpt_spec.formats.values import RegistryType
 
@@ -41,7 +41,7 @@ def usual_values(*, ascii_only: bool = False) -> st.SearchStrategy[Value]:
         st.builds(
             Value, name, st.sampled_from([RegistryType.REG_SZ, RegistryType.REG_EXPAND_SZ]), text
         ),
-        st.builds(Value, name, st.just(RegistryType.REG_MULTI_SZ), st.lists(name).map(encoded)),
+        st.builds(Value, name, st.just(RegistryType.REG_MULTI_SZ), st.lists(name).map(encode_list)),
         st.builds(Value, name, st.just(RegistryType.REG_DWORD), st.binary(min_size=4, max_size=4)),
         st.builds(Value, name, st.just(RegistryType.REG_BINARY), st.binary(max_size=90)),
     )

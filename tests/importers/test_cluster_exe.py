@@ -5,7 +5,7 @@ import pytest
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.cluster_exe import CLUSTER_EXE
 from clusckpt.importers.facts import Facts, GroupFacts, ResourceFacts, Unread
-from clusckpt.importers.reader import Contents
+from clusckpt.importers.reader import FileContents
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
 ADDED = r'cluster res "SQL Server" /addcheckpoints:"Software\A"'
@@ -13,7 +13,7 @@ ADDED = r'cluster res "SQL Server" /addcheckpoints:"Software\A"'
 
 def read(text: str) -> Facts:
     """Read the commands in a text."""
-    contents = Contents("a.cmd", text.encode())
+    contents = FileContents("a.cmd", text.encode())
 
     assert CLUSTER_EXE.recognises(contents)
     return CLUSTER_EXE.read(contents)
@@ -109,7 +109,7 @@ def test_unclear_commands(command: str, reason: str) -> None:
 )
 def test_other_text(text: str) -> None:
     """Other commands, and text about commands, are left to other readers."""
-    assert not CLUSTER_EXE.recognises(Contents("a.cmd", f"rem\n{text}".encode()))
+    assert not CLUSTER_EXE.recognises(FileContents("a.cmd", f"rem\n{text}".encode()))
 
 
 def test_only_a_listing() -> None:

@@ -5,8 +5,8 @@ from pathlib import Path
 import pytest
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.importers.detection import facts_of, format_names, read_facts
-from clusckpt.importers.reader import Contents
+from clusckpt.importers.detection import format_names, read_contents, read_facts
+from clusckpt.importers.reader import FileContents
 
 DATA = Path(__file__).parents[1] / "data"
 PUBLISHED = DATA / "powershell-outputs.txt"
@@ -59,7 +59,7 @@ def test_contents_in_memory(name: str) -> None:
     """Contents that are in memory say the same as the file that they come from."""
     path = DATA / name
 
-    assert facts_of(Contents(str(path), path.read_bytes())) == read_facts(path)
+    assert read_contents(FileContents(str(path), path.read_bytes())) == read_facts(path)
 
 
 @pytest.mark.parametrize("text", [HEADER, f'{HEADER}\n{{"call": "NodeCrash", "node": "N1"}}\n'])

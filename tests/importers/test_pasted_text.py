@@ -4,10 +4,10 @@ import json
 
 import pytest
 
-from clusckpt.importers.detection import facts_of
+from clusckpt.importers.detection import read_contents
 from clusckpt.importers.facts import Facts
 from clusckpt.importers.pasted_text import normalize_text, strip_markup
-from clusckpt.importers.reader import Contents
+from clusckpt.importers.reader import FileContents
 
 TABLE = r"""Resource  Name
 --------  ----
@@ -37,7 +37,7 @@ def quoted(text: str) -> str:
 
 def keys(text: str) -> set[tuple[str, str]]:
     """The keys in a text, each with its resource."""
-    facts = facts_of(Contents("a", text.encode()))
+    facts = read_contents(FileContents("a", text.encode()))
     return {(one.name, key.key) for one in facts.resources for key in one.registry_checkpoints}
 
 
@@ -63,7 +63,9 @@ def test_lines_keep_their_numbers() -> None:
     """What is taken away leaves blank lines."""
     text = f"Hello\n```\n{TABLE}T         {'x' * 20}...\n```\nBye"
 
-    assert [one.line for one in facts_of(Contents("a", quoted(text).encode())).unread] == [7]
+    assert [one.line for one in read_contents(FileContents("a", quoted(text).encode())).unread] == [
+        7
+    ]
 
 
 def test_tables_beside_a_fence() -> None:
@@ -113,7 +115,7 @@ def test_blanks_in_exports(text: str) -> None:
 
 def own(text: str) -> Facts:
     """What a cluster in our format says."""
-    return facts_of(Contents("a.yaml", text.encode()))
+    return read_contents(FileContents("a.yaml", text.encode()))
 
 
 @pytest.mark.parametrize(

@@ -4,7 +4,7 @@ from collections.abc import Sequence
 
 import pytest
 
-from clusckpt.core.buffers import Ending, encoded
+from clusckpt.core.buffers import Ending, encode_list
 from clusckpt.oracle import Report, VerdictKind, replay
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
@@ -13,7 +13,7 @@ from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Observation, Trace
 from tests.drive import ADD, GET, rules_with
 
 KEYS = ("Software\\B", "Software\\A")
-SIZE = len(encoded(KEYS))
+SIZE = len(encode_list(KEYS))
 LIST_RULE = "CKPT-GET-REGISTRY"
 
 
@@ -40,7 +40,7 @@ def judged(
 
 def output(*keys: str, ending: Ending = Ending.DOUBLE) -> str:
     """A list in hexadecimal."""
-    return encoded(keys, ending).hex()
+    return encode_list(keys, ending).hex()
 
 
 @pytest.mark.rule("CKPT-GET-REGISTRY")

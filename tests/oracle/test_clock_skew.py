@@ -82,7 +82,7 @@ def test_what_fits_in_no_order_is_a_violation() -> None:
 
 def test_too_many_orders_are_undecided(monkeypatch: pytest.MonkeyPatch) -> None:
     """More lines in no known order than are tried leave it open, and the report says so."""
-    monkeypatch.setitem(Follower.follow.__globals__, "LONGEST_WINDOW", 1)
+    monkeypatch.setitem(Follower.follow.__globals__, "MAX_WINDOW_LINES", 1)
     report = _replayed(2.0, (MOVE, 10.0, "N2"), (WRITE, 11.0, "N1"))
 
     assert report.kind is VerdictKind.UNDECIDED
@@ -91,7 +91,7 @@ def test_too_many_orders_are_undecided(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_too_many_states_between_orders_are_undecided(monkeypatch: pytest.MonkeyPatch) -> None:
     """Where the orders leave more states than are followed it is open, and nothing is raised."""
-    monkeypatch.setitem(apply_in_every_order.__globals__, "LARGEST_SET", 0)
+    monkeypatch.setitem(apply_in_every_order.__globals__, "MAX_CANDIDATES", 0)
     report = _replayed(2.0, (MOVE, 10.0, "N2"), (WRITE, 11.0, "N1"))
 
     assert report.kind is VerdictKind.UNDECIDED

@@ -12,7 +12,7 @@ from clusckpt.core.names import fold
 from clusckpt.core.rules import MSCS_PAGE_RULES, rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.oracle import Report, VerdictKind, replay
-from clusckpt.oracle.candidates import NO_PROVENANCE, Candidate, candidate_key, closed, outcomes
+from clusckpt.oracle.candidates import NO_PROVENANCE, Candidate, apply_event, candidate_key, closure
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
@@ -89,7 +89,7 @@ def test_what_is_online_waits_for_nothing_more() -> None:
         resource = replace(state.resources[fold(name)], state=reached)
         state = state.with_resource(fold(name), resource)
     seen = frozenset({fold("B"), fold("C")})
-    found = closed([Candidate(state, NO_PROVENANCE)], MSCS_PAGE_RULES, online=seen)
+    found = closure([Candidate(state, NO_PROVENANCE)], MSCS_PAGE_RULES, online=seen)
 
     assert {
         one.state.resources[fold("A")].state for one in found if _are_online(one.state, seen)
@@ -122,12 +122,12 @@ def test_no_state_that_fits_is_lost(
     start = _header(NAMES[:3], are_tied=are_tied)
     found = [Candidate(initial_state(start), NO_PROVENANCE)]
     for event in (*map(OnlineClusterResource, NAMES[:3]), *happened):
-        found = outcomes(found[-1:], event, rules) or found
+        found = apply_event(found[-1:], event, rules) or found
 
     def fitting(every: list[Candidate]) -> set[object]:
         return {candidate_key(one) for one in every if _are_online(one.state, online)}
 
-    assert fitting(closed(found, rules, online=online)) == fitting(closed(found, rules))
+    assert fitting(closure(found, rules, online=online)) == fitting(closure(found, rules))
 
 
 def _are_online(state: ClusterState, names: frozenset[str]) -> bool:

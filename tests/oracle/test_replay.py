@@ -5,7 +5,7 @@ import pytest
 from clusckpt.core.initial import initial_state
 from clusckpt.core.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES, Rulebook
 from clusckpt.oracle import Report, VerdictKind, candidates, replay
-from clusckpt.oracle.candidates import NO_PROVENANCE, Candidate, closed
+from clusckpt.oracle.candidates import NO_PROVENANCE, Candidate, closure
 from clusckpt.oracle.replay import Follower
 from clusckpt.oracle.verdict import status_name
 from clusckpt_spec.formats.cluster import (
@@ -217,7 +217,7 @@ def test_allowed_values_are_listed_by_number_and_not_all() -> None:
 
 def test_too_many_states_are_undecided(monkeypatch: pytest.MonkeyPatch) -> None:
     """Where too much is possible even so, shorter steps or fewer resources are asked for."""
-    monkeypatch.setattr(candidates, "LARGEST_SET", 2)
+    monkeypatch.setattr(candidates, "MAX_CANDIDATES", 2)
     report = Follower(_header(KEY, "Software\\Other"), MSCS_PAGE_RULES).follow_all(
         [TraceLine(2, OnlineClusterResource("A"))]
     )
@@ -233,7 +233,7 @@ def test_closing_keeps_each_state_once() -> None:
     state = initial_state(_header(KEY))
     only = [Candidate(state, NO_PROVENANCE)]
 
-    assert closed(only * 3, MSCS_PAGE_RULES) == only
+    assert closure(only * 3, MSCS_PAGE_RULES) == only
 
 
 def test_statuses_are_named() -> None:

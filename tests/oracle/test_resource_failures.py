@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.oracle.resource_failures import WithOwnFailures
+from clusckpt.oracle.resource_failures import WithImpliedFailures
 from clusckpt_spec.formats.events import (
     AnyEvent,
     FailClusterResource,
@@ -20,7 +20,7 @@ def test_a_failure_follows(event: AnyEvent) -> None:
     """Each resource that has failed fails after the event; what was seen was seen after that."""
     line = TraceLine(7, event, "ERROR_IO_PENDING", SEEN)
 
-    lines = WithOwnFailures([line])
+    lines = WithImpliedFailures([line])
 
     assert list(lines) == [
         TraceLine(7, event, "ERROR_IO_PENDING"),
@@ -42,4 +42,4 @@ def test_a_failure_follows(event: AnyEvent) -> None:
 )
 def test_other_lines_stay(line: TraceLine) -> None:
     """Nothing is added where nothing failed, or where the answer says that all went well."""
-    assert list(WithOwnFailures([line])) == [line]
+    assert list(WithImpliedFailures([line])) == [line]

@@ -5,7 +5,7 @@ import pytest
 from clusckpt.core.rules import KB174070_RULES, MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
 from clusckpt.oracle import search_mode
 from clusckpt.oracle.candidates import TooManyCandidates
-from clusckpt.oracle.rule_coverage import Grounds, Unread, grounds, rules_tested
+from clusckpt.oracle.rule_coverage import UnreadTree, VerdictBasis, rules_tested, verdict_basis
 from clusckpt.testkit.predictions import bundled_trace
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
 from clusckpt_spec.formats.events import (
@@ -65,19 +65,19 @@ ONLINE, MOVE = OnlineClusterResource("R"), MoveClusterGroup("G", "N2")
 WRITE = RegSetValueEx("N1", KEY, "v", 2)
 
 
-def _grounds(*steps: tuple[AnyEvent, Observation | None]) -> Grounds | None:
+def _grounds(*steps: tuple[AnyEvent, Observation | None]) -> VerdictBasis | None:
     owned = Resource("R", "G", registry_checkpoints=(RegistryCheckpoint(KEY),))
     cluster = Cluster("clusckpt-cluster/1", ("N1", "N2"), (Group("G", "N1"),), (owned,))
     header = Header("clusckpt-trace/1", cluster, registry={"N1": {KEY: {"v": 1}}})
     lines = [TraceLine(at, event, None, seen) for at, (event, seen) in enumerate(steps, 2)]
-    return grounds(header, lines, WINDOWS_OBSERVED_RULES)
+    return verdict_basis(header, lines, WINDOWS_OBSERVED_RULES)
 
 
 def test_what_the_service_wrote_and_nobody_read() -> None:
     """A move without a look at the new node rests on nothing, and the place is named."""
     found = _grounds((ONLINE, None), (WRITE, None), (MOVE, None))
 
-    assert found == Grounds((), (Unread(4, KEY, "N2"),), 3)
+    assert found == VerdictBasis((), (UnreadTree(4, KEY, "N2"),), 3)
 
 
 def test_what_was_read_later_was_looked_at() -> None:
@@ -85,7 +85,7 @@ def test_what_was_read_later_was_looked_at() -> None:
     seen = Observation(registry={"N2": {KEY: {"v": 2}}})
     found = _grounds((ONLINE, None), (WRITE, None), (MOVE, None), (ONLINE, seen))
 
-    assert found == Grounds((RuleID.RESTORE_BEFORE_ONLINE,), (), 4)
+    assert found == VerdictBasis((RuleID.RESTORE_BEFORE_ONLINE,), (), 4)
 
 
 @pytest.mark.parametrize(
@@ -107,7 +107,7 @@ def test_what_no_rule_decides_shows_nothing(event: AnyEvent, seen: Observation) 
 
 def test_a_trace_that_cannot_be_followed_has_no_grounds(monkeypatch: pytest.MonkeyPatch) -> None:
     """Where too many states remain possible, nothing is said."""
-    monkeypatch.setattr(search_mode, "closed", _too_many)
+    monkeypatch.setattr(search_mode, "closure", _too_many)
     seen = Observation(registry={"N2": {KEY: {"v": 3}}})
 
     assert _grounds((ONLINE, None), (MOVE, seen)) is None

@@ -46,7 +46,7 @@ ONLINE = [(OnlineClusterResource(name), None) for name in NAMES]
 
 def test_one_run_is_enough(monkeypatch: pytest.MonkeyPatch) -> None:
     """A trace that leaves more states possible than are followed conforms if a likely run fits."""
-    monkeypatch.setattr(candidates, "LARGEST_SET", 10)
+    monkeypatch.setattr(candidates, "MAX_CANDIDATES", 10)
     monkeypatch.setattr("clusckpt.oracle.factored.component.MAX_PRODUCTS", 1)
     last = Observation(states=dict.fromkeys(NAMES, "Online"), owners={"G": "N2"})
     header, lines = _header(), _lines(*ONLINE, (MoveClusterGroup("G", "N2"), last))
@@ -57,7 +57,7 @@ def test_one_run_is_enough(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def test_a_violation_needs_every_state(monkeypatch: pytest.MonkeyPatch) -> None:
     """Where no likely run fits and not every state can be followed, it is open."""
-    monkeypatch.setattr(candidates, "LARGEST_SET", 10)
+    monkeypatch.setattr(candidates, "MAX_CANDIDATES", 10)
     monkeypatch.setattr("clusckpt.oracle.factored.component.MAX_PRODUCTS", 1)
     last = Observation(states={"A": "Failed"})
     header, lines = _header(), _lines(*ONLINE, (MoveClusterGroup("G", "N2"), last))

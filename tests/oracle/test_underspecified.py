@@ -57,7 +57,7 @@ def test_what_a_reading_explains_is_not_asked() -> None:
 
 def test_only_so_much_is_tried(monkeypatch: pytest.MonkeyPatch) -> None:
     """Of a trace that is too long to be replayed for every choice it is said that some are left."""
-    monkeypatch.setattr(underspecified, "MOST_LINES", 1)
+    monkeypatch.setattr(underspecified, "MAX_SEARCH_LINES", 1)
     found = underspecified.open_choices(IMPOSSIBLE.header, IMPOSSIBLE.lines, WINDOWS_READINGS)
 
     assert found == underspecified.OpenChoices((), is_complete=False)
@@ -80,7 +80,7 @@ def test_what_is_read_last_is_not_explained_by_what_was_not_read(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """A rule that is broken further on than is read is no less broken."""
-    monkeypatch.setattr(underspecified, "MOST_LINES", 3)
+    monkeypatch.setattr(underspecified, "MAX_SEARCH_LINES", 3)
     before = [TraceLine(at, OnlineClusterResource("A"), 0) for at in range(2, 6)]
     (broken,) = IMPOSSIBLE.lines
 

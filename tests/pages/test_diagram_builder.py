@@ -5,9 +5,9 @@ import pytest
 from clusckpt.core.names import fold
 from clusckpt.core.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
 from clusckpt.core.state import CheckpointKind, CheckpointName
-from clusckpt.pages import diagram_builder as drawing
+from clusckpt.pages import diagram_builder
 from clusckpt.pages.diagram import DiagramStep
-from clusckpt.pages.diagram_builder import MOST_STEPS
+from clusckpt.pages.diagram_builder import MAX_STEPS
 from clusckpt.pages.snapshots import ABSENT, NOWHERE, UNCERTAIN, Place, Root
 from clusckpt.testkit.predictions.bundled import bundled_names, bundled_trace
 from clusckpt_spec.formats.events import CaptureDelayPasses, LoseStoredCopy
@@ -139,7 +139,7 @@ def test_long_traces_are_drawn_around_the_violation() -> None:
     example = trace(*many, (ONLINE, Observation(states={"R": "Failed"})), *many[:40])
     drawn = diagram(example)
 
-    assert len(drawn.steps) == MOST_STEPS
+    assert len(drawn.steps) == MAX_STEPS
     assert drawn.steps_left_out == 141
     assert [step.number for step in drawn.steps if step.violation] == [301]
 
@@ -148,7 +148,7 @@ def test_where_too_many_states_remain_likely_ones_are_drawn(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     """Of more states than can be drawn the likely ones are, and the diagram says so."""
-    monkeypatch.setattr(drawing, "MAX_STATES", 2)
+    monkeypatch.setattr(diagram_builder, "MAX_STATES", 2)
     crowded = diagram(trace(ONLINE, CRASH))
 
     assert crowded.is_likely
@@ -158,7 +158,7 @@ def test_where_too_many_states_remain_likely_ones_are_drawn(
 
 def test_what_cannot_be_drawn_says_why(monkeypatch: pytest.MonkeyPatch) -> None:
     """A violation after which too many states remain is blank, with why."""
-    monkeypatch.setattr(drawing, "MAX_STATES", 1)
+    monkeypatch.setattr(diagram_builder, "MAX_STATES", 1)
     wrong = (WRITE_BACK, Observation(states={"R": "Failed"}))
     first, _, crashed = diagram(trace(ONLINE, CRASH, wrong)).steps
 

@@ -4,7 +4,7 @@ from pathlib import Path
 from xml.etree import ElementTree as ET
 
 from clusckpt.files.trace_file import dump_trace
-from clusckpt.pages.diagram_builder import MOST_STEPS
+from clusckpt.pages.diagram_builder import MAX_STEPS
 from clusckpt_spec.formats.trace import Trace
 from tests.commands import run
 from tests.pages.traces import MOVE, ONLINE, holding, trace, unrestored, write
@@ -35,18 +35,18 @@ def test_html_goes_to_the_file(tmp_path: Path) -> None:
 
 def test_html_of_a_long_trace_draws_what_explains_the_violation(tmp_path: Path) -> None:
     """Of hundreds of lines only those are drawn that contradict the rule, with their numbers."""
-    many = [write(str(at)) for at in range(MOST_STEPS)]
+    many = [write(str(at)) for at in range(MAX_STEPS)]
     long = trace(ONLINE, *many, (MOVE, holding("N2", "new")))
     path = written(tmp_path, "long.jsonl", long)
     _, page = check(path, "--format", "html", "--reading", "mscs-page")
 
     assert "Only the lines that show the violation are drawn." in page
-    assert f"Step 3, line {MOST_STEPS + 3}: Group G is moved to N2" in page
+    assert f"Step 3, line {MAX_STEPS + 3}: Group G is moved to N2" in page
 
 
 def test_html_says_how_much_of_a_long_trace_is_not_drawn(tmp_path: Path) -> None:
     """Of a trace that conforms the first lines are drawn, and all others are counted."""
-    long = trace(*(write(str(at)) for at in range(MOST_STEPS + 300)))
+    long = trace(*(write(str(at)) for at in range(MAX_STEPS + 300)))
 
     assert (
         "Not drawn: 300 steps."

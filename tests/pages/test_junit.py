@@ -7,7 +7,7 @@ import pytest
 
 from clusckpt.oracle import JudgementKind
 from clusckpt.pages.junit import junit
-from clusckpt.pages.results import Judged
+from clusckpt.pages.results import CheckedTrace
 from tests.pages.traces import (
     HOSTILE,
     MOVE,
@@ -20,7 +20,7 @@ from tests.pages.traces import (
 )
 
 
-def suite(*found: Judged) -> ET.Element:
+def suite(*found: CheckedTrace) -> ET.Element:
     """The suite, parsed."""
     return ET.fromstring(junit(found))  # noqa: S314 - our own
 

@@ -8,11 +8,11 @@ import msgspec
 import pytest
 
 from clusckpt.oracle import JudgementKind
-from clusckpt.pages.trace_page import page
+from clusckpt.pages.trace_page import render_page
 from clusckpt.testkit.predictions.bundled import bundled_names, bundled_trace
 from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.formats.trace import Observation, Trace, TraceLine
-from tests.browsing import Reader
+from tests.browsing import HtmlReader
 from tests.pages.traces import (
     HOSTILE,
     ONLINE,
@@ -28,9 +28,9 @@ from tests.pages.traces import (
 
 
 @cache
-def violating() -> Reader:
+def violating() -> HtmlReader:
     """The page about a trace that breaks a rule."""
-    return Reader(page([subject(unrestored())]))
+    return HtmlReader(render_page([subject(unrestored())]))
 
 
 def hostile() -> Trace:
@@ -105,7 +105,7 @@ def test_the_page_stands_alone() -> None:
 
 def test_ids_are_unique_and_elements_closed() -> None:
     """Two traces on one page do not share an id, and every reference has its target."""
-    reader = Reader(page([subject(unrestored()), subject(unrestored())]))
+    reader = HtmlReader(render_page([subject(unrestored()), subject(unrestored())]))
     ids = [one["id"] for _, one in reader.elements if "id" in one]
     labels = [one["aria-labelledby"] for _, one in reader.elements if "aria-labelledby" in one]
 
@@ -117,7 +117,7 @@ def test_ids_are_unique_and_elements_closed() -> None:
 def test_hostile_names_are_text() -> None:
     """Names that look like markup, script or template come out as the text that they are."""
     path = f"{HOSTILE}.jsonl"
-    reader = Reader(page([subject(hostile(), path)]))
+    reader = HtmlReader(render_page([subject(hostile(), path)]))
 
     assert len(reader.all("script")) == len(violating().all("script")) == 1
     assert reader.all("img") == []
@@ -129,7 +129,7 @@ def test_hostile_names_are_text() -> None:
 
 def test_nothing_unprintable_is_left() -> None:
     """No control or format character, such as a bidi override, is left on the page."""
-    text = page([subject(hostile())])
+    text = render_page([subject(hostile())])
     hidden = {letter for letter in text if unicodedata.category(letter) in ("Cc", "Cf", "Cs")}
 
     assert hidden == {"\n"}
@@ -145,8 +145,8 @@ def test_nothing_unprintable_is_left() -> None:
 def test_what_cannot_be_judged_is_said(kind: JudgementKind, told: str) -> None:
     """The verdict says that the documents are silent, or what would decide."""
     found = subject(unrestored())
-    reader = Reader(
-        page([replace(found, judged=replace(found.judged, judgement=not_judged(kind)))])
+    reader = HtmlReader(
+        render_page([replace(found, judged=replace(found.judged, judgement=not_judged(kind)))])
     )
 
     assert told in reader.text
@@ -155,18 +155,18 @@ def test_what_cannot_be_judged_is_said(kind: JudgementKind, told: str) -> None:
 def test_the_fewest_lines_are_told() -> None:
     """Below the reasons stand the lines that explain the violation, with their numbers."""
     found = subject(unrestored())
-    text = Reader(page([replace(found, judged=explained(unrestored()))])).text
+    text = HtmlReader(render_page([replace(found, judged=explained(unrestored()))])).text
 
     assert "Minimal set of lines showing the violation" in text
     assert text[text.index("line 2") + 1] == "R is asked to come online (OnlineClusterResource)"
-    assert "The fewest lines" not in page([found])
+    assert "The fewest lines" not in render_page([found])
 
 
 def test_what_is_assumed_is_said() -> None:
     """Events that the trace lacks and that explain it stand beside the verdict, in words."""
     told = trace((ONLINE, holding("N1", "newer")))
     lacking = msgspec.structs.replace(told.header, missing=("registry",))
-    text = page([subject(Trace(lacking, told.lines))])
+    text = render_page([subject(Trace(lacking, told.lines))])
 
     assert (
         "assumed unlogged event, just after line 2: On N1 a process writes Software\\App\\v" in text
@@ -175,16 +175,16 @@ def test_what_is_assumed_is_said() -> None:
 
 def test_several_traces_are_taken_together() -> None:
     """Above several traces stand the readings that explain every one; above one nothing does."""
-    text = page([subject(trace(ONLINE)), subject(unrestored())])
+    text = render_page([subject(trace(ONLINE)), subject(unrestored())])
 
     assert "All 2 traces together are consistent with <b>live-pair</b>." in text
-    assert "together are consistent" not in page([subject(unrestored())])
+    assert "together are consistent" not in render_page([subject(unrestored())])
 
 
 def test_long_values_do_not_make_a_long_page() -> None:
     """A value of a million characters is told by its beginning and end, wherever it stands."""
     event, seen = write("x" * 10**6), holding("N1", "y" * 10**6)
-    text = page([subject(trace((event, seen)))])
+    text = render_page([subject(trace((event, seen)))])
 
     assert "xxx...xxx" in text
     assert "yyy...yyy" in text
@@ -196,15 +196,15 @@ def test_what_is_not_drawn_is_said() -> None:
     """A long trace has a note of how many steps are left out."""
     long = trace(*(write(str(number)) for number in range(210)))
 
-    assert "Not drawn: 10 steps." in page([subject(long)])
-    assert "Not drawn:" not in page([subject(unrestored())])
+    assert "Not drawn: 10 steps." in render_page([subject(long)])
+    assert "Not drawn:" not in render_page([subject(unrestored())])
 
 
 @pytest.mark.parametrize("name", bundled_names())
 def test_every_bundled_trace_has_a_page(name: str) -> None:
     """Each bundled trace makes a page with a button a step."""
     told = bundled_trace(name)
-    reader = Reader(page([subject(told, name)]))
+    reader = HtmlReader(render_page([subject(told, name)]))
 
     assert len(reader.with_class("step")) == len(told.lines)
     assert reader.open == []

@@ -13,11 +13,11 @@ from clusckpt.oracle import (
     VerdictKind,
     judge,
 )
-from clusckpt.oracle.minimization import sliced
+from clusckpt.oracle.minimization import minimize_trace
 from clusckpt.pages.diagram import Diagram, DiagramStep
-from clusckpt.pages.diagram_builder import drawn
-from clusckpt.pages.results import Judged
-from clusckpt.pages.trace_page import Subject
+from clusckpt.pages.diagram_builder import build_diagram
+from clusckpt.pages.results import CheckedTrace
+from clusckpt.pages.trace_page import TraceSection
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
@@ -88,7 +88,7 @@ def steps(
 
 def diagram(example: Trace, rules: Rulebook = MSCS_PAGE_RULES) -> Diagram:
     """The diagram of a trace."""
-    return drawn(example.header, example.lines, rules)
+    return build_diagram(example.header, example.lines, rules)
 
 
 def not_judged(kind: JudgementKind) -> Judgement:
@@ -100,23 +100,25 @@ def not_judged(kind: JudgementKind) -> Judgement:
     return Judgement({"mscs-page": report}, ("mscs-page",))
 
 
-def judged(example: Trace, path: str = "trace.jsonl") -> Judged:
+def judged(example: Trace, path: str = "trace.jsonl") -> CheckedTrace:
     """A trace with the judgement by every reading."""
     judgement = judge(example.header, example.lines, tuple(READINGS.values()), WINDOWS_READINGS)
-    return Judged(path, example.header, example.lines, judgement)
+    return CheckedTrace(path, example.header, example.lines, judgement)
 
 
-def explained(example: Trace) -> Judged:
+def explained(example: Trace) -> CheckedTrace:
     """A trace that breaks a rule, with the judgement and the slice that explains it."""
     found = judged(example)
     telling = found.judgement.deciding_report
     assert telling.violation is not None
     rules = rulebook(READINGS[telling.reading])
-    return replace(found, slice=sliced(example.header, example.lines, rules, telling.violation))
+    return replace(
+        found, slice=minimize_trace(example.header, example.lines, rules, telling.violation)
+    )
 
 
-def subject(example: Trace, path: str = "trace.jsonl") -> Subject:
+def subject(example: Trace, path: str = "trace.jsonl") -> TraceSection:
     """A trace as it stands on the page, judged by every reading."""
     found = judged(example, path)
     by = READINGS[found.judgement.deciding_report.reading]
-    return Subject(found, diagram(example, rulebook(by)))
+    return TraceSection(found, diagram(example, rulebook(by)))

@@ -7,7 +7,7 @@ from typing import Any
 import msgspec
 import pytest
 
-from clusckpt.testkit.systems.rpc import encoded_request
+from clusckpt.testkit.systems.rpc import encode_request
 from clusckpt_spec.formats.adapter import ObserveParams, ResetParams
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
@@ -88,7 +88,7 @@ def talk(
         (one, {}) if isinstance(one, str) else (methods.get(type(one), type(one).__name__), one)
         for one in (START, *asked, "shutdown")
     ]
-    lines = [encoded_request(at, *one).decode() for at, one in enumerate(requests)]
+    lines = [encode_request(at, *one).decode() for at, one in enumerate(requests)]
     left = run(
         ADAPTER.read_text(encoding="utf-8"),
         here,

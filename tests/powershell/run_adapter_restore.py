@@ -7,7 +7,7 @@ import sys
 import pytest
 from msgspec.structs import replace
 
-from clusckpt.testkit.systems.rpc import encoded_request
+from clusckpt.testkit.systems.rpc import encode_request
 from clusckpt_spec.formats.cluster import Group
 from clusckpt_spec.formats.events import (
     ClusterResourceControl,
@@ -45,7 +45,7 @@ def send(*events, ending=(), **arguments):
         *((type(event).__name__, event) for event in events),
         *ending,
     ]
-    given = b"".join(encoded_request(number, *request) for number, request in enumerate(requests))
+    given = b"".join(encode_request(number, *request) for number, request in enumerate(requests))
     return run(
         SCRIPT,
         CLUSTER,

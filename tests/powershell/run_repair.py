@@ -12,8 +12,8 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 
-from clusckpt.design.repairs import Means
-from clusckpt.design.review import Terms, document_of, read_design, review_design
+from clusckpt.design.repairs import RepairStrategy
+from clusckpt.design.review import ReviewOptions, document_of, read_design, review_design
 from clusckpt.design.review.formats.powershell import powershell
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint
 from clusckpt_spec.formats.review import ReviewDocument
@@ -39,15 +39,15 @@ def cluster() -> Cluster:
     return replace(reviewed, nodes=("NODE4", "NODE3", "NODE2", "NODE1"))
 
 
-def review_of(design: Cluster, means: Means) -> ReviewDocument:
+def review_of(design: Cluster, means: RepairStrategy) -> ReviewDocument:
     """Return the review of a design, read from a file."""
     with TemporaryDirectory() as folder:
         path = Path(folder, "design.json")
         path.write_bytes(msgspec.json.encode(design))
-        return document_of(review_design(read_design([path]), Terms(means=means)))
+        return document_of(review_design(read_design([path]), ReviewOptions(means=means)))
 
 
-def script_for(design: Cluster, means: Means = Means.NAMES) -> str:
+def script_for(design: Cluster, means: RepairStrategy = RepairStrategy.NAMES) -> str:
     """Return the repair script, with its Windows-only administrator check and type replaced."""
     text = powershell(review_of(design, means), design)
     assert text.count("(Test-Administrator)") == 1
@@ -61,7 +61,7 @@ def ran(
     on: Cluster | None = None,
     answers: Sequence[str] = YES,
     wildcards: bool = True,
-    means: Means = Means.NAMES,
+    means: RepairStrategy = RepairStrategy.NAMES,
 ) -> RunResult:
     """Run some steps, in which `& $repair` is the repair script and `& $back` the undo script."""
     there = on or cluster()

@@ -8,7 +8,7 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 
-from clusckpt.design.repairs import Means
+from clusckpt.design.repairs import RepairStrategy
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,
@@ -57,7 +57,9 @@ class Scenario(msgspec.Struct):
         return [self.first, *self.reruns.values(), self.last]
 
 
-def scenarios(fault, others, *, cluster=CLUSTER, means=Means.NAMES, undo=False, group="GB"):
+def scenarios(
+    fault, others, *, cluster=CLUSTER, means=RepairStrategy.NAMES, undo=False, group="GB"
+):
     """One scenario for each step, all in one process. The group moves to the first of `others`."""
     arguments = {
         "Script": script_for(cluster, means),
@@ -137,10 +139,12 @@ def test_undo(fault):
 def test_owners(fault):
     """Exit status 0 means that the group is on a node that it keeps, and can reach no other."""
     together = replace(CLUSTER, groups=(Group("GA", "N1"), Group("GB", "N1")))
-    plan = review_of(together, Means.OWNERS).findings[0].repair
+    plan = review_of(together, RepairStrategy.OWNERS).findings[0].repair
     [moving] = [owners for owners in plan.owners if "N1" not in owners.after]
     lost = next(node for node in NODES[1:] if node not in moving.after)
-    found = scenarios(fault, [lost], cluster=together, means=Means.OWNERS, group=moving.group)
+    found = scenarios(
+        fault, [lost], cluster=together, means=RepairStrategy.OWNERS, group=moving.group
+    )
 
     assert {"Read-Host", "Move-ClusterGroup", "Set-ClusterOwnerNode"} == {s.step for s in found}
     for scenario in found:

@@ -10,8 +10,8 @@ from typer.testing import CliRunner
 from clusckpt.cli.app import app
 from clusckpt.files.cluster_file import dump_cluster
 from clusckpt.testkit.conformance.catalogue import CATALOGUE
-from clusckpt.testkit.conformance.scenarios import Cast
-from clusckpt.testkit.systems.command_lines import DOABLE, command_line
+from clusckpt.testkit.conformance.scenarios import ScenarioParams
+from clusckpt.testkit.systems.command_lines import MANUAL_CALLS, command_line
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,
@@ -74,7 +74,7 @@ def test_shipped_scripts(script: Path) -> None:
 @pytest.mark.parametrize("name", NAMES)
 def test_commands_for_a_person(name: str) -> None:
     """Whatever a person is told to type has no fault, whatever things are called."""
-    cast = Cast(
+    cast = ScenarioParams(
         resource=name,
         other=f"{name} 2",
         group=f"G {name}",
@@ -89,7 +89,7 @@ def test_commands_for_a_person(name: str) -> None:
         roots=tuple(rf"Software\{name}{end}" for end in ("", r"\Sub", " 1", " 2", " later")),
     )
     events = [event for scenario in CATALOGUE for event in scenario.pattern(cast)]
-    lines = [command_line(event) for event in events if type(event).__name__ in DOABLE]
+    lines = [command_line(event) for event in events if type(event).__name__ in MANUAL_CALLS]
     commands = {found[0] for line in lines if (found := TYPED.search(line))}
 
     assert len(commands) > 20

@@ -7,10 +7,10 @@ from clusckpt.oracle import VerdictKind, replay
 from clusckpt_proofs.counterexamples import (
     RUNS,
     counterexample_obligations,
+    counterexample_traces,
     find_violation,
     is_applicable,
     is_guaranteed,
-    told_as_traces,
 )
 from clusckpt_proofs.obligation import Result
 from clusckpt_spec.readings import KB174070, LIVE_PAIR, MSCS_PAGE, READINGS, Reading
@@ -78,7 +78,7 @@ def test_every_run_serves() -> None:
 @pytest.mark.parametrize("reading", EVERY, ids=lambda one: one.name)
 def test_each_is_a_trace_that_its_reading_allows(reading: Reading) -> None:
     """The oracle follows every counterexample under its reading, and finds nothing wrong."""
-    for found, trace in told_as_traces(reading):
+    for found, trace in counterexample_traces(reading):
         verdict = replay(trace.header, trace.lines, rulebook(reading))
 
         assert verdict.kind is VerdictKind.CONFORMS, found.cause
@@ -87,7 +87,7 @@ def test_each_is_a_trace_that_its_reading_allows(reading: Reading) -> None:
 @pytest.mark.rule("CKPT-CAPTURE-ONLINE")
 def test_the_page_does_not_allow_a_change_that_waits() -> None:
     """The trace of a change not yet captured violates the page's rule of capture."""
-    told = {one.invariant.name: trace for one, trace in told_as_traces(OBSERVED)}
+    told = {one.invariant.name: trace for one, trace in counterexample_traces(OBSERVED)}
     trace = told["captured_while_online"]
     verdict = replay(trace.header, trace.lines, rulebook(MSCS_PAGE))
 

@@ -1,12 +1,12 @@
 """The explanation of an obligation gives its rules, its claim, its steps and its outcome."""
 
 from clusckpt_proofs import Result, obligations
-from clusckpt_proofs.explanation import Explanation, explained
+from clusckpt_proofs.explanation import Explanation, explain_obligation
 from clusckpt_spec.readings import MSCS_PAGE
 
 
 def _explained(name: str) -> Explanation:
-    return explained(next(one for one in obligations([MSCS_PAGE]) if one.name == name))
+    return explain_obligation(next(one for one in obligations([MSCS_PAGE]) if one.name == name))
 
 
 def test_a_counterexample_is_told_step_by_step() -> None:

@@ -15,7 +15,7 @@ from clusckpt_spec.system.compiler import Program, Table
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import Scope, declare, unbounded
 
-MOST_EVENTS = 8
+MAX_EVENTS = 8
 """The most events that the collision theorem lets a schedule have."""
 
 WINDOWS = [MSCS_PAGE, WINDOWS_OBSERVED]
@@ -42,7 +42,7 @@ def test_it_is_short(reading: Reading, movers: tuple[str, ...]) -> None:
     internal = {"restore", "complete_online", "replicate"}
     steps = Collision(reading, unbounded(), movers).schedule
 
-    assert sum(one.action.name not in internal for one in steps) <= MOST_EVENTS
+    assert sum(one.action.name not in internal for one in steps) <= MAX_EVENTS
 
 
 @pytest.mark.rule("CKPT-INSTANCES")

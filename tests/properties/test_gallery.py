@@ -5,7 +5,7 @@ from collections.abc import Callable
 import pytest
 from hypothesis import Phase, settings
 
-from clusckpt.testkit.monitors import shortened
+from clusckpt.testkit.monitors import shrink_run
 from clusckpt.testkit.planted import GALLERY, PlantedBug
 from clusckpt_proofs.agreement import Carrier, compare
 from clusckpt_proofs.agreement.scope import COPIES, CREATION, DATABASE, ENDS, HANDLES, NODES
@@ -96,7 +96,7 @@ def test_a_monitor_accuses_any_other_bug(bug: PlantedBug) -> None:
     """The stateful test fails, and the shortest part of its program breaks the bug's own rule."""
     with pytest.raises(RuleBroken) as caught:
         check_model(bug.run, SEARCH)
-    run, violation = shortened(caught.value.begun, caught.value.run.program)
+    run, violation = shrink_run(caught.value.begun, caught.value.run.program)
 
     assert violation.rule is bug.rule, f"{violation.message}\n{run}"
     assert len(run.program) <= 12

@@ -7,7 +7,7 @@ import pytest
 from clusckpt.core.rules import Rulebook, rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import Outcome, step
-from clusckpt.testkit.monitors import Run, started
+from clusckpt.testkit.monitors import Run, start_run
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
@@ -22,7 +22,7 @@ def test_the_model_breaks_no_rule(reading: Reading) -> None:
     """No run of the model, through all its events, is accused by a monitor."""
     rules = rulebook(reading)
 
-    check_model(lambda state: started(rules, state), bounded(60, 40))
+    check_model(lambda state: start_run(rules, state), bounded(60, 40))
 
 
 def test_every_kind_of_event_happens() -> None:
@@ -34,7 +34,7 @@ def test_every_kind_of_event_happens() -> None:
     two_steps = rules_with({AmbiguityID.A42: "two-steps"}, WINDOWS_OBSERVED)
 
     def begin(state: ClusterState) -> Run:
-        return started(two_steps, state, behaviour=noting)
+        return start_run(two_steps, state, behaviour=noting)
 
     def noting(state: ClusterState, event: AnyEvent, rules: Rulebook) -> frozenset[Outcome]:
         outcomes = step(state, event, rules)

@@ -4,7 +4,7 @@ import pytest
 
 from clusckpt.core.names import fold
 from clusckpt.core.rules import rulebook
-from clusckpt.testkit.monitors import Happening, first_violation, started
+from clusckpt.testkit.monitors import RecordedEvent, first_violation, start_run
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import (
     AnyEvent,
@@ -68,17 +68,17 @@ PROGRAMS = {
 }
 
 
-def happened(*program: Step) -> tuple[Happening, ...]:
+def happened(*program: Step) -> tuple[RecordedEvent, ...]:
     """Events with their answers, by default success."""
     pairs = [one if isinstance(one, tuple) else (one, Status.ERROR_SUCCESS) for one in program]
-    return tuple(Happening(event, status) for event, status in pairs)
+    return tuple(RecordedEvent(event, status) for event, status in pairs)
 
 
 @pytest.mark.parametrize("reading", READINGS.values(), ids=READINGS)
 @pytest.mark.parametrize("program", PROGRAMS.values(), ids=PROGRAMS)
 def test_legal_program_is_not_accused(reading: Reading, program: tuple[Step, ...]) -> None:
     """Given a model without a bug, when the program runs, then no rule is broken."""
-    begun = started(rulebook(reading), cluster())
+    begun = start_run(rulebook(reading), cluster())
 
     assert first_violation(begun, happened(*program)) is None
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from clusckpt.importers.detection import EVERY_READER
-from clusckpt.importers.reader import Contents
+from clusckpt.importers.detection import ALL_READERS
+from clusckpt.importers.reader import FileContents
 from tests.fuzz.outcome import survives
 
 LOG = "a cluster log or event log entries as text"
@@ -19,6 +19,6 @@ LOG = "a cluster log or event log entries as text"
 )
 def test_readers_survive(name: str, raw: bytes) -> None:
     """The reader gives its facts or refuses, on an input that once broke it."""
-    [reader] = [reader for reader in EVERY_READER if reader.name == name]
+    [reader] = [reader for reader in ALL_READERS if reader.name == name]
 
-    assert survives(reader, Contents("input", raw))
+    assert survives(reader, FileContents("input", raw))

@@ -94,10 +94,10 @@ def report_lines(results: Results, harmless: Collection[Slip], usual: str) -> It
         yield f"{slip}\n" + (f"  {about}\n" if about != usual else "")
     for slip in harmless:
         if slip not in survived:
-            yield f"{HARMLESS.name} has a slip that did not survive, or was not drawn:\n{slip}\n"
+            yield f"{HARMLESS.name} has a mutant that did not survive, or was not drawn:\n{slip}\n"
     count = Counter(trial.outcome for trial in results.values())
     yield (
-        f"{len(results)} slips: {count[Outcome.VIOLATION]} found by a violation, "
+        f"{len(results)} mutants: {count[Outcome.VIOLATION]} found by a violation, "
         f"{count[Outcome.FAULT]} by a fault, {len(survived) - len(missed)} harmless, "
         f"{len(missed)} missed"
     )
@@ -112,7 +112,7 @@ def main(arguments: Sequence[str] | None = None) -> int:
     console = Console(highlight=False, markup=False, soft_wrap=True)
     unchanged = tried(SMALL_CLUSTER, {}, chosen.options)
     if unchanged.outcome is not Outcome.SURVIVED:
-        console.print(f"The cluster has to conform without a slip, but: {unchanged.about}")
+        console.print(f"The unmodified cluster does not conform: {unchanged.about}")
         return 2
     possible = possible_slips(SMALL_CLUSTER, NEVER_RUN)
     slips = {

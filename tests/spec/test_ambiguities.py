@@ -25,7 +25,7 @@ MODULES = {
     "storage": STORAGE_AMBIGUITIES,
 }
 CHOICE_NAME = re.compile(r"[a-z][a-z0-9]*(-[a-z0-9]+)*")
-LONGEST_CHOICE_NAME = 30
+MAX_CHOICE_NAME = 30
 
 # Code outside the register asks for these by name.
 NAMES_IN_USE = {
@@ -112,7 +112,7 @@ def test_choice_names_are_short(record: Ambiguity) -> None:
     misnamed = [
         choice.name
         for choice in record.choices
-        if not CHOICE_NAME.fullmatch(choice.name) or len(choice.name) > LONGEST_CHOICE_NAME
+        if not CHOICE_NAME.fullmatch(choice.name) or len(choice.name) > MAX_CHOICE_NAME
     ]
 
     assert misnamed == []

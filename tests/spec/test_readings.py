@@ -22,7 +22,7 @@ from clusckpt_spec.readings import (
     reading,
 )
 from clusckpt_spec.readings.consistency import contradictions
-from clusckpt_spec.readings.record import noted
+from clusckpt_spec.readings.record import track_choices
 
 SHIPPED = list(READINGS.values())
 LONGEST_SUMMARY = 100
@@ -292,7 +292,7 @@ def test_unknown_reading_is_explained(name: str, shown: str) -> None:
 
 def test_predicates_follow_the_choices():
     """A predicate also counts as asking for its ambiguity."""
-    assert noted(lambda reading: reading.captures_immediately, MSCS_PAGE) == (
+    assert track_choices(lambda reading: reading.captures_immediately, MSCS_PAGE) == (
         True,
         {AmbiguityID.A1: "immediate"},
     )

@@ -16,8 +16,8 @@ from clusckpt_spec.register.kb174070 import KB174070_RULES
 
 PAGE = Path(__file__).resolve().parent.parent / "data" / "checkpointing-page.txt"
 RECORDS = (*PAGE_RULES, *KB174070_RULES, *CONTROL_CODE_RULES, *CONTEXT_RULES)
-LONGEST_MEANING = 200
-LONGEST_TITLE = 60
+MAX_MEANING = 200
+MAX_TITLE = 60
 FROM_THE_PAGE = [*PAGE_RULES, RULES[RuleID.CRYPTO_CONTAINERS]]
 
 # The codes as the bit tables of the published control code architecture give them.
@@ -137,8 +137,8 @@ def test_record_is_readable(record: Rule) -> None:
         *record.example.steps,
     )
 
-    assert len(record.title) <= LONGEST_TITLE
-    assert len(record.meaning) <= LONGEST_MEANING
+    assert len(record.title) <= MAX_TITLE
+    assert len(record.meaning) <= MAX_MEANING
     assert [text for text in texts if not text or text != " ".join(text.split())] == []
 
 

@@ -14,7 +14,7 @@ from jsonschema import Draft202012Validator
 from clusckpt.files.baseline_file import load_baseline
 from clusckpt.files.cluster_file import load_cluster
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.pseudonyms import load_stand_ins
+from clusckpt.files.pseudonyms import load_pseudonyms
 from clusckpt.files.reading_file import load_reading
 from clusckpt.files.trace_file import load_trace
 from clusckpt.files.yaml_text import parse_yaml
@@ -173,7 +173,7 @@ def test_examples_in_the_prose(tmp_path: Path, notation: str, text: str) -> None
             return
         if plain["format"] == "clusckpt-stand-ins/1":
             Draft202012Validator(committed_schema("stand-ins-1.schema.json")).validate(plain)
-            assert load_stand_ins(path).node("SQL1") == "Node1"
+            assert load_pseudonyms(path).node("SQL1") == "Node1"
             return
         CLUSTER_VALIDATOR.validate(plain)
         read = len(load_cluster(path).resources)

@@ -33,7 +33,7 @@ from clusckpt.cli.options import (
     resolve_reading,
     save_pseudonyms,
 )
-from clusckpt.cli.output import opened, stderr_console, write_json, write_verbatim
+from clusckpt.cli.output import open_output, stderr_console, write_json, write_verbatim
 from clusckpt.core.rules import rulebook
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_file import TraceFile, trace_file
@@ -46,12 +46,12 @@ from clusckpt.oracle import (
     with_open_choices,
 )
 from clusckpt.oracle.evidence import with_choice
-from clusckpt.oracle.resource_failures import WithOwnFailures
-from clusckpt.oracle.rule_coverage import Grounds, grounds
-from clusckpt.oracle.underspecified import width
-from clusckpt.pages.descriptions import MADE_ANEW
+from clusckpt.oracle.resource_failures import WithImpliedFailures
+from clusckpt.oracle.rule_coverage import VerdictBasis, verdict_basis
+from clusckpt.oracle.underspecified import count_checkpoints
+from clusckpt.pages.descriptions import RECREATED_KEY_ADVICE
 from clusckpt.pages.junit import junit
-from clusckpt.pages.results import Judged, Weighed
+from clusckpt.pages.results import CheckedTrace, TraceEvidence
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.events import RegDeleteTree
 from clusckpt_spec.formats.trace import Trace
@@ -187,7 +187,7 @@ def check(
     save_pseudonyms(pseudonyms, stand_ins)
     is_human_readable = form in {CheckFormat.TEXT, CheckFormat.HTML}
     if judged or not is_human_readable:
-        with opened(output) as console:
+        with open_output(output) as console:
             _write_report(console, form, judged, unreadable, chosen)
     if output is not None or form is not CheckFormat.TEXT or not judged:
         warn_of_unreadable(unreadable)
@@ -213,7 +213,7 @@ def read_trace(path: Path) -> TraceFile:
 def _write_report(
     console: Console,
     form: CheckFormat,
-    judged: Sequence[Judged],
+    judged: Sequence[CheckedTrace],
     unreadable: Sequence[UnusableInput],
     chosen: Reading | None,
 ) -> None:
@@ -240,7 +240,7 @@ def check_trace(
     by_all: bool = False,
     with_evidence: bool = False,
     writes_slice: bool = False,
-) -> Judged:
+) -> CheckedTrace:
     """Check one trace and return its verdict with advice, rule coverage and slice.
 
     Args:
@@ -255,7 +255,7 @@ def check_trace(
     Raises:
         UnusableInput: A line of the trace is invalid.
     """
-    file, with_failures = trace, WithOwnFailures(trace.lines)
+    file, with_failures = trace, WithImpliedFailures(trace.lines)
     if chosen is not None:
         readings = (chosen,)
         judgement = judge(trace.header, trace.lines, readings, readings)
@@ -268,8 +268,8 @@ def check_trace(
     advice = list(islice(starmap(_failure_note, with_failures.failures.items()), MAX_FAILURE_NOTES))
     is_explained = WINDOWS_OBSERVED.name in judgement.consistent
     if is_explained and file.has(RegDeleteTree) and _loses_recreated_key(trace):
-        advice.append(MADE_ANEW)
-    judged = Judged(
+        advice.append(RECREATED_KEY_ADVICE)
+    judged = CheckedTrace(
         trace.path,
         trace.header,
         trace.lines,
@@ -292,7 +292,7 @@ def check_trace(
     return replace(judged, judgement=judgement)
 
 
-def _with_other_readings(judged: Judged) -> Judged:
+def _with_other_readings(judged: CheckedTrace) -> CheckedTrace:
     """Add the results of the other Windows readings to a violation."""
     judgement = judged.judgement
     if judgement.kind is not JudgementKind.VIOLATES:
@@ -303,7 +303,7 @@ def _with_other_readings(judged: Judged) -> Judged:
         allowing = judge(short.header, short.lines, others, goes_on=False).consistent
         others = [reading for reading in others if reading.name in allowing]
         is_long = next(islice(judged.lines, MAX_SMALL_TRACE, None), None) is not None
-        if allowing and (is_long or width(judged.header) > MAX_SMALL_TRACE):
+        if allowing and (is_long or count_checkpoints(judged.header) > MAX_SMALL_TRACE):
             names = ", ".join(allowing)
             note = f"{names} would allow these lines, but observed Windows behaviour differs"
             return replace(judged, advice=(note, *judged.advice))
@@ -320,14 +320,14 @@ def _failure_note(resource: str, line: int) -> str:
 
 def _rule_coverage(
     trace: TraceFile, judgement: Judgement, readings: Sequence[Reading]
-) -> Grounds | None:
+) -> VerdictBasis | None:
     """Return which rules a conforming trace tested; None for any other verdict."""
     if judgement.kind is not JudgementKind.CONFORMS:
         return None
     deciding = next(
         reading for reading in readings if reading.name == judgement.deciding_report.reading
     )
-    return grounds(trace.header, trace.lines, rulebook(deciding))
+    return verdict_basis(trace.header, trace.lines, rulebook(deciding))
 
 
 def _loses_recreated_key(trace: TraceFile) -> bool:
@@ -338,17 +338,17 @@ def _loses_recreated_key(trace: TraceFile) -> bool:
 
 def _collect_evidence(
     trace: TraceFile, judgement: Judgement, readings: Sequence[Reading]
-) -> Weighed:
+) -> TraceEvidence:
     """Return the ambiguity choices that a trace supports or refutes, relative to a base reading."""
     inferred = trace.header.outcome == "inferred"
     base = _base_reading(readings, judgement.consistent)
     if base is None:
-        return Weighed(inferred=inferred)
+        return TraceEvidence(inferred=inferred)
     whole = Trace(trace.header, tuple(trace.lines))
-    return Weighed(tuple(evidence(whole, base)), base.name, inferred)
+    return TraceEvidence(tuple(evidence(whole, base)), base.name, inferred)
 
 
-def exit_status(judged: Sequence[Judged]) -> int:
+def exit_status(judged: Sequence[CheckedTrace]) -> int:
     """Return 1 if any trace violates a rule, else 3 if any is undecided or unspecified, else 0."""
     statuses = {EXIT_STATUS[result.judgement.kind] for result in judged}
     return next((status for status in (1, 3) if status in statuses), 0)
@@ -361,7 +361,7 @@ def _base_reading(readings: Sequence[Reading], consistent: Sequence[str]) -> Rea
     return next((by_name[name] for name in preferred if name in consistent), None)
 
 
-def with_slice(judged: Judged, chosen: Reading | None, *, is_written: bool) -> Judged:
+def with_slice(judged: CheckedTrace, chosen: Reading | None, *, is_written: bool) -> CheckedTrace:
     """Add the slice of the first violation, if the trace has one.
 
     Args:
@@ -372,18 +372,18 @@ def with_slice(judged: Judged, chosen: Reading | None, *, is_written: bool) -> J
     violation = judged.judgement.deciding_report.violation
     if judged.judgement.kind not in SLICEABLE or violation is None:
         return judged
-    from clusckpt.oracle.minimization import NotViolated, sliced  # noqa: PLC0415 - for violations only
-    from clusckpt.oracle.minimization.trials import MOST_WORK  # noqa: PLC0415 - as above
+    from clusckpt.oracle.minimization import NotViolated, minimize_trace  # noqa: PLC0415 - for violations only
+    from clusckpt.oracle.minimization.trials import MAX_WORK  # noqa: PLC0415 - as above
 
     rules = rulebook(chosen or READINGS[judged.judgement.deciding_report.reading])
     with stderr_console().status("minimizing") as status:
         try:
-            minimized = sliced(
+            minimized = minimize_trace(
                 judged.header,
                 judged.lines,
                 rules,
                 violation,
-                most_work=MOST_WORK if is_written else QUICK_SLICE_WORK,
+                max_work=MAX_WORK if is_written else QUICK_SLICE_WORK,
                 progress=lambda trial, left: status.update(
                     f"minimizing: {left} lines, run {trial}"
                 ),
@@ -394,7 +394,7 @@ def with_slice(judged: Judged, chosen: Reading | None, *, is_written: bool) -> J
     return replace(judged, slice=minimized)
 
 
-def write_slices(judged: Sequence[Judged], folder: Path, chosen: Reading | None) -> None:
+def write_slices(judged: Sequence[CheckedTrace], folder: Path, chosen: Reading | None) -> None:
     """Write the slices, and print their paths and rerun commands to standard error.
 
     Args:
@@ -434,9 +434,9 @@ def reject_overwriting_traces(traces: Sequence[Path], folder: Path) -> None:
     Raises:
         UnusableInput: A slice would overwrite a trace.
     """
-    from clusckpt.testkit.regression_files import names_of_files  # noqa: PLC0415 - slow to import
+    from clusckpt.testkit.regression_files import slice_file_names  # noqa: PLC0415 - slow to import
 
-    written = [folder / file for name in _unique_stems(traces) for file in names_of_files(name)]
+    written = [folder / file for name in _unique_stems(traces) for file in slice_file_names(name)]
     for path in filter(Path.exists, written):
         if any(trace.exists() and trace.samefile(path) for trace in traces):
             problem, allowed = "an input trace that a slice would overwrite", "a separate folder"

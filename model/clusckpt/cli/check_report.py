@@ -12,7 +12,7 @@ from rich.markup import escape
 
 from clusckpt.cli.errors import print_error
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.messages import typed
+from clusckpt.files.messages import shell_command
 from clusckpt.oracle import (
     Assumption,
     Evidence,
@@ -23,15 +23,15 @@ from clusckpt.oracle import (
     Violation,
 )
 from clusckpt.pages.descriptions import (
-    allowing,
-    also_allowing,
+    allowing_readings,
     assumptions,
+    describe_counterexample,
+    describe_coverage,
     describe_slice,
-    explaining,
-    resting_on,
+    other_readings_note,
 )
-from clusckpt.pages.junit import DECLARATION, clean
-from clusckpt.pages.results import Judged, Weighed, together
+from clusckpt.pages.junit import DECLARATION, replace_invalid_xml
+from clusckpt.pages.results import CheckedTrace, TraceEvidence, combine_results
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.formats.check import CHECK_FORMAT
 from clusckpt_spec.formats.trace import TRACE_FORMAT
@@ -45,12 +45,12 @@ MAX_SEARCHED_LINES: Final = 100
 """If a trace has no slice, only this many lines are searched for a lost setting."""
 
 
-def print_results(console: Console, judged: Sequence[Judged]) -> None:
+def print_results(console: Console, judged: Sequence[CheckedTrace]) -> None:
     """Print each trace's verdict and, with several readings, which readings allow all traces."""
     by_several = any(len(result.judgement.deciding) > 1 for result in judged)
     for result in judged:
         print_verdict(console, result)
-        for heading, text in resting_on(result.grounds):
+        for heading, text in describe_coverage(result.grounds):
             console.print(f"  {heading:<14} {escape(text)}")
         for text in (*assumptions(result.judgement.deciding_report), *result.advice):
             console.print(f"  {escape(text)}")
@@ -60,7 +60,7 @@ def print_results(console: Console, judged: Sequence[Judged]) -> None:
             _print_evidence(console, result.weighed)
         if result.reading is None and not by_several:
             _print_recovery_steps(console, result, in_full=len(judged) == 1)
-    combined = together(judged) if by_several else None
+    combined = combine_results(judged) if by_several else None
     if combined is not None:
         names = ", ".join(combined.consistent) or "none of the readings"
         console.print(f"all {len(judged)} traces together are consistent with {escape(names)}")
@@ -68,7 +68,7 @@ def print_results(console: Console, judged: Sequence[Judged]) -> None:
             console.print(escape(f"{_rejection_line(report)}, {result.path}"))
 
 
-def _print_recovery_steps(console: Console, judged: Judged, *, in_full: bool) -> None:
+def _print_recovery_steps(console: Console, judged: CheckedTrace, *, in_full: bool) -> None:
     """Print how to recover a lost setting, or only the command that prints those steps."""
     from clusckpt.explain.answer import explain  # noqa: PLC0415 - for text only
     from clusckpt.explain.output import format_answer  # noqa: PLC0415 - as above
@@ -84,11 +84,11 @@ def _print_recovery_steps(console: Console, judged: Judged, *, in_full: bool) ->
         console.print()
         console.out(format_answer(explain(incident)), highlight=False, end="")
     else:
-        command = typed(("clusckpt", "explain", "--file", judged.path))
+        command = shell_command(("clusckpt", "explain", "--file", judged.path))
         console.print(f"  a setting was lost; for recovery steps, run: {escape(command)}")
 
 
-def print_verdict(console: Console, judged: Judged) -> None:
+def print_verdict(console: Console, judged: CheckedTrace) -> None:
     """Print the verdict on one trace."""
     judgement, name = judged.judgement, escape(judged.path)
     deciding = judgement.deciding_report
@@ -100,7 +100,7 @@ def print_verdict(console: Console, judged: Judged) -> None:
             but = ", but no rule was tested" if nothing else ""
             console.print(f"[green]conforms[/green] {name} ({extent}{by}){but}")
         case JudgementKind.ALLOWED_ONLY_UNDER:
-            listed = escape(f"{{{allowing(judgement)}}}")
+            listed = escape(f"{{{allowing_readings(judgement)}}}")
             console.print(f"[yellow]allowed only under readings[/yellow] {listed} {name}")
         case JudgementKind.UNSPECIFIED:
             _print_open_choices(console, name, judgement.open_choices)
@@ -123,7 +123,7 @@ def _print_open_choices(console: Console, name: str, open_choices: Sequence[Open
     console.print("  no built-in reading makes that choice; without it:")
 
 
-def _print_violations(console: Console, judged: Judged) -> None:
+def _print_violations(console: Console, judged: CheckedTrace) -> None:
     report = judged.judgement.deciding_report
     for violation in report.violations:
         where = f"{judged.path}:{violation.line} ({report.reading})"
@@ -134,10 +134,10 @@ def _print_violations(console: Console, judged: Judged) -> None:
         )
     if not judged.judgement.all_tried:
         console.print("  the trace is long, so not every choice for ambiguous rules was tried")
-    if also := also_allowing(judged.judgement):
+    if also := other_readings_note(judged.judgement):
         console.print(f"  note     {escape(also)}")
     if judged.slice is not None:
-        heading, *lines = explaining(judged.slice)
+        heading, *lines = describe_counterexample(judged.slice)
         console.print(f"  slice    {heading}")
         for line in lines:
             console.print(f"           {escape(line)}")
@@ -173,7 +173,7 @@ def _rejection_line(report: Report) -> str:
     return f"  rejected by      {report.reading}: {first.rule} at line {first.line}"
 
 
-def _print_evidence(console: Console, weighed: Weighed) -> None:
+def _print_evidence(console: Console, weighed: TraceEvidence) -> None:
     if weighed.next_to is None:
         console.print("  no evidence: no reading allows the trace")
         return
@@ -188,13 +188,13 @@ def _print_evidence(console: Console, weighed: Weighed) -> None:
         console.print(f"       refuted    {', '.join(sorted(item.refuted))}")
 
 
-def results_json(judged: Sequence[Judged]) -> dict[str, Any]:
+def results_json(judged: Sequence[CheckedTrace]) -> dict[str, Any]:
     """Return the JSON report; for several traces, it includes their combined result."""
     document: dict[str, Any] = {
         "format": CHECK_FORMAT,
         "traces": [_trace_json(result) for result in judged],
     }
-    combined = together(judged)
+    combined = combine_results(judged)
     if combined is not None:
         document["together"] = {
             "consistent_with": list(combined.consistent),
@@ -206,7 +206,7 @@ def results_json(judged: Sequence[Judged]) -> dict[str, Any]:
     return document
 
 
-def _trace_json(judged: Judged) -> dict[str, Any]:
+def _trace_json(judged: CheckedTrace) -> dict[str, Any]:
     """Return the entry for one trace: a single reading's report, or a list with one per reading."""
     judgement = judged.judgement
     document: dict[str, Any] = {"trace": judged.path}
@@ -310,8 +310,10 @@ def add_junit_errors(suite: str, unreadable: Sequence[UnusableInput]) -> str:
     for count in ("tests", "errors"):
         root.set(count, str(int(root.get(count, "0")) + len(unreadable)))
     for error in unreadable:
-        case = ET.SubElement(root, "testcase", classname="clusckpt check", name=clean(error.path))
-        ET.SubElement(case, "error", type="unreadable", message=clean(error.message))
+        case = ET.SubElement(
+            root, "testcase", classname="clusckpt check", name=replace_invalid_xml(error.path)
+        )
+        ET.SubElement(case, "error", type="unreadable", message=replace_invalid_xml(error.message))
     ET.indent(root)
     return f"{DECLARATION}\n{ET.tostring(root, encoding='unicode')}\n"
 
@@ -324,20 +326,20 @@ def warn_of_unreadable(unreadable: Sequence[UnusableInput]) -> None:
 
 def is_review_input(path: Path) -> bool:
     """Return whether an importer recognizes the start of a file."""
-    from clusckpt.importers.detection import EVERY_READER  # noqa: PLC0415 - for errors only
-    from clusckpt.importers.reader import Contents  # noqa: PLC0415 - as above
+    from clusckpt.importers.detection import ALL_READERS  # noqa: PLC0415 - for errors only
+    from clusckpt.importers.reader import FileContents  # noqa: PLC0415 - as above
 
     try:
         if not path.is_file():  # A pipe cannot be read twice.
             return False
         with path.open("rb") as file:
-            contents = Contents(str(path), file.read(MAX_SNIFFED_BYTES))
-        if any(reader.recognises(contents) for reader in EVERY_READER if reader.binary):
+            contents = FileContents(str(path), file.read(MAX_SNIFFED_BYTES))
+        if any(reader.recognises(contents) for reader in ALL_READERS if reader.binary):
             return True
         # A damaged trace keeps its own error.
         if "clusckpt-trace" in contents.text or '"call"' in contents.text:
             return False
-        return any(reader.recognises(contents) for reader in EVERY_READER)
+        return any(reader.recognises(contents) for reader in ALL_READERS)
     except (OSError, ValueError, UnusableInput):
         return False
 
@@ -346,7 +348,7 @@ def review_input_error(path: Path) -> UnusableInput:
     """Return the error for a design, an export or a log that was passed as a trace."""
     problem = "a cluster design, export or log instead of a trace"
     advice = (
-        f"run {typed(('clusckpt', 'review', str(path)))}; "
+        f"run {shell_command(('clusckpt', 'review', str(path)))}; "
         "to convert a log to a trace, run clusckpt export DESIGN LOG --to trace"
     )
     return UnusableInput(str(path), None, problem, f"a {TRACE_FORMAT} file", advice)

@@ -15,16 +15,22 @@ from hypothesis.configuration import set_hypothesis_home_dir
 
 from clusckpt.cli.errors import INTERRUPTED
 from clusckpt.cli.options import ReportFormat, resolve_reading
-from clusckpt.cli.output import opened, stderr_console, write_json_text, write_verbatim
+from clusckpt.cli.output import open_output, stderr_console, write_json_text, write_verbatim
 from clusckpt.cli.progress import progress
 from clusckpt.core.rules import rulebook
 from clusckpt.files.errors import UnusableInput
 from clusckpt.oracle import PRODUCT_READINGS, VerdictKind, replay
-from clusckpt.oracle.minimization import sliced
-from clusckpt.testkit.conformance.artifacts import named, write_artifacts
+from clusckpt.oracle.minimization import minimize_trace
+from clusckpt.testkit.conformance.artifacts import named_findings, write_artifacts
 from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
 from clusckpt.testkit.conformance.quick_cases import CASES, SUITE
-from clusckpt.testkit.conformance.report import difference, dump_report, load_report, report, told
+from clusckpt.testkit.conformance.report import (
+    compare_reports,
+    difference_lines,
+    dump_report,
+    load_report,
+    report,
+)
 from clusckpt.testkit.conformance.result import Finding, Plan, Result
 from clusckpt.testkit.conformance.run import run
 from clusckpt.testkit.conformance.sandbox import BACKUP, TEST_CONTAINERS, Sandbox
@@ -95,7 +101,7 @@ def run_conformance(options: RunOptions) -> int:
     plan = _plan(options)
     _reject_ignored_options(options)
     if options.dry_run:
-        with opened(options.output) as console:
+        with open_output(options.output) as console:
             console.out("\n".join(_dry_run(options, plan)), highlight=False)
         return 0
     _require_one_system(options.command, options.model, options.console)
@@ -109,9 +115,9 @@ def run_conformance(options: RunOptions) -> int:
 
 def diff_reports(old: Path, new: Path, output: Path | None) -> int:
     """Print the differences between two reports and return the exit status."""
-    changes = difference(load_report(old), load_report(new))
-    with opened(output) as console:
-        for line in told(changes):
+    changes = compare_reports(load_report(old), load_report(new))
+    with open_output(output) as console:
+        for line in difference_lines(changes):
             console.out(line, highlight=False)
     return REGRESSION_STATUS if changes.newly_broken else 0
 
@@ -221,7 +227,7 @@ def _run_suite(system: SystemUnderTest, plan: Plan, options: RunOptions) -> Resu
                 work = partial(
                     work, stack.enter_context(progress("programs", plan.budget.programs))
                 )
-            return system.with_all_taken_back(work) if isinstance(system, ConsoleSystem) else work()
+            return system.run_with_undo(work) if isinstance(system, ConsoleSystem) else work()
     finally:
         try:
             system.close()
@@ -253,7 +259,7 @@ def _temporary_hypothesis_home() -> Iterator[None]:
 
 def _write_report(result: Result, form: ReportFormat, output: Path | None) -> None:
     document = report(result)
-    with opened(output) as console:
+    with open_output(output) as console:
         match form:
             case ReportFormat.JSON:
                 write_json_text(console, dump_report(document))
@@ -272,7 +278,7 @@ def write_vectors(result: Result, directory: Path) -> None:
     """
     console = stderr_console()
     readings = {reading.name: reading for reading in result.plan.readings}
-    for stem, finding in named(result):
+    for stem, finding in named_findings(result):
         reason = _write_vector(finding, readings[finding.readings[0]], directory, stem)
         if reason:
             console.print(f"no test vector written for {stem}: {reason}")
@@ -284,5 +290,5 @@ def _write_vector(finding: Finding, reading: Reading, directory: Path, stem: str
     violation = replay(trace.header, trace.lines, rules).violation
     if violation is None:
         return f"the trace alone does not violate {reading.name}"
-    minimized = sliced(trace.header, trace.lines, rules, violation)
+    minimized = minimize_trace(trace.header, trace.lines, rules, violation)
     return write_slice(directory, stem, minimized, rules).why_no_vector

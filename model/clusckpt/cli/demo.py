@@ -11,7 +11,7 @@ from rich.console import Console
 from clusckpt.cli import check, prove
 from clusckpt.cli.check_report import print_verdict
 from clusckpt.cli.options import OutputOption
-from clusckpt.cli.output import opened
+from clusckpt.cli.output import open_output
 from clusckpt.cli.prove_report import print_totals
 from clusckpt.design.review import document_of, read_design, review_design, show_review
 from clusckpt.files.trace_file import trace_file
@@ -37,7 +37,7 @@ def demo(
     """
     with (
         resources.as_file(resources.files("clusckpt").joinpath("data")) as data,
-        opened(output) as console,
+        open_output(output) as console,
     ):
         as_expected = [_review(console, data), _check(console, data)]
         if not quick:

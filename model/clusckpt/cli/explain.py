@@ -15,7 +15,7 @@ import msgspec
 import typer
 
 from clusckpt.cli.options import Format, FormatOption, OutputOption
-from clusckpt.cli.output import opened, write_json
+from clusckpt.cli.output import open_output, write_json
 from clusckpt.design.review.inputs import ReviewInput, read_design
 from clusckpt.explain.answer import Verdict
 from clusckpt.explain.answer import explain as explain_incident
@@ -32,8 +32,8 @@ from clusckpt.files.messages import quoted
 from clusckpt.files.source_text import encoding_of
 from clusckpt.files.source_text import opened as opened_source
 from clusckpt.files.trace_file import trace_file
-from clusckpt.importers.reader import told as describe_fault
-from clusckpt.oracle.resource_failures import WithOwnFailures
+from clusckpt.importers.reader import describe_fault
+from clusckpt.oracle.resource_failures import WithImpliedFailures
 from clusckpt_spec.formats.trace import TRACE_FORMAT
 
 _HEAD_BYTES: Final = 65_536
@@ -156,7 +156,7 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
     Example: clusckpt explain --setting Port --online no --then start
     Example: clusckpt explain "It is gone after the failover" --file cluster.txt --file N1.reg
     """
-    names = Names(setting, checked_key(key), service, changed_on, running_on, right)
+    names = Names(setting, parse_key_option(key), service, changed_on, running_on, right)
     facts = Facts(
         then=then,
         online=online.fact,
@@ -177,7 +177,7 @@ def explain(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
     raise typer.Exit(write_answer(incident, inputs, form, output))
 
 
-def checked_key(text: str) -> str:
+def parse_key_option(text: str) -> str:
     """Return the value of `--key` relative to HKEY_LOCAL_MACHINE.
 
     Raises:
@@ -210,7 +210,7 @@ def read_incident(
     owners = {group.name: group.owner for group in inputs.cluster.groups} if inputs else {}
     facts = facts.over(from_nodes(facts, names, values, owners.get(topology.group) or ""))
     for trace in map(trace_file, traces):
-        if traced := incident_in_trace(trace.header, WithOwnFailures(trace.lines)):
+        if traced := incident_in_trace(trace.header, WithImpliedFailures(trace.lines)):
             # If the options contradict the trace, its final observation does not apply.
             observed = traced.observed if facts.agrees_with(traced.facts) else None
             return replace(traced, facts=facts.over(traced.facts), observed=observed), inputs
@@ -288,7 +288,7 @@ def write_answer(
     answer = explain_incident(incident)
     files = inputs.facts if inputs else ()
     compared, logs = comparisons(files), log_messages(files)
-    with opened(output) as console:
+    with open_output(output) as console:
         if form is Format.JSON:
             more = {"compared": msgspec.to_builtins(compared), "logs": list(logs)}
             write_json(console, msgspec.to_builtins(answer) | more)

@@ -11,16 +11,16 @@ from msgspec.structs import replace
 from rich.console import Console
 
 from clusckpt.cli.options import OutputOption, PseudonymsOption, open_pseudonyms, save_pseudonyms
-from clusckpt.cli.output import opened, stderr_console, write_json_text, write_verbatim
+from clusckpt.cli.output import open_output, stderr_console, write_json_text, write_verbatim
 from clusckpt.design.review import ReviewInput, read_design
 from clusckpt.files.cluster_file import dump_cluster
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.locations import FileLine
 from clusckpt.files.messages import escaped
-from clusckpt.files.pseudonyms import StandIns
+from clusckpt.files.pseudonyms import Pseudonyms
 from clusckpt.files.trace_checks import header_faults
 from clusckpt.files.trace_file import dump_trace
-from clusckpt.importers.logs.trace import SKEW, trace_of
+from clusckpt.importers.logs.trace import DEFAULT_SKEW, trace_from_logs
 from clusckpt_spec.formats.trace import Trace
 
 
@@ -67,7 +67,7 @@ def export(
     to: TargetOption,
     inputs: Inputs = None,
     output: OutputOption = None,
-    skew: SkewOption = SKEW,
+    skew: SkewOption = DEFAULT_SKEW,
     stand_ins: PseudonymsOption = None,
 ) -> None:
     """Convert cluster exports and logs to a design or a trace, or write the collector script.
@@ -89,12 +89,12 @@ def export(
     else:
         message = f"--to {to} needs at least one file that describes the cluster"
         raise typer.BadParameter(message, param_hint="FILE")
-    with opened(output) as console:
+    with open_output(output) as console:
         write = write_verbatim if to is Target.SCRIPT else write_json_text
         write(console, written)
 
 
-def _convert(inputs: Sequence[Path], to: Target, skew: float, pseudonyms: StandIns | None) -> str:
+def _convert(inputs: Sequence[Path], to: Target, skew: float, pseudonyms: Pseudonyms | None) -> str:
     """Return the design or trace as text, and print notes on input that was not read."""
     console = stderr_console()
     with console.status("reading"):  # Shown on a terminal only. A log can be gigabytes long.
@@ -125,7 +125,7 @@ def _trace_from_logs(given: ReviewInput, skew: float, console: Console) -> Trace
     if not cluster.nodes:
         named = {seen.node: None for log in logs.values() for seen in log if seen.node}
         cluster = replace(cluster, nodes=tuple(named))
-    trace, left_out = trace_of(cluster, logs, skew)
+    trace, left_out = trace_from_logs(cluster, logs, skew)
     for entry in left_out:
         location = _location(entry.log, entry.sighting.line)
         console.print(f'{location}: skipped "{entry.sighting.kind}" entry: {entry.reason}')

@@ -7,13 +7,19 @@ from typing import Annotated
 import typer
 
 from clusckpt.cli.options import Format, FormatOption, OutputOption
-from clusckpt.cli.output import opened, write_json_text
+from clusckpt.cli.output import open_output, write_json_text
 from clusckpt.cli.progress import progress
 from clusckpt.files.messages import did_you_mean, quoted
 from clusckpt.testkit.conformance.search import BadBudget, Budget, budget
-from clusckpt.testkit.gallery import EXHIBITS, UNSEEN, GalleryReport, Showing, gallery_report
+from clusckpt.testkit.gallery import (
+    GALLERY_CASES,
+    UNOBSERVABLE,
+    GalleryReport,
+    Showing,
+    gallery_report,
+)
 from clusckpt.testkit.gallery.result import dump_gallery, text
-from clusckpt.testkit.gallery.runner import showings
+from clusckpt.testkit.gallery.runner import run_cases
 
 DEFAULT_PROGRAMS = 200
 """The default budget, which is the same as for `clusckpt conform`."""
@@ -74,25 +80,27 @@ def gallery(
     names = _select_cases(only or [])
     limit = _budget(budgets or [])
     with progress("test cases", len(names)) as done:
-        shown = _with_progress(showings(names, limit, seed, jobs), done)
-        report = gallery_report(shown, limit, seed, None if only else UNSEEN)
+        shown = _with_progress(run_cases(names, limit, seed, jobs), done)
+        report = gallery_report(shown, limit, seed, None if only else UNOBSERVABLE)
     _write_report(report, form, output)
     raise typer.Exit(0 if report.is_as_it_should_be else 1)
 
 
 def _list_cases(output: Path | None) -> None:
-    with opened(output) as console:
-        for name, exhibit in EXHIBITS.items():
+    with open_output(output) as console:
+        for name, exhibit in GALLERY_CASES.items():
             console.out(f"{exhibit.kind:3}  {name}: {exhibit.description}", highlight=False)
 
 
 def _select_cases(only: Sequence[str]) -> list[str]:
     for name in only:
-        if name not in EXHIBITS:
-            advice = did_you_mean(name, EXHIBITS, "list the names with clusckpt gallery --list")
+        if name not in GALLERY_CASES:
+            advice = did_you_mean(
+                name, GALLERY_CASES, "list the names with clusckpt gallery --list"
+            )
             message = f"unknown test case {quoted(name)} ({advice})"
             raise typer.BadParameter(message, param_hint="--only")
-    return list(dict.fromkeys(only)) or list(EXHIBITS)
+    return list(dict.fromkeys(only)) or list(GALLERY_CASES)
 
 
 def _budget(texts: Sequence[str]) -> Budget:
@@ -109,7 +117,7 @@ def _with_progress(results: Iterator[Showing], done: Callable[[int], None]) -> I
 
 
 def _write_report(report: GalleryReport, form: Format, output: Path | None) -> None:
-    with opened(output) as console:
+    with open_output(output) as console:
         if form is Format.JSON:
             write_json_text(console, dump_gallery(report))
             return

@@ -8,7 +8,7 @@ import typer
 
 from clusckpt.files.atomic_write import write_file
 from clusckpt.files.messages import quoted
-from clusckpt.files.pseudonyms import StandIns, dump_stand_ins, load_stand_ins
+from clusckpt.files.pseudonyms import Pseudonyms, dump_pseudonyms, load_pseudonyms
 from clusckpt.files.reading_file import load_reading
 from clusckpt_spec.formats.reading import READING_FORMAT
 from clusckpt_spec.readings import READINGS, Reading
@@ -99,20 +99,20 @@ def is_reading_path(name: str) -> bool:
     return name.lower().endswith(READING_SUFFIX) or "/" in name or "\\" in name
 
 
-def open_pseudonyms(path: Path | None) -> StandIns | None:
+def open_pseudonyms(path: Path | None) -> Pseudonyms | None:
     """Load the mapping of `--stand-ins`, or start a new one. Return None without the option.
 
     Raises:
         UnusableInput: The file exists but is not a pseudonym mapping.
     """
-    return None if path is None else load_stand_ins(path)
+    return None if path is None else load_pseudonyms(path)
 
 
-def save_pseudonyms(pseudonyms: StandIns | None, path: Path | None) -> None:
+def save_pseudonyms(pseudonyms: Pseudonyms | None, path: Path | None) -> None:
     """Save the mapping, if there is one. Call this before writing output that depends on it.
 
     Raises:
         UnusableInput: The file cannot be written.
     """
     if pseudonyms is not None and path is not None:
-        write_file(path, dump_stand_ins(pseudonyms).encode(), "--stand-ins")
+        write_file(path, dump_pseudonyms(pseudonyms).encode(), "--stand-ins")

@@ -14,7 +14,7 @@ from rich.segment import Segment
 from rich.text import Text
 
 from clusckpt.cli.help import without_padding
-from clusckpt.files.atomic_write import replaced
+from clusckpt.files.atomic_write import atomic_writer
 from clusckpt.files.messages import printable
 
 PLAIN_WIDTH = 100
@@ -35,7 +35,7 @@ class PlainConsole(Console):
 
 
 @contextmanager
-def opened(output: Path | None) -> Iterator[Console]:
+def open_output(output: Path | None) -> Iterator[Console]:
     """Yield a console for standard output, or for a file that is replaced atomically at the end.
 
     Raises:
@@ -46,7 +46,7 @@ def opened(output: Path | None) -> Iterator[Console]:
         yield PlainConsole(file=sys.stdout, highlight=False, soft_wrap=True, width=width)
         return
     with (
-        replaced(output) as file,
+        atomic_writer(output) as file,
         TextIOWrapper(file, "utf-8", errors="backslashreplace", newline="\n") as stream,
     ):
         yield PlainConsole(file=stream, highlight=False, soft_wrap=True, width=PLAIN_WIDTH)

@@ -18,7 +18,7 @@ from rich.console import Console
 
 from clusckpt.cli.errors import UNDECIDED
 from clusckpt.cli.options import Format, FormatOption, OutputOption, resolve_reading
-from clusckpt.cli.output import opened, stderr_console, write_json
+from clusckpt.cli.output import open_output, stderr_console, write_json
 from clusckpt.cli.progress import transient_bar
 from clusckpt.cli.prove_report import (
     Verdict,
@@ -29,7 +29,7 @@ from clusckpt.cli.prove_report import (
     write_counterexamples,
 )
 from clusckpt.files.atomic_write import make_folder, write_file
-from clusckpt.files.messages import escaped, quoted, typed
+from clusckpt.files.messages import escaped, quoted, shell_command
 from clusckpt.files.trace_file import dump_trace
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID, rule
@@ -167,16 +167,16 @@ def prove(  # noqa: PLR0913, PLR0917 - each parameter is an option
             raise typer.BadParameter(message, param_hint="--invariant")
         readings = [resolve_reading(name) for name in reading or [WINDOWS_OBSERVED.name]]
         folder = counterexamples or Path("counterexamples")
-        with opened(output) as console:
+        with open_output(output) as console:
             status = check_queries(
                 console, invariant, readings, (*scope, steps), timeout, folder, form
             )
         raise typer.Exit(status)
     chosen = None if only is None else rule(only).id
     readings = [resolve_reading(name) for name in reading or _default_readings()]
-    with opened(output) as console:
+    with open_output(output) as console:
         if explain is not None:
-            status = explain_obligation(console, readings, explain, form)
+            status = _explain(console, readings, explain, form)
         elif counterexamples is not None:
             write_counterexamples(console, readings, counterexamples)
             status = 0
@@ -269,16 +269,14 @@ def _reject_only_option(only: RuleID | None) -> None:
         raise typer.BadParameter(message, param_hint="--only")
 
 
-def explain_obligation(
-    console: Console, readings: Sequence[Reading], name: str, form: Format
-) -> int:
+def _explain(console: Console, readings: Sequence[Reading], name: str, form: Format) -> int:
     """Print one obligation in detail and return the exit status for its result.
 
     Raises:
         typer.BadParameter: The name is unknown. The message lists similar names.
     """
     from clusckpt_proofs import obligations
-    from clusckpt_proofs.explanation import explained
+    from clusckpt_proofs.explanation import explain_obligation
 
     _require_covered(readings)
     by_name = {obligation.name: obligation for obligation in obligations(readings)}
@@ -287,7 +285,7 @@ def explain_obligation(
         hint = f"similar names: {', '.join(near)}" if near else "`clusckpt prove` lists the names"
         message = f"unknown obligation {quoted(name)}; {hint}"
         raise typer.BadParameter(message, param_hint="--explain")
-    explanation = explained(by_name[name])
+    explanation = explain_obligation(by_name[name])
     if form is Format.JSON:
         write_json(console, asdict(explanation))
     else:
@@ -330,14 +328,11 @@ def check_queries(
         statuses.add(result.status)
         records.append({**vars(result), "trace": trace})
         if form is Format.TEXT:
-            command = (
-                [f"  trace: {typed(['clusckpt', 'check', '--reading', reading.name, trace])}"]
-                if trace
-                else []
-            )
-            console.out(
-                "\n".join(map(escaped, [*str(result).splitlines(), *command, ""])), highlight=False
-            )
+            lines = str(result).splitlines()
+            if trace:
+                command = shell_command(["clusckpt", "check", "--reading", reading.name, trace])
+                lines.append(f"  trace: {command}")
+            console.out("\n".join(map(escaped, [*lines, ""])), highlight=False)
     if form is Format.JSON:
         write_json(console, records)
     return 1 if 1 in statuses else max(statuses)

@@ -124,14 +124,14 @@ def write_counterexamples(console: Console, readings: Sequence[Reading], folder:
         UnusableInput: The folder is not writable.
         typer.BadParameter: An output file already exists.
     """
-    from clusckpt_proofs.counterexamples import told_as_traces
+    from clusckpt_proofs.counterexamples import counterexample_traces
 
     make_folder(folder, "--counterexamples")
     table = Table("reading", "violated invariant", "cause", "trace")
     for column in table.columns:
         column.overflow = "fold"  # never truncate a file name
     for reading in readings:
-        for counterexample, trace in told_as_traces(reading):
+        for counterexample, trace in counterexample_traces(reading):
             path = folder / f"{reading.name}-{counterexample.invariant.name}.jsonl"
             _write_new(path, dump_trace(trace))
             table.add_row(

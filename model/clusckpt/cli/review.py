@@ -17,22 +17,22 @@ from clusckpt.cli.options import (
     resolve_reading,
     save_pseudonyms,
 )
-from clusckpt.cli.output import opened, write_json, write_verbatim
+from clusckpt.cli.output import open_output, write_json, write_verbatim
 from clusckpt.core.rules import rulebook
 from clusckpt.design.fleet.discovery import EVERY_ENTRY
-from clusckpt.design.repairs import Means
+from clusckpt.design.repairs import RepairStrategy
 from clusckpt.design.review import (
     Review,
-    Terms,
+    ReviewOptions,
     document_of,
     read_design,
     review_design,
     show_review,
 )
 from clusckpt.design.review.baseline import accepted_on, notes_on
-from clusckpt.design.review.comparison import compared
+from clusckpt.design.review.comparison import compare_with_earlier
 from clusckpt.design.review.options import FailOn
-from clusckpt.design.review.pseudonyms import with_stand_ins
+from clusckpt.design.review.pseudonyms import with_pseudonyms
 from clusckpt.files.baseline_file import load_baseline
 from clusckpt_spec.formats.review import ReviewDocument
 from clusckpt_spec.readings import MSCS_PAGE
@@ -68,7 +68,7 @@ FailOption = Annotated[
     ),
 ]
 RepairOption = Annotated[
-    Means,
+    RepairStrategy,
     typer.Option(
         "--repair",
         help="The kind of repair to try first: rename keys or restrict possible owners.",
@@ -193,7 +193,7 @@ def review(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them
     files: Files = None,
     witness: WitnessOption = False,  # noqa: FBT002 - a command-line switch
     fail: FailOption = [],  # noqa: B006 - typer copies it
-    repair: RepairOption = Means.NAMES,
+    repair: RepairOption = RepairStrategy.NAMES,
     fail_on: FailOnOption = FailOn.TWO_FAILURES,
     baseline: BaselineOption = None,
     since: SinceOption = None,
@@ -236,10 +236,10 @@ def review(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them
         raise typer.Exit(run_fleet_review(options, Task(repair, fail_on, accepted)))
     given, pseudonyms = read_design(files or ()), open_pseudonyms(stand_ins)
     if pseudonyms is not None:
-        given = with_stand_ins(given, pseudonyms)
+        given = with_pseudonyms(given, pseudonyms)
         fail = [pseudonyms.node(node) for node in fail]
         save_pseudonyms(pseudonyms, stand_ins)
-    terms = Terms(
+    terms = ReviewOptions(
         rules=rulebook(resolve_reading(reading)),
         means=repair,
         fail_on=fail_on,
@@ -251,9 +251,9 @@ def review(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them
     witnessed = witness or form is ReviewFormat.HTML
     document = msgspec.structs.replace(document_of(reviewed, with_witnesses=witnessed), notes=notes)
     if since is not None:
-        before = compared(since, reviewed, document)
+        before = compare_with_earlier(since, reviewed, document)
         document = msgspec.structs.replace(document, since=before)
-    with opened(output) as console:
+    with open_output(output) as console:
         if form is ReviewFormat.JSON:
             write_json(console, msgspec.to_builtins(document))
         elif form is ReviewFormat.TEXT:

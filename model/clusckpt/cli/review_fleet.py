@@ -16,14 +16,14 @@ from rich.console import Console
 
 from clusckpt.cli.errors import INTERRUPTED
 from clusckpt.cli.options import ReviewFormat
-from clusckpt.cli.output import opened, stderr_console, write_json, write_verbatim
+from clusckpt.cli.output import open_output, stderr_console, write_json, write_verbatim
 from clusckpt.cli.progress import transient_bar
 from clusckpt.design.fleet.discovery import clusters_in
 from clusckpt.design.fleet.page import fleet_page
 from clusckpt.design.fleet.processes import review_in_processes
 from clusckpt.design.fleet.results import Results, open_results, write_json_lines
-from clusckpt.design.fleet.run import Reviewers, review_fleet
-from clusckpt.design.fleet.summary import fleet_text, summarised
+from clusckpt.design.fleet.run import Executor, review_fleet
+from clusckpt.design.fleet.summary import fleet_text, summarize
 from clusckpt.design.fleet.task import Task
 from clusckpt.files.atomic_write import write_file
 from clusckpt.files.errors import UnusableInput
@@ -71,7 +71,7 @@ def run_fleet_review(options: FleetOptions, task: Task) -> int:
         saved = "rerun the command to resume" if options.output else "use --output to save progress"
         stderr_console().print(f"clusckpt: interrupted; {saved}")
         return INTERRUPTED
-    with opened(None) as console:
+    with open_output(None) as console:
         WRITERS[options.form](console, summary)
     return summary.status
 
@@ -85,7 +85,7 @@ def _review_and_summarize(options: FleetOptions, task: Task) -> FleetSummary:
         with transient_bar("reviewing", len(clusters)) as advance:
             done = partial(advance, 1, len(clusters))
             review_fleet(options.folder, clusters, task, results, reviewers, done)
-        summary = summarised(str(options.folder), results)
+        summary = summarize(str(options.folder), results)
         if options.output is not None:
             for write in write_tables:
                 write(folder, results)
@@ -104,7 +104,7 @@ def require_package(package: str, option: str) -> None:
         raise UnusableInput(option, None, problem, allowed, f"run: pip install {package}")
 
 
-def _reviewers(options: FleetOptions, task: Task) -> Reviewers:
+def _reviewers(options: FleetOptions, task: Task) -> Executor:
     if options.scheduler is None:
         jobs = options.jobs or os.cpu_count() or 1
         return partial(review_in_processes, task=task, jobs=jobs, timeout_s=options.timeout_s)

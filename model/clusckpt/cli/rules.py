@@ -10,11 +10,11 @@ from rich.console import Console, Group, RenderableType
 from rich.markup import escape
 
 from clusckpt.cli.options import Format, FormatOption, OutputOption
-from clusckpt.cli.output import opened, write_json
-from clusckpt.design.advice import EVERY_ADVICE, Advice, places_of_advice
+from clusckpt.cli.output import open_output, write_json
+from clusckpt.design.advice import ALL_ADVICE, Advice, places_of_advice
 from clusckpt.design.review.text_layout import indented, plain
 from clusckpt.files.messages import quoted
-from clusckpt.testkit.rule_table import Cell, Column, faults, links, table
+from clusckpt.testkit.rule_table import Cell, Column, link_errors, links, table
 from clusckpt_spec.incidents import INCIDENTS
 from clusckpt_spec.prose import clauses_text
 from clusckpt_spec.readings import READINGS
@@ -28,9 +28,9 @@ def select_advice(identifier: str | None) -> tuple[Advice, ...]:
     Raises:
         typer.BadParameter: The ID is unknown. The message lists the valid IDs.
     """
-    chosen = tuple(advice for advice in EVERY_ADVICE if identifier in {None, advice.id})
+    chosen = tuple(advice for advice in ALL_ADVICE if identifier in {None, advice.id})
     if not chosen:
-        allowed = ", ".join(advice.id for advice in EVERY_ADVICE)
+        allowed = ", ".join(advice.id for advice in ALL_ADVICE)
         message = f"unknown advice ID {quoted(identifier or '')}; expected one of: {allowed}"
         raise typer.BadParameter(message, param_hint="ID")
     return chosen
@@ -172,15 +172,15 @@ def rules(
     """
     if as_advice:
         advice = select_advice(identifier)
-        with opened(output) as console:
+        with open_output(output) as console:
             if form is Format.JSON:
                 write_json(console, advice_json(advice))
             else:
                 print_advice(console, advice)
         return
-    orphans = list(faults())
+    orphans = list(link_errors())
     chosen = list(RULES.values()) if identifier is None else [rule(identifier)]
-    with opened(output) as console:
+    with open_output(output) as console:
         if as_table:
             ids = [entry.id for entry in chosen]
             if form is Format.JSON:

@@ -8,20 +8,20 @@ import typer
 from rich.console import Console
 from rich.markup import escape
 
-from clusckpt.cli.output import opened
+from clusckpt.cli.output import open_output
 from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.testkit.vectors.bundled import (
     LEDGER_NAME,
     UnknownCase,
     committed,
     committed_manifest,
-    extended,
+    describe_case,
+    extended_ledger,
+    find_case,
     folder,
-    found,
     ledger,
+    ledger_mismatches,
     shipped,
-    told,
-    unaccounted,
 )
 from clusckpt.testkit.vectors.files import generated, ids_of
 from clusckpt_spec.register import rule
@@ -71,7 +71,7 @@ def vectors(
     if regenerate and output is None:
         message = "requires --output FOLDER"
         raise typer.BadParameter(message, param_hint="--regenerate")
-    with opened(None) as console:
+    with open_output(None) as console:
         if check:
             raise typer.Exit(1 if _print_differences(console) else 0)
         if output is not None:
@@ -109,17 +109,17 @@ def _explain_case(console: Console, case_id: str) -> None:
         console.print(escape(f"{case_id} is withdrawn. {reason}"))
         return
     try:
-        file, case = found(case_id)
+        file, case = find_case(case_id)
     except UnknownCase as unknown:
         raise typer.BadParameter(str(unknown), param_hint="--explain") from unknown
-    for line in told(file, case):
+    for line in describe_case(file, case):
         console.print(escape(line))
 
 
 def _print_differences(console: Console) -> int:
     """Print how the installed vectors differ from regenerated ones; return the problem count."""
     files = generated()
-    problems = unaccounted(ledger(), ids_of(files))
+    problems = ledger_mismatches(ledger(), ids_of(files))
     for name, content in files.items():
         file = folder().joinpath(name)
         if not file.is_file() or file.read_bytes() != content:
@@ -137,7 +137,7 @@ def _print_differences(console: Console) -> int:
 
 def _regenerate() -> dict[str, bytes]:
     files = generated()
-    files[LEDGER_NAME] = extended(ledger(), ids_of(files))
+    files[LEDGER_NAME] = extended_ledger(ledger(), ids_of(files))
     return files
 
 

@@ -40,9 +40,9 @@ def manifest(backup: Backup, reading: Reading) -> frozenset[str]:
     A resource's folder is named after its GUID, or after the resource if the GUID is unknown.
 
     >>> from clusckpt.examples import two_nodes
-    >>> from clusckpt.core.rules.removal import backed_up
+    >>> from clusckpt.core.rules.removal import full_backup
     >>> from clusckpt_spec.readings import MSCS_PAGE
-    >>> sorted(manifest(backed_up(two_nodes()), MSCS_PAGE))
+    >>> sorted(manifest(full_backup(two_nodes()), MSCS_PAGE))
     ['Clusbackup.dat', 'chk????.tmp', 'quolog.log']
     """
     extensions = _EXTENSIONS[reading[AmbiguityID.A35]]

@@ -11,12 +11,12 @@ from clusckpt.core.names import FoldedPath, lies_under
 from clusckpt.core.state import Node
 
 
-def blocked(node: Node, key: FoldedPath) -> bool:
+def is_blocked(node: Node, key: FoldedPath) -> bool:
     """Return whether a key is open or the Cluster service lacks write access to it.
 
     >>> from clusckpt.examples import two_nodes
     >>> node = replace(two_nodes().nodes["N1"], denied=frozenset({("SOFTWARE", "X")}))
-    >>> blocked(node, ("SOFTWARE", "X")), blocked(node, ("SOFTWARE",))
+    >>> is_blocked(node, ("SOFTWARE", "X")), is_blocked(node, ("SOFTWARE",))
     (True, False)
     """
     return key in node.opened or key in node.denied

@@ -32,12 +32,12 @@ __all__ = [
     "OutputBuffer",
     "accepted_text",
     "allowed_sizes",
-    "answers",
-    "decoded",
-    "encoded",
+    "decode_list",
+    "encode_list",
+    "encode_string",
+    "list_results",
     "read_string",
     "size_of",
-    "written_string",
 ]
 
 
@@ -73,10 +73,10 @@ class InputString:
     flaws: frozenset[Flaw] = frozenset()
 
 
-def written_string(text: str) -> bytes:
+def encode_string(text: str) -> bytes:
     r"""Encode a string as UTF-16 with a terminator.
 
-    >>> written_string("A")
+    >>> encode_string("A")
     b'A\x00\x00\x00'
     """
     return text.encode(_ENCODING, _KEEP_SURROGATES) + _TERMINATOR
@@ -150,13 +150,13 @@ class MalformedList(ValueError):
     """The data is not a valid MULTI_SZ."""
 
 
-def encoded(strings: Iterable[str], ending: Ending = Ending.DOUBLE) -> bytes:
+def encode_list(strings: Iterable[str], ending: Ending = Ending.DOUBLE) -> bytes:
     r"""Encode strings as a MULTI_SZ, in the given order.
 
     Raises:
         MalformedList: if a string is empty or contains a NUL.
 
-    >>> encoded(["A", "B"])
+    >>> encode_list(["A", "B"])
     b'A\x00\x00\x00B\x00\x00\x00\x00\x00'
     """
     text = ""
@@ -168,13 +168,13 @@ def encoded(strings: Iterable[str], ending: Ending = Ending.DOUBLE) -> bytes:
     return (text + _NUL * (ending is Ending.DOUBLE)).encode(_ENCODING, _KEEP_SURROGATES)
 
 
-def decoded(data: bytes, ending: Ending = Ending.DOUBLE) -> tuple[str, ...]:
+def decode_list(data: bytes, ending: Ending = Ending.DOUBLE) -> tuple[str, ...]:
     r"""Decode a MULTI_SZ into its strings.
 
     Raises:
         MalformedList: if the bytes are not a list with the given ending.
 
-    >>> decoded(b"A\0\0\0B\0\0\0\0\0"), decoded(b"\0\0")
+    >>> decode_list(b"A\0\0\0B\0\0\0\0\0"), decode_list(b"\0\0")
     (('A', 'B'), ())
     """
     if len(data) % _CHAR_SIZE:
@@ -200,7 +200,7 @@ def size_of(strings: Iterable[str], ending: Ending = Ending.DOUBLE) -> int:
     >>> size_of(["Software\\Acme"])
     30
     """
-    return len(encoded(strings, ending))
+    return len(encode_list(strings, ending))
 
 
 Ranks = tuple[tuple[str, ...], ...]
@@ -241,7 +241,7 @@ class Listing:
         """One allowed content of the buffer. An empty list has its shortest form."""
         if not self.is_written:
             return b""
-        return encoded(self.strings, self.ending) if self.strings else bytes(min(self.sizes))
+        return encode_list(self.strings, self.ending) if self.strings else bytes(min(self.sizes))
 
     def admits(self, strings: tuple[str, ...]) -> bool:
         """Return whether a list has exactly the expected strings, in an allowed order."""
@@ -255,7 +255,7 @@ class Listing:
     def fault(self, data: bytes) -> str | None:
         """Return a description of an encoding error in the buffer, or None if there is none."""
         try:
-            strings = decoded(data, self.ending)
+            strings = decode_list(data, self.ending)
         except MalformedList as fault:
             return str(fault)
         if not strings and len(data) not in self.sizes and not self.strings:
@@ -310,7 +310,7 @@ class ListResult:
     listing: Listing | None
 
 
-def answers(ranks: Ranks, buffer: OutputBuffer, reading: Reading) -> Iterator[ListResult]:
+def list_results(ranks: Ranks, buffer: OutputBuffer, reading: Reading) -> Iterator[ListResult]:
     r"""Yield every allowed result of a GET control code, one for each status.
 
     Args:
@@ -320,9 +320,9 @@ def answers(ranks: Ranks, buffer: OutputBuffer, reading: Reading) -> Iterator[Li
 
     >>> from clusckpt_spec.readings import MSCS_PAGE
     >>> ranks = (("Software\\Acme",),)
-    >>> [answer.status.name for answer in answers(ranks, OutputBuffer(30), MSCS_PAGE)]
+    >>> [answer.status.name for answer in list_results(ranks, OutputBuffer(30), MSCS_PAGE)]
     ['ERROR_SUCCESS']
-    >>> [answer.status.name for answer in answers(ranks, OutputBuffer(29), MSCS_PAGE)]
+    >>> [answer.status.name for answer in list_results(ranks, OutputBuffer(29), MSCS_PAGE)]
     ['ERROR_MORE_DATA']
     """
     if buffer.is_null:

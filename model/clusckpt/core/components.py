@@ -9,10 +9,10 @@ from typing import TypeVar
 T = TypeVar("T")
 
 
-def connected(edges: Iterable[tuple[T, T]]) -> list[set[T]]:
+def connected_components(edges: Iterable[tuple[T, T]]) -> list[set[T]]:
     """Return the connected components. Pass an isolated vertex as an edge to itself.
 
-    >>> connected([(1, 2), (3, 3), (4, 2)])
+    >>> connected_components([(1, 2), (3, 3), (4, 2)])
     [{1, 2, 4}, {3}]
     """
     component_of: dict[T, set[T]] = {}

@@ -19,7 +19,7 @@ FoldedPath = tuple[Folded, ...]
 
 SEPARATOR = "\\"
 
-MOST_LEVELS = 400
+MAX_LEVELS = 400
 """The maximum depth of a key in an input file. Windows allows 512 levels.
 
 States are compared and hashed recursively, so Python's recursion limit bounds the depth.

@@ -22,11 +22,11 @@ from clusckpt_spec.api.states import GroupState, ResourceState, state_label
 from clusckpt_spec.formats.cluster import Platform, View
 from clusckpt_spec.formats.values import WrittenTree
 
-RESTING = (ResourceState.OFFLINE, ResourceState.FAILED)
+STOPPED = (ResourceState.OFFLINE, ResourceState.FAILED)
 """The states in which a resource can be brought online, moved or deleted."""
 
 
-UNDER_WAY = ("restored", "failed", "saved", "dirty", "doubtful", "uncaptured", "severed")
+PROGRESS_FIELDS = ("restored", "failed", "saved", "dirty", "doubtful", "uncaptured", "severed")
 """The fields of `Resource` that hold sets of checkpoint names, to track captures and restores."""
 
 

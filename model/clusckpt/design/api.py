@@ -8,16 +8,16 @@ from pathlib import Path
 
 from clusckpt.core.rules import rulebook
 from clusckpt.design import collisions
-from clusckpt.design.review import Terms, document_of, read_design, review_design
+from clusckpt.design.review import ReviewOptions, document_of, read_design, review_design
 from clusckpt.design.review.inputs import design_of
 from clusckpt.design.review.options import FailOn
 from clusckpt.files.cluster_file import parse_cluster
-from clusckpt.files.conversion import converted, plain
+from clusckpt.files.conversion import plain, to_struct
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.locations import FileLine
-from clusckpt.files.messages import shown
+from clusckpt.files.messages import format_value
 from clusckpt.importers.native_formats import facts_of_cluster
-from clusckpt.oracle.api import named_reading, needs_list
+from clusckpt.oracle.api import named_reading, require_iterable
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import ReviewDocument
 from clusckpt_spec.readings import MSCS_PAGE, Reading
@@ -42,10 +42,10 @@ def review(
     Raises:
         UnusableInput: if a file or an argument cannot be used.
     """
-    needs_list("review", fail, "a list of nodes", 'use fail=["N1"]')
-    terms = Terms(
+    require_iterable("review", fail, "a list of nodes", 'use fail=["N1"]')
+    terms = ReviewOptions(
         rulebook(named_reading("review", reading)),
-        fail_on=converted(fail_on, FailOn, FileLine("review")),
+        fail_on=to_struct(fail_on, FailOn, FileLine("review")),
         failed=tuple(fail),
     )
     if isinstance(design, Cluster) and not more:
@@ -61,7 +61,9 @@ def review(
         files = [path for path in paths if isinstance(path, str | Path)]
         if not files or files != paths:
             source, allowed = "review", "one Cluster, or file paths"
-            raise UnusableInput(source, None, shown(design), allowed, 'use review("cluster.yaml")')
+            raise UnusableInput(
+                source, None, format_value(design), allowed, 'use review("cluster.yaml")'
+            )
         given = read_design(files)
     return document_of(review_design(given, terms), with_witnesses=witness)
 

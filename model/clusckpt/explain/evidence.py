@@ -13,8 +13,13 @@ from clusckpt.explain.topology import Topology, locate
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.facts import ExportedKey, Sighting, SightingKind
 from clusckpt.importers.facts import Facts as FileFacts
-from clusckpt.importers.hives.pending_restores import Restore, differences, restores, rows
-from clusckpt.importers.hives.reg_writer import reg_file
+from clusckpt.importers.hives.pending_restores import (
+    Restore,
+    change_rows,
+    compare_trees,
+    predict_restores,
+)
+from clusckpt.importers.hives.reg_writer import format_reg_file
 from clusckpt.importers.logs.events import ROOT_DELETED
 from clusckpt.importers.logs.findings import log_findings
 
@@ -32,7 +37,9 @@ class Comparison:
 def read_evidence(names: Names, given: ReviewInput) -> tuple[Facts, Topology]:
     """Return the facts that files confirm, and where the setting lives."""
     exported = {join_path(key.key) for key in _live_keys(given.facts) if key.key}
-    compared = [found for found in restores(given.facts).compared if found.resource and found.key]
+    compared = [
+        found for found in predict_restores(given.facts).compared if found.resource and found.key
+    ]
     hint = exported.pop() if len(exported) == 1 else ""
     topology = locate(names, given.cluster, compared[0].key if len(compared) == 1 else hint)
     events = [
@@ -44,7 +51,7 @@ def read_evidence(names: Names, given: ReviewInput) -> tuple[Facts, Topology]:
     failed = any(event.kind is SightingKind.NOT_RESTORED for event in events)
     deleted = not failed and any(event.status == ROOT_DELETED for event in events)
     differs = any(
-        overlap(key_path(found.key), key_path(topology.key)) and any(rows(found))
+        overlap(key_path(found.key), key_path(topology.key)) and any(change_rows(found))
         for found in compared
     )
     facts = Facts(
@@ -84,13 +91,15 @@ def comparisons(files: Iterable[FileFacts]) -> tuple[Comparison, ...]:
     """Compare stored copies with what nodes have, and exports of one key with each other."""
     known = [_with_stored_copies(file) for file in files]
     found = [
-        Comparison((f"in {restore.live}", "in the stored copy"), tuple(rows(restore)))
-        for restore in restores(known).compared
+        Comparison((f"in {restore.live}", "in the stored copy"), tuple(change_rows(restore)))
+        for restore in predict_restores(known).compared
     ]
     for left, right in combinations(_live_keys(known), 2):
         if left.key and right.key and fold_path(left.key) == fold_path(right.key):
-            apart = Restore("", join_path(left.key), "", differences(left.tree, right.tree))
-            found.append(Comparison((f"in {left.file}", f"in {right.file}"), tuple(rows(apart))))
+            apart = Restore("", join_path(left.key), "", compare_trees(left.tree, right.tree))
+            found.append(
+                Comparison((f"in {left.file}", f"in {right.file}"), tuple(change_rows(apart)))
+            )
     return tuple(found)
 
 
@@ -111,9 +120,11 @@ def stored_copy_as_reg(given: ReviewInput, topology: Topology) -> bytes:
     if len(saved) != 1:
         came = f"{len(saved) or 'no'} stored copies"
         raise UnusableInput(given.files[0], None, came, allowed, "pass exactly one with --file")
-    root = next((found.key for found in restores(given.facts).compared if found.key), topology.root)
+    root = next(
+        (found.key for found in predict_restores(given.facts).compared if found.key), topology.root
+    )
     if isinstance(root, Placeholder):
         advice = "pass the key with --key, as Get-ClusterCheckpoint lists it"
         came = "a stored copy that does not name its key"
         raise UnusableInput(saved[0].file, None, came, allowed, advice)
-    return reg_file(saved[0].tree, (MACHINE, *parse_path(root)))
+    return format_reg_file(saved[0].tree, (MACHINE, *parse_path(root)))

@@ -23,7 +23,7 @@ from clusckpt.core.names import (
 )
 from clusckpt.core.registry import canonical, find, observed_matches, value_of
 from clusckpt.core.rules import WINDOWS_OBSERVED_RULES
-from clusckpt.core.state import RESTING, ClusterState
+from clusckpt.core.state import STOPPED, ClusterState
 from clusckpt.design.plans import physical_key
 from clusckpt.explain.diagnosis import Incident, Observed
 from clusckpt.explain.facts import Facts, Names, Then
@@ -31,7 +31,7 @@ from clusckpt.explain.scenarios import setting_of
 from clusckpt.explain.topology import locate
 from clusckpt.oracle import VerdictKind, replay
 from clusckpt.oracle.factored import FactoredFollower
-from clusckpt.oracle.replay import LOST
+from clusckpt.oracle.replay import UNDECIDED_ERRORS
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
 from clusckpt_spec.formats.events import (
@@ -101,7 +101,7 @@ def incident_in_trace(
     follower = FactoredFollower(header, WINDOWS_OBSERVED_RULES, goes_on=True)
     losses = _Losses(follower, header)
     states: list[ClusterState] = []
-    with suppress(*LOST):
+    with suppress(*UNDECIDED_ERRORS):
         for line in takewhile(lambda _: not follower.has_ended, first):
             losses.follow(line)
         if losses.last and is_whole and not losses.rewritten and not follower.has_ended:
@@ -162,7 +162,7 @@ def _state_at_write(
     header: Header, lines: Sequence[TraceLine], write: _Write
 ) -> ResourceState | None:
     """Return a state that the resource had at a write in some run that explains all the lines."""
-    for state in (ResourceState.ONLINE, *RESTING, *_PENDING):
+    for state in (ResourceState.ONLINE, *STOPPED, *_PENDING):
         pinned: list[TraceLine] = []
         for line in lines:
             if line is write.line:

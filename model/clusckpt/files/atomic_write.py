@@ -17,7 +17,7 @@ from clusckpt.files.errors import UnusableInput
 
 
 @contextmanager
-def replaced(path: Path, option: str = "--output") -> Iterator[BinaryIO]:
+def atomic_writer(path: Path, option: str = "--output") -> Iterator[BinaryIO]:
     """Yield a stream whose contents replace a file when the block ends without an error.
 
     For a symbolic link, the target is replaced and the link is kept. Devices, pipes and the files
@@ -53,12 +53,12 @@ def replaced(path: Path, option: str = "--output") -> Iterator[BinaryIO]:
 
 
 def write_file(path: Path, content: bytes, option: str = "--output") -> None:
-    """Write a whole file atomically; see `replaced` for the arguments.
+    """Write a whole file atomically; see `atomic_writer` for the arguments.
 
     Raises:
         UnusableInput: The file cannot be written.
     """
-    with replaced(path, option) as stream:
+    with atomic_writer(path, option) as stream:
         stream.write(content)
 
 

@@ -5,10 +5,10 @@ from datetime import date
 from pathlib import Path
 
 from clusckpt.files.cluster_file import check_format
-from clusckpt.files.conversion import converted
+from clusckpt.files.conversion import to_struct
 from clusckpt.files.documents import load_document
 from clusckpt.files.key_checks import duplicate_faults
-from clusckpt.files.locations import Fault, Found, Location
+from clusckpt.files.locations import Fault, LocatedFault, Location
 from clusckpt.files.messages import quoted
 from clusckpt_spec.formats.baseline import BASELINE_FORMAT, Baseline
 
@@ -21,13 +21,13 @@ def load_baseline(path: str | Path) -> Baseline:
     """
     document = load_document(path)
     check_format(document.content, BASELINE_FORMAT, document)
-    baseline = converted(document.content, Baseline, document)
+    baseline = to_struct(document.content, Baseline, document)
     if located := next(baseline_faults(baseline), None):
         raise document.refusal(*located)
     return baseline
 
 
-def baseline_faults(baseline: Baseline) -> Iterator[Found]:
+def baseline_faults(baseline: Baseline) -> Iterator[LocatedFault]:
     """Yield the faults of a baseline: duplicate fingerprints, blank reasons and invalid dates."""
     named: list[tuple[Location, str]] = [
         (("accepted", index, "fingerprint"), entry.fingerprint)

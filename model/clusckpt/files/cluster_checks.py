@@ -15,12 +15,12 @@ from clusckpt.files.key_checks import (
     invalid_name_faults,
     key_fault,
 )
-from clusckpt.files.locations import Fault, Found, Location
+from clusckpt.files.locations import Fault, LocatedFault, Location
 from clusckpt.files.messages import listed, quoted
 from clusckpt_spec.formats.cluster import Cluster, Resource
 
 
-def checkpoint_faults(resource: Resource, parent: Location) -> Iterator[Found]:
+def checkpoint_faults(resource: Resource, parent: Location) -> Iterator[LocatedFault]:
     """Yield the faults in a resource's checkpoints.
 
     Args:
@@ -31,7 +31,7 @@ def checkpoint_faults(resource: Resource, parent: Location) -> Iterator[Found]:
     yield from _crypto_faults(resource, parent)
 
 
-def _registry_faults(resource: Resource, parent: Location) -> Iterator[Found]:
+def _registry_faults(resource: Resource, parent: Location) -> Iterator[LocatedFault]:
     if _are_valid_and_unique([entry.key for entry in resource.registry_checkpoints]):
         return
     named: list[tuple[Location, str]] = [
@@ -54,7 +54,7 @@ def _are_valid_and_unique(keys: list[str]) -> bool:
     return all(map(VALID_KEY.fullmatch, keys)) and len(set(map(fold, keys))) == len(keys)
 
 
-def _crypto_faults(resource: Resource, parent: Location) -> Iterator[Found]:
+def _crypto_faults(resource: Resource, parent: Location) -> Iterator[LocatedFault]:
     seen: set[str] = set()
     for index, checkpoint in enumerate(resource.crypto_checkpoints):
         location: Location = (*parent, "crypto_checkpoints", index)
@@ -70,7 +70,7 @@ def _crypto_faults(resource: Resource, parent: Location) -> Iterator[Found]:
 LocatedNames = list[tuple[Location, str]]
 
 
-def cluster_faults(cluster: Cluster) -> Iterator[Found]:
+def cluster_faults(cluster: Cluster) -> Iterator[LocatedFault]:
     """Yield every fault of a cluster that matches the schema."""
     yield from _name_faults(cluster)
     yield from _group_faults(cluster)
@@ -90,7 +90,7 @@ def cluster_faults(cluster: Cluster) -> Iterator[Found]:
     yield from _cycle_faults(cluster)
 
 
-def _name_faults(cluster: Cluster) -> Iterator[Found]:
+def _name_faults(cluster: Cluster) -> Iterator[LocatedFault]:
     kinds: dict[str, LocatedNames] = {
         "node": [(("nodes", index), name) for index, name in enumerate(cluster.nodes)],
         "group": [
@@ -115,7 +115,7 @@ def _name_faults(cluster: Cluster) -> Iterator[Found]:
     yield from duplicate_faults("resource id", identified)
 
 
-def _group_faults(cluster: Cluster) -> Iterator[Found]:
+def _group_faults(cluster: Cluster) -> Iterator[LocatedFault]:
     nodes = KnownNames("node", cluster.nodes)
     for index, group in enumerate(cluster.groups):
         if group.owner is not None:
@@ -130,7 +130,7 @@ def _group_faults(cluster: Cluster) -> Iterator[Found]:
 
 def _possible_owner_faults(
     resource: Resource, parent: Location, nodes: KnownNames
-) -> Iterator[Found]:
+) -> Iterator[LocatedFault]:
     if resource.possible_owners is None:
         return
     if not resource.possible_owners:
@@ -152,7 +152,7 @@ def _possible_owner_faults(
 
 def _dependency_faults(
     resource: Resource, parent: Location, resources: KnownNames, groups: dict[Folded, Folded]
-) -> Iterator[Found]:
+) -> Iterator[LocatedFault]:
     named: LocatedNames = [
         ((*parent, "dependencies", index), name) for index, name in enumerate(resource.dependencies)
     ]
@@ -170,7 +170,7 @@ def _dependency_faults(
             )
 
 
-def _cycle_faults(cluster: Cluster) -> Iterator[Found]:
+def _cycle_faults(cluster: Cluster) -> Iterator[LocatedFault]:
     """Yield a fault for a dependency cycle, whose resources could never come online."""
     places = {fold(resource.name): index for index, resource in enumerate(cluster.resources)}
     sorter = TopologicalSorter(

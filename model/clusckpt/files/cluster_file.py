@@ -5,11 +5,11 @@ from pathlib import Path
 import msgspec
 
 from clusckpt.files.cluster_checks import cluster_faults
-from clusckpt.files.conversion import converted
+from clusckpt.files.conversion import to_struct
 from clusckpt.files.documents import load_document
 from clusckpt.files.hive_prefixes import cluster_without_hives
 from clusckpt.files.locations import Fault, Source
-from clusckpt.files.messages import quoted, shown
+from clusckpt.files.messages import format_value, quoted
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster
 
 
@@ -44,7 +44,7 @@ def parse_cluster(content: object, source: Source) -> Cluster:
     ('N1',)
     """
     check_format(content, CLUSTER_FORMAT, source)
-    cluster = cluster_without_hives(converted(content, Cluster, source))
+    cluster = cluster_without_hives(to_struct(content, Cluster, source))
     if located := next(cluster_faults(cluster), None):
         raise source.refusal(*located)
     return cluster
@@ -65,7 +65,7 @@ def check_format(content: object, expected: str, source: Source) -> None:
         return
     advice = "check the file name and the format version"
     if "format" in content:
-        problem = f"unexpected format {shown(content['format'])}"
+        problem = f"unexpected format {format_value(content['format'])}"
         raise source.refusal(("format",), Fault(problem, quoted(expected), advice))
     fault = Fault('missing field "format"', quoted(expected), advice)
     raise source.refusal((), fault)

@@ -11,7 +11,7 @@ from typing import TypeVar, cast
 
 import msgspec
 
-from clusckpt.files.locations import Fault, Found, Location, Source, value_at
+from clusckpt.files.locations import Fault, LocatedFault, Location, Source, value_at
 from clusckpt.files.messages import did_you_mean, invalid, listed, quoted
 
 
@@ -102,7 +102,7 @@ def _child_type(info: msgspec.inspect.Type, step: str | int) -> msgspec.inspect.
 
 Structure = TypeVar("Structure")
 
-DESCRIPTION = "see docs/reference/formats.md for the format"
+SEE_FORMAT_DOCS = "see docs/reference/formats.md for the format"
 
 _PATH = re.compile(r" - at `(\$[^`]*)`$")
 _PATH_PART = re.compile(r"\.(?P<field>\w+)|\[(?P<index>\d+)\]|(?P<entry>\[\.\.\.\])")
@@ -110,7 +110,7 @@ _MISSING = re.compile(r"Object missing required field `(.*?)`")
 _UNKNOWN = "Object contains unknown field `"
 
 
-def converted(content: object, kind: type[Structure], source: Source) -> Structure:
+def to_struct(content: object, kind: type[Structure], source: Source) -> Structure:
     """Convert parsed data to a structure, without type coercion.
 
     Raises:
@@ -118,7 +118,7 @@ def converted(content: object, kind: type[Structure], source: Source) -> Structu
 
     >>> from clusckpt_spec.formats.cluster import Group
     >>> from clusckpt.files.locations import FileLine
-    >>> converted({"name": "G"}, Group, FileLine("a.json"))
+    >>> to_struct({"name": "G"}, Group, FileLine("a.json"))
     Group(name='G', owner=None, preferred_owners=())
     """
     try:
@@ -129,7 +129,7 @@ def converted(content: object, kind: type[Structure], source: Source) -> Structu
 
 
 def plain(value: object, source: Source) -> object:
-    """Convert Python objects to dicts, lists and scalars, which `converted` can then validate.
+    """Convert Python objects to dicts, lists and scalars, which `to_struct` can then validate.
 
     Raises:
         UnusableInput: A value cannot be serialized.
@@ -151,26 +151,26 @@ def plain(value: object, source: Source) -> object:
         raise source.refusal((), fault) from error
 
 
-def _explain(message: str, content: object, kind: type) -> Found:
+def _explain(message: str, content: object, kind: type) -> LocatedFault:
     """Turn a msgspec error message into a fault and its location."""
     location = _location(message, content, kind)
     expected = type_at(kind, location)
     allowed = expectation(expected)
     if missing := _MISSING.match(message):
         problem = f"missing field {quoted(missing.group(1))}"
-        return location, Fault(problem, allowed, f"add the field; {DESCRIPTION}")
+        return location, Fault(problem, allowed, f"add the field; {SEE_FORMAT_DOCS}")
     if message.startswith(_UNKNOWN):
         return _unknown_field(message, content, kind, location)
     value = value_at(content, location)
     return location, Fault(invalid(value), allowed, _advice(value, allowed))
 
 
-def _unknown_field(message: str, content: object, kind: type, parent: Location) -> Found:
+def _unknown_field(message: str, content: object, kind: type, parent: Location) -> LocatedFault:
     """Return the fault for an unknown field, even if its name imitates msgspec's message."""
     location = parent if _unknown_names(message, content, kind, parent) else ()
     name = max(_unknown_names(message, content, kind, location), key=len, default="")
     fields = fields_of(type_at(kind, location))
-    advice = did_you_mean(name, fields, f"remove the field; {DESCRIPTION}")
+    advice = did_you_mean(name, fields, f"remove the field; {SEE_FORMAT_DOCS}")
     fault = Fault(f"unknown field {quoted(name)}", f"the fields {listed(fields)}", advice)
     return (*location, name), fault
 
@@ -190,7 +190,7 @@ def _advice(value: object, allowed: str) -> str:
         return "put the value in double quotes; unquoted numbers, yes and no are not read as text"
     if allowed == "a list" and isinstance(value, str):
         return "put the value in square brackets to make it a list"
-    return f"correct the value; {DESCRIPTION}"
+    return f"correct the value; {SEE_FORMAT_DOCS}"
 
 
 def _location(message: str, content: object, kind: type) -> Location:

@@ -7,10 +7,10 @@ from dataclasses import dataclass
 from pathlib import Path
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.json_text import json_steps, parse_json
+from clusckpt.files.json_text import json_tokens, parse_json
 from clusckpt.files.locations import Fault, Location, error_at, line_at
 from clusckpt.files.source_text import read_source_text
-from clusckpt.files.yaml_text import parse_yaml, yaml_steps
+from clusckpt.files.yaml_text import parse_yaml, yaml_tokens
 
 
 @dataclass(frozen=True, slots=True)
@@ -27,7 +27,7 @@ class Document:
         >>> parse_document("nodes:\n- N1\n- N2\n", "a.yaml").line_of(("nodes", 1))
         3
         """
-        tokenize = json_steps if is_json(self.text) else yaml_steps
+        tokenize = json_tokens if is_json(self.text) else yaml_tokens
         return line_at(tokenize(self.text, self.path), location)
 
     def refusal(self, location: Location, fault: Fault) -> UnusableInput:

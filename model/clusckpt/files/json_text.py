@@ -15,7 +15,7 @@ from clusckpt.files.syntax import (
     DEPTH_LIMIT,
     MAX_NUMBER_LENGTH,
     Scalar,
-    Step,
+    Token,
     assemble,
     checked_number,
     checked_text,
@@ -66,11 +66,11 @@ def parse_json(text: str, path: str, first_line: int = 1) -> object:
         _check_depth(text, path, first_line)
         raise
     except _NeedsSlowParse:
-        return assemble(json_steps(text, path, first_line), path)
+        return assemble(json_tokens(text, path, first_line), path)
     if is_too_deep(content):
         _check_depth(text, path, first_line)
     if _SURROGATE_ESCAPE.search(text):
-        return assemble(json_steps(text, path, first_line), path)
+        return assemble(json_tokens(text, path, first_line), path)
     return content
 
 
@@ -92,7 +92,7 @@ def parse_documents(text: str, path: str) -> list[tuple[int, object]]:
     return [(line, parse_json(part, path, line)) for line, part in parts]
 
 
-def json_steps(text: str, path: str, first_line: int = 1) -> Iterator[Step]:
+def json_tokens(text: str, path: str, first_line: int = 1) -> Iterator[Token]:
     """Yield the tokens of a document, which must be valid JSON up to the first disallowed value."""
     line, counted = first_line, 0
     for match in _TOKEN.finditer(text):
@@ -100,11 +100,11 @@ def json_steps(text: str, path: str, first_line: int = 1) -> Iterator[Step]:
         counted = match.start()
         lexeme = match.group()
         if lexeme in "{[":
-            yield Step("mapping" if lexeme == "{" else "sequence", line)
+            yield Token("mapping" if lexeme == "{" else "sequence", line)
         elif lexeme in "}]":
-            yield Step("end", line)
+            yield Token("end", line)
         else:
-            yield Step("scalar", line, _scalar(lexeme, path, line), *match.span())
+            yield Token("scalar", line, _scalar(lexeme, path, line), *match.span())
 
 
 def _scalar(lexeme: str, path: str, line: int) -> Scalar:

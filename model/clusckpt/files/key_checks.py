@@ -15,16 +15,16 @@ from collections.abc import Callable, Iterable, Iterator, Mapping
 from functools import lru_cache
 
 from clusckpt.core.containers import container_id
-from clusckpt.core.names import MOST_LEVELS, Folded, InvalidPath, fold, join_path, parse_path
+from clusckpt.core.names import MAX_LEVELS, Folded, InvalidPath, fold, join_path, parse_path
 from clusckpt.core.registry import (
-    LONGEST_KEY_NAME,
-    LONGEST_VALUE_NAME,
+    MAX_KEY_NAME_LENGTH,
+    MAX_VALUE_NAME_LENGTH,
     canonical,
     key_fits,
     value_name_fits,
 )
 from clusckpt.files.hive_prefixes import HIVE, without_hive
-from clusckpt.files.locations import Fault, Found, Location
+from clusckpt.files.locations import Fault, LocatedFault, Location
 from clusckpt.files.messages import did_you_mean, listed, quoted
 from clusckpt_spec.formats.values import RawValue, RegistryType, WrittenValue
 
@@ -40,10 +40,10 @@ _CRYPTO_EXAMPLE = (
 )
 
 
-_VALID_COMPONENT = rf"[^\x00-\x1f\x7f\\\U00010000-\U0010ffff]{{1,{LONGEST_KEY_NAME}}}"
+_VALID_COMPONENT = rf"[^\x00-\x1f\x7f\\\U00010000-\U0010ffff]{{1,{MAX_KEY_NAME_LENGTH}}}"
 VALID_KEY = re.compile(
     rf"(?!(?i:HKLM:?|HKEY_LOCAL_MACHINE)(?:\\|\Z)){_VALID_COMPONENT}"
-    rf"(?:\\{_VALID_COMPONENT}){{0,{MOST_LEVELS - 1}}}"
+    rf"(?:\\{_VALID_COMPONENT}){{0,{MAX_LEVELS - 1}}}"
 )
 """Matches only valid keys. It is a fast path, because a design may have a million keys."""
 
@@ -97,14 +97,14 @@ def length_fault(key: str) -> Fault | None:
     >>> print(length_fault("Software\\" + "x" * 256).allowed)
     at most 255 characters between two backslashes (SysInfo/registry-element-size-limits)
     """
-    if len(key) <= LONGEST_KEY_NAME // 2:  # some letters count as two characters
+    if len(key) <= MAX_KEY_NAME_LENGTH // 2:  # some letters count as two characters
         return None
     part = next((component for component in key.split("\\") if not key_fits((component,))), None)
     if part is None:
         return None
     return Fault(
         f"overlong key component {quoted(part)}",
-        f"at most {LONGEST_KEY_NAME} characters between two backslashes "
+        f"at most {MAX_KEY_NAME_LENGTH} characters between two backslashes "
         "(SysInfo/registry-element-size-limits)",
         "use the key name as it appears in the registry",
     )
@@ -116,18 +116,18 @@ def value_name_fault(name: str) -> Fault | None:
         return None
     return Fault(
         f"overlong value name {quoted(name)}",
-        f"at most {LONGEST_VALUE_NAME} characters (SysInfo/registry-element-size-limits)",
+        f"at most {MAX_VALUE_NAME_LENGTH} characters (SysInfo/registry-element-size-limits)",
         "use the value name as it appears in the registry",
     )
 
 
 def _level_fault(key: str) -> Fault | None:
     levels = key.count("\\") + 1
-    if levels <= MOST_LEVELS:
+    if levels <= MAX_LEVELS:
         return None
     return Fault(
         f"a key with {levels} levels",
-        f"{_KEY_ALLOWED}, with at most {MOST_LEVELS} levels",
+        f"{_KEY_ALLOWED}, with at most {MAX_LEVELS} levels",
         "remove the key; deeper keys are not supported",
     )
 
@@ -156,7 +156,7 @@ def crypto_fault(container: str, called: str = "crypto checkpoint") -> Fault | N
     )
 
 
-def duplicate_faults(kind: str, named: Iterable[tuple[Location, str]]) -> Iterator[Found]:
+def duplicate_faults(kind: str, named: Iterable[tuple[Location, str]]) -> Iterator[LocatedFault]:
     """Yield a fault for each repeated name, ignoring case.
 
     Args:
@@ -175,7 +175,7 @@ def duplicate_faults(kind: str, named: Iterable[tuple[Location, str]]) -> Iterat
         yield location, Fault(problem, allowed, "remove or rename one of the two")
 
 
-def invalid_name_faults(kind: str, named: Iterable[tuple[Location, str]]) -> Iterator[Found]:
+def invalid_name_faults(kind: str, named: Iterable[tuple[Location, str]]) -> Iterator[LocatedFault]:
     """Yield a fault for each name that is empty or contains a control character."""
     for location, name in named:
         if not name or CONTROL_CHARACTER.search(name):
@@ -200,7 +200,7 @@ class KnownNames:
         """Add a name."""
         self._spelled.setdefault(fold(name), name)
 
-    def unknown(self, named: Iterable[tuple[Location, str]]) -> Iterator[Found]:
+    def unknown(self, named: Iterable[tuple[Location, str]]) -> Iterator[LocatedFault]:
         """Yield a fault for each name that is not in the set."""
         for location, name in named:
             if name not in self:
@@ -218,7 +218,7 @@ class KnownNames:
 
 def reference_faults(
     field: str, names: Iterable[str], among: KnownNames, kind: str
-) -> Iterator[Found]:
+) -> Iterator[LocatedFault]:
     """Yield a fault for each unknown or repeated name in a field.
 
     Args:
@@ -238,7 +238,7 @@ Tree = Mapping[str, Mapping[str, WrittenValue | None] | None]
 _BYTES = re.compile("(?:[0-9A-Fa-f][0-9A-Fa-f])*+")
 
 
-def tree_faults(parent: Location, tree: Tree) -> Iterator[Found]:
+def tree_faults(parent: Location, tree: Tree) -> Iterator[LocatedFault]:
     """Yield faults for malformed keys and values, and for names that differ only in case.
 
     Args:
@@ -286,7 +286,7 @@ def bytes_fault(digits: str | None) -> Fault | None:
     return None if digits is None else value_fault(RawValue(RegistryType.REG_BINARY.name, digits))
 
 
-def container_faults(parent: Location, containers: Iterable[str]) -> Iterator[Found]:
+def container_faults(parent: Location, containers: Iterable[str]) -> Iterator[LocatedFault]:
     """Yield faults for malformed key container names and for duplicates, including aliases."""
     containers = list(containers)
     yield from duplicate_faults("key container", _with_locations(parent, containers))
@@ -301,7 +301,7 @@ def container_fault(container: str) -> Fault | None:
     return crypto_fault(container, "key container")
 
 
-def stored_faults(parent: Location, roots: Mapping[str, Tree | None]) -> Iterator[Found]:
+def stored_faults(parent: Location, roots: Mapping[str, Tree | None]) -> Iterator[LocatedFault]:
     """Yield faults for malformed roots and for the contents of their stored copies."""
     yield from duplicate_faults(
         "root", _with_locations(parent, (root for root in roots if crypto_fault(root)))
@@ -316,7 +316,7 @@ def stored_faults(parent: Location, roots: Mapping[str, Tree | None]) -> Iterato
 
 def _alias_faults(
     kind: str, parent: Location, names: Iterable[str], canonicalize: Callable[[str], Folded]
-) -> Iterator[Found]:
+) -> Iterator[LocatedFault]:
     """Yield a fault for each alias of an earlier name that differs in more than case."""
     first: dict[Folded, str] = {}
     for name in names:

@@ -10,7 +10,7 @@ from typing import NamedTuple, Protocol, cast
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import cut
-from clusckpt.files.syntax import Scalar, Step
+from clusckpt.files.syntax import Scalar, Token
 
 Location = tuple[str | int, ...]
 """The path from the top of a document to a value: field names and zero-based list indexes."""
@@ -24,7 +24,7 @@ class Fault(NamedTuple):
     advice: str
 
 
-Found = tuple[Location, Fault]
+LocatedFault = tuple[Location, Fault]
 """A fault with its location."""
 
 
@@ -54,16 +54,16 @@ class FileLine:
 
 def error_at(path: str, line: int | None, location: Location, fault: Fault) -> UnusableInput:
     """Return the exception for a fault at a given file, line and location."""
-    problem = f"{fault.came} at {spelled(location)}" if location else fault.came
+    problem = f"{fault.came} at {format_location(location)}" if location else fault.came
     return UnusableInput(path, line, problem, fault.allowed, fault.advice)
 
 
-def spelled(location: Location) -> str:
+def format_location(location: Location) -> str:
     """Format a location for an error message.
 
-    >>> spelled(("resources", 2, "name"))
+    >>> format_location(("resources", 2, "name"))
     'resources[2].name'
-    >>> spelled(("registry", "N1", "Software"))
+    >>> format_location(("registry", "N1", "Software"))
     'registry.N1.Software'
     """
     steps = (f"[{step}]" if isinstance(step, int) else f".{cut(step)}" for step in location)
@@ -103,7 +103,7 @@ class _Frame:
             self.position += 1
 
 
-def line_at(tokens: Iterable[Step], location: Location) -> int | None:
+def line_at(tokens: Iterable[Token], location: Location) -> int | None:
     """Return the line of a location, or of its nearest existing ancestor.
 
     For a field, this is the line of its name. Duplicate keys have already been rejected, so the
@@ -133,11 +133,11 @@ def line_at(tokens: Iterable[Step], location: Location) -> int | None:
     return line
 
 
-def scalars(tokens: Iterable[Step]) -> Iterator[tuple[Location, Step]]:
+def scalars(tokens: Iterable[Token]) -> Iterator[tuple[Location, Token]]:
     r"""Yield every scalar of a document with its location, in order.
 
-    >>> from clusckpt.files.yaml_text import yaml_steps
-    >>> for location, step in scalars(yaml_steps("nodes:\n- N1\n- N2\n", "a.yaml")):
+    >>> from clusckpt.files.yaml_text import yaml_tokens
+    >>> for location, step in scalars(yaml_tokens("nodes:\n- N1\n- N2\n", "a.yaml")):
     ...     print(location, step.line, step.value)
     ('nodes', 0) 2 N1
     ('nodes', 1) 3 N2

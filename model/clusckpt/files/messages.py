@@ -58,10 +58,10 @@ def quoted(text: str) -> str:
     return f'"{cut(text)}"{size}'
 
 
-def shown(value: object) -> str:
+def format_value(value: object) -> str:
     """Format a value of a document. For a list or an object, give only its size.
 
-    >>> print(shown(None), shown(True), shown(["a", "b"]))
+    >>> print(format_value(None), format_value(True), format_value(["a", "b"]))
     null true a list of length 2
     """
     if isinstance(value, str):
@@ -82,7 +82,11 @@ def invalid(value: object) -> str:
     ('invalid value 7', 'invalid value (a list of length 2)')
     """
     summarized = isinstance(value, Mapping | Sequence) and not isinstance(value, str | bytes)
-    return f"invalid value ({shown(value)})" if summarized else f"invalid value {shown(value)}"
+    return (
+        f"invalid value ({format_value(value)})"
+        if summarized
+        else f"invalid value {format_value(value)}"
+    )
 
 
 def listed(names: Iterable[str]) -> str:
@@ -116,7 +120,7 @@ def did_you_mean(name: str, known: Iterable[str], otherwise: str) -> str:
     return f"did you mean {quoted(meant)}?" if meant is not None else otherwise
 
 
-def typed(words: Sequence[str]) -> str:
+def shell_command(words: Sequence[str]) -> str:
     """Quote a command for the user's shell. Windows accepts only double quotes."""
     return list2cmdline(words) if sys.platform == "win32" else shlex.join(words)
 

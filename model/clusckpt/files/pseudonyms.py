@@ -21,7 +21,7 @@ from clusckpt.core.containers import InvalidContainer, parse_container
 from clusckpt.core.names import SEPARATOR, Folded, fold
 from clusckpt.core.registry import value_of
 from clusckpt.files.cluster_file import check_format
-from clusckpt.files.conversion import converted
+from clusckpt.files.conversion import to_struct
 from clusckpt.files.documents import load_document
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.hive_prefixes import HIVE
@@ -101,7 +101,7 @@ values of a mapping, or a list that holds the shape of every item.
 
 
 @dataclass
-class StandIns:
+class Pseudonyms:
     """A mapping from real names to pseudonyms, which grows whenever a new name is seen.
 
     `given` holds the pseudonyms by kind of name, such as "nodes", and then by real name.
@@ -201,7 +201,8 @@ class StandIns:
     def key(self, key: str) -> str:
         r"""Return a key with a pseudonym for each component that is not well known.
 
-        >>> print(StandIns().key(r"SOFTWARE\Acme\Microsoft"), StandIns().key(r"HKLM\Software\Acme"))
+        >>> keys = r"SOFTWARE\Acme\Microsoft", r"HKLM\Software\Acme"
+        >>> print(*(Pseudonyms().key(key) for key in keys))
         SOFTWARE\Key1\Key2 HKLM\Software\Key1
         """
         levels = key.split(SEPARATOR)
@@ -214,7 +215,7 @@ class StandIns:
     def container(self, given: str) -> str:
         r"""Return a key container with pseudonyms. A Microsoft provider keeps its name.
 
-        >>> print(StandIns().container(r"1\Microsoft Strong Cryptographic Provider\Payroll"))
+        >>> print(Pseudonyms().container(r"1\Microsoft Strong Cryptographic Provider\Payroll"))
         1\Microsoft Strong Cryptographic Provider\Container1
         """
         try:
@@ -373,7 +374,7 @@ class _PseudonymizedLines:
     """An iterable that applies pseudonyms to the lines of a trace on each pass."""
 
     trace: TraceFile
-    stand_ins: StandIns
+    stand_ins: Pseudonyms
 
     def __iter__(self) -> Iterator[TraceLine]:
         return (self.stand_ins.line(line, self.trace.path) for line in self.trace.lines)
@@ -409,22 +410,22 @@ def _apply_shape(value: Any, shape: _Shape) -> Any:  # noqa: ANN401 - any JSON v
     return change(value)
 
 
-def load_stand_ins(path: Path) -> StandIns:
+def load_pseudonyms(path: Path) -> Pseudonyms:
     """Load a saved mapping, so that pseudonyms are stable across runs; without a file, start one.
 
     Raises:
         UnusableInput: The file exists but is not a pseudonym mapping.
     """
     if not path.exists():
-        return StandIns()
+        return Pseudonyms()
     document = load_document(path)
     check_format(document.content, STAND_INS_FORMAT, document)
-    kept = msgspec.structs.asdict(converted(document.content, StandInFile, document))
+    kept = msgspec.structs.asdict(to_struct(document.content, StandInFile, document))
     del kept["format"]
-    return StandIns(kept)
+    return Pseudonyms(kept)
 
 
-def dump_stand_ins(stand_ins: StandIns) -> str:
+def dump_pseudonyms(stand_ins: Pseudonyms) -> str:
     """Return the mapping as JSON."""
     file = StandInFile(STAND_INS_FORMAT, **stand_ins.given)
     return msgspec.json.format(msgspec.json.encode(file), indent=2).decode() + "\n"

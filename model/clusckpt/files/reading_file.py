@@ -12,11 +12,11 @@ from types import MappingProxyType
 import msgspec
 
 from clusckpt.files.cluster_file import check_format
-from clusckpt.files.conversion import DESCRIPTION, converted, expectation, type_at
+from clusckpt.files.conversion import SEE_FORMAT_DOCS, expectation, to_struct, type_at
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.hive_prefixes import without_hive
 from clusckpt.files.key_checks import key_fault
-from clusckpt.files.locations import Fault, Found, Location, Source, value_at
+from clusckpt.files.locations import Fault, LocatedFault, Location, Source, value_at
 from clusckpt.files.messages import did_you_mean, invalid, listed, quoted
 from clusckpt.files.source_text import empty_file_error
 from clusckpt.files.toml_text import load_toml
@@ -28,14 +28,14 @@ from clusckpt_spec.readings.consistency import contradictions
 _AMBIGUITIES = f"{AmbiguityID.A1} to {list(AmbiguityID)[-1]}"
 
 
-def reading_faults(file: ReadingFile) -> Iterator[Found]:
+def reading_faults(file: ReadingFile) -> Iterator[LocatedFault]:
     """Yield every fault of a reading file that matches the schema."""
     yield from _name_faults(file)
     yield from _choice_faults(file)
     yield from _reason_faults(file)
 
 
-def contradiction_faults(file: ReadingFile, reading: Reading) -> Iterator[Found]:
+def contradiction_faults(file: ReadingFile, reading: Reading) -> Iterator[LocatedFault]:
     """Yield a fault for each choice that conflicts with another in the resulting reading."""
     for ambiguity, allowed in contradictions(reading.choices, reading.product):
         origin = "" if ambiguity in file.choices else f" inherited from {quoted(file.base)}"
@@ -47,7 +47,7 @@ def contradiction_faults(file: ReadingFile, reading: Reading) -> Iterator[Found]
         yield ("choices", ambiguity.value), Fault(problem, allowed, advice)
 
 
-def _name_faults(file: ReadingFile) -> Iterator[Found]:
+def _name_faults(file: ReadingFile) -> Iterator[LocatedFault]:
     own = "choose another name for the reading"
     if not file.name.isprintable():
         # The schema's pattern ends in `$`, which accepts a trailing line break.
@@ -68,7 +68,7 @@ def _name_faults(file: ReadingFile) -> Iterator[Found]:
         yield ("base",), Fault(problem, f"a built-in reading: {listed(READINGS)}", advice)
 
 
-def _choice_faults(file: ReadingFile) -> Iterator[Found]:
+def _choice_faults(file: ReadingFile) -> Iterator[LocatedFault]:
     for name, choice in file.choices.items():
         location = ("choices", name)
         if name not in AMBIGUITIES:
@@ -84,7 +84,7 @@ def _choice_faults(file: ReadingFile) -> Iterator[Found]:
             yield location, Fault(problem, listed(allowed), advice)
 
 
-def _reason_faults(file: ReadingFile) -> Iterator[Found]:
+def _reason_faults(file: ReadingFile) -> Iterator[LocatedFault]:
     decided = dict.fromkeys(file.choices, "choices") | {
         dimension(name): "product"
         for name, value in msgspec.structs.asdict(file.product).items()
@@ -111,7 +111,7 @@ _FIELDS = {field.encode_name: field.type for field in msgspec.structs.fields(Pro
 _KEY_LISTS = ("exclude-keys", "ignore-subkeys")
 
 
-def product_faults(content: object) -> Iterator[Found]:
+def product_faults(content: object) -> Iterator[LocatedFault]:
     """Yield the faults in the `[product]` table of parsed TOML.
 
     Its field names contain hyphens, so each field is looked up in `ProductTable` and checked alone.
@@ -127,10 +127,10 @@ def product_faults(content: object) -> Iterator[Found]:
                 yield (_PRODUCT_TABLE, name, index), fault
 
 
-def _field_faults(content: object, name: str, value: object) -> Iterator[Found]:
+def _field_faults(content: object, name: str, value: object) -> Iterator[LocatedFault]:
     if name not in _FIELDS:
         problem = f"unknown field {quoted(name)}"
-        advice = did_you_mean(name, _FIELDS, f"remove the field; {DESCRIPTION}")
+        advice = did_you_mean(name, _FIELDS, f"remove the field; {SEE_FORMAT_DOCS}")
         yield (_PRODUCT_TABLE, name), Fault(problem, f"the fields {listed(_FIELDS)}", advice)
         return
     try:
@@ -138,7 +138,7 @@ def _field_faults(content: object, name: str, value: object) -> Iterator[Found]:
     except msgspec.ValidationError:
         location = (_PRODUCT_TABLE, name, *_first_non_string(value))
         allowed = expectation(type_at(ReadingFile, location))
-        advice = f"correct the value; {DESCRIPTION}"
+        advice = f"correct the value; {SEE_FORMAT_DOCS}"
         yield location, Fault(invalid(value_at(content, location)), allowed, advice)
 
 
@@ -181,7 +181,7 @@ def parse_reading(content: object, source: Source) -> Reading:
     check_format(content, READING_FORMAT, source)
     if located := next(product_faults(content), None):
         raise source.refusal(*located)
-    file = converted(content, ReadingFile, source)
+    file = to_struct(content, ReadingFile, source)
     if located := next(reading_faults(file), None):
         raise source.refusal(*located)
     reading = _apply_to_base(file)

@@ -73,7 +73,7 @@ DEPTH_LIMIT = 32
 """The maximum nesting depth of lists and objects."""
 
 
-class Step(NamedTuple):
+class Token(NamedTuple):
     """A token of a document: a scalar, or the start or end of a list or object.
 
     Only scalars have a `value`, and the offsets `start` and `end` of that value in the text.
@@ -121,7 +121,7 @@ def is_too_deep(content: object) -> bool:
     return bool(containers)
 
 
-def assemble(tokens: Iterable[Step], path: str) -> object:
+def assemble(tokens: Iterable[Token], path: str) -> object:
     """Build a document from its tokens. Return None if there are none.
 
     Raises:

@@ -24,7 +24,7 @@ from clusckpt.files.key_checks import (
     value_fault,
     value_name_fault,
 )
-from clusckpt.files.locations import Fault, Found
+from clusckpt.files.locations import Fault, LocatedFault
 from clusckpt.files.messages import did_you_mean, listed, quoted
 from clusckpt_spec.api.control_codes import UnknownControlCode, control_code
 from clusckpt_spec.api.states import GroupState, ResourceState, group_label, state_label
@@ -72,7 +72,7 @@ KEY_EVENTS: Final = RegistryWrite | RegOpenKeyEx | RegCloseKey | RegSetKeySecuri
 CONTAINER_EVENTS: Final = CryptGenKey | CryptSetProvParam
 
 
-def header_faults(header: Header) -> Iterator[Found]:
+def header_faults(header: Header) -> Iterator[LocatedFault]:
     """Yield every fault of a header that matches the schema."""
     for location, fault in cluster_faults(header.cluster):
         yield ("cluster", *location), fault
@@ -85,7 +85,7 @@ def header_faults(header: Header) -> Iterator[Found]:
         yield from container_faults(("containers", node), containers)
 
 
-def event_faults(event: AnyEvent, names: ClusterNames) -> Iterator[Found]:
+def event_faults(event: AnyEvent, names: ClusterNames) -> Iterator[LocatedFault]:
     """Yield every fault of an event that matches the schema."""
     for field in ("node", "group", "resource"):
         name = getattr(event, field, None)
@@ -105,7 +105,7 @@ def event_faults(event: AnyEvent, names: ClusterNames) -> Iterator[Found]:
         yield from _control_faults(event, names)
 
 
-def _control_faults(event: ClusterResourceControl, names: ClusterNames) -> Iterator[Found]:
+def _control_faults(event: ClusterResourceControl, names: ClusterNames) -> Iterator[LocatedFault]:
     if event.host_node is not None:
         yield from names.node.unknown([(("host_node",), event.host_node)])
     if event.input is not None and event.input_bytes is not None:
@@ -116,7 +116,7 @@ def _control_faults(event: ClusterResourceControl, names: ClusterNames) -> Itera
         yield ("input_bytes",), fault
 
 
-def length_faults(event: AnyEvent) -> Iterator[Found]:
+def length_faults(event: AnyEvent) -> Iterator[LocatedFault]:
     """Yield a fault for each name that is too long for the registry.
 
     This is separate from `event_faults` because an implementation may be sent such a name, which it
@@ -151,7 +151,7 @@ _RESOURCE_STATES = tuple(map(state_label, ResourceState))
 _GROUP_STATES = tuple(map(group_label, GroupState))
 
 
-def observation_faults(observation: Observation, names: ClusterNames) -> Iterator[Found]:
+def observation_faults(observation: Observation, names: ClusterNames) -> Iterator[LocatedFault]:
     """Yield every fault of an observation that matches the schema."""
     yield from reference_faults("states", observation.states, names.resource, "resource")
     for resource, label in observation.states.items():
@@ -178,14 +178,14 @@ def observation_faults(observation: Observation, names: ClusterNames) -> Iterato
     yield from _backup_faults(observation)
 
 
-def _group_faults(observation: Observation, names: ClusterNames) -> Iterator[Found]:
+def _group_faults(observation: Observation, names: ClusterNames) -> Iterator[LocatedFault]:
     yield from reference_faults("groups", observation.groups, names.group, "group")
     for group, label in observation.groups.items():
         if fault := _state_fault(label, _GROUP_STATES, "Get-ClusterGroup"):
             yield ("groups", group), fault
 
 
-def _log_faults(observation: Observation, names: ClusterNames) -> Iterator[Found]:
+def _log_faults(observation: Observation, names: ClusterNames) -> Iterator[LocatedFault]:
     for index, event in enumerate(observation.logged or ()):
         if not 0 <= event.id <= MAX_EVENT_ID:
             allowed = f"an event ID from 0 to {MAX_EVENT_ID}"
@@ -195,7 +195,7 @@ def _log_faults(observation: Observation, names: ClusterNames) -> Iterator[Found
             yield from names.resource.unknown([(("logged", index, "resource"), event.resource)])
 
 
-def _backup_faults(observation: Observation) -> Iterator[Found]:
+def _backup_faults(observation: Observation) -> Iterator[LocatedFault]:
     paths = [(("backup_files", path), path) for path in observation.backup_files]
     yield from invalid_name_faults("backup", paths)
     yield from duplicate_faults("backup", paths)

@@ -12,7 +12,7 @@ from typing import Final
 import msgspec
 
 from clusckpt.files.cluster_file import check_format
-from clusckpt.files.conversion import converted
+from clusckpt.files.conversion import to_struct
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.hive_prefixes import (
     header_without_hives,
@@ -187,7 +187,7 @@ def header_of(content: object, source: FileLine) -> Header:
     Raises:
         UnusableInput: The data is not a valid header.
     """
-    header = header_without_hives(converted(content, Header, source))
+    header = header_without_hives(to_struct(content, Header, source))
     if located := next(header_faults(header), None):
         raise source.refusal(*located)
     return header

@@ -14,14 +14,14 @@ import msgspec
 
 from clusckpt.core.registry import content_fits_everywhere, value_of
 from clusckpt.files.call_aliases import event_of_cmdlet, suggest_events
-from clusckpt.files.conversion import DESCRIPTION, converted
+from clusckpt.files.conversion import SEE_FORMAT_DOCS, to_struct
 from clusckpt.files.hive_prefixes import (
     event_without_hive,
     observation_without_hives,
 )
 from clusckpt.files.json_text import parse_json
 from clusckpt.files.locations import Fault, FileLine
-from clusckpt.files.messages import did_you_mean, invalid, shown
+from clusckpt.files.messages import did_you_mean, format_value, invalid
 from clusckpt.files.trace_checks import (
     ClusterNames,
     event_faults,
@@ -71,7 +71,7 @@ def line_of(fields: dict[str, object], path: str, number: int, names: ClusterNam
     returned = _parse_status(fields.pop("returned", None), source)
     seen = fields.pop("observed", None)
     when = {name: fields.pop(name) for name in ("at", "clock") if name in fields}
-    moment = converted(when, Moment, source) if when else NO_MOMENT
+    moment = to_struct(when, Moment, source) if when else NO_MOMENT
     event = event_of(fields, _event_type(fields, source), source, names)
     names.learn(event)
     observed = _parse_observation(seen, source, names)
@@ -86,7 +86,7 @@ def event_of(
     Raises:
         UnusableInput: The object is not a valid event of this type for this cluster.
     """
-    event = event_without_hive(converted(fields, kind, source))
+    event = event_without_hive(to_struct(fields, kind, source))
     if located := next(chain(event_faults(event, names), length_faults(event)), None):
         raise source.refusal(*located)
     return event
@@ -100,7 +100,7 @@ def parse_object(text: str, path: str, number: int) -> dict[str, object]:
     """
     content = parse_json(text, path, number)
     if not isinstance(content, dict):
-        fault = Fault(invalid(content), "one JSON object per line", DESCRIPTION)
+        fault = Fault(invalid(content), "one JSON object per line", SEE_FORMAT_DOCS)
         raise FileLine(path, number).refusal((), fault)
     return content
 
@@ -121,20 +121,20 @@ def _event_type(fields: dict[str, object], source: FileLine) -> type[AnyEvent]:
     call = fields.get("call")
     allowed = f"one of {', '.join(CALLS)}"
     if "call" not in fields:
-        raise source.refusal((), Fault('missing field "call"', allowed, DESCRIPTION))
+        raise source.refusal((), Fault('missing field "call"', allowed, SEE_FORMAT_DOCS))
     if isinstance(call, str) and call in CALLS:
         return CALLS[call]
-    advice = DESCRIPTION
+    advice = SEE_FORMAT_DOCS
     if isinstance(call, str):
         if aliased := event_of_cmdlet(call):
             # msgspec selects the event type by this field.
             fields["call"] = aliased.__name__
             return aliased
         if instead := suggest_events(call):
-            fault = Fault(f"unsupported call {shown(call)}", "one event per line", instead)
+            fault = Fault(f"unsupported call {format_value(call)}", "one event per line", instead)
             raise source.refusal(("call",), fault)
-        advice = did_you_mean(call, CALLS, DESCRIPTION)
-    problem = f"unknown call {shown(call)}" if isinstance(call, str) else invalid(call)
+        advice = did_you_mean(call, CALLS, SEE_FORMAT_DOCS)
+    problem = f"unknown call {format_value(call)}" if isinstance(call, str) else invalid(call)
     raise source.refusal(("call",), Fault(problem, allowed, advice))
 
 
@@ -158,7 +158,7 @@ def _parse_observation(
     if observed is None:
         return None
     inside = FileLine(source.path, source.line, ("observed",))
-    observation = observation_without_hives(converted(observed, Observation, inside))
+    observation = observation_without_hives(to_struct(observed, Observation, inside))
     if located := next(observation_faults(observation, names), None):
         raise inside.refusal(*located)
     return observation

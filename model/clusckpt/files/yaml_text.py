@@ -14,7 +14,7 @@ from clusckpt.files.messages import cut, quoted
 from clusckpt.files.syntax import (
     MAX_NUMBER_LENGTH,
     Scalar,
-    Step,
+    Token,
     assemble,
     checked_number,
     checked_text,
@@ -43,10 +43,10 @@ def parse_yaml(text: str, path: str) -> object:
     >>> parse_yaml("nodes: [N1]", "a.yaml")
     {'nodes': ['N1']}
     """
-    return assemble(yaml_steps(text, path), path)
+    return assemble(yaml_tokens(text, path), path)
 
 
-def yaml_steps(text: str, path: str) -> Iterator[Step]:
+def yaml_tokens(text: str, path: str) -> Iterator[Token]:
     """Yield the tokens of a YAML document.
 
     Raises:
@@ -65,17 +65,17 @@ def yaml_steps(text: str, path: str) -> Iterator[Step]:
         raise _syntax_error(error, text, path) from error
 
 
-def _tokens_of(event: yaml.Event, path: str, line: int) -> Iterator[Step]:
+def _tokens_of(event: yaml.Event, path: str, line: int) -> Iterator[Token]:
     if isinstance(event, yaml.ScalarEvent):
         marks = event.start_mark, event.end_mark
         span = (0 if mark is None else mark.index for mark in marks)
-        yield Step("scalar", line, _scalar(event, path, line), *span)
+        yield Token("scalar", line, _scalar(event, path, line), *span)
     elif isinstance(event, yaml.MappingStartEvent):
-        yield Step("mapping", line)
+        yield Token("mapping", line)
     elif isinstance(event, yaml.SequenceStartEvent):
-        yield Step("sequence", line)
+        yield Token("sequence", line)
     elif isinstance(event, yaml.CollectionEndEvent):
-        yield Step("end", line)
+        yield Token("end", line)
 
 
 def _reject_unsupported(event: yaml.Event, documents: int, path: str, line: int) -> None:

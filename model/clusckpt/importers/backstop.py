@@ -11,7 +11,7 @@ from dataclasses import dataclass, field, replace
 from itertools import takewhile
 from typing import Final
 
-from clusckpt.importers.facts import NO_KIND, Facts, Unread
+from clusckpt.importers.facts import NO_KINDS, Facts, Unread
 
 MAX_REPORTED: Final = 10
 """The number of blocking lines, and of other lines, that are reported individually per file."""
@@ -148,5 +148,5 @@ def _is_caption(lines: list[str], number: int, understood: Container[int]) -> bo
 
 def without_complete_lists(facts: Facts) -> Facts:
     """Return the facts without the claim that any list of checkpoints is complete."""
-    resources = tuple(replace(resource, whole=NO_KIND) for resource in facts.resources)
-    return replace(facts, resources=resources, whole=NO_KIND)
+    resources = tuple(replace(resource, whole=NO_KINDS) for resource in facts.resources)
+    return replace(facts, resources=resources, whole=NO_KINDS)

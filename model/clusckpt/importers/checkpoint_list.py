@@ -6,7 +6,7 @@ from dataclasses import dataclass, field
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import CheckpointKind
 from clusckpt.files.key_checks import crypto_fault, key_fault
-from clusckpt.importers.facts import NO_KIND, Kinds, ResourceFacts
+from clusckpt.importers.facts import NO_KINDS, Kinds, ResourceFacts
 from clusckpt.importers.reader import reject_fault
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
@@ -38,7 +38,7 @@ class CheckpointList:
     """
 
     resource: str
-    whole: Kinds = NO_KIND
+    whole: Kinds = NO_KINDS
     _checkpoints: dict[tuple[type, Folded], Checkpoint] = field(default_factory=dict)
 
     def add(self, checkpoint: Checkpoint) -> None:

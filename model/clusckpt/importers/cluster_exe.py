@@ -24,7 +24,7 @@ from clusckpt.importers.checkpoint_list import CheckpointList, parse_checkpoint
 from clusckpt.importers.facts import Facts, Unread
 from clusckpt.importers.pasted_text import normalize_command
 from clusckpt.importers.powershell.console_text import PRINTED
-from clusckpt.importers.reader import Contents, NoUsableData, Reader, UnclearInput, reject_if
+from clusckpt.importers.reader import FileContents, NoUsableData, Reader, UnclearInput, reject_if
 
 _PROMPT = re.compile(r"\s*+(?:PS\b[^>]*+>|[A-Za-z]:\\[^>]*+>|@)?+\s*+")
 _PROGRAM = re.compile(r'(?:"[^"]*\\|[^\s"]*\\)?cluster(?:\.exe)?"?\s', re.IGNORECASE)
@@ -79,7 +79,7 @@ def _unquoted(word: str) -> str:
     return word.replace('"', "")
 
 
-def _recognises(contents: Contents) -> bool:
+def _recognises(contents: FileContents) -> bool:
     """Accept checkpoint commands, except read-only ones that appear among PowerShell cmdlets."""
     text = contents.text
     if not _CHECKPOINT_OPTION.search(text):
@@ -88,7 +88,7 @@ def _recognises(contents: Contents) -> bool:
     return any(no_cmdlets or command.option["change"] for command in _commands(text))
 
 
-def _read(contents: Contents) -> Facts:
+def _read(contents: FileContents) -> Facts:
     resources: dict[Folded, CheckpointList] = {}
     unread: list[Unread] = []
     cluster = ""

@@ -13,17 +13,17 @@ from clusckpt.importers.hives.reg_query import has_reg_query, read_reg_query
 from clusckpt.importers.logs.cluster_log import has_log_lines, read_log_lines
 from clusckpt.importers.pasted_text import strip_colours
 from clusckpt.importers.powershell import CSV, PRINTED
-from clusckpt.importers.reader import Contents, NoUsableData, Reader
+from clusckpt.importers.reader import FileContents, NoUsableData, Reader
 
 _LIST_FIELDS = ("groups", "resources", "keys", "unread", "sightings", "owner_lists", "assumed")
 
 
-def _recognises(contents: Contents) -> bool:
+def _recognises(contents: FileContents) -> bool:
     text = strip_colours(contents.text)
     return has_log_lines(text) or has_reg_query(text)
 
 
-def _read(contents: Contents) -> Facts:
+def _read(contents: FileContents) -> Facts:
     lines = strip_colours(contents.text).replace("\r\n", "\n").split("\n")
     logged, used = read_log_lines(lines)
     queried = read_reg_query(_blank_lines(lines, used))
@@ -31,14 +31,14 @@ def _read(contents: Contents) -> Facts:
     used |= queried.output
     contents.understood.update(used, queried.commands)
     text = "\n".join(_blank_lines(lines, used))
-    rest = Contents(contents.path, text.encode("utf-8", "replace"), contents.understood)
+    rest = FileContents(contents.path, text.encode("utf-8", "replace"), contents.understood)
     readers = (CLUSTER_EXE, CSV, PRINTED) if text.strip() else ()
     if reader := next((reader for reader in readers if reader.recognises(rest)), None):
         parts.insert(0, _read_rest(reader, rest))
     return _merge(parts)
 
 
-def _read_rest(reader: Reader, rest: Contents) -> Facts:
+def _read_rest(reader: Reader, rest: FileContents) -> Facts:
     try:
         return reader.read(rest)
     except NoUsableData as refusal:  # such as the labels of events

@@ -5,7 +5,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import Final
 
-from clusckpt.files.conversion import DESCRIPTION
+from clusckpt.files.conversion import SEE_FORMAT_DOCS
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.source_text import opened, read_source
 from clusckpt.importers import hives, logs, powershell
@@ -14,9 +14,9 @@ from clusckpt.importers.cluster_exe import CLUSTER_EXE
 from clusckpt.importers.console import CONSOLE
 from clusckpt.importers.facts import Facts
 from clusckpt.importers.native_formats import CLUSTER
-from clusckpt.importers.reader import Contents, Reader
+from clusckpt.importers.reader import FileContents, Reader
 
-EVERY_READER: Final[tuple[Reader, ...]] = (
+ALL_READERS: Final[tuple[Reader, ...]] = (
     CLUSTER,
     *hives.READERS,
     *logs.READERS,
@@ -33,7 +33,7 @@ HEAD_BYTES = 64 * 1024
 """The number of leading bytes used to detect binary and streamed formats."""
 
 
-def read_facts(path: str | Path, readers: Iterable[Reader] = EVERY_READER) -> Facts:
+def read_facts(path: str | Path, readers: Iterable[Reader] = ALL_READERS) -> Facts:
     """Read the facts about a cluster from a file in any supported format.
 
     Args:
@@ -49,10 +49,10 @@ def read_facts(path: str | Path, readers: Iterable[Reader] = EVERY_READER) -> Fa
         if reader is not None and reader.stream is not None:
             stream.seek(0)
             return reader.stream(stream, str(path))
-    return facts_of(Contents(str(path), read_source(path)), readers)
+    return read_contents(FileContents(str(path), read_source(path)), readers)
 
 
-def facts_of(contents: Contents, readers: Iterable[Reader] = EVERY_READER) -> Facts:
+def read_contents(contents: FileContents, readers: Iterable[Reader] = ALL_READERS) -> Facts:
     """Read the facts from contents that are already in memory, as `read_facts` does for a file.
 
     Raises:
@@ -69,7 +69,7 @@ def facts_of(contents: Contents, readers: Iterable[Reader] = EVERY_READER) -> Fa
     return facts
 
 
-def _report_mentions(contents: Contents, readers: Iterable[Reader]) -> Facts:
+def _report_mentions(contents: FileContents, readers: Iterable[Reader]) -> Facts:
     """Report the checkpoint mentions in a text of unknown format, or reject it if it has none.
 
     Each mention blocks a clean verdict, because the user supplied information that was not read.
@@ -82,12 +82,12 @@ def _report_mentions(contents: Contents, readers: Iterable[Reader]) -> Facts:
             None,
             "unrecognized file format",
             format_names(readers),
-            f"pass a file in one of these formats; {DESCRIPTION}",
+            f"pass a file in one of these formats; {SEE_FORMAT_DOCS}",
         )
     return Facts(unread=tuple(replace(line, decides=True) for line in unread))
 
 
-def format_names(readers: Iterable[Reader] = EVERY_READER) -> str:
+def format_names(readers: Iterable[Reader] = ALL_READERS) -> str:
     """Return the names of the readers' formats as a list for use in messages."""
     *others, last = (reader.name for reader in readers)
     return f"{', '.join(others)}, or {last}" if others else last
@@ -96,10 +96,10 @@ def format_names(readers: Iterable[Reader] = EVERY_READER) -> str:
 def _detect_from_head(path: str, head: bytes, readers: Iterable[Reader]) -> Reader | None:
     """Return the binary or streaming reader that recognizes the first bytes of a file, if any."""
     return _detect(
-        Contents(path, head), (reader for reader in readers if reader.binary or reader.stream)
+        FileContents(path, head), (reader for reader in readers if reader.binary or reader.stream)
     )
 
 
-def _detect(contents: Contents, readers: Iterable[Reader]) -> Reader | None:
+def _detect(contents: FileContents, readers: Iterable[Reader]) -> Reader | None:
     binary_first = sorted(readers, key=lambda reader: not reader.binary)
     return next((reader for reader in binary_first if reader.recognises(contents)), None)

@@ -21,8 +21,8 @@ from clusckpt_spec.formats.cluster import Platform, RegistryCheckpoint
 Kinds = frozenset[CheckpointKind]
 """A set of checkpoint kinds: registry, crypto, both or neither."""
 
-NO_KIND: Final[Kinds] = frozenset()
-EVERY_KIND: Final[Kinds] = frozenset(CheckpointKind)
+NO_KINDS: Final[Kinds] = frozenset()
+ALL_KINDS: Final[Kinds] = frozenset(CheckpointKind)
 
 
 @dataclass(frozen=True, slots=True)
@@ -40,7 +40,7 @@ class Unread:
     reason: str
     decides: bool = field(default=True, compare=False)
     resource: str = field(default="", compare=False)
-    kinds: Kinds = field(default=NO_KIND, compare=False)
+    kinds: Kinds = field(default=NO_KINDS, compare=False)
 
 
 @dataclass(frozen=True, slots=True)
@@ -82,7 +82,7 @@ class ResourceFacts:
     crypto_checkpoints: tuple[str, ...] = ()
     views_known: bool = True
     checkpoint_numbers: tuple[str, ...] = ()
-    whole: Kinds = NO_KIND
+    whole: Kinds = NO_KINDS
     online: bool = False
     required_keys: tuple[RegistryCheckpoint, ...] = ()
 
@@ -198,6 +198,6 @@ class Facts:
     owner_lists: tuple[OwnerList, ...] = ()
     every_group: bool = False
     every_resource: bool = False
-    whole: Kinds = NO_KIND
+    whole: Kinds = NO_KINDS
     assumed: tuple[str, ...] = ()
     registries: tuple[NodeRegistry, ...] = ()

@@ -10,9 +10,9 @@ from clusckpt.files.cluster_file import parse_cluster
 from clusckpt.files.documents import Document, parse_document
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import escaped, quoted
-from clusckpt.importers.facts import EVERY_KIND, NO_KIND, Facts, GroupFacts, Kinds, ResourceFacts
+from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, Facts, GroupFacts, Kinds, ResourceFacts
 from clusckpt.importers.pasted_text import normalize_text
-from clusckpt.importers.reader import Contents, Reader
+from clusckpt.importers.reader import FileContents, Reader
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,
@@ -34,7 +34,7 @@ def facts_of_cluster(cluster: Cluster) -> Facts:
     """Convert a cluster to facts, so that it can be merged with other inputs."""
     every_resource = "resources" not in cluster.not_known
     resources = tuple(map(_resource_facts, cluster.resources))
-    whole = EVERY_KIND.intersection(*(resource.whole for resource in resources))
+    whole = ALL_KINDS.intersection(*(resource.whole for resource in resources))
     return Facts(
         cluster=cluster.name,
         nodes=None if "nodes" in cluster.not_known else cluster.nodes,
@@ -43,7 +43,7 @@ def facts_of_cluster(cluster: Cluster) -> Facts:
         resources=resources,
         every_group=every_resource,
         every_resource=every_resource,
-        whole=whole if every_resource else NO_KIND,
+        whole=whole if every_resource else NO_KINDS,
     )
 
 
@@ -80,11 +80,11 @@ def _complete_kinds(resource: Resource) -> Kinds:
     return frozenset(kind for kind, name in lists.items() if name not in resource.not_known)
 
 
-def _recognises(contents: Contents) -> bool:
+def _recognises(contents: FileContents) -> bool:
     return any(word in contents.text for word in _NATIVE_MARKERS)
 
 
-def _read(contents: Contents) -> Facts:
+def _read(contents: FileContents) -> Facts:
     """Read a cluster file. A trace is rejected with a hint to run `clusckpt check`."""
     if _TRACE.match(contents.text):
         problem, advice = (

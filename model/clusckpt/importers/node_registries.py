@@ -10,7 +10,7 @@ from clusckpt.core.names import InvalidPath, fold, parse_path
 from clusckpt.core.registry import Value, find
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.facts import ExportedKey, NodeRegistry
-from clusckpt.importers.hives.tree_builder import GrowingKey, grown
+from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
 from clusckpt_spec.formats.values import RegistryType
 
 HASHES_PROPERTY: Final = "RegistryHashes"
@@ -66,14 +66,14 @@ def hashed_registries(documents: Iterable[object], path: str) -> tuple[NodeRegis
 
 
 def _node_registry(node: _HashedNode, run: str) -> NodeRegistry:
-    top = GrowingKey("")
+    top = KeyBuilder("")
     for name in node.keys:
         top.opened(parse_path(name))
     for value in node.values:
         kind = _TYPES.get(value.kind, RegistryType.REG_NONE)
         hashed = Value(value.name, kind, bytes.fromhex(value.hash))
         top.opened(parse_path(value.key)).values[fold(value.name)] = hashed
-    tree = grown(top)
+    tree = build_tree(top)
     roots = () if node.error else map(parse_path, node.roots)
     return NodeRegistry(
         node.node,

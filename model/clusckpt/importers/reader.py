@@ -14,7 +14,7 @@ from clusckpt.importers.pasted_text import normalize_text, strip_markup
 
 
 @dataclass(frozen=True)
-class Contents:
+class FileContents:
     """The bytes of an input file, with lazily decoded text. `path` names the file in messages.
 
     A reader with `by_line` set adds the number of each line that it uses to `understood`.
@@ -59,8 +59,8 @@ class Reader:
     """
 
     name: str
-    recognises: Callable[[Contents], bool]
-    read: Callable[[Contents], Facts]
+    recognises: Callable[[FileContents], bool]
+    read: Callable[[FileContents], Facts]
     binary: bool = False
     stream: Callable[[BinaryIO, str], Facts] | None = None
     by_line: bool = False
@@ -85,9 +85,9 @@ def reject_if(condition: object, reason: str) -> None:
 def reject_fault(fault: Fault | None) -> None:
     """Raise `UnclearInput` if the validation of a key or container found a fault."""
     if fault is not None:
-        raise UnclearInput(told(fault))
+        raise UnclearInput(describe_fault(fault))
 
 
-def told(fault: Fault) -> str:
+def describe_fault(fault: Fault) -> str:
     """Return the full message for a fault: the problem, what is allowed and what to do next."""
     return describe(fault.came, fault.allowed, fault.advice)

@@ -115,7 +115,7 @@ def replay(
     with _as_unusable_argument():
         header = checked_header("replay", header)
         _require_rulebook("replay", rules)
-        needs_list("replay", lines, "a list of TraceLine", _LINES_ADVICE)
+        require_iterable("replay", lines, "a list of TraceLine", _LINES_ADVICE)
         names = _cluster_names(header.cluster.nodes)
         return unchecked_replay(
             header, (_checked_line(line, names) for line in lines), rules, extent
@@ -163,7 +163,7 @@ def checked_header(place: str, header: object) -> Header:
     return header_of(plain(header, source), source)
 
 
-def needs_list(place: str, given: object, allowed: str, advice: str) -> None:
+def require_iterable(place: str, given: object, allowed: str, advice: str) -> None:
     """Check that an argument is an iterable other than a string.
 
     Raises:

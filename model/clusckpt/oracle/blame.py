@@ -117,7 +117,7 @@ def rule_of_mismatch(
     relevant = sorted(
         (moment, rule)
         for moment, where, rule in provenance.rules(mismatch.part, mismatch.subject)
-        if concerns(where, mismatch.where)
+        if can_affect(where, mismatch.where)
     )
     if not relevant:
         of_event = _rule_of_copy(event, mismatch.where) if mismatch.part is Part.COPY else None
@@ -214,7 +214,7 @@ def _rule_of_copy(event: events.Event | None, where: Where) -> RuleID | None:
     return _UNCHANGED_COPY_RULES.get(type(event))
 
 
-def concerns(changed: Where, seen: Where) -> bool:
+def can_affect(changed: Where, seen: Where) -> bool:
     """Return whether a change at one location can be visible at another."""
     if changed is None or seen is None:
         return True
@@ -245,25 +245,25 @@ _SUBSTITUTES_WITHOUT_COPIES: Final[Mapping[RuleID, RuleID]] = MappingProxyType(
 )
 
 
-def blamed_instead(observes: Iterable[Observable]) -> Mapping[RuleID, RuleID]:
+def blame_substitutes(observes: Iterable[Observable]) -> Mapping[RuleID, RuleID]:
     """Map each rule whose violation can be reported as another rule to that other rule.
 
     Args:
         observes: the kinds of data that the system under test exposes.
 
-    >>> blamed_instead(["registry"])[RuleID.CAPTURE_ONLINE].value
+    >>> blame_substitutes(["registry"])[RuleID.CAPTURE_ONLINE].value
     'CKPT-RESTORE-BEFORE-ONLINE'
-    >>> RuleID.CAPTURE_ONLINE in blamed_instead(["registry", "stored"])
+    >>> RuleID.CAPTURE_ONLINE in blame_substitutes(["registry", "stored"])
     False
     """
     return _SUBSTITUTES if "stored" in observes else _SUBSTITUTES_WITHOUT_COPIES
 
 
-def may_be_blamed(rules: frozenset[RuleID], observes: Iterable[Observable]) -> frozenset[RuleID]:
+def reportable_rules(rules: frozenset[RuleID], observes: Iterable[Observable]) -> frozenset[RuleID]:
     """Return the rules that the oracle may report when one of `rules` is violated.
 
-    >>> ", ".join(sorted(may_be_blamed(frozenset({RuleID.ROOT_DELETED}), ["stored"])))
+    >>> ", ".join(sorted(reportable_rules(frozenset({RuleID.ROOT_DELETED}), ["stored"])))
     'CKPT-CAPTURE-ONLINE, CKPT-ROOT-DELETED'
     """
-    others = blamed_instead(observes)
+    others = blame_substitutes(observes)
     return rules | {others[rule] for rule in rules if rule in others}

@@ -7,7 +7,7 @@ the buffer after a failed call are undocumented and are not checked.
 
 from collections.abc import Iterable, Iterator
 
-from clusckpt.core.buffers import Listing, decoded
+from clusckpt.core.buffers import Listing, decode_list
 from clusckpt.core.names import fold
 from clusckpt.core.rules import Part
 from clusckpt.oracle.blame import Mismatch
@@ -58,7 +58,7 @@ def _content_mismatches(
         allowed = f"a MULTI_SZ with {listing.ending.value.replace('-', ' ')}"
         yield _mismatch(event, what, fault, allowed, rule)
         return
-    strings = decoded(data, listing.ending)
+    strings = decode_list(data, listing.ending)
     if listing.admits(strings):
         return
     if sorted(strings) == sorted(listing.strings):

@@ -20,7 +20,7 @@ from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.events import AnyEvent, InternalEvent
 from clusckpt_spec.register import RuleID
 
-LARGEST_SET = 4096
+MAX_CANDIDATES = 4096
 """The most candidates that the oracle tracks. With more, the verdict is undecided."""
 
 
@@ -76,7 +76,9 @@ class Candidate:
         return any(moment > self.began for moment, _, _ in self.provenance.rules(part, subject))
 
 
-def outcomes(candidates: Iterable[Candidate], event: AnyEvent, rules: Rulebook) -> list[Candidate]:
+def apply_event(
+    candidates: Iterable[Candidate], event: AnyEvent, rules: Rulebook
+) -> list[Candidate]:
     """Return a candidate for every outcome of an event in every given candidate."""
     return [
         Candidate(
@@ -91,13 +93,13 @@ def outcomes(candidates: Iterable[Candidate], event: AnyEvent, rules: Rulebook) 
     ]
 
 
-def closed(
+def closure(
     candidates: Iterable[Candidate],
     rules: Rulebook,
     *,
     with_log: bool = False,
     online: frozenset[Folded] = frozenset(),
-    most: int | None = None,
+    limit: int | None = None,
 ) -> list[Candidate]:
     """Return the candidates and every state that internal steps can reach from them.
 
@@ -106,12 +108,12 @@ def closed(
         rules: the rulebook of the reading to apply.
         with_log: whether to distinguish states by their event log entries.
         online: resources observed online. States in which they are not online may be omitted.
-        most: a limit on the number of states, if lower than `LARGEST_SET`.
+        limit: a limit on the number of states, if lower than `MAX_CANDIDATES`.
 
     Raises:
         TooManyCandidates: if the limit is exceeded.
     """
-    limit = LARGEST_SET if most is None else min(most, LARGEST_SET)
+    limit = MAX_CANDIDATES if limit is None else min(limit, MAX_CANDIDATES)
     known: dict[object, Candidate] = {}
     stack = list(candidates)
     if len(stack) == 1 and next(internal_events(stack[0].state, rules), None) is None:

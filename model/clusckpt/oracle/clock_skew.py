@@ -11,12 +11,12 @@ search enumerates the subsets of a window's lines that may have happened, not th
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
-from clusckpt.oracle.candidates import LARGEST_SET, TooManyCandidates
+from clusckpt.oracle.candidates import MAX_CANDIDATES, TooManyCandidates
 from clusckpt.oracle.search_mode import NoLikelyState
 from clusckpt.oracle.state_set import States
 from clusckpt_spec.formats.trace import TraceLine
 
-LONGEST_WINDOW: Final = 12
+MAX_WINDOW_LINES: Final = 12
 """The most lines in one window. With more, the verdict is undecided."""
 
 Window = tuple[TraceLine, ...]
@@ -101,7 +101,7 @@ def apply_in_every_order(states: States, window: Window, skew: float | None) -> 
                 if violation is None:
                     known = layer.get(done | {index})
                     layer[done | {index}] = after if known is None else known.union(after)
-        if sum(reached.breadth for reached in layer.values()) > LARGEST_SET:
+        if sum(reached.breadth for reached in layer.values()) > MAX_CANDIDATES:
             raise TooManyCandidates
     if inconclusive is not None and not layer:
         raise inconclusive

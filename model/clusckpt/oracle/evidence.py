@@ -15,7 +15,7 @@ from clusckpt.oracle.verdict import VerdictKind
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import READINGS, Reading
-from clusckpt_spec.readings.record import Answer, noted
+from clusckpt_spec.readings.record import Answer, track_choices
 
 
 @dataclass(frozen=True, slots=True)
@@ -93,7 +93,9 @@ def record_ambiguities(
     (False, True, False)
     """
     # Bypass the cache: a cached rulebook has already looked up its choices.
-    answer, choices = noted(lambda recording: function(rulebook.__wrapped__(recording)), reading)
+    answer, choices = track_choices(
+        lambda recording: function(rulebook.__wrapped__(recording)), reading
+    )
     return answer, tuple(choices)
 
 

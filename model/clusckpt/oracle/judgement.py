@@ -6,7 +6,12 @@ from enum import StrEnum
 from typing import Final
 
 from clusckpt.core.rules import rulebook
-from clusckpt.oracle.underspecified import MOST_LINES, OpenChoice, open_choices, reports_by_reading
+from clusckpt.oracle.underspecified import (
+    MAX_SEARCH_LINES,
+    OpenChoice,
+    open_choices,
+    reports_by_reading,
+)
 from clusckpt.oracle.verdict import Report, VerdictKind
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.trace import Header, Trace, TraceLine
@@ -162,7 +167,7 @@ def with_open_choices(
     if judgement.kind is not JudgementKind.VIOLATES:
         return judgement
     explained = {name: report.explained for name, report in judgement.reports.items()}
-    if max(explained.get(reading.name, 0) for reading in readings) >= MOST_LINES:
+    if max(explained.get(reading.name, 0) for reading in readings) >= MAX_SEARCH_LINES:
         return replace(judgement, all_tried=False)
     likeliest = sorted(readings, key=lambda reading: -explained.get(reading.name, 0))
     search = open_choices(header, lines, likeliest, settled, minimized)

@@ -21,9 +21,9 @@ from clusckpt.core.registry import (
 )
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import CheckpointKind, CheckpointName, ClusterState, Container
-from clusckpt.core.steps.elementary import rested
+from clusckpt.core.steps.elementary import enter_state
 from clusckpt.files.trace_line import status_number
-from clusckpt.oracle.candidates import Candidate, outcomes
+from clusckpt.oracle.candidates import Candidate, apply_event
 from clusckpt.oracle.observation import ObservationComparer
 from clusckpt.oracle.partial_order import observed_online
 from clusckpt.oracle.search_mode import NoLikelyState, SearchMode, reachable_candidates
@@ -149,13 +149,13 @@ def _with_resource_state(state: ClusterState, name: str, target: ResourceState) 
     resource = state.resources.get(fold(name))
     if resource is None or resource.state is target:
         return state
-    changed = rested(resource, target)
+    changed = enter_state(resource, target)
     if target is ResourceState.ONLINE:
         changed = replace(changed, restored=frozenset(resource.checkpoints))
     return state.with_resource(fold(name), changed)
 
 
-def followed(
+def apply_line(
     candidates: list[Candidate],
     line: TraceLine,
     rules: Rulebook,
@@ -184,8 +184,8 @@ def followed(
         for candidate in candidates
     ]
     before = reachable_candidates(begun, rules, mode, with_log=log_observed)
-    results = outcomes(before, line.event, rules)
-    returned = [candidate for candidate in results if returns(candidate, line)]
+    results = apply_event(before, line.event, rules)
+    returned = [candidate for candidate in results if status_matches(candidate, line)]
     possible = reachable_candidates(
         returned, rules, mode, with_log=log_observed, online=observed_online(line)
     )
@@ -219,7 +219,7 @@ def call_failed(line: TraceLine) -> bool:
     return line.returned is not None and status_number(line.returned) not in succeeded
 
 
-def returns(candidate: Candidate, line: TraceLine) -> bool:
+def status_matches(candidate: Candidate, line: TraceLine) -> bool:
     """Return whether a candidate's last outcome has the line's status, if the line has one."""
     if line.returned is None or candidate.outcome is None:
         return True

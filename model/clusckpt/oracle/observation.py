@@ -11,11 +11,11 @@ from clusckpt.core.names import Folded, fold, fold_path, parse_path
 from clusckpt.core.registry import (
     RegistryKey,
     canonical,
-    described_key,
-    described_seen,
+    describe_key,
+    describe_observed,
     find,
+    mismatched_values,
     observed_matches,
-    unlike,
 )
 from clusckpt.core.rules import Part
 from clusckpt.core.rules.clause import Where
@@ -287,8 +287,8 @@ def _tree_mismatch(
 
 def _describe_difference(seen: ObservedKey, expected: RegistryKey | None) -> tuple[str, str]:
     """Describe the observed and the expected contents of a key, omitting what they share."""
-    difference = unlike(expected, seen)
-    return described_seen(difference), described_key(expected, difference)
+    difference = mismatched_values(expected, seen)
+    return describe_observed(difference), describe_key(expected, difference)
 
 
 def _describe_container(keys: str | None) -> str:

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from typing import Final
 
-from clusckpt.core.registry import described_seen
+from clusckpt.core.registry import describe_observed
 from clusckpt.files.messages import shortened
 from clusckpt_spec.formats.trace import Observation, TraceLine
 
@@ -11,11 +11,11 @@ MAX_FACTS: Final = 40
 """The most facts that are described for one line."""
 
 
-def observed(line: TraceLine) -> tuple[str, ...]:
+def describe_observation(line: TraceLine) -> tuple[str, ...]:
     """Return one line of text for each fact that was observed after a line's event.
 
     >>> from clusckpt_spec.formats.events import NodeCrash
-    >>> observed(TraceLine(2, NodeCrash("N1"), observed=Observation({"SQL": "Failed"})))
+    >>> describe_observation(TraceLine(2, NodeCrash("N1"), observed=Observation({"SQL": "Failed"})))
     ('state of SQL: Failed',)
     """
     if line.observed is None:
@@ -37,7 +37,7 @@ def _state_facts(seen: Observation) -> Iterator[str]:
 
 def _content_facts(seen: Observation) -> Iterator[str]:
     for node, tree in seen.registry.items():
-        yield from (f"{key} on {node}: {described_seen(values)}" for key, values in tree.items())
+        yield from (f"{key} on {node}: {describe_observed(values)}" for key, values in tree.items())
     for node, containers in seen.containers.items():
         for name, keys in containers.items():
             yield f"container {name} on {node}: {keys or 'no such container'}"
@@ -47,7 +47,7 @@ def _content_facts(seen: Observation) -> Iterator[str]:
             if not copy:
                 yield f"{what}: {'no copy' if copy is None else 'a copy'}"
             for key, values in (copy or {}).items():
-                yield f"{what}, key {key}: {described_seen(values)}"
+                yield f"{what}, key {key}: {describe_observed(values)}"
 
 
 def _other_facts(seen: Observation) -> Iterator[str]:

@@ -16,9 +16,9 @@ from msgspec.structs import replace
 from clusckpt.core.initial import initial_state
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.steps.restore import TooManyOrders
-from clusckpt.oracle.candidates import LARGEST_SET, NO_PROVENANCE, Candidate, TooManyCandidates
+from clusckpt.oracle.candidates import MAX_CANDIDATES, NO_PROVENANCE, Candidate, TooManyCandidates
 from clusckpt.oracle.clock_skew import (
-    LONGEST_WINDOW,
+    MAX_WINDOW_LINES,
     Window,
     apply_in_every_order,
     possible_order,
@@ -34,7 +34,7 @@ from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 MAX_NAMED_RESOURCES: Final = 6
 """The most resources that the advice for an undecided trace names. The rest are counted."""
 
-MOST_VIOLATIONS: Final = 100
+MAX_VIOLATIONS: Final = 100
 """A follower stops after this many violations."""
 
 
@@ -51,7 +51,7 @@ class BaseFollower(ABC, Generic[States]):
     def __init__(self, header: Header, rules: Rulebook, states: States, *, goes_on: bool) -> None:
         """Start with the cluster of the header."""
         self._header, self._rules, self._states = header, rules, states
-        self._max_violations = MOST_VIOLATIONS if goes_on else 1
+        self._max_violations = MAX_VIOLATIONS if goes_on else 1
         self._explained = 0
         self._violations: list[Violation] = []
         self._assumed: list[Assumption] = []
@@ -88,7 +88,7 @@ class BaseFollower(ABC, Generic[States]):
             return
         try:
             states, violation = self._attempt(partial(self._after, line), [line])
-        except LOST as reason:
+        except UNDECIDED_ERRORS as reason:
             self._decisive = self._would_decide(reason, line)
             return
         self._states, self._last_observation = states, line.observed
@@ -120,7 +120,7 @@ class BaseFollower(ABC, Generic[States]):
         """Check a window of lines whose order is unknown, in every possible order."""
         if self.has_ended:
             return
-        if len(window) > LONGEST_WINDOW:
+        if len(window) > MAX_WINDOW_LINES:
             self._decisive = window_too_long_message(window)
             return
         skew = self._header.skew
@@ -130,7 +130,7 @@ class BaseFollower(ABC, Generic[States]):
                 after = self._attempt(
                     lambda states: apply_in_every_order(states, window, skew), window
                 )
-            except LOST as reason:
+            except UNDECIDED_ERRORS as reason:
                 self._decisive = self._would_decide(reason, window[-1])
                 return
         if after is not None:
@@ -194,12 +194,12 @@ class Follower(BaseFollower[ExplicitStates]):
         states = {**dict.fromkeys(unseen, ONLINE), **seen.states}
         try:
             self.violation_if_next(replace(line, observed=replace(seen, states=states)))
-        except LOST:
+        except UNDECIDED_ERRORS:
             return too_many_states_message(line)
         return too_many_states_message(line, unseen)
 
 
-LOST: Final = (TooManyCandidates, TooManyOrders, NoLikelyState)
+UNDECIDED_ERRORS: Final = (TooManyCandidates, TooManyOrders, NoLikelyState)
 """The exceptions that stop a follower and leave the verdict undecided."""
 
 
@@ -214,7 +214,7 @@ def too_many_states_message(line: TraceLine, unseen: Sequence[str] = ()) -> str:
     >>> too_many_states_message(TraceLine(7, NodeCrash("N1")), ["A", "B"]).partition("; ")[2]
     'to get a verdict, record the states of A, B at that line'
     """
-    problem = f"more than {LARGEST_SET} states remain possible at line {line.number}"
+    problem = f"more than {MAX_CANDIDATES} states remain possible at line {line.number}"
     if not unseen:
         return f"{problem}; to get a verdict, trace fewer resources or observe them more often"
     more = (
@@ -230,6 +230,6 @@ def window_too_long_message(window: Window) -> str:
     """Return the message for too many lines of unknown order, with advice."""
     return (
         f"the order of {len(window)} lines starting at line {window[0].number} is unknown "
-        f"(the limit is {LONGEST_WINDOW}); to get a verdict, synchronize the clocks and reduce "
+        f"(the limit is {MAX_WINDOW_LINES}); to get a verdict, synchronize the clocks and reduce "
         "the skew in the header"
     )

@@ -21,7 +21,7 @@ _FAILED = state_label(ResourceState.FAILED)
 
 
 @dataclass(frozen=True, slots=True)
-class WithOwnFailures:
+class WithImpliedFailures:
     """Trace lines with a `FailClusterResource` event inserted for each observed failure.
 
     It can be iterated repeatedly if `lines` can. `failures` maps each failed resource in the lines

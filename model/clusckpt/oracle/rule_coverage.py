@@ -17,7 +17,7 @@ from clusckpt.core.registry import canonical, find
 from clusckpt.core.rules import Part, Rulebook
 from clusckpt.core.rules.clause import Where
 from clusckpt.core.state import CheckpointKind, CheckpointName, ClusterState
-from clusckpt.oracle.blame import Mismatch, concerns, rule_of_mismatch
+from clusckpt.oracle.blame import Mismatch, can_affect, rule_of_mismatch
 from clusckpt.oracle.candidates import Candidate
 from clusckpt.oracle.clock_skew import skew_windows
 from clusckpt.oracle.factored import FactoredFollower
@@ -103,15 +103,15 @@ def _hypothetical_mismatch(
     return Mismatch(part, fold(subject), where, "", "", "", rule=rule)
 
 
-MOST_STATES: Final = 1_000
+MAX_BASIS_STATES: Final = 1_000
 """The most states examined for a verdict's basis, which must not cost more than the verdict."""
 
-MOST_LINES: Final = 200
+MAX_BASIS_LINES: Final = 200
 """The most lines examined once a tested rule is found. Until then, the line count is unlimited."""
 
 
 @dataclass(frozen=True, slots=True)
-class Unread:
+class UnreadTree:
     """A tree that the Cluster service changed on a node and that the trace did not read later."""
 
     line: int
@@ -120,7 +120,7 @@ class Unread:
 
 
 @dataclass(frozen=True, slots=True)
-class Grounds:
+class VerdictBasis:
     """What a conforming trace actually tested.
 
     `rules` are the rules that determined a status or an observation. `lines` is the number of lines
@@ -128,7 +128,7 @@ class Grounds:
     """
 
     rules: tuple[RuleID, ...]
-    unread: tuple[Unread, ...]
+    unread: tuple[UnreadTree, ...]
     lines: int
     is_whole: bool = True
 
@@ -138,7 +138,9 @@ class Grounds:
         return self.is_whole and not self.rules
 
 
-def grounds(header: Header, lines: Iterable[TraceLine], rules: Rulebook) -> Grounds | None:
+def verdict_basis(
+    header: Header, lines: Iterable[TraceLine], rules: Rulebook
+) -> VerdictBasis | None:
     """Return what a conforming trace tested, within a cost limit, or None if it does not conform.
 
     Args:
@@ -152,14 +154,14 @@ def grounds(header: Header, lines: Iterable[TraceLine], rules: Rulebook) -> Grou
     return _extend_empty_basis(basis, lines)
 
 
-def _extend_empty_basis(basis: Grounds, lines: Iterable[TraceLine]) -> Grounds:
+def _extend_empty_basis(basis: VerdictBasis, lines: Iterable[TraceLine]) -> VerdictBasis:
     """Extend a basis without rules to the whole trace if no later line records a result."""
     number = basis.lines
     for line in islice(lines, number, None):
         if has_service_status(line) or (line.observed and any(observed_places(line.observed))):
             return basis
         number += 1
-    return Grounds((), (), number)
+    return VerdictBasis((), (), number)
 
 
 def has_service_status(line: TraceLine) -> bool:
@@ -170,15 +172,15 @@ def has_service_status(line: TraceLine) -> bool:
 
 def _collect_basis(
     follower: FactoredFollower, lines: Iterable[TraceLine], skew: float | None
-) -> Grounds | None:
+) -> VerdictBasis | None:
     """Collect the basis from the first lines, or return None if the follower rejects them."""
     states = number = 0
     decided: set[RuleID] = set()
-    unread: dict[tuple[Folded, FoldedPath], Unread] = {}
+    unread: dict[tuple[Folded, FoldedPath], UnreadTree] = {}
     for window in skew_windows(lines, skew):
-        if states > MOST_STATES or (decided and number >= MOST_LINES):
+        if states > MAX_BASIS_STATES or (decided and number >= MAX_BASIS_LINES):
             # Report no unread trees: a later line may still read them.
-            return Grounds(tuple(sorted(decided)), (), number, is_whole=False)
+            return VerdictBasis(tuple(sorted(decided)), (), number, is_whole=False)
         before = [
             None if isinstance(line.event, RegistryWrite) else follower.sample(line)
             for line in window
@@ -195,7 +197,7 @@ def _collect_basis(
                 unread = _still_unread(unread, line.observed)
             for candidates, part in follower.witnesses(line):
                 decided.update(_determining_rules(candidates[-1], part))
-    return Grounds(tuple(sorted(decided)), tuple(unread.values()), number)
+    return VerdictBasis(tuple(sorted(decided)), tuple(unread.values()), number)
 
 
 def _determining_rules(candidate: Candidate, line: TraceLine) -> Iterator[RuleID]:
@@ -213,7 +215,7 @@ def _is_determined_by_rule(candidate: Candidate, place: Mismatch) -> bool:
         return True
     changes = candidate.provenance.rules(place.part, place.subject)
     latest = max(
-        ((moment, rule) for moment, where, rule in changes if concerns(where, place.where)),
+        ((moment, rule) for moment, where, rule in changes if can_affect(where, place.where)),
         default=None,
     )
     if latest is None:
@@ -228,7 +230,7 @@ def _is_determined_by_rule(candidate: Candidate, place: Mismatch) -> bool:
 
 def _changed_trees(
     before: ClusterState, after: ClusterState, line: int
-) -> Iterator[tuple[tuple[Folded, FoldedPath], Unread]]:
+) -> Iterator[tuple[tuple[Folded, FoldedPath], UnreadTree]]:
     """Yield the checkpointed trees that differ between two states on their resource's owner."""
     for name, resource in after.resources.items():
         node = after.owner_of(name)
@@ -236,13 +238,13 @@ def _changed_trees(
         for checkpoint in resource.checkpoints.values() if then is not now else ():
             root = checkpoint.root
             if root and find(then, root) != find(now, root):
-                tree = Unread(line, checkpoint.given, after.nodes[node].name)
+                tree = UnreadTree(line, checkpoint.given, after.nodes[node].name)
                 yield (node, checkpoint.folded_root), tree
 
 
 def _still_unread(
-    unread: dict[tuple[Folded, FoldedPath], Unread], seen: Observation
-) -> dict[tuple[Folded, FoldedPath], Unread]:
+    unread: dict[tuple[Folded, FoldedPath], UnreadTree], seen: Observation
+) -> dict[tuple[Folded, FoldedPath], UnreadTree]:
     """Drop the trees that overlap an observed key."""
     read = {(fold(node), key_path(key)) for node, tree in seen.registry.items() for key in tree}
     above = {(node, path[:length]) for node, path in read for length in range(len(path) + 1)}

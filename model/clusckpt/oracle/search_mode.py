@@ -14,7 +14,7 @@ from clusckpt.core.names import Folded
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import internal_events
-from clusckpt.oracle.candidates import Candidate, apply_internal_event, candidate_key, closed
+from clusckpt.oracle.candidates import Candidate, apply_internal_event, candidate_key, closure
 from clusckpt_spec.formats.events import FailoverClusterGroup, InternalEvent
 
 MAX_LIKELY_STATES: Final = 8
@@ -58,7 +58,7 @@ def reachable_candidates(
         TooManyCandidates: if every state is requested and the limit is exceeded.
     """
     if mode is not SearchMode.LIKELY:
-        return closed(candidates, rules, with_log=with_log, online=online)
+        return closure(candidates, rules, with_log=with_log, online=online)
     known: dict[object, Candidate] = {}
     visited: set[ClusterState] = set()
     for candidate in candidates:

@@ -5,7 +5,7 @@ from typing import Protocol, Self, TypeVar
 
 from clusckpt.core.rules import Rulebook
 from clusckpt.oracle.candidates import Candidate
-from clusckpt.oracle.line import followed
+from clusckpt.oracle.line import apply_line
 from clusckpt.oracle.search_mode import SearchMode
 from clusckpt.oracle.verdict import Violation
 from clusckpt_spec.formats.trace import Observation, TraceLine
@@ -50,7 +50,7 @@ class ExplicitStates:
         self, line: TraceLine, earlier: Observation | None = None
     ) -> tuple[Self, Violation | None]:
         """Return the states after a line; if there are none, the nearest ones and the violation."""
-        candidates, violation = followed(self.candidates, line, self.rules, self.mode, earlier)
+        candidates, violation = apply_line(self.candidates, line, self.rules, self.mode, earlier)
         return replace(self, candidates=candidates), violation
 
     def union(self, other: Self) -> Self:

@@ -51,7 +51,7 @@ def reports_by_reading(
     return {name: follower.report() for name, follower in followers.items()}
 
 
-MOST_LINES: Final = 2_000
+MAX_SEARCH_LINES: Final = 2_000
 """The budget, in lines, for all trials. A trial uses the lines up to its first violation."""
 
 
@@ -59,7 +59,7 @@ LINES_PER_ROOT: Final = 4
 """The cost of a checkpoint in a trial, in lines."""
 
 
-def width(header: Header, lines: Iterable[TraceLine] = ()) -> int:
+def count_checkpoints(header: Header, lines: Iterable[TraceLine] = ()) -> int:
     """Count the checkpoints at the start of a trace, and those that its control codes name."""
     named = {
         (line.event.resource, line.event.input)
@@ -105,7 +105,7 @@ def open_choices(
         settled: ambiguities not to vary.
         minimized: a short trace with the same violation, on which each choice is tried first.
     """
-    trace = Trace(header, tuple(islice(lines, MOST_LINES)))
+    trace = Trace(header, tuple(islice(lines, MAX_SEARCH_LINES)))
     short, work, is_complete = minimized or trace, 0, True
     for reading in readings:
         choices: list[OpenChoice] = []
@@ -115,14 +115,18 @@ def open_choices(
             other = with_choice(reading, open_choice.ambiguity, open_choice.choice)
             for tried in (short, trace) if minimized else (trace,):
                 report = _trial(tried, other)
-                work += report.explained + 1 + width(tried.header, tried.lines) * LINES_PER_ROOT
+                work += (
+                    report.explained
+                    + 1
+                    + count_checkpoints(tried.header, tried.lines) * LINES_PER_ROOT
+                )
                 is_complete &= report.kind is not VerdictKind.UNDECIDED
                 if report.kind is not VerdictKind.CONFORMS:
                     break
             else:
-                if len(trace.lines) < MOST_LINES:
+                if len(trace.lines) < MAX_SEARCH_LINES:
                     choices.append(open_choice)
-            if work >= MOST_LINES:
+            if work >= MAX_SEARCH_LINES:
                 return OpenChoices(tuple(choices), is_complete=False)
         if choices:
             return OpenChoices(tuple(choices))

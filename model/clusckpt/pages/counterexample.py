@@ -11,7 +11,7 @@ from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.trace import Trace, TraceLine
 
 
-def story(trace: Trace, violation: Violation) -> tuple[str, ...]:
+def counterexample_lines(trace: Trace, violation: Violation) -> tuple[str, ...]:
     """Return the lines that describe the initial state, the numbered steps and the violation.
 
     Args:

@@ -7,10 +7,10 @@ import msgspec
 
 from clusckpt.core.registry import describe_value
 from clusckpt.files.trace_line import status_number
-from clusckpt.importers.logs.findings import KEEP_THE_KEY
+from clusckpt.importers.logs.findings import KEEP_KEY_ADVICE
 from clusckpt.oracle import WINDOWS_READINGS, Judgement, JudgementKind, Report, Violation
-from clusckpt.oracle.observation_text import observed
-from clusckpt.oracle.rule_coverage import Grounds
+from clusckpt.oracle.observation_text import describe_observation
+from clusckpt.oracle.rule_coverage import VerdictBasis
 from clusckpt.oracle.verdict import Slice, status_name
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
@@ -116,7 +116,9 @@ def describe_slice(minimized: Slice) -> Iterator[tuple[int, str]]:
 
 def _describe_line(line: TraceLine) -> str:
     returned = f" → {describe_status(line)}" if line.returned is not None else ""
-    seen = f"; observed: {', '.join(observed(line))}" if line.observed is not None else ""
+    seen = (
+        f"; observed: {', '.join(describe_observation(line))}" if line.observed is not None else ""
+    )
     return f"{describe_event(line.event)}{returned}{seen}"
 
 
@@ -143,13 +145,13 @@ def describe_violation(violation: Violation) -> tuple[str, ...]:
     )
 
 
-def allowing(judgement: Judgement) -> str:
+def allowing_readings(judgement: Judgement) -> str:
     """List the deciding readings that allow a trace, then the undecided ones.
 
     >>> from clusckpt.oracle import Report, VerdictKind
     >>> kinds = {"a": VerdictKind.CONFORMS, "b": VerdictKind.UNDECIDED, "c": VerdictKind.VIOLATES}
     >>> reports = {name: Report(name, kind, 1) for name, kind in kinds.items()}
-    >>> allowing(Judgement(reports, ("a", "b", "c")))
+    >>> allowing_readings(Judgement(reports, ("a", "b", "c")))
     'a, perhaps b'
     """
     allowed = [name for name in judgement.deciding if name in judgement.consistent]
@@ -157,13 +159,13 @@ def allowing(judgement: Judgement) -> str:
     return ", ".join((*allowed, *perhaps))
 
 
-def also_allowing(judgement: Judgement) -> str:
+def other_readings_note(judgement: Judgement) -> str:
     """Name other Windows readings that allow a trace which the deciding reading rejects.
 
     >>> from clusckpt.oracle import Report, VerdictKind
     >>> kinds = {"ms-cmrp": VerdictKind.CONFORMS, "windows-observed": VerdictKind.VIOLATES}
     >>> reports = {name: Report(name, kind, 1) for name, kind in kinds.items()}
-    >>> also_allowing(Judgement(reports, ("windows-observed",)))
+    >>> other_readings_note(Judgement(reports, ("windows-observed",)))
     'ms-cmrp would allow it, but observed Windows behaviour differs'
     """
     names = {reading.name for reading in WINDOWS_READINGS} - set(judgement.deciding)
@@ -177,11 +179,12 @@ MAX_UNOBSERVED: Final = 3
 """The maximum number of unobserved roots that a report names."""
 
 
-def resting_on(grounds: Grounds | None) -> Iterator[tuple[str, str]]:
+def describe_coverage(grounds: VerdictBasis | None) -> Iterator[tuple[str, str]]:
     """Yield (heading, text) pairs for the rules that a trace tested and what it did not observe.
 
-    >>> from clusckpt.oracle.rule_coverage import Unread
-    >>> for heading, text in resting_on(Grounds((), (Unread(4, "Software", "N2"),), 3)):
+    >>> from clusckpt.oracle.rule_coverage import UnreadTree
+    >>> basis = VerdictBasis((), (UnreadTree(4, "Software", "N2"),), 3)
+    >>> for heading, text in describe_coverage(basis):
     ...     print(f"{heading}: {text}")
     rules tested: none; no line has a return value or observation that a rule constrains
     not observed: Software on N2, which the cluster service wrote at line 4
@@ -211,14 +214,14 @@ def assumptions(report: Report) -> Iterator[str]:
         yield f"assumed unlogged event, just {place} line {assumed.line}: {events}"
 
 
-MADE_ANEW: Final = (
+RECREATED_KEY_ADVICE: Final = (
     "A checkpointed key was deleted and recreated while its resource was online. Windows does not "
     "watch the new key, so changes to it are lost when the resource next comes online (A45). "
-    f"{KEEP_THE_KEY}"
+    f"{KEEP_KEY_ADVICE}"
 )
 
 
-def explaining(minimized: Slice) -> Iterator[str]:
+def describe_counterexample(minimized: Slice) -> Iterator[str]:
     """Yield a heading that says whether a slice is minimal, followed by its lines."""
     yield f"{'minimal set of lines' if minimized.is_shortest else 'lines'} showing the violation:"
     yield from (f"line {number}: {sentence}" for number, sentence in describe_slice(minimized))

@@ -12,11 +12,11 @@ from clusckpt.core.state import ClusterState
 from clusckpt.core.steps.restore import TooManyOrders
 from clusckpt.files.messages import shortened
 from clusckpt.oracle import Violation
-from clusckpt.oracle.candidates import Candidate, TooManyCandidates, closed, outcomes
+from clusckpt.oracle.candidates import Candidate, TooManyCandidates, apply_event, closure
 from clusckpt.oracle.factored import FactoredFollower
-from clusckpt.oracle.line import returns
+from clusckpt.oracle.line import status_matches
 from clusckpt.oracle.observation import mismatches
-from clusckpt.oracle.observation_text import observed
+from clusckpt.oracle.observation_text import describe_observation
 from clusckpt.pages.descriptions import describe_event, describe_status
 from clusckpt.pages.diagram import Diagram, DiagramStep, DrawnMove, carry_forward, detect_moves
 from clusckpt.pages.snapshots import (
@@ -111,9 +111,9 @@ def _nearest_allowed(
     limit = 4 * MAX_STATES
     unlogged = [replace(candidate, logged=frozenset()) for candidate in before]
     try:
-        every = outcomes(closed(unlogged, rules, most=limit), line.event, rules)
-        returned = [candidate for candidate in every if returns(candidate, line)]
-        possible = closed(returned or every, rules, most=limit)
+        every = apply_event(closure(unlogged, rules, limit=limit), line.event, rules)
+        returned = [candidate for candidate in every if status_matches(candidate, line)]
+        possible = closure(returned or every, rules, limit=limit)
     except (TooManyCandidates, TooManyOrders):
         return ()
     distances = [_distance(candidate, line, rules) for candidate in possible]
@@ -131,17 +131,17 @@ def _distance(candidate: Candidate, line: TraceLine, rules: Rulebook) -> int:
     return sum(mismatch.part in (Part.STATE, Part.OWNER) for mismatch in differences)
 
 
-MOST_STEPS: Final = 200
+MAX_STEPS: Final = 200
 """The maximum number of steps in a diagram. The first violation is always included."""
 
-MOST_ROOTS: Final = 16
+MAX_ROOTS: Final = 16
 """The maximum number of checkpoints in a diagram."""
 
 STEPS_AFTER: Final = 20
 """The number of steps kept from the first violation onward when a trace is truncated."""
 
 
-def drawn(header: Header, lines: Sequence[TraceLine], rules: Rulebook) -> Diagram:
+def build_diagram(header: Header, lines: Sequence[TraceLine], rules: Rulebook) -> Diagram:
     """Return the diagram of a trace under one reading.
 
     Args:
@@ -155,7 +155,7 @@ def drawn(header: Header, lines: Sequence[TraceLine], rules: Rulebook) -> Diagra
     >>> from clusckpt_spec.formats.trace import TRACE_FORMAT
     >>> cluster = Cluster(CLUSTER_FORMAT, ("N1",), (Group("G"),), (Resource("SQL", group="G"),))
     >>> lines = [TraceLine(2, OnlineClusterResource("SQL"), "ERROR_SUCCESS")]
-    >>> [sorted(step.cells.values()) for step in drawn(Header(TRACE_FORMAT, cluster), lines,
+    >>> [sorted(step.cells.values()) for step in build_diagram(Header(TRACE_FORMAT, cluster), lines,
     ...     MSCS_PAGE_RULES).steps]
     [['N1', 'Online', 'online', 'up']]
     """
@@ -190,8 +190,8 @@ def _why_blank(replayed: ReplayedLine) -> str:
 def _window(steps: Sequence[DiagramStep]) -> tuple[int, int]:
     """Return the start and end indexes of the slice of steps to draw."""
     broken = next((index for index, step in enumerate(steps) if step.violation), 0)
-    last = min(len(steps), max(MOST_STEPS, broken + STEPS_AFTER))
-    return max(0, last - MOST_STEPS), last
+    last = min(len(steps), max(MAX_STEPS, broken + STEPS_AFTER))
+    return max(0, last - MAX_STEPS), last
 
 
 class DiagramBuilder:
@@ -217,7 +217,7 @@ class DiagramBuilder:
             line.number,
             shortened(describe_event(line.event)),
             describe_status(line),
-            observed(line),
+            describe_observation(line),
         )
         blank = _why_blank(replayed)
         if blank:
@@ -296,7 +296,7 @@ class DiagramBuilder:
                     resource.checkpoints.values(), key=lambda entry: entry.name
                 ):
                     root = Root(name, checkpoint.name)
-                    if root in self.roots or len(self.roots) < MOST_ROOTS:
+                    if root in self.roots or len(self.roots) < MAX_ROOTS:
                         self.roots.setdefault(root, checkpoint.given)
                     else:
                         left_out.add(root)

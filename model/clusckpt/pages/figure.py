@@ -42,10 +42,10 @@ def figure(name: str, diagram: Diagram, marked: int = 0) -> Figure:
     """Lay out a diagram and return it as a `Figure` whose ID is `name`.
 
     >>> from clusckpt.testkit.predictions.bundled import bundled_trace
-    >>> from clusckpt.pages.diagram_builder import drawn
+    >>> from clusckpt.pages.diagram_builder import build_diagram
     >>> from clusckpt.core.rules import MSCS_PAGE_RULES
     >>> trace = bundled_trace("rc11-login-mode-flips")
-    >>> figure("t1", drawn(trace.header, trace.lines, MSCS_PAGE_RULES)).left_out
+    >>> figure("t1", build_diagram(trace.header, trace.lines, MSCS_PAGE_RULES)).left_out
     ()
     """
     left_out = tuple(_left_out(diagram))

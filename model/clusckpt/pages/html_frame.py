@@ -34,7 +34,7 @@ class Script:
     digest: str
 
 
-def rendered(
+def render_template(
     template: str,
     folder: str = SHARED,
     styles: Iterable[str] = (),

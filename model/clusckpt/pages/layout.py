@@ -8,7 +8,7 @@ from clusckpt.core.names import Folded
 from clusckpt.files.messages import escaped
 from clusckpt.pages.diagram import Diagram
 from clusckpt.pages.snapshots import NOWHERE, Place, Root, first_of_name
-from clusckpt.pages.text_wrap import BOLD, fitted
+from clusckpt.pages.text_wrap import BOLD, wrap_text
 
 TEXT_WIDTH: Final = 352
 """The width of the column that describes the steps."""
@@ -53,17 +53,17 @@ class Lane:
     @property
     def short_title(self) -> str:
         """The title, truncated to the width of the lane."""
-        return fitted(escaped(self.title), self.width, 1, TITLE_SIZE * BOLD)[0]
+        return wrap_text(escaped(self.title), self.width, 1, TITLE_SIZE * BOLD)[0]
 
 
 def lanes(diagram: Diagram) -> tuple[Lane, ...]:
     """Return one lane for each node, followed by the lane of the quorum.
 
     >>> from clusckpt.testkit.predictions.bundled import bundled_trace
-    >>> from clusckpt.pages.diagram_builder import drawn
+    >>> from clusckpt.pages.diagram_builder import build_diagram
     >>> from clusckpt.core.rules import MSCS_PAGE_RULES
     >>> trace = bundled_trace("rc11-login-mode-flips")
-    >>> diagram = drawn(trace.header, trace.lines, MSCS_PAGE_RULES)
+    >>> diagram = build_diagram(trace.header, trace.lines, MSCS_PAGE_RULES)
     >>> [lane.title for lane in lanes(diagram)]
     ['NODE1', 'NODE2', 'Quorum']
     """
@@ -97,10 +97,10 @@ def root_numbers(diagram: Diagram) -> dict[Root, int]:
     """Number the roots from 1, for use in the headings and the legend.
 
     >>> from clusckpt.testkit.predictions.bundled import bundled_trace
-    >>> from clusckpt.pages.diagram_builder import drawn
+    >>> from clusckpt.pages.diagram_builder import build_diagram
     >>> from clusckpt.core.rules import MSCS_PAGE_RULES
     >>> trace = bundled_trace("rc11-login-mode-flips")
-    >>> diagram = drawn(trace.header, trace.lines, MSCS_PAGE_RULES)
+    >>> diagram = build_diagram(trace.header, trace.lines, MSCS_PAGE_RULES)
     >>> list(root_numbers(diagram).values())
     [1]
     """
@@ -120,10 +120,10 @@ def _lane(
 
 def _heading(diagram: Diagram, place: Place) -> tuple[str, ...]:
     if place.root is None:
-        return tuple(fitted(escaped(diagram.names[place.subject]), COLUMN, 3, HEADING_SIZE))
+        return tuple(wrap_text(escaped(diagram.names[place.subject]), COLUMN, 3, HEADING_SIZE))
     numbers = _numbers(diagram, place.root, alone=place.kind == "copy")
     given = escaped(diagram.roots[place.root]).rstrip("\\").rsplit("\\", 1)[-1]
-    (short,) = fitted(given, COLUMN, 1, HEADING_SIZE)
+    (short,) = wrap_text(given, COLUMN, 1, HEADING_SIZE)
     return f"root{'s' * (len(numbers) > 1)} {', '.join(numbers)}", short
 
 

@@ -3,15 +3,15 @@
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
-from clusckpt.files.messages import typed
+from clusckpt.files.messages import shell_command
 from clusckpt.oracle import Evidence, Judgement, Report, VerdictKind
-from clusckpt.oracle.rule_coverage import Grounds
+from clusckpt.oracle.rule_coverage import VerdictBasis
 from clusckpt.oracle.verdict import Slice
 from clusckpt_spec.formats.trace import Header, TraceLine
 
 
 @dataclass(frozen=True, slots=True)
-class Weighed:
+class TraceEvidence:
     """The evidence that a trace gives about ambiguities, relative to the reading `next_to`.
 
     There is no evidence if no reading allows the trace (`next_to` is None), or if the trace was
@@ -24,7 +24,7 @@ class Weighed:
 
 
 @dataclass(frozen=True, slots=True)
-class Judged:
+class CheckedTrace:
     """A trace with the result of checking it.
 
     Attributes:
@@ -44,18 +44,18 @@ class Judged:
     lines: Iterable[TraceLine]
     judgement: Judgement
     reading: str | None = None
-    weighed: Weighed | None = None
+    weighed: TraceEvidence | None = None
     slice: Slice | None = None
     advice: tuple[str, ...] = ()
-    grounds: Grounds | None = None
+    grounds: VerdictBasis | None = None
 
     @property
     def again(self) -> str:
         """The command that reproduces the deciding report."""
         if self.reading is None and len(self.judgement.deciding) == 1:
-            return typed(("clusckpt", "check", self.path))
+            return shell_command(("clusckpt", "check", self.path))
         reading = self.reading or self.judgement.deciding_report.reading
-        return typed(("clusckpt", "check", "--reading", reading, self.path))
+        return shell_command(("clusckpt", "check", "--reading", reading, self.path))
 
 
 @dataclass(frozen=True, slots=True)
@@ -67,15 +67,15 @@ class CombinedResult:
     """
 
     consistent: tuple[str, ...]
-    against: Mapping[str, tuple[Judged, Report]]
+    against: Mapping[str, tuple[CheckedTrace, Report]]
 
 
-def together(judged: Sequence[Judged]) -> CombinedResult | None:
+def combine_results(judged: Sequence[CheckedTrace]) -> CombinedResult | None:
     """Combine the results of several traces, or return None for a single trace or reading."""
     names = tuple(judged[0].judgement.reports) if judged else ()
     if len(judged) < 2 or len(names) < 2:  # noqa: PLR2004 - several
         return None
-    against: dict[str, tuple[Judged, Report]] = {}
+    against: dict[str, tuple[CheckedTrace, Report]] = {}
     for name in names:
         reports = [(trace, trace.judgement.reports[name]) for trace in judged]
         nonconforming = [pair for pair in reports if pair[1].kind is not VerdictKind.CONFORMS]

@@ -6,7 +6,7 @@ from string import ascii_uppercase
 from typing import Final, Literal
 
 from clusckpt.core.names import Folded, fold
-from clusckpt.core.registry import RegistryKey, described_key
+from clusckpt.core.registry import RegistryKey, describe_key
 from clusckpt.core.rules.capture import local_copy
 from clusckpt.core.state import CheckpointName, ClusterState, Container, Copy, NoTree
 from clusckpt_spec.api.states import state_label
@@ -257,7 +257,7 @@ def _describe_keys(key: RegistryKey, path: str, limit: int) -> list[str]:
     lines = []
     if key.values or (path and not key.subkeys):
         names = dict.fromkeys(sorted(value.name for value in key.values.values()))
-        text = described_key(key, names)[:MAX_LEGEND_CHARACTERS]
+        text = describe_key(key, names)[:MAX_LEGEND_CHARACTERS]
         lines.append(f"{path}: {text}" if path else text)
     for name, below in sorted(key.subkeys.values(), key=lambda subkey: subkey[0]):
         if len(lines) < limit:

@@ -11,7 +11,7 @@ from typing import Final
 from clusckpt.pages.diagram import Cells, Diagram, DiagramStep, DrawnMove, MoveKind
 from clusckpt.pages.layout import HEADING, TEXT_WIDTH, Column, Lane, lanes, width
 from clusckpt.pages.snapshots import ABSENT, NOWHERE, UNCERTAIN, Place
-from clusckpt.pages.text_wrap import fitted
+from clusckpt.pages.text_wrap import wrap_text
 
 LINE: Final = 16
 """The height of a line of text."""
@@ -122,10 +122,10 @@ def chart(diagram: Diagram) -> Chart:
     """Compute the geometry of a diagram, row by row.
 
     >>> from clusckpt.testkit.predictions.bundled import bundled_trace
-    >>> from clusckpt.pages.diagram_builder import drawn
+    >>> from clusckpt.pages.diagram_builder import build_diagram
     >>> from clusckpt.core.rules import MSCS_PAGE_RULES
     >>> trace = bundled_trace("rc11-login-mode-flips")
-    >>> diagram = drawn(trace.header, trace.lines, MSCS_PAGE_RULES)
+    >>> diagram = build_diagram(trace.header, trace.lines, MSCS_PAGE_RULES)
     >>> [row.text[0] for row in chart(diagram).rows][:2]
     ['Initial state', 'SQL Server (I03) is asked to come']
     """
@@ -177,9 +177,9 @@ def _text(step: DiagramStep | None) -> Iterator[str]:
     if step is None:
         yield "Initial state"
         return
-    yield from fitted(step.sentence, TEXT_WIDTH - TEXT_START, TEXT_LINES)
+    yield from wrap_text(step.sentence, TEXT_WIDTH - TEXT_START, TEXT_LINES)
     if step.answer:
-        yield from fitted(f"→ {step.answer}", TEXT_WIDTH - TEXT_START, 1)
+        yield from wrap_text(f"→ {step.answer}", TEXT_WIDTH - TEXT_START, 1)
     if step.violation is not None:
         yield f"✖ {step.violation.rule}"
 

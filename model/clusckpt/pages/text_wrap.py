@@ -18,12 +18,12 @@ _NARROW: Final = frozenset(" !'(),-./:;I[\\]fijlrt|")
 _WIDE: Final = frozenset("MW@%mw…")
 
 
-def fitted(text: str, width: float, max_lines: int, size: float = TEXT_SIZE) -> list[str]:
+def wrap_text(text: str, width: float, max_lines: int, size: float = TEXT_SIZE) -> list[str]:
     r"""Wrap text to `width` pixels, and truncate it with … after `max_lines` lines.
 
     Lines break after a space or a backslash. A word is split only if it is longer than a line.
 
-    >>> fitted(r"Software\Microsoft\Example", 170, 2), fitted("L" * 99, 50, 1)
+    >>> wrap_text(r"Software\Microsoft\Example", 170, 2), wrap_text("L" * 99, 50, 1)
     (['Software\\Microsoft\\', 'Example'], ['LLL…'])
     """
     lines: list[str] = []

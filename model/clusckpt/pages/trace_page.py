@@ -6,16 +6,16 @@ from typing import Final
 
 from clusckpt.oracle import Judgement, JudgementKind, Report, VerdictKind
 from clusckpt.pages.descriptions import (
-    allowing,
-    also_allowing,
+    allowing_readings,
     assumptions,
+    describe_coverage,
     describe_slice,
-    resting_on,
+    other_readings_note,
 )
 from clusckpt.pages.diagram import Diagram
 from clusckpt.pages.figure import SCRIPT, STYLE, figure
-from clusckpt.pages.html_frame import PAGE_STYLES, rendered
-from clusckpt.pages.results import Judged, together
+from clusckpt.pages.html_frame import PAGE_STYLES, render_template
+from clusckpt.pages.results import CheckedTrace, combine_results
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.register import rule
 
@@ -32,7 +32,7 @@ SYMBOLS: Final = {
 
 
 @dataclass(frozen=True, slots=True)
-class Subject:
+class TraceSection:
     """The part of the HTML report that shows one trace.
 
     Attributes:
@@ -41,36 +41,36 @@ class Subject:
         is_slice: whether the diagram shows only the slice that reproduces the violation.
     """
 
-    judged: Judged
+    judged: CheckedTrace
     diagram: Diagram
     is_slice: bool = False
 
 
-def page(subjects: Sequence[Subject]) -> str:
+def render_page(subjects: Sequence[TraceSection]) -> str:
     """Return the HTML report for the given traces.
 
-    >>> page([]).splitlines()[0]
+    >>> render_page([]).splitlines()[0]
     '<!DOCTYPE html>'
     """
-    return rendered(
+    return render_template(
         "page.html.j2",
         styles=[*PAGE_STYLES, STYLE],
         scripts=[SCRIPT],
         subjects=[
             _template_context(number, subject) for number, subject in enumerate(subjects, start=1)
         ],
-        together=together([subject.judged for subject in subjects]),
+        together=combine_results([subject.judged for subject in subjects]),
         symbols=SYMBOLS,
         rule=rule,
-        allowing=allowing,
+        allowing=allowing_readings,
         assumptions=assumptions,
-        also_allowing=also_allowing,
-        resting_on=resting_on,
+        also_allowing=other_readings_note,
+        resting_on=describe_coverage,
         questions={ambiguity: AMBIGUITIES[ambiguity].question for ambiguity in AMBIGUITIES},
     )
 
 
-def _template_context(number: int, subject: Subject) -> Mapping[str, object]:
+def _template_context(number: int, subject: TraceSection) -> Mapping[str, object]:
     judgement = subject.judged.judgement
     deciding = judgement.deciding_report
     return {

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field, fields, replace
 from functools import cache
 from typing import Any, get_type_hints
 
-from clusckpt.files.conversion import converted, plain
+from clusckpt.files.conversion import plain, to_struct
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.locations import FileLine
 from clusckpt.files.messages import did_you_mean, quoted
@@ -76,7 +76,7 @@ class SmallCluster:
         for name, kind in _field_types().items():
             source = FileLine(FIXTURE_NAME, None, (name,))
             try:
-                converted(plain(getattr(self, name), source), kind, source)
+                to_struct(plain(getattr(self, name), source), kind, source)
             except UnusableInput as error:
                 advice = f"for example, use {name}={EXAMPLES[name]}"
                 raise UnusableInput(FIXTURE_NAME, None, error.came, error.allowed, advice) from None

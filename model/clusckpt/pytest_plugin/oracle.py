@@ -10,12 +10,12 @@ from clusckpt.files.trace_checks import ClusterNames
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.files.trace_line import line_of
 from clusckpt.oracle import Judgement, JudgementKind, Report
-from clusckpt.oracle.api import checked_header, needs_list, rulebook
+from clusckpt.oracle.api import checked_header, require_iterable, rulebook
 from clusckpt.oracle.evidence import consistent_readings
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.rule_coverage import rules_of_line
 from clusckpt.oracle.verdict import RuleBroken
-from clusckpt.pages.counterexample import story
+from clusckpt.pages.counterexample import counterexample_lines
 from clusckpt.pytest_plugin.arguments import line_fields
 from clusckpt.pytest_plugin.clusters import SmallCluster
 from clusckpt_spec.formats.events import AnyEvent
@@ -58,7 +58,9 @@ class CheckpointOracle:
 
     def __init__(self, readings: Sequence[Reading]) -> None:
         """Set the readings. Call `begin` before recording any event."""
-        needs_list(_FIXTURE_NAME, readings or None, "a list of readings", "use [WINDOWS_OBSERVED]")
+        require_iterable(
+            _FIXTURE_NAME, readings or None, "a list of readings", "use [WINDOWS_OBSERVED]"
+        )
         self._rulebooks = [rulebook(reading) for reading in readings]
         self._followers: dict[str, FactoredFollower] = {}
         self._header: Header | None = None
@@ -224,4 +226,4 @@ class CheckpointOracle:
             return ""
         names = ", ".join(self._followers)
         head = f"{report.violation.rule} is violated under {names}:"
-        return "\n".join((head, *story(self.trace, report.violation)))
+        return "\n".join((head, *counterexample_lines(self.trace, report.violation)))

@@ -9,16 +9,16 @@ from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, precondition, rule
 
 from clusckpt.files.trace_checks import ClusterNames, event_faults
-from clusckpt.oracle.api import checked_header, named_reading, needs_list
+from clusckpt.oracle.api import checked_header, named_reading, require_iterable
 from clusckpt.oracle.verdict import RuleBroken
-from clusckpt.pages.counterexample import story
+from clusckpt.pages.counterexample import counterexample_lines
 from clusckpt.stateful.strategies import roots_of
-from clusckpt.testkit.conformance.checked_run import JudgedRun
+from clusckpt.testkit.conformance.checked_run import CheckedRun
 from clusckpt.testkit.conformance.execution import is_black_box, make_calls
-from clusckpt.testkit.conformance.observations import wanted
+from clusckpt.testkit.conformance.observations import observation_request
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.sandbox import Sandbox
-from clusckpt.testkit.conformance.tolerances import of_products
+from clusckpt.testkit.conformance.tolerances import tolerant_rulebook
 from clusckpt.testkit.systems.objects import OPERATIONS, CheckpointSystem, ObjectSystem
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt_spec.formats import events
@@ -90,7 +90,9 @@ class CheckpointMachine(RuleBasedStateMachine):
     def __init__(self) -> None:
         """Set up the cluster."""
         super().__init__()
-        needs_list("command", self.command, "a list of arguments", 'use ["python", "adapter.py"]')
+        require_iterable(
+            "command", self.command, "a list of arguments", 'use ["python", "adapter.py"]'
+        )
         self._adapter = (
             ProcessSystem(self.command, timeout_s=self.timeout)
             if self.command
@@ -141,8 +143,8 @@ class CheckpointMachine(RuleBasedStateMachine):
                 'the adapter must observe "registry" or "stored"; otherwise no data is checked'
             )
             raise TypeError(message)
-        rules = of_products(named_reading("reading", self.reading))
-        self._run = JudgedRun(self._program, [rules], settled=is_black_box(self._capabilities))
+        rules = tolerant_rulebook(named_reading("reading", self.reading))
+        self._run = CheckedRun(self._program, [rules], settled=is_black_box(self._capabilities))
         self._names = ClusterNames.of(self.cluster)
         self.nodes = self.cluster.nodes
         self.groups = tuple(group.name for group in self.cluster.groups)
@@ -168,7 +170,7 @@ class CheckpointMachine(RuleBasedStateMachine):
             message = f"{event} is outside the test keys; clusckpt conform --dry-run lists them"
             raise ValueError(message)
         self._program = Program(start, (*self._program.events, *calls))
-        asked = wanted(self._program, self._capabilities.observes)
+        asked = observation_request(self._program, self._capabilities.observes)
         for line in make_calls(self._adapter, run, calls, asked, self._names):
             run.follow(line)
         if not run.has_ended:
@@ -177,7 +179,9 @@ class CheckpointMachine(RuleBasedStateMachine):
         if execution.violation and (broken := execution.violation.violation):
             raise RuleBroken(
                 broken.rule,
-                "\n".join((f"{broken.rule} is violated", *story(execution.trace, broken))),
+                "\n".join(
+                    (f"{broken.rule} is violated", *counterexample_lines(execution.trace, broken))
+                ),
             )
         # Undecided is not a pass: the example does not count.
         hypothesis.reject()

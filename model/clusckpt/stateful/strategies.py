@@ -6,10 +6,10 @@ from dataclasses import replace
 from hypothesis import strategies as st
 
 from clusckpt.core.names import fold
-from clusckpt.testkit.conformance.clusters import names_of, starts
+from clusckpt.testkit.conformance.clusters import application_names, starts
 from clusckpt.testkit.conformance.contents import drawn_trees, values
 from clusckpt.testkit.conformance.programs import single_calls
-from clusckpt.testkit.conformance.scenarios import casts
+from clusckpt.testkit.conformance.scenarios import scenario_params
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.values import WrittenTree, WrittenValue
@@ -34,7 +34,7 @@ def registry_trees(
 
 def events(cluster: Cluster) -> st.SearchStrategy[AnyEvent]:
     """Writes, requests and failures on a cluster. An event may be impossible in a given state."""
-    default = names_of("App")
+    default = application_names("App")
     roots = roots_of(cluster) or default.roots
     names = replace(
         default,
@@ -44,7 +44,7 @@ def events(cluster: Cluster) -> st.SearchStrategy[AnyEvent]:
         roots=roots,
         keys=(*roots, *(f"{root}\\Sub" for root in roots)),
     )
-    return casts(names).map(single_calls).flatmap(st.sampled_from)
+    return scenario_params(names).map(single_calls).flatmap(st.sampled_from)
 
 
 def roots_of(cluster: Cluster) -> tuple[str, ...]:

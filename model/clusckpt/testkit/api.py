@@ -4,10 +4,10 @@ from collections.abc import Iterable, Sequence
 from contextlib import closing
 from typing import Literal, cast
 
-from clusckpt.files.conversion import converted
+from clusckpt.files.conversion import to_struct
 from clusckpt.files.locations import FileLine
 from clusckpt.oracle import PRODUCT_READINGS
-from clusckpt.oracle.api import named_reading, needs_list
+from clusckpt.oracle.api import named_reading, require_iterable
 from clusckpt.testkit.conformance import Plan, run, search
 from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
 from clusckpt.testkit.conformance.report import report
@@ -50,8 +50,8 @@ def conform(  # noqa: PLR0913 - the options of the command
         SystemFault: if an adapter does not start or shut down.
     """
     for name, value in {"readings": readings, "allow": allow, "require": require}.items():
-        needs_list("conform", value, "a list", f"use {name}=[...]")
-    suite, allowed = converted(
+        require_iterable("conform", value, "a list", f"use {name}=[...]")
+    suite, allowed = to_struct(
         [suite, list(allow)], tuple[Suite, list[Disruption]], FileLine("conform")
     )
     plan = Plan(
@@ -77,7 +77,7 @@ def _open_system(
     if callable(system):
         return ObjectSystem(system, plain_clusters=True)
     if isinstance(system, Sequence) or not hasattr(system, "initialize"):
-        needs_list(
+        require_iterable(
             "conform",
             system,
             "a class, or a command as a list",

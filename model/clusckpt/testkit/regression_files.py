@@ -21,7 +21,7 @@ class WrittenSlice:
     why_no_vector: str = ""
 
 
-def names_of_files(name: str) -> tuple[str, str]:
+def slice_file_names(name: str) -> tuple[str, str]:
     """Return the file names of a slice's trace and test vector."""
     return f"{name}.slice.jsonl", f"{name}.vector.json"
 
@@ -38,7 +38,7 @@ def write_slice(folder: Path, name: str, found: Slice, rules: Rulebook) -> Writt
     Raises:
         UnusableInput: if the folder cannot be written to.
     """
-    trace, vector = (folder / file for file in names_of_files(name))
+    trace, vector = (folder / file for file in slice_file_names(name))
     make_folder(folder, "--slice")
     write_file(trace, dump_trace(found.trace).encode(), "--slice")
     try:

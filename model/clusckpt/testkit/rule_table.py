@@ -78,7 +78,7 @@ def table() -> tuple[Cell, ...]:
 
 
 def _cell(rule: RuleID, reading: Reading) -> Cell:
-    without = why_without(rule, reading)
+    without = why_not_applicable(rule, reading)
     entries: dict[Column, tuple[str, ...]] = dict.fromkeys(Column, ())
     if without is None:
         entries = {
@@ -97,13 +97,13 @@ def _cell(rule: RuleID, reading: Reading) -> Cell:
     return Cell(rule, reading.name, entries, against, reasons)
 
 
-def why_without(rule: RuleID, reading: Reading) -> str | None:
+def why_not_applicable(rule: RuleID, reading: Reading) -> str | None:
     """Return the reason why a rule does not apply under a reading, or None if it applies.
 
     >>> from clusckpt_spec.readings import KB174070, MSCS_PAGE
-    >>> why_without(RuleID.KB_SAVE_AT_OFFLINE, MSCS_PAGE)
+    >>> why_not_applicable(RuleID.KB_SAVE_AT_OFFLINE, MSCS_PAGE)
     'the reading has no save at offline (A2)'
-    >>> why_without(RuleID.KB_SAVE_AT_OFFLINE, KB174070) is None
+    >>> why_not_applicable(RuleID.KB_SAVE_AT_OFFLINE, KB174070) is None
     True
     """
     if rule is RuleID.KB_SAVE_AT_OFFLINE and not reading.saves_at_offline:
@@ -193,7 +193,7 @@ def links() -> Links:
     }
 
 
-def faults() -> Iterator[LinkError]:
+def link_errors() -> Iterator[LinkError]:
     """Yield every missing link that is not listed as pending, and every stale pending entry."""
     for rule, targets in links().items():
         for kind in LinkKind:

@@ -10,7 +10,7 @@ from functools import lru_cache
 
 from rpds import HashTrieMap
 
-from clusckpt.core.blocking import blocked
+from clusckpt.core.blocking import is_blocked
 from clusckpt.core.names import Folded, FoldedPath, fold
 from clusckpt.core.registry import EMPTY_KEY, RegistryKey, find
 from clusckpt.core.rules import Move
@@ -73,7 +73,7 @@ class Abstraction:
             stored=self._stored(state.copies),
             copy=self._copies(state.copies),
             blocked=tuple(
-                tuple(blocked(state.nodes[node], path) for path in self.carrier.paths)
+                tuple(is_blocked(state.nodes[node], path) for path in self.carrier.paths)
                 for node in self.carrier.folded_nodes
             ),
             restored=self._root_flags(state, lambda resource: resource.restored),

@@ -8,8 +8,8 @@ from clusckpt.core.rules import Part, Rulebook, rulebook
 from clusckpt.core.state import CheckpointKind, ClusterState
 from clusckpt.core.steps import step
 from clusckpt.design.collisions import find_conflicts
-from clusckpt.design.collisions.witness_schedule import schedule, seen
-from clusckpt.design.collisions.witness_setup import Roles, cast, left_by, opening
+from clusckpt.design.collisions.witness_schedule import schedule, snapshot
+from clusckpt.design.collisions.witness_setup import Roles, assign_roles, initial_header, marker_of
 from clusckpt_proofs.exactness.designs import NODES, RESOURCES, Design
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
@@ -92,7 +92,7 @@ def executed(design: Design, reading: Reading) -> frozenset[str]:
     cluster, rules = design.cluster, rulebook(reading)
     lost: set[str] = set()
     for conflict in find_conflicts(cluster).conflicts:
-        roles = cast(cluster, conflict)
+        roles = assign_roles(cluster, conflict)
         if any(_is_lost(state, roles) for state in _final_states(cluster, roles, rules)):
             lost |= {roles.replaced.resource, roles.replacing.resource}
     return frozenset(lost)
@@ -103,7 +103,7 @@ def _final_states(cluster: Cluster, roles: Roles, rules: Rulebook) -> set[Cluste
 
     There can be several, because some captures are optional.
     """
-    states = {initial_state(opening(cluster, roles))}
+    states = {initial_state(initial_header(cluster, roles))}
     for event in schedule(roles):
         outcomes = {outcome for state in states for outcome in step(state, event, rules)}
         succeeded = {
@@ -117,10 +117,10 @@ def _final_states(cluster: Cluster, roles: Roles, rules: Rulebook) -> set[Cluste
 
 def _is_lost(state: ClusterState, roles: Roles) -> bool:
     """Return whether one resource is online on the shared node with the other's data."""
-    now = seen(state, roles)
+    now = snapshot(state, roles)
     kind = roles.key.root.kind
     part = Part.REGISTRY if kind is CheckpointKind.REGISTRY else Part.CONTAINER
-    has_foreign_data = now[part, roles.node] == left_by(roles.replacing)
+    has_foreign_data = now[part, roles.node] == marker_of(roles.replacing)
     return has_foreign_data and now[Part.STATE, roles.replaced.resource] == state_label(
         ResourceState.ONLINE
     )

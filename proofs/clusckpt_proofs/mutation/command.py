@@ -12,7 +12,7 @@ from rich.progress import Progress
 
 from clusckpt.cli.app import Command
 from clusckpt.cli.options import Format, FormatOption, OutputOption
-from clusckpt.cli.output import opened, write_json
+from clusckpt.cli.output import open_output, write_json
 from clusckpt.files.errors import UnusableInput
 from clusckpt_proofs.mutation.report import document, show
 from clusckpt_proofs.mutation.score import ProgressCallback, run_mutation_tests
@@ -85,7 +85,7 @@ def mutate(
     _require_known("--action", action or [], list(known))
     readings = [READINGS[name] for name in reading or READINGS]
     tasks = plan_tasks(readings, action or (), sample=sample, seed=seed, quick=quick)
-    with opened(output) as console:
+    with open_output(output) as console:
         with _progress() as report:
             score = run_mutation_tests(tasks, jobs=jobs, progress=report)
         if form is Format.JSON:

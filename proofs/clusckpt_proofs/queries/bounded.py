@@ -16,7 +16,7 @@ from clusckpt_proofs.mutation.interpretation import Interpretation
 from clusckpt_proofs.queries.query import SYMBOLS
 from clusckpt_spec.system.clause import Action, equalities
 from clusckpt_spec.system.compiler import Concrete, Instance, Program, Table
-from clusckpt_spec.system.solver import solved
+from clusckpt_spec.system.solver import check_interruptibly
 from clusckpt_spec.system.state import State
 from clusckpt_spec.system.symbols import Role, Scope, bound, mutable_symbols
 from clusckpt_spec.system.system import TransitionSystem
@@ -81,7 +81,7 @@ def is_satisfiable(solver: z3.Solver, deadline: float) -> bool:
     milliseconds = int(min(deadline - time.monotonic(), 1e6) * 1000)
     if milliseconds > 0:
         solver.set("timeout", milliseconds)
-        if (answer := solved(solver)) != z3.unknown:
+        if (answer := check_interruptibly(solver)) != z3.unknown:
             return bool(answer == z3.sat)
     raise TimeoutError
 

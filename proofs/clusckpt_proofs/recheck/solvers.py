@@ -10,7 +10,7 @@ from functools import lru_cache
 import cvc5
 import z3
 
-from clusckpt_spec.system.solver import solved
+from clusckpt_spec.system.solver import check_interruptibly
 
 SolverResult = str
 """`sat`, `unsat`, or the reason why the solver gave neither."""
@@ -29,7 +29,7 @@ def z3_answer(text: str, milliseconds: int) -> SolverResult:
         solver.add(z3.parse_smt2_string(text, ctx=context))
     except z3.Z3Exception as error:
         return f"parse error: {_first_line(error)}"
-    answer = solved(solver)
+    answer = check_interruptibly(solver)
     return f"unknown: {solver.reason_unknown()}" if answer == z3.unknown else str(answer)
 
 

@@ -12,7 +12,7 @@ from typing import Final
 from clusckpt_spec.ambiguities.record import AmbiguityID
 from clusckpt_spec.prose.notation import Entry, entries_of, format_entries
 from clusckpt_spec.readings import READINGS, Product, Reading
-from clusckpt_spec.readings.record import noted
+from clusckpt_spec.readings.record import track_choices
 from clusckpt_spec.register.record import RuleID
 from clusckpt_spec.system.calls import CALLS
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
@@ -129,7 +129,7 @@ def _variants(clause: Clause) -> Mapping[str, _Variant]:
 
 
 def _variant(clause: Clause, reading: Reading) -> _Variant:
-    entries, choices = noted(partial(_entries_if_any, clause), reading)
+    entries, choices = track_choices(partial(_entries_if_any, clause), reading)
     return _Variant(entries, choices, reading.product)
 
 

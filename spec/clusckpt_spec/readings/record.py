@@ -113,7 +113,7 @@ class Reading(ChoicePredicates):
 Answer = TypeVar("Answer")
 
 
-def noted(
+def track_choices(
     function: Callable[[Reading], Answer], reading: Reading
 ) -> tuple[Answer, Mapping[AmbiguityID, str]]:
     """Call a function with a reading, and return its result and the choices that it read.
@@ -121,7 +121,7 @@ def noted(
     No other choice can affect the result, unless the function caches earlier lookups.
 
     >>> from clusckpt_spec.readings import MSCS_PAGE
-    >>> noted(lambda reading: reading[AmbiguityID.A1], MSCS_PAGE)[1]
+    >>> track_choices(lambda reading: reading[AmbiguityID.A1], MSCS_PAGE)[1]
     {<AmbiguityID.A1: 'A1'>: 'immediate'}
     """
     tracker = _TrackedChoices({**LATER_QUESTIONS, **reading.choices})

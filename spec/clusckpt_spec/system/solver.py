@@ -11,7 +11,7 @@ POLL_INTERVAL_S: Final = 0.1
 """The polling interval in seconds. On Windows, Ctrl-C does not interrupt a blocking wait."""
 
 
-def solved(solver: z3.Solver | z3.Optimize) -> z3.CheckSatResult:
+def check_interruptibly(solver: z3.Solver | z3.Optimize) -> z3.CheckSatResult:
     """Check a solver's assertions and return the result.
 
     By default Z3 swallows Ctrl-C and returns unknown. The check therefore runs in its own thread,

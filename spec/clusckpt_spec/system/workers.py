@@ -39,7 +39,7 @@ def in_parallel(
         yield from ((number, work(task)) for number, task in enumerate(tasks))
         return
     try:
-        with _pool(min(side_by_side(jobs), len(tasks))) as pool:
+        with _pool(min(limit_jobs(jobs), len(tasks))) as pool:
             with uninterrupted():  # the first submission starts all processes
                 indices = {pool.submit(work, task): index for index, task in enumerate(tasks)}
             for future in as_completed(indices):
@@ -48,7 +48,7 @@ def in_parallel(
         raise WorkerCrashed from None
 
 
-def side_by_side(jobs: int) -> int:
+def limit_jobs(jobs: int) -> int:
     """Limit the number of processes to 61 on Windows, the most that a pool can wait for."""
     return min(jobs, 61) if sys.platform == "win32" else jobs
 

@@ -4,7 +4,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from clusckpt.core.buffers import Flaw, InputString, accepted_text, read_string, written_string
+from clusckpt.core.buffers import Flaw, InputString, accepted_text, encode_string, read_string
 
 CHOICES = ("refused", "normalised", "stored-as-given")
 PATH = "Software\\Acme"
@@ -22,7 +22,7 @@ def as_bytes(given_units: list[int]) -> bytes:
 @given(texts)
 def test_a_written_string_is_read_without_flaw(text: str) -> None:
     """What is written as a string with its terminator is read as that string, and is accepted."""
-    string = read_string(written_string(text))
+    string = read_string(encode_string(text))
 
     assert string == InputString(text)
     assert {accepted_text(string, choice) for choice in CHOICES} == {text}
@@ -33,7 +33,7 @@ def test_a_terminated_string_is_written_as_it_was(given_units: list[int]) -> Non
     """Whatever characters come before a terminator, writing them gives the same bytes."""
     data = as_bytes([*given_units, 0])
 
-    assert written_string(read_string(data).text) == data
+    assert encode_string(read_string(data).text) == data
 
 
 @given(st.binary(max_size=40))
@@ -42,13 +42,13 @@ def test_any_bytes_are_read(data: bytes) -> None:
     string = read_string(data)
 
     assert "\0" not in string.text
-    assert (written_string(string.text) == data and bool(string.text)) or string.flaws
+    assert (encode_string(string.text) == data and bool(string.text)) or string.flaws
     assert (accepted_text(string, "refused") is None) == bool(string.flaws)
 
 
 def test_the_documented_size_counts_the_terminator() -> None:
     """The bytes of a string are those of its characters and of one more."""
-    assert len(written_string(PATH)) == (len(PATH) + 1) * 2
+    assert len(encode_string(PATH)) == (len(PATH) + 1) * 2
 
 
 @pytest.mark.parametrize(

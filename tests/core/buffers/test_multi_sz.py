@@ -7,7 +7,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from clusckpt.core.buffers import Ending, MalformedList, decoded, encoded, size_of
+from clusckpt.core.buffers import Ending, MalformedList, decode_list, encode_list, size_of
 
 strings = st.lists(st.text(st.characters(exclude_characters="\0"), min_size=1))
 endings = st.sampled_from(Ending)
@@ -24,7 +24,7 @@ def whole(listed: list[str]) -> list[str]:
 @given(strings, endings)
 def test_an_encoded_list_is_decoded(listed: list[str], ending: Ending) -> None:
     """Decoding gives back the strings of a list, in their order."""
-    assert list(decoded(encoded(listed, ending), ending)) == whole(listed)
+    assert list(decode_list(encode_list(listed, ending), ending)) == whole(listed)
 
 
 @st.composite
@@ -45,18 +45,18 @@ def test_damaged_bytes_are_rejected_or_decoded_exactly(buffer, data):
     end = data.draw(st.integers(start, len(raw)))
     raw = raw[:start] + data.draw(st.binary(max_size=4) | st.just(b"\0\0")) + raw[end:]
     with suppress(MalformedList):
-        listed = decoded(raw, ending)
+        listed = decode_list(raw, ending)
 
-        assert encoded(listed, ending) == raw or (not listed and set(raw) <= {0})
+        assert encode_list(listed, ending) == raw or (not listed and set(raw) <= {0})
 
 
 @given(buffers())
 def test_decoded_bytes_are_encoded(buffer):
     """Encoding a decoded list returns its bytes, except that an empty list has several forms."""
     data, ending = buffer
-    listed = decoded(data, ending)
+    listed = decode_list(data, ending)
 
-    assert encoded(listed, ending) == data or (not listed and set(data) <= {0})
+    assert encode_list(listed, ending) == data or (not listed and set(data) <= {0})
 
 
 @given(strings, endings, st.randoms(use_true_random=False))
@@ -73,15 +73,15 @@ def test_the_size_does_not_depend_on_the_order(
 
 def test_the_two_endings() -> None:
     """The double terminator ends the last string and the list; the single one only the string."""
-    assert encoded(["A"], Ending.DOUBLE) == b"A\0\0\0\0\0"
-    assert encoded(["A"], Ending.SINGLE) == b"A\0\0\0"
+    assert encode_list(["A"], Ending.DOUBLE) == b"A\0\0\0\0\0"
+    assert encode_list(["A"], Ending.SINGLE) == b"A\0\0\0"
 
 
 @pytest.mark.parametrize("size", [0, 2, 4])
 @pytest.mark.parametrize("ending", Ending)
 def test_the_forms_of_an_empty_list(size: int, ending: Ending) -> None:
     """No bytes, one terminator and two terminators are all an empty list."""
-    assert decoded(bytes(size), ending) == ()
+    assert decode_list(bytes(size), ending) == ()
 
 
 @pytest.mark.parametrize(
@@ -102,7 +102,7 @@ def test_the_forms_of_an_empty_list(size: int, ending: Ending) -> None:
 def test_malformed_lists(data: bytes, ending: Ending, message: str) -> None:
     """Bytes that are no list are refused with the reason."""
     with pytest.raises(MalformedList) as raised:
-        decoded(data, ending)
+        decode_list(data, ending)
 
     assert str(raised.value) == message
 
@@ -111,7 +111,7 @@ def test_malformed_lists(data: bytes, ending: Ending, message: str) -> None:
 def test_strings_that_no_list_can_hold(bad: str) -> None:
     """An empty string and one with a NUL would be taken for an end."""
     with pytest.raises(MalformedList) as raised:
-        encoded(["A", bad])
+        encode_list(["A", bad])
 
     assert (
         str(raised.value) == f"invalid MULTI_SZ item {bad!r}: it must not be empty or contain NUL"

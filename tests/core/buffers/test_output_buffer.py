@@ -13,8 +13,8 @@ from clusckpt.core.buffers import (
     ListResult,
     OutputBuffer,
     allowed_sizes,
-    answers,
-    decoded,
+    decode_list,
+    list_results,
 )
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.status import Status
@@ -43,7 +43,7 @@ def summarize_results(
     choices: Mapping[AmbiguityID, str] | None = None,
 ) -> dict[Status, set[int]]:
     """What each answer may leave in lpcbBytesReturned."""
-    possible = answers(listed, buffer, read_as(choices or {}))
+    possible = list_results(listed, buffer, read_as(choices or {}))
     return {one.status: set(one.listing.sizes) if one.listing else set() for one in possible}
 
 
@@ -76,7 +76,7 @@ def test_what_is_written_fits_and_is_the_list(
 ) -> None:
     """What is written is no longer than the buffer, and holds exactly the strings of the list."""
     reading = read_as({AmbiguityID.A18: ending.value})
-    for answer in answers(listed, OutputBuffer(size), reading):
+    for answer in list_results(listed, OutputBuffer(size), reading):
         listing = answer.listing
 
         assert listing is not None
@@ -84,7 +84,7 @@ def test_what_is_written_fits_and_is_the_list(
         assert len(listing.example) <= size
         assert listing.fault(listing.example) is None or not listing.is_written
         if listing.is_written:
-            assert listing.admits(decoded(listing.example, ending))
+            assert listing.admits(decode_list(listing.example, ending))
             assert len(listing.example) in listing.sizes
 
 
@@ -92,7 +92,7 @@ def test_what_is_written_fits_and_is_the_list(
 def test_there_is_always_an_answer(listed: tuple[tuple[str, ...], ...]) -> None:
     """Every buffer has at least one answer, and no status twice."""
     for buffer in (OutputBuffer(), OutputBuffer(0), OutputBuffer(3), NULL):
-        statuses = [one.status for one in answers(listed, buffer, MSCS_PAGE)]
+        statuses = [one.status for one in list_results(listed, buffer, MSCS_PAGE)]
 
         assert statuses
         assert len(statuses) == len(set(statuses))
@@ -119,7 +119,7 @@ def test_without_a_buffer(choice: str, expected: dict[Status, set[int]]) -> None
 
 def test_nothing_is_written_without_a_buffer() -> None:
     """Whatever is answered to NULL and zero, no list is in the buffer."""
-    written = [one.listing.is_written for one in answers(ACME, NULL, MSCS_PAGE) if one.listing]
+    written = [one.listing.is_written for one in list_results(ACME, NULL, MSCS_PAGE) if one.listing]
 
     assert written == [False, False]
 
@@ -128,7 +128,9 @@ def test_null_with_a_size_fails() -> None:
     """A NULL buffer that is said to have room makes the call fail, with a status not published."""
     buffer = OutputBuffer(8, is_null=True)
 
-    assert list(answers(ACME, buffer, MSCS_PAGE)) == [ListResult(Status.UNSPECIFIED_FAILURE, None)]
+    assert list(list_results(ACME, buffer, MSCS_PAGE)) == [
+        ListResult(Status.UNSPECIFIED_FAILURE, None)
+    ]
 
 
 @pytest.mark.parametrize(

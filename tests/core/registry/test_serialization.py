@@ -8,8 +8,8 @@ from hypothesis import strategies as st
 
 from clusckpt.core.registry import (
     EMPTY_KEY,
-    described_key,
-    described_seen,
+    describe_key,
+    describe_observed,
     find,
     key_from_written,
     observed_matches,
@@ -123,11 +123,11 @@ def test_observations_in_words() -> None:
     }
     key = key_from_written({"": "text", "n": 8, "raw": RawValue("REG_BINARY", "00fe")})
 
-    assert described_seen(None) == described_key(None, seen) == "no such key"
-    assert described_seen({}) == described_key(key, {}) == described_key(key, None)
-    assert described_seen(seen) == (
+    assert describe_observed(None) == describe_key(None, seen) == "no such key"
+    assert describe_observed({}) == describe_key(key, {}) == describe_key(key, None)
+    assert describe_observed(seen) == (
         "(Default) = 'text', n = 7, raw = REG_BINARY 00ff, gone = no such value"
     )
-    assert described_key(key, seen) == (
+    assert describe_key(key, seen) == (
         "(Default) = 'text', n = 8, raw = REG_BINARY 00fe, gone = no such value"
     )

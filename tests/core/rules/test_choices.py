@@ -13,13 +13,13 @@ from clusckpt.core.rules.choices import (
     select_required_restores,
 )
 from clusckpt.core.rules.removal import (
-    backed_up,
     backup_without_crypto,
     case_insensitive,
-    compared_with_case,
+    case_sensitive,
     delete_leaving_copies,
+    delete_with_copies,
     delete_with_trees,
-    deleted,
+    full_backup,
 )
 from clusckpt.core.rules.restore import every_checkpoint, every_stored_copy, no_restores
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
@@ -207,7 +207,7 @@ def test_what_is_waited_for() -> None:
 @pytest.mark.parametrize(
     ("tree", "copies", "clause"),
     [
-        ("registry-untouched", "one-step", deleted),
+        ("registry-untouched", "one-step", delete_with_copies),
         ("registry-untouched", "two-steps", delete_leaving_copies),
         ("registry-removed", "one-step", delete_with_trees),
     ],
@@ -224,9 +224,9 @@ def test_backups_and_names() -> None:
     """A36 says what a backup has, and A9 how names are compared."""
     other = rules_with({AmbiguityID.A36: "registry-only", AmbiguityID.A9: "case-sensitive"}).reading
 
-    assert (select_backup(MSCS_PAGE), select_backup(other)) == (backed_up, backup_without_crypto)
+    assert (select_backup(MSCS_PAGE), select_backup(other)) == (full_backup, backup_without_crypto)
     assert select_comparison(MSCS_PAGE) is case_insensitive
-    assert select_comparison(other) is compared_with_case
+    assert select_comparison(other) is case_sensitive
 
 
 @pytest.mark.parametrize("reading", READINGS.values(), ids=lambda one: one.name)

@@ -4,10 +4,10 @@ import pytest
 
 from clusckpt.core.names import fold
 from clusckpt.core.rules.removal import (
-    backed_up,
     backup_without_crypto,
     case_insensitive,
-    compared_with_case,
+    case_sensitive,
+    full_backup,
     without_copies,
 )
 from clusckpt.core.state import Container
@@ -232,7 +232,7 @@ def test_a_root_added_again_is_a_new_checkpoint() -> None:
 def test_backups_have_both_kinds_or_one() -> None:
     """A backup has every list, and every copy or those of registry checkpoints alone (A36)."""
     cluster = cluster_with()
-    whole, part = backed_up(cluster.state), backup_without_crypto(cluster.state)
+    whole, part = full_backup(cluster.state), backup_without_crypto(cluster.state)
 
     assert whole.resources == part.resources == cluster.state.resources
     assert whole.copies == cluster.state.copies
@@ -244,4 +244,4 @@ def test_backups_have_both_kinds_or_one() -> None:
 def test_comparisons() -> None:
     """Two spellings are one name, or two (A9)."""
     assert case_insensitive("Software") == case_insensitive("SOFTWARE")
-    assert compared_with_case("Software") != compared_with_case("SOFTWARE")
+    assert case_sensitive("Software") != case_sensitive("SOFTWARE")

@@ -41,4 +41,4 @@ def test_clauses_name_their_rules() -> None:
     found = dict(clauses())
 
     assert all(name.startswith("clusckpt.") and rules for name, rules in found.items())
-    assert found["clusckpt.core.rules.capture.captured"][0] is RuleID.CAPTURE_ONLINE
+    assert found["clusckpt.core.rules.capture.capture_now"][0] is RuleID.CAPTURE_ONLINE

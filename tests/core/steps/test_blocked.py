@@ -6,7 +6,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from clusckpt.core.blocking import blocked, blocked_keys
+from clusckpt.core.blocking import blocked_keys, is_blocked
 from clusckpt.core.containers import container_id
 from clusckpt.core.names import Folded, FoldedPath, fold, fold_path, lies_under, parse_path
 from clusckpt.core.registry import find
@@ -95,7 +95,7 @@ def test_deleted_key(cluster: Driver) -> None:
     assert moves == (Move("delete_tree", (NODE, WHERE)),)
     assert not blocked_keys(cluster.state.nodes[NODE], WHERE)
     cluster.do(RegCreateKeyEx("N1", KEY + r"\Sub"))
-    assert not blocked(cluster.state.nodes[NODE], below)
+    assert not is_blocked(cluster.state.nodes[NODE], below)
 
 
 @pytest.mark.rule("CKPT-CRYPTO-CONTAINERS")

@@ -4,8 +4,7 @@ import pytest
 
 from clusckpt.core.names import fold
 from clusckpt.core.rules import Transition, rulebook
-from clusckpt.core.steps import restore as completion
-from clusckpt.core.steps import step
+from clusckpt.core.steps import restore, step
 from clusckpt.core.steps.elementary import begin_online
 from clusckpt.core.steps.restore import TooManyOrders, finish_online
 from clusckpt_spec.ambiguities import AmbiguityID
@@ -54,7 +53,7 @@ def test_copies_that_disagree_have_every_end() -> None:
 
 def test_too_many_ends_are_not_followed(monkeypatch: pytest.MonkeyPatch) -> None:
     """When more ends are possible than are followed, that is said and nothing is left out."""
-    monkeypatch.setattr(completion, "MAX_ORDERS", 1)
+    monkeypatch.setattr(restore, "MAX_ORDERS", 1)
     cluster = _nested(1)
     cluster.write("N1", "Software\\L0\\Inner", "edited offline")
     cluster.control("A", ADD, "Software\\L0\\Inner")

@@ -10,13 +10,13 @@ from clusckpt.core.steps.elementary import (
     complete_online,
     crash,
     delete,
+    enter_state,
     fail,
-    in_order,
     join,
     may_begin_online,
     may_complete_online,
-    rested,
     set_persistent_state,
+    sorted_checkpoints,
     stop_resource,
     terminate,
 )
@@ -66,7 +66,7 @@ def test_online_after_every_restore(cluster: Driver) -> None:
     """The Online of the DLL may run when each checkpoint has been restored, and not before."""
     transition = begin_online(Transition(cluster.state), A)
     assert not may_complete_online(PAGE, cluster.state, A)
-    for entry in in_order(cluster.state.resources[A]):
+    for entry in sorted_checkpoints(cluster.state.resources[A]):
         assert not may_complete_online(PAGE, transition.state, A)
         transition = try_restore(PAGE, transition, A, entry)
 
@@ -96,12 +96,12 @@ def test_online_after_what_it_needs() -> None:
 def test_nothing_is_under_way_at_rest(cluster: Driver) -> None:
     """A resource that failed, was terminated or lost its node has nothing restored any more."""
     transition = begin_online(Transition(cluster.state), A)
-    (_, root) = in_order(cluster.state.resources[A])
+    (_, root) = sorted_checkpoints(cluster.state.resources[A])
     transition = try_restore(PAGE, transition, A, root)
     for end in (fail(transition, A), terminate(transition, A), crash(transition, N1)):
         resource = end.state.resources[A]
 
-        assert resource == rested(resource, resource.state)
+        assert resource == enter_state(resource, resource.state)
         assert end.state.copies == cluster.state.copies
     assert stop_resource(transition.state, A, ResourceState.FAILED) == fail(transition, A).state
 

@@ -7,7 +7,7 @@ import pytest
 from clusckpt.core.names import fold
 from clusckpt.core.rules import LogEntry, Transition
 from clusckpt.core.rules.restore import no_restores
-from clusckpt.core.state import RESTING
+from clusckpt.core.state import STOPPED
 from clusckpt.core.steps.restore import (
     CRYPTO_RESTORE_FAILED,
     REGISTRY_RESTORE_FAILED,
@@ -294,4 +294,4 @@ def test_restores_that_come_late() -> None:
         A,
         unrestored(cluster.rules, cluster.state, A)[0],
     )
-    assert transition.state.resources[A].state not in RESTING
+    assert transition.state.resources[A].state not in STOPPED

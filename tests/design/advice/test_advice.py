@@ -6,7 +6,7 @@ from importlib import resources
 import pytest
 from msgspec import structs
 
-from clusckpt.design.advice import EVERY_ADVICE, Advice, places_of_advice
+from clusckpt.design.advice import ALL_ADVICE, Advice, places_of_advice
 from clusckpt.design.advice.definitions import example_design
 from clusckpt.files.cluster_file import load_cluster
 from clusckpt.files.key_checks import key_fault
@@ -49,16 +49,16 @@ def found(cluster: Cluster, *, whole: bool = True) -> set[str]:
 
 def test_ids_stay() -> None:
     """Each piece has an ID of its own, and none is lost or renamed."""
-    assert [one.id for one in EVERY_ADVICE] == list(EXAMPLES)
+    assert [one.id for one in ALL_ADVICE] == list(EXAMPLES)
 
 
-@pytest.mark.parametrize("advice", EVERY_ADVICE, ids=lambda one: one.id)
+@pytest.mark.parametrize("advice", ALL_ADVICE, ids=lambda one: one.id)
 def test_examples(advice: Advice) -> None:
     """Each piece is found in its own example, and nothing else that is not meant."""
     assert found(advice.example) == {advice.id} | EXAMPLES[advice.id]
 
 
-@pytest.mark.parametrize("advice", EVERY_ADVICE, ids=lambda one: one.id)
+@pytest.mark.parametrize("advice", ALL_ADVICE, ids=lambda one: one.id)
 def test_texts(advice: Advice) -> None:
     """A title is one line, the rest is a few complete sentences, and a source is named."""
     assert re.fullmatch(r"[A-Z].{20,75}[^.]", advice.title)
@@ -253,7 +253,7 @@ def test_missing_checkpoints_of_a_design_in_part() -> None:
 
 def test_places() -> None:
     """A place names the resource, the key as the design has it or needs it, and its view."""
-    advised = {one.id: one for one in EVERY_ADVICE}
+    advised = {one.id: one for one in ALL_ADVICE}
     shown = {
         name: [str(place) for place in places_of_advice(advised[name].example)[name]]
         for name in ("two-names", "uncovered-key", "non-exportable-key")

@@ -3,8 +3,7 @@
 import pytest
 from hypothesis import example, given
 
-from clusckpt.design.collisions import Analysis, find_conflicts
-from clusckpt.design.collisions import overlaps as crowds
+from clusckpt.design.collisions import Analysis, find_conflicts, overlaps
 from clusckpt.design.collisions.failures import failures_until_live
 from clusckpt.design.collisions.hosts import owners_of_groups
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
@@ -14,7 +13,7 @@ from tests.designs import clusters
 def as_a_crowd(cluster: Cluster) -> Analysis:
     """The analysis with every shared root treated as one that very many share."""
     with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(crowds, "MAX_PAIRS", 0)
+        patch.setattr(overlaps, "MAX_PAIRS", 0)
         return find_conflicts(cluster)
 
 

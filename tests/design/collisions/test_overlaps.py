@@ -82,7 +82,7 @@ def test_many_roots_without_pairing() -> None:
 
 def test_too_many_overlaps(monkeypatch: pytest.MonkeyPatch) -> None:
     """More overlapping pairs than are judged are refused."""
-    monkeypatch.setattr(analysis, "MOST_OVERLAPS", 2)
+    monkeypatch.setattr(analysis, "MAX_OVERLAPS", 2)
     with pytest.raises(TooManyOverlaps) as refused:
         find_conflicts(design(*(resource(name, r"Software\X") for name in "ABC")))
 

@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from clusckpt.core.containers import DEFAULT_PROVIDERS
-from clusckpt.core.names import MOST_LEVELS
+from clusckpt.core.names import MAX_LEVELS
 from clusckpt.core.registry import RegistryKey
 from clusckpt.core.rules import KB174070_RULES, MSCS_PAGE_RULES, Part, Rulebook, rulebook
 from clusckpt.design.collisions import Effect, ModelBug, Witness, find_conflicts, find_witness
@@ -228,7 +228,7 @@ def test_many_nested_roots() -> None:
 @pytest.mark.rule("CKPT-INSTANCES")
 def test_deepest_possible_key() -> None:
     """A key of as many levels as are reviewed is no hindrance."""
-    deep = "\\".join(["Software", *("x" * (MOST_LEVELS - 1))])
+    deep = "\\".join(["Software", *("x" * (MAX_LEVELS - 1))])
     (witness,) = witnesses(design(resource("A", deep), resource("B", deep)))
 
     assert witness.key == deep

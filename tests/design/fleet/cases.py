@@ -5,7 +5,7 @@ from pathlib import Path
 import msgspec
 
 from clusckpt.design.fleet.discovery import ClusterFiles
-from clusckpt.importers.reader import Contents
+from clusckpt.importers.reader import FileContents
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,
@@ -37,7 +37,7 @@ def sound(name: str = "") -> bytes:
 def cluster(place: str, *contents: bytes) -> ClusterFiles:
     """A cluster with one file, or with several in a folder."""
     paths = [place] if len(contents) == 1 else [f"{place}/{at}" for at in range(len(contents))]
-    return ClusterFiles(place, tuple(map(Contents, paths, contents)), fingerprint=f"of {place}")
+    return ClusterFiles(place, tuple(map(FileContents, paths, contents)), fingerprint=f"of {place}")
 
 
 def written(folder: Path, **contents: bytes) -> Path:

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt.design.fleet import discovery as clusters
+from clusckpt.design.fleet import discovery
 from clusckpt.design.fleet.discovery import clusters_in, read_cluster, relative_name
 from clusckpt.design.fleet.task import Task
 from clusckpt.design.review.options import FailOn
@@ -123,7 +123,7 @@ def test_what_is_no_file_is_not_opened(folder: Path) -> None:
 
 def test_too_much_is_not_read(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """A cluster has so many bytes in all; a file beyond that is told, and smaller ones are read."""
-    monkeypatch.setattr(clusters, "FILE_LIMIT", 30)
+    monkeypatch.setattr(discovery, "FILE_LIMIT", 30)
     read = read_cluster(folder, folder / "site", Task())
 
     assert [one.path for one in read.files] == ["site/one/w.txt", "site/one/x.txt"]
@@ -133,7 +133,7 @@ def test_too_much_is_not_read(folder: Path, monkeypatch: pytest.MonkeyPatch) -> 
 
 def test_too_many_files_are_not_read(folder: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """A cluster has so many files; that there are more is told once."""
-    monkeypatch.setattr(clusters, "MOST_FILES", 1)
+    monkeypatch.setattr(discovery, "MAX_FILES", 1)
     read = read_cluster(folder, folder / "site", Task())
 
     assert [one.path for one in read.files] == ["site/one/w.txt"]

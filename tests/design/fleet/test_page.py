@@ -9,11 +9,11 @@ from selenium.webdriver.common.by import By
 
 from clusckpt.design.fleet.page import fleet_page
 from clusckpt.design.fleet.results import open_results
-from clusckpt.design.fleet.summary import summarised
+from clusckpt.design.fleet.summary import summarize
 from clusckpt.design.fleet.task import Task
 from clusckpt.design.fleet.worker import review_cluster
 from clusckpt_spec.formats.fleet import FLEET_FORMAT, FleetSummary
-from tests.browsing import Reader, chromium, logged
+from tests.browsing import HtmlReader, chromium, logged
 from tests.design.fleet.cases import KEY, cluster, colliding, sound
 
 HOSTILE = "<script>alert(1)</script>\u202e"
@@ -33,7 +33,7 @@ def html(folder: Path, **contents: bytes) -> str:
     with open_results(folder) as results:
         for place, raw in contents.items():
             results.add(review_cluster(cluster(place, raw), Task()))
-        return fleet_page(summarised("all", results))
+        return fleet_page(summarize("all", results))
 
 
 def fleet(folder: Path) -> str:
@@ -44,7 +44,7 @@ def fleet(folder: Path) -> str:
 
 def test_all_is_there_without_a_script(tmp_path: Path) -> None:
     """The page has all its parts in order, and every finding with the commands that repair it."""
-    page = Reader(fleet(tmp_path))
+    page = HtmlReader(fleet(tmp_path))
     text = " ".join(page.text)
     places = [text.index(title) for title in TITLES]
 
@@ -57,7 +57,7 @@ def test_all_is_there_without_a_script(tmp_path: Path) -> None:
 
 def test_whatever_comes_from_a_file_is_text(tmp_path: Path) -> None:
     """Markup in a name is shown and never read, and what would not print is written out."""
-    page = Reader(fleet(tmp_path))
+    page = HtmlReader(fleet(tmp_path))
 
     assert "<script>alert(1)</script>\\u202e" in page.text
     assert len(page.all("script")) == 1
@@ -66,7 +66,7 @@ def test_whatever_comes_from_a_file_is_text(tmp_path: Path) -> None:
 def test_a_fleet_that_holds_has_nothing_to_repair() -> None:
     """Where all is well the page says so, and has no empty parts."""
     summary = FleetSummary(FLEET_FORMAT, "all", 0, 3, fail=0, open=0, hold=3, unusable=0)
-    page = Reader(fleet_page(summary))
+    page = HtmlReader(fleet_page(summary))
 
     assert page.text.count("3 clusters: 3 hold") == 1
     assert page.all("section") == page.all("table") == []

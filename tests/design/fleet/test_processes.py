@@ -8,12 +8,12 @@ from multiprocessing import active_children
 from clusckpt.design.fleet.discovery import ClusterFiles
 from clusckpt.design.fleet.processes import review_in_processes
 from clusckpt.design.fleet.task import Task
-from clusckpt.importers.reader import Contents
+from clusckpt.importers.reader import FileContents
 from clusckpt_spec.formats.fleet import ClusterRow
 from tests.design.fleet.cases import cluster, colliding, sound
 
 
-class Hostile(Contents):
+class Hostile(FileContents):
     """Contents that do something to the process that reads them."""
 
     def __init__(self, does: Callable[[int], object], argument: int) -> None:

@@ -9,8 +9,7 @@ import dask
 import pytest
 from distributed import Client, LocalCluster
 
-from clusckpt.design.fleet import scheduler
-from clusckpt.design.fleet import worker as reviewing
+from clusckpt.design.fleet import scheduler, worker
 from clusckpt.design.fleet.discovery import ClusterFiles
 from clusckpt.design.fleet.rows import ClusterResult
 from clusckpt.design.fleet.scheduler import review_on_scheduler
@@ -79,14 +78,14 @@ def test_an_interrupted_run_waits_for_nobody(address: str) -> None:
 
 def test_waiting_is_not_reviewing(monkeypatch: pytest.MonkeyPatch) -> None:
     """A review that takes too long is ended, and those that waited for it have all their time."""
-    at_once = reviewing._reviewed  # noqa: SLF001 - a review without an end, which no input has
+    at_once = worker._reviewed  # noqa: SLF001 - a review without an end, which no input has
 
     def reviewed(files: ClusterFiles, task: Task) -> ClusterResult:
         while files.place == "endless":
             time.sleep(0.01)
         return at_once(files, task)
 
-    monkeypatch.setattr(reviewing, "_reviewed", reviewed)
+    monkeypatch.setattr(worker, "_reviewed", reviewed)
     clusters = [cluster(place, sound()) for place in ("endless", "waits", "waits too")]
     with local(1, processes=False) as busy:
         address = busy.scheduler_address

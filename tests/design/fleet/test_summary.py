@@ -9,7 +9,7 @@ from rich.console import Console
 
 from clusckpt.design.fleet import summary as module
 from clusckpt.design.fleet.results import open_results
-from clusckpt.design.fleet.summary import fleet_text, shared_keys, summarised, worst_first
+from clusckpt.design.fleet.summary import fleet_text, shared_keys, summarize, worst_first
 from clusckpt.design.fleet.task import Task
 from clusckpt.design.fleet.worker import review_cluster
 from clusckpt_spec.formats.fleet import (
@@ -55,7 +55,7 @@ def summary(folder: Path, **contents: bytes) -> FleetSummary:
     with open_results(folder) as results:
         for place, raw in contents.items():
             results.add(review_cluster(cluster(place, raw), Task()))
-        return summarised("all", results)
+        return summarize("all", results)
 
 
 def fleet(folder: Path) -> FleetSummary:

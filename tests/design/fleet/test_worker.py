@@ -3,12 +3,12 @@
 import msgspec
 import pytest
 
-from clusckpt.design.advice import EVERY_ADVICE, Advice
-from clusckpt.design.fleet import worker as reviewing
+from clusckpt.design.advice import ALL_ADVICE, Advice
+from clusckpt.design.fleet import worker
 from clusckpt.design.fleet.discovery import ClusterFiles
 from clusckpt.design.fleet.task import VERSION, Task
 from clusckpt.design.fleet.worker import review_cluster, review_on_worker
-from clusckpt.importers.reader import Contents
+from clusckpt.importers.reader import FileContents
 from clusckpt_spec.formats.fleet import FLEET_FORMAT, ClusterRow, FindingRow
 from clusckpt_spec.formats.review import Acceptance
 from tests.design.fleet.cases import KEY, NODES, cluster, colliding, sound
@@ -67,7 +67,7 @@ def test_a_baseline_is_for_the_whole_fleet() -> None:
     assert [one.accepted for one in reviewed.findings] == ["never written"]
 
 
-@pytest.mark.parametrize("advice", EVERY_ADVICE, ids=lambda advice: advice.id)
+@pytest.mark.parametrize("advice", ALL_ADVICE, ids=lambda advice: advice.id)
 def test_advice_has_rows_too(advice: Advice) -> None:
     """Advice and notes are counted apart from each other, and have rows with their places."""
     reviewed = review_cluster(cluster("a.json", msgspec.json.encode(advice.example)), Task())
@@ -160,11 +160,11 @@ def test_a_review_that_breaks_is_an_answer(
 ) -> None:
     """Whatever a review raises is told, and tried again only if more memory would help."""
 
-    def broken(contents: Contents) -> None:
+    def broken(contents: FileContents) -> None:
         assert contents.path == "a.json"
         raise error
 
-    monkeypatch.setattr(reviewing, "facts_of", broken)
+    monkeypatch.setattr(worker, "facts_of", broken)
     row = review_cluster(cluster("a.json", sound()), Task()).cluster
 
     assert (row.status, row.fingerprint) == (3, fingerprint)

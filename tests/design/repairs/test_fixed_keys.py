@@ -5,7 +5,7 @@ from importlib import resources
 import pytest
 from msgspec.structs import replace
 
-from clusckpt.design.advice import EVERY_ADVICE, Advice
+from clusckpt.design.advice import ALL_ADVICE, Advice
 from clusckpt.design.advice.definitions import example_design
 from clusckpt.design.collisions import find_conflicts
 from clusckpt.design.repairs import RenamedRoot, repair_design
@@ -34,7 +34,7 @@ def twice(cluster: Cluster) -> Cluster:
     )
 
 
-@pytest.mark.parametrize("advice", EVERY_ADVICE, ids=lambda one: one.id)
+@pytest.mark.parametrize("advice", ALL_ADVICE, ids=lambda one: one.id)
 def test_advice_and_repairs_agree(advice: Advice) -> None:
     """A key that advice is about is one that its product looks for, so nobody is told to rename."""
     assert bool(new_names(twice(advice.example))) is (advice.id in RENAMED)

@@ -5,7 +5,7 @@ from msgspec.structs import replace
 
 from clusckpt.design.collisions import find_conflicts
 from clusckpt.design.plans import CopyKey, Property, SetOwners, render
-from clusckpt.design.repairs import Means, repair_design
+from clusckpt.design.repairs import RepairStrategy, repair_design
 from clusckpt.design.repairs import repair as repair_module
 from clusckpt.design.repairs.planning import DesignIndex, narrowing_plan, renaming_plan
 from clusckpt.design.repairs.verification import violation
@@ -31,13 +31,13 @@ def design(*resources, owners=APART):
     return Cluster(CLUSTER_FORMAT, NODES, groups, members)
 
 
-def repair_of(cluster, means=Means.NAMES):
+def repair_of(cluster, means=RepairStrategy.NAMES):
     """The repair of the only finding."""
     (repair,) = repair_design(cluster, find_conflicts(cluster), means)
     return repair
 
 
-def texts(cluster, means=Means.NAMES):
+def texts(cluster, means=RepairStrategy.NAMES):
     """The commands of that repair."""
     return [render(step) for step in repair_of(cluster, means).plan]
 
@@ -130,10 +130,10 @@ def test_other_container_of_the_provider():
 
 def test_owners():
     """Only a group on a node that it loses is moved, and before the node leaves the list."""
-    assert [text.split()[0] for text in texts(design(*PAIR), Means.OWNERS)] == [
+    assert [text.split()[0] for text in texts(design(*PAIR), RepairStrategy.OWNERS)] == [
         "Set-ClusterOwnerNode"
     ] * 2
-    plan = repair_of(design(*PAIR, owners=TOGETHER), Means.OWNERS).plan
+    plan = repair_of(design(*PAIR, owners=TOGETHER), RepairStrategy.OWNERS).plan
     kinds = [type(step.action) for step in plan]
 
     assert kinds.count(MoveClusterGroup) == 1
@@ -156,18 +156,28 @@ def copied_last(steps):
 @pytest.mark.parametrize(
     ("means", "owners", "fault", "violated"),
     [
-        (Means.NAMES, APART, without("'Web'"), {Property.KEEPS_ONLINE}),
-        (Means.NAMES, APART, without("Add-"), {Property.FIXES}),
-        (Means.NAMES, APART, without("Remove-"), {Property.FIXES, Property.KEEPS_GOOD_COPY}),
-        (Means.NAMES, APART, copied_last, {Property.RUNS, Property.FIXES}),
-        (Means.NAMES, TOGETHER, without("Back up"), {Property.KEEPS_GOOD_COPY}),
-        (Means.NAMES, TOGETHER, without("data of 'A'"), {Property.FIXES}),
-        (Means.NAMES, TOGETHER, without("data of 'B'"), {Property.FIXES}),
-        (Means.NAMES, TOGETHER, without("Remove-"), {Property.FIXES, Property.KEEPS_GOOD_COPY}),
-        (Means.OWNERS, APART, without("Set-"), {Property.FIXES, Property.KEEPS_GOOD_COPY}),
-        (Means.OWNERS, TOGETHER, without("Move-"), {Property.RUNS}),
-        (Means.OWNERS, TOGETHER, without("Back up"), {Property.KEEPS_GOOD_COPY}),
-        (Means.OWNERS, TOGETHER, without("On every node"), {Property.KEEPS_GOOD_COPY}),
+        (RepairStrategy.NAMES, APART, without("'Web'"), {Property.KEEPS_ONLINE}),
+        (RepairStrategy.NAMES, APART, without("Add-"), {Property.FIXES}),
+        (
+            RepairStrategy.NAMES,
+            APART,
+            without("Remove-"),
+            {Property.FIXES, Property.KEEPS_GOOD_COPY},
+        ),
+        (RepairStrategy.NAMES, APART, copied_last, {Property.RUNS, Property.FIXES}),
+        (RepairStrategy.NAMES, TOGETHER, without("Back up"), {Property.KEEPS_GOOD_COPY}),
+        (RepairStrategy.NAMES, TOGETHER, without("data of 'A'"), {Property.FIXES}),
+        (RepairStrategy.NAMES, TOGETHER, without("data of 'B'"), {Property.FIXES}),
+        (
+            RepairStrategy.NAMES,
+            TOGETHER,
+            without("Remove-"),
+            {Property.FIXES, Property.KEEPS_GOOD_COPY},
+        ),
+        (RepairStrategy.OWNERS, APART, without("Set-"), {Property.FIXES, Property.KEEPS_GOOD_COPY}),
+        (RepairStrategy.OWNERS, TOGETHER, without("Move-"), {Property.RUNS}),
+        (RepairStrategy.OWNERS, TOGETHER, without("Back up"), {Property.KEEPS_GOOD_COPY}),
+        (RepairStrategy.OWNERS, TOGETHER, without("On every node"), {Property.KEEPS_GOOD_COPY}),
     ],
 )
 def test_replay_rejects_a_faulty_plan(means, owners, fault, violated):
@@ -175,7 +185,7 @@ def test_replay_rejects_a_faulty_plan(means, owners, fault, violated):
     cluster = design(*PAIR, WEB, owners=owners)
     layout, conflicts = DesignIndex(cluster), find_conflicts(cluster).conflicts
     repair = repair_of(cluster, means)
-    if means is Means.NAMES:
+    if means is RepairStrategy.NAMES:
         steps = list(renaming_plan(layout, repair.renamed, conflicts))
     else:
         steps = list(narrowing_plan(layout, repair.narrowed, conflicts))
@@ -197,7 +207,7 @@ def test_a_rejected_plan_is_not_printed(monkeypatch):
     assert "Invoke-Repair $Plans" not in powershell(document, cluster)
 
 
-@pytest.mark.parametrize("means", Means)
+@pytest.mark.parametrize("means", RepairStrategy)
 @pytest.mark.parametrize("name", ["B", "Bob's", "B [1]", "$B"])
 def test_cmdlets_take_them(name, means):
     """Each command is one that the published reference allows, whatever the resource is called."""
@@ -206,7 +216,7 @@ def test_cmdlets_take_them(name, means):
     repairs = repair_design(cluster, find_conflicts(cluster), means)
     script = "\n".join(render(step) for repair in repairs for step in repair.plan)
 
-    assert ("Add-Cluster" if means is Means.NAMES else "Move-Cluster") in script
+    assert ("Add-Cluster" if means is RepairStrategy.NAMES else "Move-Cluster") in script
     assert faults(script) == []
 
 

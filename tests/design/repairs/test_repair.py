@@ -4,12 +4,12 @@ import msgspec
 import pytest
 from hypothesis import given, settings
 
-from clusckpt.core.registry import LONGEST_KEY_NAME
+from clusckpt.core.registry import MAX_KEY_NAME_LENGTH
 from clusckpt.design.collisions import Conflict, ModelBug, Root, find_conflicts
 from clusckpt.design.repairs import (
-    Means,
     RenamedRoot,
     Repair,
+    RepairStrategy,
     repair_design,
     repaired_cluster,
 )
@@ -179,7 +179,7 @@ def test_long_names() -> None:
     found = names(resource("A", rf"S\{long}"), resource("B" * 200, rf"S\{long}"))
     component = found[0][2].split("\\")[1]
 
-    assert len(component) == LONGEST_KEY_NAME
+    assert len(component) == MAX_KEY_NAME_LENGTH
     assert component.startswith("L" * 200)
 
 
@@ -293,7 +293,7 @@ def by_owners(*resources: Resource, **owners: str) -> tuple[Repair, ...]:
     cluster = msgspec.structs.replace(
         design(*resources), nodes=("N1", "N2", "N3", "N4"), groups=groups
     )
-    found = repair_design(cluster, find_conflicts(cluster), Means.OWNERS)
+    found = repair_design(cluster, find_conflicts(cluster), RepairStrategy.OWNERS)
     if not any(one.refusal for one in found):
         assert find_conflicts(repaired_cluster(cluster, found)).conflicts == ()
     return found
@@ -325,10 +325,10 @@ def test_owners_never_part_one_group() -> None:
 
 
 @pytest.mark.rule("CKPT-INSTANCES")
-@pytest.mark.parametrize("means", Means)
+@pytest.mark.parametrize("means", RepairStrategy)
 @given(cluster=colliding_clusters())
 @settings(max_examples=30)
-def test_every_repair_holds(means: Means, cluster: Cluster) -> None:
+def test_every_repair_holds(means: RepairStrategy, cluster: Cluster) -> None:
     """Each repair, made alone or with the others, ends its cause, and its witness loses nothing."""
     analysis = find_conflicts(cluster)
     repairs = repair_design(cluster, analysis, means)
@@ -397,7 +397,7 @@ def test_owners_that_are_not_known() -> None:
     cluster = msgspec.structs.replace(design(one, partly), nodes=NODES)
     wide = msgspec.structs.replace(one, possible_owners=NODES)
     cluster = msgspec.structs.replace(cluster, resources=(wide, partly))
-    (repair,) = repair_design(cluster, find_conflicts(cluster), Means.OWNERS)
+    (repair,) = repair_design(cluster, find_conflicts(cluster), RepairStrategy.OWNERS)
 
     assert (repair.narrowed, len(repair.renamed)) == ((), 1)
 

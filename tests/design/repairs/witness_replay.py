@@ -17,8 +17,8 @@ from clusckpt.core.state import CheckpointKind, ClusterState
 from clusckpt.core.steps import step
 from clusckpt.design.collisions import CheckpointedRoot, Conflict, ModelBug, hosts_of_resources
 from clusckpt.design.collisions.roots import checkpointed_root, entries_of
-from clusckpt.design.collisions.witness_schedule import schedule, seen
-from clusckpt.design.collisions.witness_setup import Roles, cast, left_by, opening
+from clusckpt.design.collisions.witness_schedule import schedule, snapshot
+from clusckpt.design.collisions.witness_setup import Roles, assign_roles, initial_header, marker_of
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.cluster import Cluster
@@ -41,8 +41,8 @@ def replay_witness(
     Raises:
         ModelBug: a resource ends up online with data that is not its own.
     """
-    roles = _in_repaired(cast(cluster, conflict), cluster, repaired)
-    states = {initial_state(opening(repaired, roles))}
+    roles = _in_repaired(assign_roles(cluster, conflict), cluster, repaired)
+    states = {initial_state(initial_header(repaired, roles))}
     for event in schedule(roles):
         states = set(_after(states, _at_own_key(event, roles), rules))
     if any(_is_lost(state, roles) for state in states):
@@ -92,7 +92,7 @@ def _at_own_key(event: AnyEvent, roles: Roles) -> AnyEvent:
     if not isinstance(event, RegSetValueEx):
         return event
     writer = next(
-        entry for entry in (roles.replaced, roles.replacing) if left_by(entry) == event.value
+        entry for entry in (roles.replaced, roles.replacing) if marker_of(entry) == event.value
     )
     return msgspec.structs.replace(event, key=writer.text)
 
@@ -109,8 +109,8 @@ def _after(
 
 def _is_lost(state: ClusterState, roles: Roles) -> bool:
     """Return whether the overwritten resource is online without its own data at its root."""
-    now = seen(state, roles)
+    now = snapshot(state, roles)
     registry = roles.key.root.kind is CheckpointKind.REGISTRY
     actual = now[Part.REGISTRY if registry else Part.CONTAINER, roles.node]
     online = now[Part.STATE, roles.replaced.resource] == _ONLINE
-    return online and actual != left_by(roles.replaced)
+    return online and actual != marker_of(roles.replaced)

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt.design.review import Review, ReviewInput, Terms, review_design
+from clusckpt.design.review import Review, ReviewInput, ReviewOptions, review_design
 from clusckpt.design.review.baseline import accepted_on, notes_on
 from clusckpt.files.baseline_file import load_baseline
 from clusckpt.files.errors import UnusableInput
@@ -16,7 +16,7 @@ LAST = date(2027, 6, 30)
 ENTRY = Accepted("c2e76f07c10f", "the key is never written", "2027-06-30")
 
 
-def reviewed(terms: Terms | None = None, key: str = r"Software\X") -> Review:
+def reviewed(terms: ReviewOptions | None = None, key: str = r"Software\X") -> Review:
     """The review of two instances that share a key."""
     root = (RegistryCheckpoint(key),)
     nodes = ("N1", "N2")
@@ -49,14 +49,14 @@ def test_notes() -> None:
         "the acceptance of c2e76f07c10f expired after 2027-06-30: the key is never written",
         "000000000000 is accepted but was not found: remove it from the baseline",
     ]
-    accepted = Terms(accepted=accepted_on(baseline, LAST))
+    accepted = ReviewOptions(accepted=accepted_on(baseline, LAST))
     assert len(list(notes_on(baseline, reviewed(accepted)))) == 1
 
 
 def test_baseline_of_a_review() -> None:
     """A baseline made from a review accepts all that it found."""
     baseline = baseline_of(reviewed(), "known since the migration", LAST)
-    again = reviewed(Terms(accepted=accepted_on(baseline, LAST)))
+    again = reviewed(ReviewOptions(accepted=accepted_on(baseline, LAST)))
 
     assert baseline.accepted == (
         Accepted("c2e76f07c10f", "known since the migration", "2027-06-30"),

@@ -12,8 +12,8 @@ from clusckpt.design.review import Review, ReviewInput, document_of, read_design
 from clusckpt.design.review.formats.page import page
 from clusckpt.design.review.formats.powershell import powershell
 from clusckpt.design.review.inputs import design_of
-from clusckpt.importers.detection import facts_of
-from clusckpt.importers.reader import Contents
+from clusckpt.importers.detection import read_contents
+from clusckpt.importers.reader import FileContents
 from clusckpt_spec.formats.cluster import Cluster
 from tests.design.repairs.witness_replay import replay_witness
 
@@ -96,7 +96,9 @@ def console(without: str = "(?!)") -> Review:
     """The review of what somebody copied from a console, without the lines that match."""
     text = (EXPORTS / "console" / "finance.txt").read_text(encoding="utf-8")
     kept = "\n".join(line for line in text.splitlines() if not re.search(without, line))
-    return review_design(design_of({"copied.txt": facts_of(Contents("copied.txt", kept.encode()))}))
+    return review_design(
+        design_of({"copied.txt": read_contents(FileContents("copied.txt", kept.encode()))})
+    )
 
 
 def test_console_to_page_and_script() -> None:

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt.core.names import MOST_LEVELS
+from clusckpt.core.names import MAX_LEVELS
 from clusckpt.design.review import ReviewInput, Unreadable, read_design
 from clusckpt.files.cluster_checks import cluster_faults
 from clusckpt.files.errors import UnusableInput
@@ -103,7 +103,7 @@ def test_published_output() -> None:
 
 def test_rows_that_are_no_checkpoints(tmp_path: Path) -> None:
     """A whole row that no control code would accept is listed as unreadable, in its place."""
-    deep = "\\".join(["x"] * (MOST_LEVELS + 1))
+    deep = "\\".join(["x"] * (MAX_LEVELS + 1))
     path = write(
         tmp_path,
         "a.txt",
@@ -135,8 +135,8 @@ def test_rows_that_are_no_checkpoints(tmp_path: Path) -> None:
         (
             6,
             (
-                f"a key with {MOST_LEVELS + 1} levels; expected a key relative to "
-                rf"HKEY_LOCAL_MACHINE, such as Software\Example, with at most {MOST_LEVELS} "
+                f"a key with {MAX_LEVELS + 1} levels; expected a key relative to "
+                rf"HKEY_LOCAL_MACHINE, such as Software\Example, with at most {MAX_LEVELS} "
                 "levels (remove the key; deeper keys are not supported)"
             ),
         ),
@@ -207,11 +207,11 @@ def test_same_file_twice(tmp_path: Path) -> None:
 
 def test_too_deep(tmp_path: Path) -> None:
     """A key of more levels than can be followed is refused where it stands."""
-    deep = "\\".join(["x"] * (MOST_LEVELS + 1))
+    deep = "\\".join(["x"] * (MAX_LEVELS + 1))
     path = write(tmp_path, "a.yaml", CLUSTER.replace(r"Software\X", deep))
 
-    assert f"{path}:9: got a key with {MOST_LEVELS + 1} levels at " in refused(path)
-    assert f"with at most {MOST_LEVELS} levels; next: remove the key" in refused(path)
+    assert f"{path}:9: got a key with {MAX_LEVELS + 1} levels at " in refused(path)
+    assert f"with at most {MAX_LEVELS} levels; next: remove the key" in refused(path)
 
 
 def test_missing_file() -> None:

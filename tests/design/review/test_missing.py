@@ -12,8 +12,8 @@ from clusckpt.design.review.merging import WHOSE
 from clusckpt.design.review.missing_input import EXPORT_DATABASE, LIST_CHECKPOINTS
 from clusckpt.files.cluster_file import dump_cluster
 from clusckpt.importers.facts import (
-    EVERY_KIND,
-    NO_KIND,
+    ALL_KINDS,
+    NO_KINDS,
     Facts,
     GroupFacts,
     Kinds,
@@ -35,7 +35,7 @@ def listed(name: str, *keys: str, owners: tuple[str, ...] | None = None) -> Reso
         group=f"group of {name}",
         possible_owners=owners,
         registry_checkpoints=tuple(map(RegistryCheckpoint, keys)),
-        whole=EVERY_KIND if owners else frozenset(),
+        whole=ALL_KINDS if owners else frozenset(),
     )
 
 
@@ -58,7 +58,7 @@ def test_resources_alone() -> None:
 def test_files_that_complete_each_other() -> None:
     """One file has the resources and another every checkpoint: together they prove all free."""
     names = Facts(platform="x64", resources=(listed("A"), listed("B")))
-    keys = Facts(resources=(listed("a", "Software\\X"),), whole=EVERY_KIND)
+    keys = Facts(resources=(listed("a", "Software\\X"),), whole=ALL_KINDS)
     review = reviewed(a=names, b=keys)
 
     assert (review.free, review.status, review.not_known) == (("A", "B"), 0, ())
@@ -109,7 +109,7 @@ def test_owners_of_nobody_knows_what() -> None:
     facts = Facts(
         platform="x64",
         resources=(listed("A", "Software\\X"), listed("B", "Software\\X")),
-        whole=EVERY_KIND,
+        whole=ALL_KINDS,
         owner_lists=(OwnerList("a", ("N1",)), OwnerList("B", ("N2",)), OwnerList("C", ("N2",))),
     )
     review = reviewed(a=facts)
@@ -156,8 +156,8 @@ def test_owners_that_are_cut_off() -> None:
     """Owners that could not be read are told where they would decide, and else do not matter."""
     owners = tuple(OwnerList(name, (), 1, "cut off") for name in "AB")
     same = (listed("A", "Software\\X"), listed("B", "Software\\X"))
-    undecided = reviewed(a=Facts(resources=same, whole=EVERY_KIND, owner_lists=owners))
-    free = reviewed(a=Facts(resources=same[:1], whole=EVERY_KIND, owner_lists=owners))
+    undecided = reviewed(a=Facts(resources=same, whole=ALL_KINDS, owner_lists=owners))
+    free = reviewed(a=Facts(resources=same[:1], whole=ALL_KINDS, owner_lists=owners))
 
     assert [(one.text, one.reason) for one in undecided.given.unreadable] == [
         ('"A", "B"', "cut off")
@@ -167,7 +167,7 @@ def test_owners_that_are_cut_off() -> None:
 
 @pytest.mark.parametrize(
     ("decides", "whole", "status"),
-    [(False, EVERY_KIND, 0), (True, EVERY_KIND, 3), (False, NO_KIND, 3)],
+    [(False, ALL_KINDS, 0), (True, ALL_KINDS, 3), (False, NO_KINDS, 3)],
 )
 def test_what_could_not_be_read(*, decides: bool, whole: Kinds, status: int) -> None:
     """A row that is no checkpoint leaves nothing open if every checkpoint is known."""

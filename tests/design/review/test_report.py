@@ -10,7 +10,7 @@ from clusckpt.design.collisions import conflicts
 from clusckpt.design.review import (
     Review,
     ReviewInput,
-    Terms,
+    ReviewOptions,
     Unreadable,
     read_design,
     review_design,
@@ -136,7 +136,7 @@ def test_keys_of_unknown_view_on_different_nodes() -> None:
 
 def test_too_many_overlaps(monkeypatch: pytest.MonkeyPatch) -> None:
     """A design with more overlaps than are judged is refused, not half reviewed."""
-    monkeypatch.setattr(conflicts, "MOST_OVERLAPS", 2)
+    monkeypatch.setattr(conflicts, "MAX_OVERLAPS", 2)
     with pytest.raises(UnusableInput) as refusal:
         reviewed(*(resource(name, KEY) for name in "ABC"))
 
@@ -185,9 +185,9 @@ def test_fail_on() -> None:
     apart = msgspec.structs.replace(given.cluster, groups=(Group("GA", "N1"), Group("GB", "N2")))
     one_failure = ReviewInput(apart, ("a",))
 
-    assert review_design(one_failure, Terms(fail_on=FailOn.ONE_FAILURE)).status == 1
-    assert review_design(one_failure, Terms(fail_on=FailOn.NOW)).status == 0
-    assert review_design(one_failure, Terms(fail_on=FailOn.NEVER)).status == 0
+    assert review_design(one_failure, ReviewOptions(fail_on=FailOn.ONE_FAILURE)).status == 1
+    assert review_design(one_failure, ReviewOptions(fail_on=FailOn.NOW)).status == 0
+    assert review_design(one_failure, ReviewOptions(fail_on=FailOn.NEVER)).status == 0
 
 
 @pytest.mark.parametrize(
@@ -200,7 +200,7 @@ def test_fail_on() -> None:
 def test_fail_on_advice(key: str, level: str, status: int) -> None:
     """Advice makes a review fail only if that is asked for, and notes never do."""
     given = ReviewInput(design(resource("A", key)), ("a",))
-    review = review_design(given, Terms(fail_on=FailOn.ADVICE))
+    review = review_design(given, ReviewOptions(fail_on=FailOn.ADVICE))
 
     assert [one.advice.level for one in review.advice] == [level]
     assert (review.status, review_design(given).status) == (status, 0)
@@ -210,7 +210,7 @@ def test_accepted() -> None:
     """An accepted finding is told with its reason, and does not make the review fail."""
     given = ReviewInput(design(resource("A", KEY), resource("B", KEY)), ("a",))
     acceptance = Acceptance("the key is never written", "2027-06-30")
-    review = review_design(given, Terms(accepted={"c2e76f07c10f": acceptance}))
+    review = review_design(given, ReviewOptions(accepted={"c2e76f07c10f": acceptance}))
 
     assert [one.accepted for one in review.findings] == [acceptance]
     assert review.status == 0
@@ -220,7 +220,7 @@ def test_unknown_node() -> None:
     """A node that the cluster does not have cannot be asked about."""
     given = ReviewInput(design(resource("A", KEY)), ("a.yaml",))
     with pytest.raises(UnusableInput) as refusal:
-        review_design(given, Terms(failed=("n1", "N9")))
+        review_design(given, ReviewOptions(failed=("n1", "N9")))
 
     assert str(refusal.value) == (
         'a.yaml: got unknown node "N9"; allowed: a node of the cluster: "N1", "N2"; next: correct '

@@ -2,7 +2,7 @@ r"""Test the extraction of facts from HKLM\Cluster, and the reports for unclear 
 
 import pytest
 
-from clusckpt.core.buffers import encoded
+from clusckpt.core.buffers import encode_list
 from clusckpt.core.registry import (
     EMPTY_KEY,
     RegistryKey,
@@ -13,7 +13,7 @@ from clusckpt.core.registry import (
     value_of,
 )
 from clusckpt.core.state import CheckpointKind
-from clusckpt.importers.facts import EVERY_KIND, NO_KIND, Facts, GroupFacts, ResourceFacts, Unread
+from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, Facts, GroupFacts, ResourceFacts, Unread
 from clusckpt.importers.hives.database import database_facts
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
@@ -44,7 +44,7 @@ FACTS = ResourceFacts(
     crypto_checkpoints=RESOURCE.crypto_checkpoints,
     views_known=False,
     checkpoint_numbers=("00000001", "00000002"),
-    whole=EVERY_KIND,
+    whole=ALL_KINDS,
 )
 UNREAD_LISTS = {
     "RegSync": frozenset({CheckpointKind.REGISTRY}),
@@ -60,7 +60,7 @@ def with_value(path: tuple[str, ...], value: Value) -> RegistryKey:
 
 def strings(name: str, *entries: str) -> Value:
     """A REG_MULTI_SZ."""
-    return Value(name, 7, encoded(entries))
+    return Value(name, 7, encode_list(entries))
 
 
 def test_everything_is_read() -> None:
@@ -71,7 +71,7 @@ def test_everything_is_read() -> None:
         resources=(FACTS,),
         every_group=True,
         every_resource=True,
-        whole=EVERY_KIND,
+        whole=ALL_KINDS,
     )
 
 
@@ -88,8 +88,8 @@ def test_part_of_a_database() -> None:
     facts = database_facts(delete_key(part, (*WEB, "PossibleOwners")), whole=False)
 
     assert (facts.nodes, facts.groups, facts.resources[0].group) == (None, (), None)
-    assert (facts.every_group, facts.every_resource, facts.whole) == (False, False, NO_KIND)
-    assert facts.resources[0].whole == NO_KIND
+    assert (facts.every_group, facts.every_resource, facts.whole) == (False, False, NO_KINDS)
+    assert facts.resources[0].whole == NO_KINDS
 
 
 @pytest.mark.parametrize(
@@ -150,5 +150,5 @@ def test_unclear_values(path: tuple[str, ...], value: Value, place: str, reason:
     assert Unread(None, place, reason) in facts.unread
     assert facts.resources[0].registry_checkpoints == FACTS.registry_checkpoints
     assert (
-        facts.whole == facts.resources[0].whole == EVERY_KIND - UNREAD_LISTS.get(path[-1], NO_KIND)
+        facts.whole == facts.resources[0].whole == ALL_KINDS - UNREAD_LISTS.get(path[-1], NO_KINDS)
     )

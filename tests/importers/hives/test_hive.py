@@ -6,13 +6,13 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from clusckpt.core.names import MOST_LEVELS
+from clusckpt.core.names import MAX_LEVELS
 from clusckpt.core.registry import EMPTY_KEY, RegistryKey, Value, put_key
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.hives import HIVE_READER
 from clusckpt.importers.hives.hive import read_hive
-from clusckpt.importers.hives.pending_restores import Differences, differences
-from clusckpt.importers.reader import Contents
+from clusckpt.importers.hives.pending_restores import Differences, compare_trees
+from clusckpt.importers.reader import FileContents
 from tests.fuzz.outcome import survives
 from tests.hives.hive_writer import hive_file, with_valid_checksum
 from tests.hives.trees import trees
@@ -22,7 +22,7 @@ GOOD = hive_file(put_key(EMPTY_KEY, ("Software", "Acme"), BLOB))
 BIG = hive_file(EMPTY_KEY.with_value(Value("Blob", 3, bytes(40_000))))
 TWINS = put_key(put_key(EMPTY_KEY, ("Acme1",), EMPTY_KEY), ("Acme2",), EMPTY_KEY)
 TWIN_VALUES = EMPTY_KEY.with_value(Value("Blob1", 3, b"")).with_value(Value("Blob2", 3, b""))
-DEEP = put_key(EMPTY_KEY, ("A",) * MOST_LEVELS, EMPTY_KEY)
+DEEP = put_key(EMPTY_KEY, ("A",) * MAX_LEVELS, EMPTY_KEY)
 
 ALLOWED = (
     "; allowed: a complete registry hive (REGF 1.3 to 1.6) written by Windows; next: save the "
@@ -175,7 +175,7 @@ def test_many_subkeys(minor: int) -> None:
 
 def test_deepest_tree() -> None:
     """As many levels as the model follows are read; Python itself cannot compare such trees."""
-    found = differences(read_hive(hive_file(DEEP), "hive"), DEEP)
+    found = compare_trees(read_hive(hive_file(DEEP), "hive"), DEEP)
 
     assert found == Differences(created=(), deleted=(), values=())
 
@@ -198,4 +198,4 @@ def test_hostile_hives(tree: RegistryKey, data: st.DataObject) -> None:
         at = data.draw(st.integers(4096, len(hive) - 4))
         hive = changed(at, data.draw(offsets | st.integers(0, 0xFFFFFFFF)), hive=hive)
 
-    assert survives(HIVE_READER, Contents("hive", hive))
+    assert survives(HIVE_READER, FileContents("hive", hive))

@@ -12,11 +12,11 @@ from clusckpt.importers.hives.pending_restores import (
     Differences,
     Restore,
     Restores,
-    differences,
-    restores,
-    rows,
+    change_rows,
+    compare_trees,
+    predict_restores,
 )
-from clusckpt.importers.reader import Contents
+from clusckpt.importers.reader import FileContents
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 from tests.hives.key_management import FOLDER, key_management_files
 
@@ -38,7 +38,7 @@ DATABASE = Facts(
 
 def read(path: Path) -> Facts:
     """What the reader that recognises a file finds in it."""
-    contents = Contents(str(path), path.read_bytes())
+    contents = FileContents(str(path), path.read_bytes())
     [reader] = [reader for reader in READERS if reader.recognises(contents)]
     return reader.read(contents)
 
@@ -59,14 +59,14 @@ def test_hive_and_export_agree() -> None:
 
 def test_the_collision_of_two_instances() -> None:
     """When B comes online on N1, it replaces what A has in the key that both checkpoint."""
-    found = restores(read(path) for path in sorted(FOLDER.rglob("*")) if path.is_file())
+    found = predict_restores(read(path) for path in sorted(FOLDER.rglob("*")) if path.is_file())
     [restore] = found.compared
     shared = r"SOFTWARE\Microsoft\SQL Server Cryptographic Provider"
     vaults = [f'REG_SZ "https://vault-{instance}.example/"' for instance in "ab"]
 
     assert restore.resource == "SQL Server (B)"
     assert found.uncompared == ()
-    assert list(rows(restore)) == [
+    assert list(change_rows(restore)) == [
         (rf"{shared}\Keys\MasterB", "", "no such key", "created"),
         (rf"{shared}\Keys\MasterA", "", "there", "deleted"),
         (shared, "Vault", *vaults),
@@ -77,7 +77,7 @@ def test_the_collision_of_two_instances() -> None:
 
 def test_keys_come_and_go() -> None:
     """A key that comes or goes is told once, with all that is below it, and each of its values."""
-    found = differences(LIVE, SAVED)
+    found = compare_trees(LIVE, SAVED)
 
     assert (found.created, found.deleted) == ((("New",),), (("Old",),))
     assert [(one.key, one.name) for one in found.values] == [
@@ -90,15 +90,17 @@ def test_same_trees() -> None:
     """Nothing is overwritten where the names of keys and values differ in case only."""
     other = put_key(EMPTY_KEY, ("NEW",), EMPTY_KEY.with_value(value_of("PORT", 80)))
 
-    assert differences(other, SAVED) == Differences((), (), ())
+    assert compare_trees(other, SAVED) == Differences((), (), ())
 
 
 @pytest.mark.parametrize("root", [("Software", "Acme"), ("SOFTWARE",), ()])
 def test_larger_exports(root: tuple[str, ...]) -> None:
     """An export of the key, or of one above it, says what is there."""
     tree = put_key(EMPTY_KEY, ("Software", "Acme")[len(root) :], LIVE)
-    found = restores([DATABASE, Facts(keys=(CHECKPOINT, ExportedKey(tree, root, file="N1.reg")))])
-    expected = Restore("Web", r"SOFTWARE\Acme", "N1.reg", differences(LIVE, SAVED))
+    found = predict_restores(
+        [DATABASE, Facts(keys=(CHECKPOINT, ExportedKey(tree, root, file="N1.reg")))]
+    )
+    expected = Restore("Web", r"SOFTWARE\Acme", "N1.reg", compare_trees(LIVE, SAVED))
 
     assert found == Restores((expected,), ())
 
@@ -106,7 +108,7 @@ def test_larger_exports(root: tuple[str, ...]) -> None:
 def test_every_node() -> None:
     """A checkpoint is held against what each node has."""
     other = replace(THERE, tree=SAVED, file="N2.reg")
-    found = restores([DATABASE, Facts(keys=(CHECKPOINT, THERE, other))])
+    found = predict_restores([DATABASE, Facts(keys=(CHECKPOINT, THERE, other))])
 
     assert [(one.live, bool(one.differences.values)) for one in found.compared] == [
         ("N1.reg", True),
@@ -117,9 +119,9 @@ def test_every_node() -> None:
 def test_missing_key() -> None:
     """If an export of a key above shows that the node has no such key, the restore creates it."""
     above = ExportedKey(EMPTY_KEY, key=("Software",), whole=False)
-    [restore] = restores([DATABASE, Facts(keys=(CHECKPOINT, above))]).compared
+    [restore] = predict_restores([DATABASE, Facts(keys=(CHECKPOINT, above))]).compared
 
-    assert restore == Restore("Web", r"SOFTWARE\Acme", "", differences(None, SAVED), whole=False)
+    assert restore == Restore("Web", r"SOFTWARE\Acme", "", compare_trees(None, SAVED), whole=False)
     assert restore.differences.created == ((),)
 
 
@@ -133,9 +135,9 @@ def test_missing_key() -> None:
 )
 def test_one_of_each(files: list[Facts], resource: str, key: str) -> None:
     """A single checkpoint and a single live key are taken to be of one key, and that is said."""
-    expected = Restore(resource, key, "N1.reg", differences(LIVE, SAVED), assumed=True)
+    expected = Restore(resource, key, "N1.reg", compare_trees(LIVE, SAVED), assumed=True)
 
-    assert restores(files) == Restores((expected,), ())
+    assert predict_restores(files) == Restores((expected,), ())
 
 
 @pytest.mark.parametrize(
@@ -163,4 +165,6 @@ def test_what_cannot_be_compared(files: list[Facts], reason: str) -> None:
         None, "N1.reg", "none of the stored copies in the input is for a key in this file"
     )
 
-    assert restores(files) == Restores((), (Unread(None, "id-1/00000001.CPT", reason), unused))
+    assert predict_restores(files) == Restores(
+        (), (Unread(None, "id-1/00000001.CPT", reason), unused)
+    )

@@ -3,10 +3,10 @@
 import pytest
 
 from clusckpt.core.registry import EMPTY_KEY, RegistryKey, put_key, value_of
-from clusckpt.importers.facts import EVERY_KIND, NO_KIND, ExportedKey, Unread
+from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, ExportedKey, Unread
 from clusckpt.importers.hives import HIVE_READER, READERS, REG_READER
-from clusckpt.importers.hives.reg_writer import reg_file
-from clusckpt.importers.reader import Contents
+from clusckpt.importers.hives.reg_writer import format_reg_file
+from clusckpt.importers.reader import FileContents
 from tests.hives.hive_writer import hive_file
 from tests.hives.key_management import FOLDER
 
@@ -32,7 +32,7 @@ def database() -> RegistryKey:
 )
 def test_saved_checkpoints(path: str, resource: str, number: str) -> None:
     """A hive that is no cluster database is a key, and a checkpoint if it lies where one would."""
-    facts = HIVE_READER.read(Contents(path, hive_file(ACME)))
+    facts = HIVE_READER.read(FileContents(path, hive_file(ACME)))
 
     assert facts.keys == (ExportedKey(ACME, resource=resource, number=number, file=path),)
     assert facts.resources == ()
@@ -40,7 +40,7 @@ def test_saved_checkpoints(path: str, resource: str, number: str) -> None:
 
 def test_a_database_is_no_checkpoint() -> None:
     """A cluster database is one whatever its file is called."""
-    facts = HIVE_READER.read(Contents("00000001.CPT", hive_file(database())))
+    facts = HIVE_READER.read(FileContents("00000001.CPT", hive_file(database())))
 
     assert (facts.nodes, facts.keys) == (("N1",), ())
 
@@ -48,7 +48,9 @@ def test_a_database_is_no_checkpoint() -> None:
 @pytest.mark.parametrize("path", [("Cluster",), ("0.Cluster",)])
 def test_databases_in_exports(path: tuple[str, ...]) -> None:
     """A `.reg` file may hold the database under its own name, or from where its hive was loaded."""
-    facts = REG_READER.read(Contents("a.reg", reg_file(database(), ("HKEY_LOCAL_MACHINE", *path))))
+    facts = REG_READER.read(
+        FileContents("a.reg", format_reg_file(database(), ("HKEY_LOCAL_MACHINE", *path)))
+    )
 
     assert (facts.nodes, facts.keys, facts.unread) == (("N1",), (), ())
 
@@ -56,23 +58,23 @@ def test_databases_in_exports(path: tuple[str, ...]) -> None:
 def test_whole_databases() -> None:
     """A whole cluster database says which resources there are; a part or a damaged one does not."""
     top = ("HKEY_LOCAL_MACHINE", "Cluster")
-    whole = reg_file(database(), top)
-    part = reg_file(EMPTY_KEY, (*top, "Resources", IDENTIFIER))
-    parts = b"".join(reg_file(EMPTY_KEY, (*top, one)) for one in ("Nodes", "Groups"))
+    whole = format_reg_file(database(), top)
+    part = format_reg_file(EMPTY_KEY, (*top, "Resources", IDENTIFIER))
+    parts = b"".join(format_reg_file(EMPTY_KEY, (*top, one)) for one in ("Nodes", "Groups"))
     damaged = whole + "Port\r\n".encode("utf-16-le")
 
-    assert HIVE_READER.read(Contents("CLUSDB", hive_file(database()))).whole == EVERY_KIND
-    assert REG_READER.read(Contents("a.reg", whole)).whole == EVERY_KIND
+    assert HIVE_READER.read(FileContents("CLUSDB", hive_file(database()))).whole == ALL_KINDS
+    assert REG_READER.read(FileContents("a.reg", whole)).whole == ALL_KINDS
     for raw in (part, part + parts, damaged):
-        facts = REG_READER.read(Contents("a.reg", raw))
-        assert (facts.whole, facts.every_resource, facts.nodes) == (NO_KIND, False, None)
+        facts = REG_READER.read(FileContents("a.reg", raw))
+        assert (facts.whole, facts.every_resource, facts.nodes) == (NO_KINDS, False, None)
 
 
 def test_keys_in_exports() -> None:
     """A `.reg` file says where its keys are; only those of the machine matter."""
-    export = reg_file(ACME, ("HKEY_LOCAL_MACHINE", "Software", "Acme"))
+    export = format_reg_file(ACME, ("HKEY_LOCAL_MACHINE", "Software", "Acme"))
     rest = "[HKEY_USERS\\S-1]\r\n".encode("utf-16-le")
-    facts = REG_READER.read(Contents("a.reg", export + rest))
+    facts = REG_READER.read(FileContents("a.reg", export + rest))
 
     assert facts.keys == (ExportedKey(ACME, ("Software", "Acme"), file="a.reg"),)
     assert facts.unread == (
@@ -82,8 +84,8 @@ def test_keys_in_exports() -> None:
 
 def test_incomplete_exports() -> None:
     """A key is not whole if something in its file could not be read."""
-    export = reg_file(ACME, ("HKEY_LOCAL_MACHINE", "Software", "Acme"))
-    facts = REG_READER.read(Contents("a.reg", export + "Port\r\n".encode("utf-16-le")))
+    export = format_reg_file(ACME, ("HKEY_LOCAL_MACHINE", "Software", "Acme"))
+    facts = REG_READER.read(FileContents("a.reg", export + "Port\r\n".encode("utf-16-le")))
 
     assert facts.keys == (ExportedKey(ACME, ("Software", "Acme"), whole=False, file="a.reg"),)
 
@@ -101,6 +103,6 @@ def test_incomplete_exports() -> None:
 )
 def test_recognition(raw: bytes, names: list[str]) -> None:
     """Either reader knows its own files by how they begin."""
-    contents = Contents("file", raw)
+    contents = FileContents("file", raw)
 
     assert [reader.name for reader in READERS if reader.recognises(contents)] == names

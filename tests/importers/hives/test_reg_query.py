@@ -8,8 +8,8 @@ from clusckpt.core.names import fold
 from clusckpt.core.registry import Value
 from clusckpt.importers.detection import read_facts
 from clusckpt.importers.hives.reg_text import read_reg
-from clusckpt.importers.hives.reg_writer import reg_file
-from clusckpt.importers.hives.tree_builder import GrowingKey, grown
+from clusckpt.importers.hives.reg_writer import format_reg_file
+from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
 from clusckpt.testkit.systems.reg_query import printed_keys
 from clusckpt_spec.formats.values import RawValue
 from tests.importers.reviews import HEALTHY, review, saved
@@ -121,11 +121,11 @@ def test_big_endian_answer_of_the_console():
 def test_line_break_in_written_text(text):
     """`reg import` drops a quoted text with a line break, so it is written as bytes."""
     value = Value("Banner", 1, f"{text}\0".encode("utf-16-le"))
-    top = GrowingKey("")
+    top = KeyBuilder("")
     top.opened(KEY.split("\\")).values[fold("Banner")] = value
-    tree = grown(GrowingKey("", {fold("Banner"): value}))
+    tree = build_tree(KeyBuilder("", {fold("Banner"): value}))
 
-    written = reg_file(tree, tuple(KEY.split("\\")))
+    written = format_reg_file(tree, tuple(KEY.split("\\")))
 
     assert f'\r\n"Banner"=hex(1):{value.content.hex(",")}\r\n' in written.decode("utf-16")
-    assert read_reg(written, "a.reg").tree == grown(top)
+    assert read_reg(written, "a.reg").tree == build_tree(top)

@@ -9,8 +9,8 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.facts import Unread
 from clusckpt.importers.hives import REG_READER, reg_text
 from clusckpt.importers.hives.reg_text import RegExport, read_reg
-from clusckpt.importers.hives.reg_writer import reg_file
-from clusckpt.importers.reader import Contents
+from clusckpt.importers.hives.reg_writer import format_reg_file
+from clusckpt.importers.reader import FileContents
 from tests.fuzz.outcome import survives
 from tests.hives.trees import trees
 
@@ -165,7 +165,7 @@ def test_unusable_files(raw: bytes, line: int | None, came: str) -> None:
 
 def test_too_many_lines(monkeypatch: pytest.MonkeyPatch) -> None:
     """A file of more lines than memory is sure to hold is refused where it gets too long."""
-    monkeypatch.setattr(reg_text, "MOST_LINES", 5)
+    monkeypatch.setattr(reg_text, "MAX_LINES", 5)
 
     assert read('"Port"=dword:1', "").unread == ()
     with pytest.raises(UnusableInput, match="got more than 5 lines; allowed"):
@@ -176,7 +176,7 @@ def test_too_many_lines(monkeypatch: pytest.MonkeyPatch) -> None:
 @given(tree=trees())
 def test_what_was_written_is_read(tree: RegistryKey) -> None:
     """Every type, byte and name comes back from an export."""
-    found = read_reg(reg_file(tree, ROOT), "acme.reg")
+    found = read_reg(format_reg_file(tree, ROOT), "acme.reg")
 
     assert found.unread == ()
     assert find(found.tree, ROOT) == tree
@@ -209,4 +209,4 @@ def test_hostile_texts(pieces: list[str], encoding: str) -> None:
     """Whatever follows the first line, it is read or refused."""
     text = "".join([VERSION_5, *pieces])
 
-    assert survives(REG_READER, Contents("acme.reg", text.encode(encoding, "surrogatepass")))
+    assert survives(REG_READER, FileContents("acme.reg", text.encode(encoding, "surrogatepass")))

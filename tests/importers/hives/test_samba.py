@@ -8,7 +8,7 @@ from hypothesis import given, settings
 
 from clusckpt.core.registry import RegistryKey, find
 from clusckpt.importers.hives.reg_text import read_reg
-from clusckpt.importers.hives.reg_writer import reg_file
+from clusckpt.importers.hives.reg_writer import format_reg_file
 from tests.hives.trees import names, trees, usual_values
 from tests.programs import program
 
@@ -32,7 +32,7 @@ def converted(export: bytes, *options: str) -> RegistryKey | None:
 @given(tree=trees(usual_values()))
 def test_version_5(tree: RegistryKey) -> None:
     """Samba understands an export as the reader does, and the reader what Samba writes of it."""
-    export = reg_file(tree, ROOT)
+    export = format_reg_file(tree, ROOT)
 
     assert find(read_reg(export, "given.reg").tree, ROOT) == tree
     assert converted(export) == tree
@@ -42,4 +42,4 @@ def test_version_5(tree: RegistryKey) -> None:
 @given(tree=trees(usual_values(ascii_only=True), names(ascii_only=True)))
 def test_version_4(tree: RegistryKey) -> None:
     """REGEDIT4 as Samba writes it holds the same, if all its letters are ASCII."""
-    assert converted(reg_file(tree, ROOT), "regedit4,enc=ASCII") == tree
+    assert converted(format_reg_file(tree, ROOT), "regedit4,enc=ASCII") == tree

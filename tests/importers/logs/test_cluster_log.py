@@ -16,7 +16,7 @@ from clusckpt.importers.facts import (
     Unread,
 )
 from clusckpt.importers.logs.cluster_log import CLUSTER_LOG, read_log
-from clusckpt.importers.reader import Contents
+from clusckpt.importers.reader import FileContents
 
 DATA = Path(__file__).resolve().parents[2] / "data" / "exports" / "logs"
 KEY = r"System\CurrentControlSet\Services\MSExchangeDSAccess\Instance0"
@@ -35,7 +35,7 @@ def _read(*lines: str) -> Facts:
 def test_the_published_failing_save() -> None:
     """KB897666: the save of checkpoint 3 fails with 1018, which event 1080 tells as well."""
     facts = CLUSTER_LOG.read(
-        Contents("a.log", (DATA / "clusterlog-2003-kb897666.txt").read_bytes())
+        FileContents("a.log", (DATA / "clusterlog-2003-kb897666.txt").read_bytes())
     )
     when = datetime(2005, 4, 27, 9, 54, 13, 85000, tzinfo=UTC)
     kind = SightingKind.NOT_SAVED
@@ -133,8 +133,8 @@ def test_encodings(encoding: str) -> None:
     """Logs are read as the cluster service and as Windows PowerShell write them."""
     raw = f"{BEGUN}\r\n{FAILED}\r\n".encode(encoding)
 
-    assert CLUSTER_LOG.recognises(Contents("a.log", raw))
-    assert len(CLUSTER_LOG.read(Contents("a.log", raw)).sightings) == 1
+    assert CLUSTER_LOG.recognises(FileContents("a.log", raw))
+    assert len(CLUSTER_LOG.read(FileContents("a.log", raw)).sightings) == 1
 
 
 def test_letters_of_another_code_page_make_a_name_uncertain() -> None:
@@ -162,9 +162,9 @@ def test_a_line_of_megabytes_is_told() -> None:
 @pytest.mark.parametrize("raw", [b"", b"\n\n", b"\x00\xff" * 500, b"just text"])
 def test_what_is_no_log_is_refused(raw: bytes) -> None:
     """A file without a single entry is not taken for a log."""
-    assert not CLUSTER_LOG.recognises(Contents("a.log", raw))
+    assert not CLUSTER_LOG.recognises(FileContents("a.log", raw))
     with pytest.raises(UnusableInput) as refused:
-        CLUSTER_LOG.read(Contents("a.log", raw))
+        CLUSTER_LOG.read(FileContents("a.log", raw))
 
     assert str(refused.value) == (
         "a.log: got no cluster log lines or event log entries; allowed: lines such as "

@@ -11,7 +11,7 @@ from clusckpt.importers.facts import Facts, Sighting, SightingKind
 from clusckpt.importers.logs import READERS
 from clusckpt.importers.logs.event_csv import read_event_csv
 from clusckpt.importers.logs.event_xml import read_event_xml
-from clusckpt.importers.reader import Contents
+from clusckpt.importers.reader import FileContents
 
 DATA = Path(__file__).resolve().parents[2] / "data" / "exports" / "logs"
 KEY_EVENT = (
@@ -25,7 +25,7 @@ XML_HEADER = '<?xml version="1.0" encoding="utf-8"?>\n'
 
 def _read(name: str) -> Facts:
     """Read a file by the one reader that recognises it."""
-    contents = Contents(name, (DATA / name).read_bytes())
+    contents = FileContents(name, (DATA / name).read_bytes())
     (reader,) = (reader for reader in READERS if reader.recognises(contents))
     return reader.read(contents)
 

@@ -14,8 +14,8 @@ from clusckpt.importers.facts import Facts
 from clusckpt.importers.logs import READERS
 from clusckpt.importers.logs.cluster_log import CLUSTER_LOG
 from clusckpt.importers.logs.event_xml import EVENT_XML
-from clusckpt.importers.logs.trace import trace_of
-from clusckpt.importers.reader import Contents, Reader
+from clusckpt.importers.logs.trace import trace_from_logs
+from clusckpt.importers.reader import FileContents, Reader
 from clusckpt.oracle import replay
 from clusckpt_spec.formats.cluster import Cluster, Group, RegistryCheckpoint, Resource
 
@@ -38,7 +38,7 @@ PIECES = [
 @st.composite
 def damaged(draw: st.DrawFn, reader: Reader) -> bytes:
     """The start of a log in the reader's format, then pieces of any logs with bytes between."""
-    own = draw(st.sampled_from([log for log in REAL if reader.recognises(Contents("a", log))]))
+    own = draw(st.sampled_from([log for log in REAL if reader.recognises(FileContents("a", log))]))
     own = own.decode(encoding_of(own), errors="ignore").encode()
     raw = own[: len(own) - draw(st.integers(0, len(own)))]
     for _ in range(draw(st.integers(1, 4))):
@@ -55,12 +55,12 @@ def test_damaged_logs_are_read_or_refused(reader: Reader, data: st.DataObject) -
     """A reader gives facts or `UnusableInput`, and what it saw can be retold and judged."""
     raw = data.draw(damaged(reader))
     assert reader.stream is not None
-    reader.recognises(Contents("a", raw))
+    reader.recognises(FileContents("a", raw))
     try:
         facts = reader.stream(BytesIO(raw), "a")
     except UnusableInput:
         return
-    trace, _ = trace_of(_cluster(facts), {"a": facts.sightings})
+    trace, _ = trace_from_logs(_cluster(facts), {"a": facts.sightings})
 
     assert replay(trace.header, trace.lines, WINDOWS_OBSERVED_RULES)
 
@@ -83,16 +83,16 @@ def test_text_made_to_be_slow_is_read_like_any_other(name: str) -> None:
     """A pattern that would try every place of such a text again and again would take hours."""
     reader, raw = FULL[name]
 
-    assert reader.read(Contents("a", raw)).sightings == ()
+    assert reader.read(FileContents("a", raw)).sightings == ()
 
 
 def test_what_is_kept_is_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
     """A log with ever new names fills no memory, and what is not kept is told."""
-    monkeypatch.setattr("clusckpt.importers.logs.collector.MOST_KEPT", 2)
+    monkeypatch.setattr("clusckpt.importers.logs.collector.MAX_KEPT", 2)
     failed = STAMP + b"[CP] CppCheckpoint failed to get registry\n"
     names = [b"A", b"B", b"C", b"D", b"E" * 1000]
     saves = b"".join(BEGUN + b" %s to id 1\n" % name + failed for name in names)
-    facts = CLUSTER_LOG.read(Contents("a", saves))
+    facts = CLUSTER_LOG.read(FileContents("a", saves))
 
     assert [one.about for one in facts.sightings] == ["A", "B"]
     assert [one.reason for one in facts.unread] == [

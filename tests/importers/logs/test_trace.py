@@ -9,7 +9,7 @@ from clusckpt.core.rules import WINDOWS_OBSERVED_RULES
 from clusckpt.files.trace_file import dump_trace, load_trace
 from clusckpt.importers.facts import Sighting, SightingKind
 from clusckpt.importers.logs.cluster_log import read_log
-from clusckpt.importers.logs.trace import OmittedSighting, trace_of
+from clusckpt.importers.logs.trace import OmittedSighting, trace_from_logs
 from clusckpt.oracle import VerdictKind, judge, replay
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
@@ -45,14 +45,14 @@ NOT_RESTORED = Sighting(
 
 
 def _trace(*logs: Iterable[Sighting]) -> Trace:
-    trace, left_out = trace_of(CLUSTER, {f"log {n}": log for n, log in enumerate(logs)})
+    trace, left_out = trace_from_logs(CLUSTER, {f"log {n}": log for n, log in enumerate(logs)})
 
     assert left_out == ()
     return trace
 
 
 def _left_out(sighting: Sighting, cluster: Cluster = CLUSTER) -> str:
-    trace, left_out = trace_of(cluster, {"a": [sighting]})
+    trace, left_out = trace_from_logs(cluster, {"a": [sighting]})
     (one,) = left_out
 
     assert trace.lines == ()
@@ -63,7 +63,7 @@ def test_the_published_log_conforms() -> None:
     """KB897666: a root that is deleted while online explains why no save succeeds."""
     with (DATA / "clusterlog-2003-kb897666.txt").open("rb") as stream:
         sightings = read_log(stream, "cluster.log").sightings
-    trace, left_out = trace_of(CLUSTER, {"cluster.log": sightings})
+    trace, left_out = trace_from_logs(CLUSTER, {"cluster.log": sightings})
     report = replay(trace.header, trace.lines, WINDOWS_OBSERVED_RULES)
 
     assert left_out == (
@@ -130,7 +130,7 @@ def test_what_a_log_cannot_mean_is_a_violation() -> None:
         registry_checkpoints=(RegistryCheckpoint(KEY),),
     )
     cluster = Cluster(CLUSTER_FORMAT, CLUSTER.nodes, CLUSTER.groups, (bound,))
-    trace, _ = trace_of(cluster, {"a": [NOT_RESTORED]})
+    trace, _ = trace_from_logs(cluster, {"a": [NOT_RESTORED]})
 
     assert replay(trace.header, trace.lines, WINDOWS_OBSERVED_RULES).kind is VerdictKind.VIOLATES
 
@@ -153,9 +153,9 @@ def test_what_is_left_out_has_a_reason() -> None:
         f'"{KEY}" is checkpointed by several resources: "{EXCHANGE.name}", "Other"'
     )
     assert _left_out(replace(NOT_SAVED, status=5)) == "no published rule explains status 5"
-    assert [one.reason for one in trace_of(CLUSTER, {"a": [local], "b": [NOT_RESTORED]})[1]] == [
-        "the entry has no time zone, so it cannot be ordered relative to the other logs"
-    ]
+    assert [
+        one.reason for one in trace_from_logs(CLUSTER, {"a": [local], "b": [NOT_RESTORED]})[1]
+    ] == ["the entry has no time zone, so it cannot be ordered relative to the other logs"]
 
 
 def _renamed(resource: Resource, name: str) -> Resource:

@@ -9,7 +9,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.facts import Facts, GroupFacts, ResourceFacts, Unread
 from clusckpt.importers.powershell import clixml as clixml_tree
 from clusckpt.importers.powershell.clixml import CLIXML, DEPTH_LIMIT, ClixmlTree, unescape
-from clusckpt.importers.reader import Contents
+from clusckpt.importers.reader import FileContents
 
 NAMES = st.text(st.characters(codec="utf-8"), min_size=1, max_size=6)
 VALUES = st.recursive(
@@ -44,10 +44,10 @@ def test_other_implementation(values: list[object]) -> None:
     assert ClixmlTree(text, "a.xml").content == [as_read(value) for value in values] * 2
 
 
-def objs(inside: str) -> Contents:
+def objs(inside: str) -> FileContents:
     """A file of Export-Clixml with some elements in it."""
     start = '<Objs Version="1.1.0.1" xmlns="http://schemas.microsoft.com/powershell/2004/04">'
-    return Contents("a.xml", f"{start}\n{inside}</Objs>".encode())
+    return FileContents("a.xml", f"{start}\n{inside}</Objs>".encode())
 
 
 def test_enumerations_and_lines() -> None:
@@ -141,7 +141,7 @@ LAUGHS = '<!DOCTYPE a [<!ENTITY a "ha"><!ENTITY b "&a;&a;">]>\n<Objs><S>&b;</S><
 def test_hostile(text: str, came: str) -> None:
     """Entities, unfinished text and deep nesting are refused with the line."""
     with pytest.raises(UnusableInput) as refused:
-        CLIXML.read(Contents("a.xml", text.encode()))
+        CLIXML.read(FileContents("a.xml", text.encode()))
 
     assert str(refused.value) == (
         f"{came}; allowed: the output of Export-Clixml; next: check that this is the right file "
@@ -161,4 +161,4 @@ def test_number_of_elements(monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.mark.parametrize("text", ["<Events/>", "Objs", "{}", LAUGHS])
 def test_other_text(text: str) -> None:
     """Other XML is left to other readers."""
-    assert not CLIXML.recognises(Contents("a.xml", text.encode()))
+    assert not CLIXML.recognises(FileContents("a.xml", text.encode()))

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from clusckpt.core.state import CheckpointKind
-from clusckpt.importers.facts import EVERY_KIND, Kinds
+from clusckpt.importers.facts import ALL_KINDS, Kinds
 from clusckpt.importers.powershell.commands import ParsedCommand, parse_commands
 
 REGISTRY = frozenset({CheckpointKind.REGISTRY})
@@ -14,15 +14,15 @@ REGISTRY = frozenset({CheckpointKind.REGISTRY})
 @pytest.mark.parametrize(
     ("command", "kinds"),
     [
-        ("Get-ClusterCheckpoint", EVERY_KIND),
-        ("get-clustercheckpoint -Cluster C1 | ft -auto | Out-String -Width 4096", EVERY_KIND),
-        ("Get-ClusterCheckpoint | Select-Object Resource, Name | Sort Name", EVERY_KIND),
-        ("Get-ClusterCheckpoint | fl *", EVERY_KIND),
+        ("Get-ClusterCheckpoint", ALL_KINDS),
+        ("get-clustercheckpoint -Cluster C1 | ft -auto | Out-String -Width 4096", ALL_KINDS),
+        ("Get-ClusterCheckpoint | Select-Object Resource, Name | Sort Name", ALL_KINDS),
+        ("Get-ClusterCheckpoint | fl *", ALL_KINDS),
         ("Get-ClusterCheckpoint -RegistryCheckpoint | ConvertTo-Json -Depth 4", REGISTRY),
-        ("Get-ClusterResource | Get-ClusterCheckpoint", EVERY_KIND),
-        ("Get-ClusterResource * | Get-ClusterCheckpoint", EVERY_KIND),
-        ("Get-Cluster C1 | Get-ClusterResource | Get-ClusterCheckpoint", EVERY_KIND),
-        ("Get-ClusterGroup | Get-ClusterResource | Get-ClusterCheckpoint", EVERY_KIND),
+        ("Get-ClusterResource | Get-ClusterCheckpoint", ALL_KINDS),
+        ("Get-ClusterResource * | Get-ClusterCheckpoint", ALL_KINDS),
+        ("Get-Cluster C1 | Get-ClusterResource | Get-ClusterCheckpoint", ALL_KINDS),
+        ("Get-ClusterGroup | Get-ClusterResource | Get-ClusterCheckpoint", ALL_KINDS),
     ],
 )
 def test_everything(command: str, kinds: Kinds) -> None:

@@ -9,10 +9,10 @@ from hypothesis import strategies as st
 
 from clusckpt.core.state import CheckpointKind
 from clusckpt.files.errors import UnusableInput
-from clusckpt.importers.detection import facts_of
+from clusckpt.importers.detection import read_contents
 from clusckpt.importers.facts import (
-    EVERY_KIND,
-    NO_KIND,
+    ALL_KINDS,
+    NO_KINDS,
     Facts,
     GroupFacts,
     Kinds,
@@ -21,7 +21,7 @@ from clusckpt.importers.facts import (
     Unread,
 )
 from clusckpt.importers.powershell.console_text import PRINTED
-from clusckpt.importers.reader import Contents
+from clusckpt.importers.reader import FileContents
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
 WHOLE = "; print it with Format-Table -AutoSize | Out-String -Width 4096"
@@ -34,14 +34,14 @@ LISTED = ResourceFacts(
     "R",
     registry_checkpoints=(RegistryCheckpoint(r"software\x"),),
     views_known=False,
-    whole=EVERY_KIND,
+    whole=ALL_KINDS,
 )
 REGISTRY_ONLY = frozenset({CheckpointKind.REGISTRY})
 
 
 def read(text: str) -> Facts:
     """Read the output in a text."""
-    contents = Contents("a.txt", text.encode())
+    contents = FileContents("a.txt", text.encode())
 
     assert PRINTED.recognises(contents)
     return PRINTED.read(contents)
@@ -54,7 +54,7 @@ def unread(text: str) -> list[tuple[int | None, str]]:
 
 def test_published_output() -> None:
     """Of Microsoft's own example the registry rows are read and the cut rows are reported."""
-    facts = PRINTED.read(Contents(str(PUBLISHED), PUBLISHED.read_bytes()))
+    facts = PRINTED.read(FileContents(str(PUBLISHED), PUBLISHED.read_bytes()))
 
     assert facts.resources == (
         ResourceFacts(
@@ -87,7 +87,7 @@ def test_one_character_ellipsis() -> None:
 def test_saved_output(encoding: str) -> None:
     """The output is read in each encoding that PowerShell saves it in, with its line breaks."""
     raw = f"\n{HEAD}{REGISTRY}\n{CRYPTO}\n\n\n".replace("\n", "\r\n").encode(encoding)
-    facts = PRINTED.read(Contents("a.txt", raw))
+    facts = PRINTED.read(FileContents("a.txt", raw))
 
     assert facts.resources[0].registry_checkpoints == LISTED.registry_checkpoints
     assert facts.resources[0].crypto_checkpoints == (r"1\Provider\Crypto",)
@@ -164,7 +164,7 @@ def test_wrapped_rows() -> None:
         f"{HEAD}{REGISTRY}\nR         Microsoft Base      1     Crypto\n          Provider v1.0\n"
     )
 
-    assert read(text).resources == (replace(LISTED, whole=NO_KIND),)
+    assert read(text).resources == (replace(LISTED, whole=NO_KINDS),)
     assert unread(text) == [
         (4, "the next line may continue the cells of this row"),
         (5, "the row has no Resource; it may continue the previous line"),
@@ -242,7 +242,7 @@ def test_dashed_line_without_a_header() -> None:
 )
 def test_other_text(text: str) -> None:
     """Text without a dashed line of two columns, and without a list, is no such output."""
-    assert not PRINTED.recognises(Contents("a.txt", text.encode()))
+    assert not PRINTED.recognises(FileContents("a.txt", text.encode()))
 
 
 def test_markdown_table() -> None:
@@ -264,7 +264,7 @@ def test_tabs() -> None:
 
     for text in (table, table.replace("\t\t\n", "\n"), blanks, f"\t{blanks}".replace("\n", "\n\t")):
         assert read(text).resources == listed
-        assert facts_of(Contents("a.txt", text.encode())).resources == listed
+        assert read_contents(FileContents("a.txt", text.encode())).resources == listed
 
 
 def test_gaps_between_rows() -> None:
@@ -301,9 +301,9 @@ def test_commands_in_other_lines(line: str) -> None:
     table = f"\n{HEAD}{REGISTRY}\nQ         software\\y\n\n"
 
     for command, whole in (
-        ("Get-ClusterCheckpoint", EVERY_KIND),
-        ("Get-ClusterCheckpoint | where Name -like s*", NO_KIND),
-        ("$some | Get-ClusterCheckpoint", NO_KIND),
+        ("Get-ClusterCheckpoint", ALL_KINDS),
+        ("Get-ClusterCheckpoint | where Name -like s*", NO_KINDS),
+        ("$some | Get-ClusterCheckpoint", NO_KINDS),
     ):
         assert read(f"{line.format(command)}\n{table}").whole == whole
 
@@ -312,8 +312,8 @@ def test_prose_with_a_cmdlet() -> None:
     """Words behind a cmdlet are no arguments, and an error that shows a line is no command."""
     table = f"\n{HEAD}{REGISTRY}\nQ         software\\y\n\n"
 
-    assert read(f"What Get-ClusterCheckpoint gives on SQL01\n{table}").whole == EVERY_KIND
-    assert read(f"Get-ClusterNode: no\n   1 |  Get-ClusterNode\n{table}").whole == NO_KIND
+    assert read(f"What Get-ClusterCheckpoint gives on SQL01\n{table}").whole == ALL_KINDS
+    assert read(f"Get-ClusterNode: no\n   1 |  Get-ClusterNode\n{table}").whole == NO_KINDS
 
 
 @pytest.mark.parametrize("header", ["Object    Name   Value", "Resource  Name   Value"])
@@ -331,14 +331,14 @@ REMOVE = "PS C:\\> Remove-ClusterCheckpoint -ResourceName R -CheckpointName"
 @pytest.mark.parametrize(
     ("console", "keys", "whole"),
     [
-        (f"{LIST}{REGISTRY}\n\n{LIST}{REGISTRY[:-1]}y\n\n", ["y"], EVERY_KIND),
-        (f"{LIST}{REGISTRY}\n\n{REMOVE} software\\x\n", [], EVERY_KIND),
-        (f"{LIST}{REGISTRY}\n\n{REMOVE} software\\x\nRemove-X : no\n", ["x"], EVERY_KIND),
-        (f"{LIST}{REGISTRY}\n\nPS C:\\> Add-ClusterCheckpoint R\n\n", ["x"], NO_KIND),
+        (f"{LIST}{REGISTRY}\n\n{LIST}{REGISTRY[:-1]}y\n\n", ["y"], ALL_KINDS),
+        (f"{LIST}{REGISTRY}\n\n{REMOVE} software\\x\n", [], ALL_KINDS),
+        (f"{LIST}{REGISTRY}\n\n{REMOVE} software\\x\nRemove-X : no\n", ["x"], ALL_KINDS),
+        (f"{LIST}{REGISTRY}\n\nPS C:\\> Add-ClusterCheckpoint R\n\n", ["x"], NO_KINDS),
         (
             f"{LIST}{REGISTRY}\n\nPS C:\\> Add-ClusterCheckpoint R\n\n{HEAD}{REGISTRY[:-1]}y\n\n",
             ["x", "y"],
-            EVERY_KIND,
+            ALL_KINDS,
         ),
         (
             f"{LIST}{REGISTRY}\n\nPS C:\\> Add-ClusterCheckpoint R\n\n{HEAD}{REGISTRY[:-1]}...\n\n",

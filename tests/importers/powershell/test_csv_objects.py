@@ -4,8 +4,8 @@ import pytest
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.facts import (
-    EVERY_KIND,
-    NO_KIND,
+    ALL_KINDS,
+    NO_KINDS,
     Facts,
     GroupFacts,
     Kinds,
@@ -13,14 +13,14 @@ from clusckpt.importers.facts import (
     Unread,
 )
 from clusckpt.importers.powershell.csv_objects import CSV
-from clusckpt.importers.reader import Contents
+from clusckpt.importers.reader import FileContents
 
 HEAD = '"Name","OwnerGroup"\r\n'
 
 
 def read(text: str) -> Facts:
     """Read a file in UTF-8."""
-    contents = Contents("a.csv", text.encode())
+    contents = FileContents("a.csv", text.encode())
 
     assert CSV.recognises(contents)
     return CSV.read(contents)
@@ -82,7 +82,7 @@ def test_rows_of_another_length() -> None:
 )
 def test_other_text(text: str) -> None:
     """A header that names no known properties is left to other readers."""
-    assert not CSV.recognises(Contents("a.csv", text.encode()))
+    assert not CSV.recognises(FileContents("a.csv", text.encode()))
 
 
 @pytest.mark.parametrize(
@@ -133,7 +133,7 @@ def test_lines_above_the_header(above: str) -> None:
 
 def test_header_further_down() -> None:
     """A header is looked for in the first lines only."""
-    assert not CSV.recognises(Contents("a.csv", ("x\n" * 21 + HEAD).encode()))
+    assert not CSV.recognises(FileContents("a.csv", ("x\n" * 21 + HEAD).encode()))
 
 
 CHECKPOINTS = "Resource,Name,Type,Key\n"
@@ -157,7 +157,7 @@ def test_row_that_is_cut_off() -> None:
     facts = read(f"{CHECKPOINTS}A,software\\x,,\nB,softw")
 
     assert keys(facts) == ["software\\x"]
-    assert ([one.line for one in facts.unread], facts.whole) == ([3], NO_KIND)
+    assert ([one.line for one in facts.unread], facts.whole) == ([3], NO_KINDS)
 
 
 def test_tables_below_each_other() -> None:
@@ -174,8 +174,8 @@ def test_tables_below_each_other() -> None:
 @pytest.mark.parametrize(
     ("command", "whole"),
     [
-        ("Get-ClusterCheckpoint", EVERY_KIND),
-        ("Get-ClusterResource SQL* | Get-ClusterCheckpoint", NO_KIND),
+        ("Get-ClusterCheckpoint", ALL_KINDS),
+        ("Get-ClusterResource SQL* | Get-ClusterCheckpoint", NO_KINDS),
     ],
 )
 def test_command_above(command: str, whole: Kinds) -> None:

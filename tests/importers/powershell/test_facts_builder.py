@@ -5,7 +5,7 @@ from collections.abc import Iterable
 import pytest
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.importers.facts import EVERY_KIND, Facts, GroupFacts, ResourceFacts
+from clusckpt.importers.facts import ALL_KINDS, Facts, GroupFacts, ResourceFacts
 from clusckpt.importers.powershell.facts_builder import build_facts
 from clusckpt.importers.powershell.objects import CmdletObject, LostValue, make_object
 from clusckpt.importers.powershell.outputs import CommandOutput
@@ -23,7 +23,7 @@ def test_checkpoints_of_one_resource() -> None:
     facts = read(make_object({"Resource": one, "Name": name}) for one, name in rows)
 
     assert facts.resources == tuple(
-        ResourceFacts(name, registry_checkpoints=keys, views_known=False, whole=EVERY_KIND)
+        ResourceFacts(name, registry_checkpoints=keys, views_known=False, whole=ALL_KINDS)
         for name, keys in [
             ("R", (RegistryCheckpoint(r"Software\A"), RegistryCheckpoint(r"Software\B"))),
             ("S", (RegistryCheckpoint(r"Software\A"),)),

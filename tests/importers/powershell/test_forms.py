@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt.importers.facts import EVERY_KIND, NO_KIND, Facts, GroupFacts, ResourceFacts
+from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, Facts, GroupFacts, ResourceFacts
 from clusckpt.importers.powershell import READERS
-from clusckpt.importers.reader import Contents
+from clusckpt.importers.reader import FileContents
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
 EXPORTS = Path(__file__).parents[2] / "data" / "exports" / "powershell"
@@ -76,7 +76,7 @@ RESOURCES = {
 
 def read(path: Path) -> Facts:
     """Read a file with the one reader that takes it."""
-    contents = Contents(str(path), path.read_bytes())
+    contents = FileContents(str(path), path.read_bytes())
     readers = [reader for reader in READERS if reader.recognises(contents)]
 
     assert [reader.name for reader in readers] == [FORMS[path.parent.name]]
@@ -111,6 +111,6 @@ def test_every_form_says_the_same(form: str) -> None:
     assert {facts.nodes for facts in every} - {None} == {BOTH}
     assert any(facts.every_group for facts in every)
     assert any(facts.every_resource for facts in every)
-    assert {facts.whole for facts in every} - {NO_KIND} == {EVERY_KIND}
+    assert {facts.whole for facts in every} - {NO_KINDS} == {ALL_KINDS}
     assert facts_by_name(one for facts in every for one in facts.groups) == GROUPS
     assert resources == RESOURCES

@@ -11,7 +11,7 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.cluster_exe import CLUSTER_EXE
 from clusckpt.importers.facts import Facts
 from clusckpt.importers.powershell import READERS
-from clusckpt.importers.reader import Contents, Reader
+from clusckpt.importers.reader import FileContents, Reader
 
 DATA = Path(__file__).parents[2] / "data"
 GOOD = [
@@ -70,7 +70,7 @@ def spoilt_files(draw: st.DrawFn) -> bytes:
 
 def outcome(reader: Reader, raw: bytes) -> Facts | str:
     """What a reader gives: facts, or a message on one line."""
-    contents = Contents("a", raw)
+    contents = FileContents("a", raw)
     try:
         reader.recognises(contents)
         return reader.read(contents)

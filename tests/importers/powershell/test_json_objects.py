@@ -6,8 +6,8 @@ import pytest
 
 from clusckpt.files.errors import UnusableInput
 from clusckpt.importers.facts import (
-    EVERY_KIND,
-    NO_KIND,
+    ALL_KINDS,
+    NO_KINDS,
     Facts,
     GroupFacts,
     Kinds,
@@ -15,7 +15,7 @@ from clusckpt.importers.facts import (
     Unread,
 )
 from clusckpt.importers.powershell.json_objects import JSON
-from clusckpt.importers.reader import Contents
+from clusckpt.importers.reader import FileContents
 
 GROUP = {"Name": "G", "OwnerNode": {"Name": "N1"}, "AutoFailbackType": 0}
 FACTS = Facts(groups=(GroupFacts("G", owner="N1"),))
@@ -28,7 +28,7 @@ def read(document: object) -> Facts:
 
 def read_text(text: str) -> Facts:
     """Read the text of a document."""
-    contents = Contents("a.json", text.encode())
+    contents = FileContents("a.json", text.encode())
 
     assert JSON.recognises(contents)
     return JSON.read(contents)
@@ -78,7 +78,7 @@ def test_other_objects() -> None:
 )
 def test_other_text(text: str) -> None:
     """JSON without a property that only these cmdlets give is left to other readers."""
-    assert not JSON.recognises(Contents("a.json", text.encode()))
+    assert not JSON.recognises(FileContents("a.json", text.encode()))
 
 
 def test_cut_off() -> None:
@@ -110,15 +110,15 @@ def test_documents_below_each_other() -> None:
     text = f"{json.dumps([GROUP], indent=1)}\n\n{json.dumps(CHECKPOINTS)}\n"
     facts = read_text(f"{text}{json.dumps(network)}\n")
 
-    assert (read_text(text).groups, read_text(text).whole) == (FACTS.groups, EVERY_KIND)
+    assert (read_text(text).groups, read_text(text).whole) == (FACTS.groups, ALL_KINDS)
     assert [one.line for one in facts.unread] == [text.count("\n") + 1]
 
 
 @pytest.mark.parametrize(
     ("command", "whole"),
     [
-        ("Get-ClusterCheckpoint", EVERY_KIND),
-        ("Get-ClusterResource SQL* | Get-ClusterCheckpoint", NO_KIND),
+        ("Get-ClusterCheckpoint", ALL_KINDS),
+        ("Get-ClusterResource SQL* | Get-ClusterCheckpoint", NO_KINDS),
     ],
 )
 def test_commands_above(command: str, whole: Kinds) -> None:
@@ -134,4 +134,4 @@ def test_lines_that_only_begin_like_a_prompt() -> None:
     """A long console is told from JSON line by line, in a moment."""
     text = "PS C:\\> Get-ClusterGroup\n" + "PS C:\\a\n" * 100_000
 
-    assert not JSON.recognises(Contents("a.txt", text.encode()))
+    assert not JSON.recognises(FileContents("a.txt", text.encode()))

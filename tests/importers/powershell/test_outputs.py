@@ -5,9 +5,9 @@ import json
 import pytest
 
 from clusckpt.core.state import CheckpointKind
-from clusckpt.importers.detection import facts_of
-from clusckpt.importers.facts import EVERY_KIND, NO_KIND, Facts, Kinds
-from clusckpt.importers.reader import Contents
+from clusckpt.importers.detection import read_contents
+from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, Facts, Kinds
+from clusckpt.importers.reader import FileContents
 
 CRYPTO = frozenset({CheckpointKind.CRYPTO})
 TABLE = """
@@ -29,7 +29,7 @@ C     Online  G           IP Address
 
 def read(text: str) -> Facts:
     """What the file `a` says."""
-    return facts_of(Contents("a", text.encode()))
+    return read_contents(FileContents("a", text.encode()))
 
 
 def whole(facts: Facts) -> dict[str, Kinds]:
@@ -44,7 +44,7 @@ def test_everything_was_asked_for() -> None:
     """After a command without arguments, a resource that is not listed has no checkpoints."""
     facts = read(f"{RESOURCES}PS C:\\> Get-ClusterCheckpoint\n{TABLE}\nPS C:\\> ")
 
-    assert whole(facts) == {"A": EVERY_KIND, "B": EVERY_KIND, "C": EVERY_KIND}
+    assert whole(facts) == {"A": ALL_KINDS, "B": ALL_KINDS, "C": ALL_KINDS}
     assert (facts.every_resource, facts.every_group, facts.nodes) == (True, False, None)
     assert facts.assumed == ()
 
@@ -54,7 +54,7 @@ def test_some_were_asked_for(asked: str) -> None:
     """A list for named resources is whole for them, also for one that has no row."""
     facts = read(f"{RESOURCES}PS C:\\> Get-ClusterCheckpoint {asked}\n{TABLE}")
 
-    assert facts.whole == NO_KIND
+    assert facts.whole == NO_KINDS
     assert {name for name, kinds in whole(facts).items() if kinds} == set("ABD") & set(asked)
 
 
@@ -64,22 +64,22 @@ def test_a_group_was_asked_for() -> None:
     row_of_b = "B         software\\y\n"
     facts = read(f"{RESOURCES}PS C:\\> {command}\n{TABLE.replace(row_of_b, '')}")
 
-    assert whole(facts) == {"A": EVERY_KIND, "B": NO_KIND, "C": EVERY_KIND}
+    assert whole(facts) == {"A": ALL_KINDS, "B": NO_KINDS, "C": ALL_KINDS}
 
 
 @pytest.mark.parametrize(
     ("output", "kinds"),
     [
-        ("PS C:\\> Get-ClusterCheckpoint\nPS C:\\> ", EVERY_KIND),
+        ("PS C:\\> Get-ClusterCheckpoint\nPS C:\\> ", ALL_KINDS),
         ("PS C:\\> Get-ClusterCheckpoint -CryptoCheckpoint\n\n\nPS C:\\> cls", CRYPTO),
-        ("PS C:\\> Get-ClusterCheckpoint\n", NO_KIND),
-        ("PS C:\\> Get-ClusterCheckpoint | Export-Csv a.csv\nPS C:\\> ", NO_KIND),
-        ("PS C:\\> $all = Get-ClusterCheckpoint\nPS C:\\> ", NO_KIND),
-        ("PS C:\\> Get-ClusterCheckpoint\nThe cluster does not answer.\nPS C:\\> ", NO_KIND),
-        ('PS C:\\> Get-ClusterCheckpoint\n>> TerminatingError(): "x"\nPS C:\\> ', NO_KIND),
-        ('PS>Get-ClusterCheckpoint\nPS>TerminatingError(Get-Cluster): "x"\nPS C:\\> ', NO_KIND),
-        ("PS C:\\> Get-ClusterCheckpoint\nA    B\n---  ---\na    b\n\nPS C:\\> ", NO_KIND),
-        ("Get-ClusterCheckpoint\nPS C:\\> ", NO_KIND),
+        ("PS C:\\> Get-ClusterCheckpoint\n", NO_KINDS),
+        ("PS C:\\> Get-ClusterCheckpoint | Export-Csv a.csv\nPS C:\\> ", NO_KINDS),
+        ("PS C:\\> $all = Get-ClusterCheckpoint\nPS C:\\> ", NO_KINDS),
+        ("PS C:\\> Get-ClusterCheckpoint\nThe cluster does not answer.\nPS C:\\> ", NO_KINDS),
+        ('PS C:\\> Get-ClusterCheckpoint\n>> TerminatingError(): "x"\nPS C:\\> ', NO_KINDS),
+        ('PS>Get-ClusterCheckpoint\nPS>TerminatingError(Get-Cluster): "x"\nPS C:\\> ', NO_KINDS),
+        ("PS C:\\> Get-ClusterCheckpoint\nA    B\n---  ---\na    b\n\nPS C:\\> ", NO_KINDS),
+        ("Get-ClusterCheckpoint\nPS C:\\> ", NO_KINDS),
     ],
 )
 def test_empty_output(output: str, kinds: Kinds) -> None:
@@ -105,8 +105,8 @@ def test_something_is_missing(text: str) -> None:
     facts = read(f"PS C:\\> Get-ClusterCheckpoint\n{TABLE}\n{text}\nPS C:\\> ")
 
     assert [one.name for one in facts.resources] == ["A", "B"]
-    assert facts.whole == facts.resources[0].whole == NO_KIND
-    assert read(f"PS C:\\> Get-ClusterCheckpoint\n{TABLE}\nThat was it.\n").whole == EVERY_KIND
+    assert facts.whole == facts.resources[0].whole == NO_KINDS
+    assert read(f"PS C:\\> Get-ClusterCheckpoint\n{TABLE}\nThat was it.\n").whole == ALL_KINDS
 
 
 def test_rows_that_are_cut_off() -> None:
@@ -114,8 +114,8 @@ def test_rows_that_are_cut_off() -> None:
     row = "C         Microsoft Enha...         K"
     facts = read(f"PS C:\\> Get-ClusterCheckpoint\n{TABLE}{row}\n")
 
-    assert whole(facts) == {"A": EVERY_KIND, "B": EVERY_KIND, "C": EVERY_KIND - CRYPTO}
-    assert facts.whole == EVERY_KIND - CRYPTO
+    assert whole(facts) == {"A": ALL_KINDS, "B": ALL_KINDS, "C": ALL_KINDS - CRYPTO}
+    assert facts.whole == ALL_KINDS - CRYPTO
     assert whole(read(f"{TABLE}C...      software\\z\n")) == {"A": CRYPTO, "B": CRYPTO}
 
 
@@ -124,7 +124,7 @@ def test_without_a_command() -> None:
     several, one = read(TABLE), read(TABLE.replace("B    ", "A    "))
     said = "no command is shown, so these lists are assumed to be complete"
 
-    assert (several.whole, one.whole, whole(one)) == (EVERY_KIND, NO_KIND, {"A": EVERY_KIND})
+    assert (several.whole, one.whole, whole(one)) == (ALL_KINDS, NO_KINDS, {"A": ALL_KINDS})
     assert several.assumed == (f"a:4: {said}: checkpoints",)
     assert one.assumed == (f'a:4: {said}: checkpoints of "A"',)
 
@@ -143,8 +143,8 @@ def test_what_the_script_collects() -> None:
     other = read(json.dumps(design | {"More": []}))
 
     assert (facts.nodes, facts.every_group, facts.every_resource) == (("N1",), True, True)
-    assert (facts.whole, facts.assumed) == (EVERY_KIND, ())
-    assert (other.nodes, other.every_resource, other.whole) == (None, False, NO_KIND)
+    assert (facts.whole, facts.assumed) == (ALL_KINDS, ())
+    assert (other.nodes, other.every_resource, other.whole) == (None, False, NO_KINDS)
 
 
 def test_lists_of_wmi() -> None:
@@ -160,7 +160,7 @@ RegistryCheckpoints : {}
     cut, comma = r"{SOFTWARE\A, SOFTWARE\B...}", r"{SOFTWARE\A, Inc}"
     facts = read("".join(text.format(*one) for one in [("R", keys), ("S", cut), ("T", comma)]))
 
-    assert whole(facts) == {"R": EVERY_KIND, "S": CRYPTO, "T": CRYPTO}
+    assert whole(facts) == {"R": ALL_KINDS, "S": CRYPTO, "T": CRYPTO}
     assert [one.key for r in facts.resources for one in r.registry_checkpoints] == [
         r"SOFTWARE\A",
         r"SOFTWARE\B",
@@ -180,7 +180,7 @@ def test_two_clusters_in_one_console() -> None:
     command = "PS C:\\> Get-ClusterCheckpoint -Cluster"
     facts = read(f"{command} C1.example.com\n{TABLE}\n{command} C2\n{TABLE.replace('x', 'z')}\n")
 
-    assert (facts.cluster, facts.whole) == ("C1", EVERY_KIND)
+    assert (facts.cluster, facts.whole) == ("C1", ALL_KINDS)
     assert [one.key for r in facts.resources for one in r.registry_checkpoints] == [
         r"software\x",
         r"software\y",
@@ -195,8 +195,8 @@ def test_silence_of_another_cluster() -> None:
     resources = RESOURCES.replace("Get-ClusterResource", "Get-ClusterResource -Cluster C1")
     silent = "PS C:\\> Get-ClusterCheckpoint -Cluster {}\n\nPS C:\\> "
 
-    assert read(resources + silent.format("C1")).whole == EVERY_KIND
-    assert read(resources + silent.format("C2")).whole == NO_KIND
+    assert read(resources + silent.format("C1")).whole == ALL_KINDS
+    assert read(resources + silent.format("C2")).whole == NO_KINDS
 
 
 def test_printed_again() -> None:
@@ -207,4 +207,4 @@ def test_printed_again() -> None:
     both = read(f"{command}\n{cut}\n{command} | ft -AutoSize\n{TABLE}\n")
 
     assert (len(first.unread), first.whole) == (1, CRYPTO)
-    assert (len(both.unread), both.whole) == (1, EVERY_KIND)
+    assert (len(both.unread), both.whole) == (1, ALL_KINDS)

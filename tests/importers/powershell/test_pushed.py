@@ -2,9 +2,9 @@
 
 import pytest
 
-from clusckpt.importers.detection import facts_of
+from clusckpt.importers.detection import read_contents
 from clusckpt.importers.facts import Facts, GroupFacts, ResourceFacts
-from clusckpt.importers.reader import Contents
+from clusckpt.importers.reader import FileContents
 
 TABLE = """Resource             Group                Node            Status
 -------------------- -------------------- --------------- ------
@@ -14,7 +14,7 @@ ALL = "Listing status for all available resources:\n\n"
 
 def read(text: str) -> Facts:
     """What a console says."""
-    return facts_of(Contents("a.txt", text.encode()))
+    return read_contents(FileContents("a.txt", text.encode()))
 
 
 def row(resource: str, group: str, node: str = "N1") -> str:

@@ -12,13 +12,13 @@ from rpds import HashTrieMap
 
 from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind
 from clusckpt.core.rules import rulebook
-from clusckpt.core.steps.elementary import rested
+from clusckpt.core.steps.elementary import enter_state
 from clusckpt.oracle import candidates
 from clusckpt.oracle.evidence import with_choice
 from clusckpt.oracle.factored import FactoredFollower, cell
 from clusckpt.oracle.factored.regrouping import merged, with_data
 from clusckpt.oracle.replay import Follower
-from clusckpt.testkit.conformance.tolerances import of_products
+from clusckpt.testkit.conformance.tolerances import tolerant_rulebook
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.formats.events import CaptureDelayPasses
 from clusckpt_spec.formats.trace import TraceLine
@@ -31,7 +31,7 @@ randoms = st.randoms(use_true_random=True)
 @pytest.fixture(autouse=True, scope="module")
 def _small_reference():
     """The reference takes seconds to reach its usual limit."""
-    with patch.object(candidates, "LARGEST_SET", 300):
+    with patch.object(candidates, "MAX_CANDIDATES", 300):
         yield
 
 
@@ -41,7 +41,7 @@ def relaxed(state):
         changed = resource.dirty | resource.doubtful
         state = state.with_resource(name, replace(resource, dirty=frozenset(), doubtful=changed))
     for path, backup in state.backups.items():
-        resources = {name: rested(old, old.state) for name, old in backup.resources.items()}
+        resources = {name: enter_state(old, old.state) for name, old in backup.resources.items()}
         state = replace(
             state,
             backups=state.backups.insert(path, replace(backup, resources=HashTrieMap(resources))),
@@ -62,7 +62,9 @@ def random_rules(random, name):
     """Pick a built-in reading: unchanged, in its product variant, or with one other choice."""
     ambiguity = random.choice(list(AMBIGUITIES.values()))
     other = with_choice(READINGS[name], ambiguity.id, random.choice(ambiguity.choices).name)
-    return random.choice([rulebook(READINGS[name]), of_products(READINGS[name]), rulebook(other)])
+    return random.choice(
+        [rulebook(READINGS[name]), tolerant_rulebook(READINGS[name]), rulebook(other)]
+    )
 
 
 def compare(header, lines, rules):
@@ -77,8 +79,8 @@ def compare(header, lines, rules):
         return reference, found
     assert (found.kind, found.explained) == (reference.kind, reference.explained)
     assert factored.follow_all(accepted) == plain.follow_all(accepted)
-    with patch.object(candidates, "LARGEST_SET", 4096):
-        expected = {relaxed(known.state) for known in candidates.closed(plain.candidates, rules)}
+    with patch.object(candidates, "MAX_CANDIDATES", 4096):
+        expected = {relaxed(known.state) for known in candidates.closure(plain.candidates, rules)}
     assert factored.inspect(every_state, TraceLine(0, CaptureDelayPasses())) == expected
     return reference, found
 

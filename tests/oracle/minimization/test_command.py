@@ -9,7 +9,7 @@ from typer.testing import CliRunner, Result
 
 from clusckpt.cli.app import app
 from clusckpt.files.errors import UnusableInput
-from clusckpt.oracle import minimization as slicing
+from clusckpt.oracle import minimization
 from clusckpt.oracle.minimization import NotViolated
 
 DATA = Path(str(resources.files("clusckpt").joinpath("data", "incidents")))
@@ -52,7 +52,7 @@ def test_what_has_no_slice_is_said(tmp_path: Path, monkeypatch: pytest.MonkeyPat
     def refused(*_: object, **__: object) -> None:
         raise NotViolated
 
-    monkeypatch.setattr(slicing, "sliced", refused)
+    monkeypatch.setattr(minimization, "minimize_trace", refused)
     result = _run("check", BREAKING, "--slice", tmp_path)
 
     assert result.exit_code == 1

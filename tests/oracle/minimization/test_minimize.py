@@ -12,8 +12,8 @@ from hypothesis import strategies as st
 from clusckpt.core.rules import MS_CMRP_RULES, MSCS_PAGE_RULES, Rulebook
 from clusckpt.files.trace_file import load_trace
 from clusckpt.oracle import Violation
-from clusckpt.oracle.minimization import NotViolated, Slice, sliced
-from clusckpt.oracle.minimization.trials import TrialRunner, parts, remove_results
+from clusckpt.oracle.minimization import NotViolated, Slice, minimize_trace
+from clusckpt.oracle.minimization.trials import TrialRunner, remove_results, result_paths
 from clusckpt_spec.formats.events import (
     AnyEvent,
     FailClusterResource,
@@ -35,7 +35,7 @@ FLIPS = resources.files("clusckpt").joinpath("data", "incidents", "rc11-login-mo
 def _slice(found: Trace, rules: Rulebook = MSCS_PAGE_RULES) -> Slice:
     wanted = violation(found, rules)
     assert wanted is not None
-    return sliced(found.header, found.lines, rules, wanted)
+    return minimize_trace(found.header, found.lines, rules, wanted)
 
 
 def _without_line_number(broken: Violation | None) -> Violation | None:
@@ -121,7 +121,7 @@ def test_what_explains_a_value_stays() -> None:
         (NodeJoin("N1"), _seen("N2", 0, 1)),
     )
     found = _slice(whole, MS_CMRP_RULES)
-    unseen = remove_results(whole.lines, {(2, part) for part in parts(whole.lines[2])})
+    unseen = remove_results(whole.lines, {(2, part) for part in result_paths(whole.lines[2])})
 
     assert violation(Trace(whole.header, unseen), MS_CMRP_RULES) is None
     assert RegSetValueEx("N1", key_of(0), "v", 1) in [one.event for one in found.trace.lines]
@@ -174,9 +174,9 @@ def test_what_conforms_has_no_slice() -> None:
     other = Violation(2, "OnlineClusterResource", "x", ("y",), RuleID.ONLINE_STATES)
 
     with pytest.raises(NotViolated, match="line 2 is not the first violation of"):
-        sliced(whole.header, whole.lines, MSCS_PAGE_RULES, other)
+        minimize_trace(whole.header, whole.lines, MSCS_PAGE_RULES, other)
     with pytest.raises(NotViolated, match="the trace has no line 9"):
-        sliced(whole.header, whole.lines, MSCS_PAGE_RULES, replace(other, line=9))
+        minimize_trace(whole.header, whole.lines, MSCS_PAGE_RULES, replace(other, line=9))
 
 
 def test_no_more_is_tried_than_may_be() -> None:
@@ -184,7 +184,7 @@ def test_no_more_is_tried_than_may_be() -> None:
     whole = _fault(run(header(2), [NodeCrash("N1"), NodeJoin("N1")]), 2, 99)
     wanted = violation(whole, MSCS_PAGE_RULES)
     assert wanted is not None
-    found = sliced(whole.header, whole.lines, MSCS_PAGE_RULES, wanted, most_work=0)
+    found = minimize_trace(whole.header, whole.lines, MSCS_PAGE_RULES, wanted, max_work=0)
 
     assert not found.is_shortest
     assert found.lines == tuple(range(2, wanted.line + 1))
@@ -230,7 +230,7 @@ def _is_needed(found: Slice, place: int) -> bool:
     """Return whether a line's observation is needed or, if it has none, its event."""
     start, lines = found.trace.header, found.trace.lines
     trials = TrialRunner(MSCS_PAGE_RULES, found.violation)
-    seen = {(place, part) for part in parts(lines[place])}
+    seen = {(place, part) for part in result_paths(lines[place])}
     if seen:
         return not trials.reproduces(start, remove_results(lines, seen))
     fewer = lines[:place] + lines[place + 1 :]

@@ -6,7 +6,7 @@ import pytest
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
-from clusckpt.core.rules.removal import deleted
+from clusckpt.core.rules.removal import delete_with_copies
 from clusckpt.core.state import ClusterState
 from clusckpt_proofs.agreement import CARRIERS, Carrier, Comparison, compare
 from clusckpt_proofs.agreement.abstraction import Abstraction
@@ -82,7 +82,7 @@ def test_a_model_that_keeps_copies_disagrees() -> None:
     """A model that keeps the copies of a deleted resource comes to another state."""
 
     def keeping(state: ClusterState, resource: Folded) -> ClusterState:
-        return replace(deleted(state, resource), copies=state.copies)
+        return replace(delete_with_copies(state, resource), copies=state.copies)
 
     found = compare(SMALLEST, replace(MSCS_PAGE_RULES, deletion=keeping)).disagreement
 

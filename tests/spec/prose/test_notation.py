@@ -63,7 +63,7 @@ from clusckpt_spec.readings import (
     WINDOWS_OBSERVED,
     Reading,
 )
-from clusckpt_spec.readings.record import noted
+from clusckpt_spec.readings.record import track_choices
 from clusckpt_spec.register import RuleID
 from clusckpt_spec.system.checkpoints import CHECKPOINTS
 from clusckpt_spec.system.clause import (
@@ -306,7 +306,7 @@ def test_clauses_depend_on_what_they_ask() -> None:
 
 def test_choices_that_are_asked_for_are_noted() -> None:
     """What a function asks of a reading is noted with the choice, and nothing else is."""
-    answer, choices = noted(lambda reading: reading[AmbiguityID.A2] == "saved", KB174070)
+    answer, choices = track_choices(lambda reading: reading[AmbiguityID.A2] == "saved", KB174070)
 
     assert answer
     assert choices == {AmbiguityID.A2: "saved"}

@@ -7,7 +7,7 @@ from typing import Final
 import pytest
 import z3
 
-from clusckpt_spec.system.solver import solved
+from clusckpt_spec.system.solver import check_interruptibly
 
 FACTORS: Final = """
 import os, signal, threading, z3
@@ -31,10 +31,10 @@ def test_the_answer_is_that_of_the_solver() -> None:
     """Whatever can be true is satisfied, and what cannot is not."""
     number, solver = z3.Int("number"), z3.Solver()
     solver.add(number > 1)
-    first = solved(solver)
+    first = check_interruptibly(solver)
     solver.add(number < 2)
 
-    assert (first, solved(solver)) == (z3.sat, z3.unsat)
+    assert (first, check_interruptibly(solver)) == (z3.sat, z3.unsat)
 
 
 @pytest.mark.parametrize("kind", ["Solver", "Optimize"])

@@ -5,7 +5,7 @@ import os
 
 import pytest
 
-from clusckpt_spec.system.workers import WorkerCrashed, in_parallel, side_by_side
+from clusckpt_spec.system.workers import WorkerCrashed, in_parallel, limit_jobs
 
 
 def test_outcomes_have_the_number_of_their_portion() -> None:
@@ -50,4 +50,4 @@ def test_a_large_machine(monkeypatch: pytest.MonkeyPatch, platform: str, process
     """Windows cannot wait for as many processes as a large machine has cores."""
     monkeypatch.setattr("sys.platform", platform)
 
-    assert side_by_side(128) == processes
+    assert limit_jobs(128) == processes

@@ -4,7 +4,7 @@ import pytest
 
 from clusckpt.oracle import VerdictKind
 from clusckpt.testkit.conformance import Budget, Plan, report, run
-from clusckpt.testkit.conformance.clusters import names_of
+from clusckpt.testkit.conformance.clusters import application_names
 from clusckpt.testkit.conformance.contents import sample_tree
 from clusckpt.testkit.conformance.feature_coverage import COVERAGE_ITEMS, covered_items
 from clusckpt.testkit.conformance.text import text
@@ -26,7 +26,7 @@ from clusckpt_spec.formats.events import (
 )
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 
-ROOT = names_of("App").roots[0]
+ROOT = application_names("App").roots[0]
 START = ResetParams(
     Cluster(
         CLUSTER_FORMAT,

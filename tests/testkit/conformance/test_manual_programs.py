@@ -4,7 +4,7 @@ import pytest
 
 from clusckpt.core.rules import MSCS_PAGE_RULES
 from clusckpt.testkit.conformance import Program, execute
-from clusckpt.testkit.conformance.checked_run import JudgedRun
+from clusckpt.testkit.conformance.checked_run import CheckedRun
 from clusckpt.testkit.conformance.manual_programs import select_manual_programs
 from clusckpt.testkit.conformance.observations import decisive_parts
 from clusckpt.testkit.systems.model import ModelSystem
@@ -63,7 +63,7 @@ def test_what_is_known_is_not_asked(
     before: tuple[AnyEvent, ...], event: AnyEvent, asked: ObserveParams
 ) -> None:
     """Only what the call may have changed is looked at, and not what was just written."""
-    run = JudgedRun(Program(START, ()), [MSCS_PAGE_RULES])
+    run = CheckedRun(Program(START, ()), [MSCS_PAGE_RULES])
     for number, earlier in enumerate(before, start=2):
         run.follow(TraceLine(number, earlier, "ERROR_SUCCESS"))
 

@@ -17,7 +17,7 @@ from clusckpt.testkit.conformance.programs import (
 from clusckpt_spec.formats.events import NodeCrash, OnlineClusterResource, RegSetValueEx
 from clusckpt_spec.register import RuleID
 
-MOST_CLOSING = 10
+MAX_CLOSING = 10
 """A write on each node, the delay, and two moves of each group."""
 
 FEW = ("OnlineClusterResource", "RegSetValueEx")
@@ -44,7 +44,7 @@ def names_the_spare(program: Program) -> bool:
 def test_programs_are_meaningful(program: Program) -> None:
     """Every name is known where it is used, and no program is too long."""
     assert faults(program) == []
-    assert len(program.events) <= MAX_CALLS + MOST_CLOSING
+    assert len(program.events) <= MAX_CALLS + MAX_CLOSING
 
 
 @settings(max_examples=20, derandomize=True, database=None, deadline=None)

@@ -14,7 +14,7 @@ from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
 from clusckpt.testkit.conformance.quick_cases import CASES
 from clusckpt.testkit.conformance.report import report
 from clusckpt.testkit.conformance.text import junit, text
-from clusckpt.testkit.gallery import EXHIBITS
+from clusckpt.testkit.gallery import GALLERY_CASES
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED
@@ -96,7 +96,7 @@ def test_an_ambiguity_is_decided(only, choice):
 def test_it_shrinks_on_request_only(only, shrink):
     """Shrinking costs resets."""
     only("captured-while-online")
-    system = Mock(wraps=EXHIBITS["skip capture"].system())
+    system = Mock(wraps=GALLERY_CASES["skip capture"].system())
     result = run_quick(
         system,
         system.initialize(),

@@ -25,7 +25,12 @@ from clusckpt.testkit.conformance import (
     run,
 )
 from clusckpt.testkit.conformance.artifacts import write_artifacts
-from clusckpt.testkit.conformance.report import Difference, difference, dump_report, told
+from clusckpt.testkit.conformance.report import (
+    Difference,
+    compare_reports,
+    difference_lines,
+    dump_report,
+)
 from clusckpt.testkit.conformance.text import junit, text
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt_spec.formats.conformance import FaultRecord, RuleResult
@@ -170,12 +175,12 @@ def test_a_difference_by_rule() -> None:
     none = "not exercised"
     old = made("conforms", "violates", none, "conforms", "violates", "conforms")
     new = made("violates", "conforms", "conforms", none, none, "conforms")
-    found = difference(old, new)
+    found = compare_reports(old, new)
 
     assert found == Difference(("R0",), ("R1",), ("R2",), ("R3", "R4"))
-    assert told(found)[0] == "newly broken: R0"
-    assert difference(old, old) == Difference()
-    assert told(Difference()) == ("no rule changed its result",)
+    assert difference_lines(found)[0] == "newly broken: R0"
+    assert compare_reports(old, old) == Difference()
+    assert difference_lines(Difference()) == ("no rule changed its result",)
 
 
 def test_coverage_says_why_not() -> None:

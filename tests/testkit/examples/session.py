@@ -23,7 +23,7 @@ from clusckpt_spec.formats.adapter import (
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Observation, Trace, TraceLine
 
-LONGEST_WAIT = 60.0
+MAX_WAIT = 60.0
 """In seconds; nobody waits so long, but for an adapter that hangs."""
 
 
@@ -69,9 +69,9 @@ class Session:
 
         requests.write(line + b"\n")
         requests.flush()
-        ready, _, _ = select.select([answers], [], [], LONGEST_WAIT)
+        ready, _, _ = select.select([answers], [], [], MAX_WAIT)
 
-        assert ready, f"no answer within {LONGEST_WAIT} s to {line!r}"
+        assert ready, f"no answer within {MAX_WAIT} s to {line!r}"
 
         answer: dict[str, Any] = json.loads(answers.readline())
         return answer
@@ -132,18 +132,18 @@ class Session:
         assert self._process.stdin is not None
 
         self._process.stdin.close()
-        return self._process.wait(LONGEST_WAIT)
+        return self._process.wait(MAX_WAIT)
 
     def shut_down(self) -> int:
         """Ask for `shutdown`; the exit status of the adapter."""
         assert self.ask("shutdown") is None
 
-        return self._process.wait(LONGEST_WAIT)
+        return self._process.wait(MAX_WAIT)
 
     def kill(self) -> int:
         """End the adapter with SIGKILL; its exit status."""
         self._process.kill()
-        return self._process.wait(LONGEST_WAIT)
+        return self._process.wait(MAX_WAIT)
 
     def __enter__(self) -> Self:
         return self
@@ -157,7 +157,7 @@ class Session:
         """Whatever happened, nothing of the session is left."""
         with contextlib.suppress(ProcessLookupError):
             os.killpg(self.pid, signal.SIGKILL)
-        self._process.wait(LONGEST_WAIT)
+        self._process.wait(MAX_WAIT)
         for stream in (self._process.stdin, self._process.stdout):
             if stream is not None:
                 with contextlib.suppress(BrokenPipeError):

@@ -44,7 +44,7 @@ from tests.testkit.examples.clusters import (
     readings_of,
     write,
 )
-from tests.testkit.examples.session import LONGEST_WAIT, RpcError, Session, alive
+from tests.testkit.examples.session import MAX_WAIT, RpcError, Session, alive
 
 FOLDER = Path(str(files("clusckpt") / "data" / "examples" / "small_cluster"))
 NEVER = "600"
@@ -350,7 +350,7 @@ def test_nodes_end_with_an_adapter_that_is_killed(
 
 def vanished(group: int) -> bool:
     """Whether every process of a group ends before anybody loses patience."""
-    patience = time.monotonic() + LONGEST_WAIT
+    patience = time.monotonic() + MAX_WAIT
     while alive(group) and time.monotonic() < patience:
         time.sleep(0.01)
     return not alive(group)

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from clusckpt.testkit.gallery import EXHIBITS, GalleryCase, Kind
+from clusckpt.testkit.gallery import GALLERY_CASES, GalleryCase, Kind
 from clusckpt.testkit.gallery.case import UNOBSERVABLE_BUGS, UNOBSERVABLE_CHOICES
 from clusckpt.testkit.gallery.cluster_cases import OVER_CLUSTER
 from clusckpt.testkit.gallery.generated import GENERATED_BUGS
@@ -24,7 +24,7 @@ FOLDER = Path(str(files("clusckpt") / "data" / "examples" / "small_cluster"))
 
 def exhibits(kind: Kind, over: str) -> list[GalleryCase]:
     """The exhibits of a kind over an implementation."""
-    return [one for one in EXHIBITS.values() if (one.kind, one.over) == (kind, over)]
+    return [one for one in GALLERY_CASES.values() if (one.kind, one.over) == (kind, over)]
 
 
 @contextmanager
@@ -56,9 +56,9 @@ def test_there_are_enough() -> None:
 
 def test_every_rule_has_a_bug() -> None:
     """No rule is without an exhibit that breaks it, and no oddity breaks one."""
-    assert {one.rule for one in EXHIBITS.values() if one.kind is Kind.BUG} == set(RuleID)
-    assert [one.right_rules for one in EXHIBITS.values() if one.kind is Kind.ODD] == [
-        frozenset() for one in EXHIBITS.values() if one.kind is Kind.ODD
+    assert {one.rule for one in GALLERY_CASES.values() if one.kind is Kind.BUG} == set(RuleID)
+    assert [one.right_rules for one in GALLERY_CASES.values() if one.kind is Kind.ODD] == [
+        frozenset() for one in GALLERY_CASES.values() if one.kind is Kind.ODD
     ]
 
 
@@ -76,7 +76,7 @@ def test_every_ambiguity_has_an_exhibit() -> None:
     wrong, allowed = (
         {
             one
-            for exhibit in EXHIBITS.values()
+            for exhibit in GALLERY_CASES.values()
             if exhibit.kind is kind
             for one in exhibit.ambiguities
         }
@@ -91,10 +91,10 @@ def test_every_ambiguity_has_an_exhibit() -> None:
 
 def test_lists_of_further_rules_are_short() -> None:
     """A verdict may name few further rules, none of them twice, each with a reason."""
-    assert {name: EXHIBITS[name].also_broken for name in ALSO_BROKEN} == {
+    assert {name: GALLERY_CASES[name].also_broken for name in ALSO_BROKEN} == {
         name: tuple(rules) for name, rules in ALSO_BROKEN.items()
     }
-    for one in EXHIBITS.values():
+    for one in GALLERY_CASES.values():
         assert one.rule not in one.also_broken
         assert len(one.also_broken) <= 2 or one in GENERATED_BUGS
 
@@ -113,4 +113,4 @@ def test_all_that_can_be_planted_is_exhibited(kind: Kind, module: str, name: str
 
 def test_descriptions_are_sentences() -> None:
     """Every exhibit says what it does."""
-    assert [one.name for one in EXHIBITS.values() if not one.description.endswith(".")] == []
+    assert [one.name for one in GALLERY_CASES.values() if not one.description.endswith(".")] == []

@@ -7,9 +7,16 @@ import pytest
 from jsonschema import Draft202012Validator
 
 from clusckpt.testkit.conformance import Budget
-from clusckpt.testkit.gallery import EXHIBITS, GalleryCase, Kind, Showing, gallery_report, run_case
+from clusckpt.testkit.gallery import (
+    GALLERY_CASES,
+    GalleryCase,
+    Kind,
+    Showing,
+    gallery_report,
+    run_case,
+)
 from clusckpt.testkit.gallery.result import dump_gallery, text
-from clusckpt.testkit.gallery.runner import showings
+from clusckpt.testkit.gallery.runner import run_cases
 from clusckpt.testkit.systems.model import ModelSystem
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt_spec.formats.schemas import committed_schema
@@ -44,23 +51,23 @@ def made(kind: Kind, found: str, **further: object) -> Showing:
 
 def as_odd(name: str) -> GalleryCase:
     """A bug that is exhibited as if it were allowed."""
-    return replace(EXHIBITS[name], kind=Kind.ODD, rule=None, also_broken=())
+    return replace(GALLERY_CASES[name], kind=Kind.ODD, rule=None, also_broken=())
 
 
 @pytest.mark.parametrize("name", CAUGHT)
 def test_a_bug_is_caught(name: str) -> None:
     """Within a stated number of programs, for a right rule, by a short program."""
-    one = run_case(EXHIBITS[name], Budget(CAUGHT[name]))
+    one = run_case(GALLERY_CASES[name], Budget(CAUGHT[name]))
 
     assert one.is_as_it_should_be, one
-    assert one.found in EXHIBITS[name].right_rules
+    assert one.found in GALLERY_CASES[name].right_rules
     assert 0 < one.calls <= 10
 
 
 @pytest.mark.parametrize("name", ODD)
 def test_the_odd_is_not_accused(name: str) -> None:
     """What is odd and allowed passes every program of the budget."""
-    one = run_case(EXHIBITS[name], Budget(ODD[name]))
+    one = run_case(GALLERY_CASES[name], Budget(ODD[name]))
 
     assert one.is_as_it_should_be, one
     assert (one.found, one.programs) == ("", ODD[name])
@@ -76,7 +83,7 @@ def test_what_is_forbidden_is_no_oddity() -> None:
 
 def test_what_is_allowed_is_no_bug() -> None:
     """The model that is exhibited as a bug is not caught, and that is not as it should be."""
-    sound = replace(EXHIBITS["skip capture"], system=lambda: ModelSystem(MSCS_PAGE))
+    sound = replace(GALLERY_CASES["skip capture"], system=lambda: ModelSystem(MSCS_PAGE))
     one = run_case(sound, Budget(4))
 
     assert one.found == ""
@@ -85,7 +92,7 @@ def test_what_is_allowed_is_no_bug() -> None:
 
 def test_the_wrong_rule_does_not_count() -> None:
     """A bug that is caught for a rule that its exhibit does not name is not caught rightly."""
-    other = replace(EXHIBITS["skip capture"], rule=RuleID.IN_BACKUP)
+    other = replace(GALLERY_CASES["skip capture"], rule=RuleID.IN_BACKUP)
 
     assert not run_case(other, Budget(4)).is_as_it_should_be
 
@@ -103,7 +110,7 @@ def test_processes_show_the_same() -> None:
     """Showings in processes of their own are those of this process, but for the seconds."""
     names = ["skip capture", "capture while offline"]
     here, there = (
-        {one.name: made_timeless(one) for one in showings(names, Budget(4), 0, jobs)}
+        {one.name: made_timeless(one) for one in run_cases(names, Budget(4), 0, jobs)}
         for jobs in (1, 2)
     )
 

@@ -9,7 +9,7 @@ from clusckpt.core.registry import EMPTY_KEY, RegistryKey, delete_key, put_key, 
 from clusckpt.core.rules import MSCS_PAGE_RULES, Rulebook
 from clusckpt.core.state import Checkpoint, ClusterState, Container, Copy
 from clusckpt.core.steps import Outcome
-from clusckpt.testkit.monitors import Run, started
+from clusckpt.testkit.monitors import Run, start_run
 from clusckpt.testkit.monitors.monitor import Monitor
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.api.states import ResourceState
@@ -47,7 +47,7 @@ def code(name: str, given: str = KEY, resource: str = "A") -> ClusterResourceCon
 
 def run_of(*program: AnyEvent | tuple[AnyEvent, Status], rules: Rulebook = MSCS_PAGE_RULES) -> Run:
     """A run of the model through events, each with its answer, by default success."""
-    run = started(rules, cluster())
+    run = start_run(rules, cluster())
     for one in program:
         event, status = one if isinstance(one, tuple) else (one, Status.ERROR_SUCCESS)
         run = run.then(event, outcome_of(run, event, status))

@@ -8,7 +8,7 @@ from clusckpt.core.names import fold
 from clusckpt.core.rules import MSCS_PAGE_RULES, Rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import Outcome, step
-from clusckpt.testkit.monitors import Happening, Run, first_violation, shortened, started
+from clusckpt.testkit.monitors import RecordedEvent, Run, first_violation, shrink_run, start_run
 from clusckpt.testkit.planted import GALLERY
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import (
@@ -51,9 +51,9 @@ program, judged by mscs-page:
 """The whole message."""
 
 
-def happened(*events: AnyEvent) -> tuple[Happening, ...]:
+def happened(*events: AnyEvent) -> tuple[RecordedEvent, ...]:
     """Events that all succeed."""
-    return tuple(Happening(event, Status.ERROR_SUCCESS) for event in events)
+    return tuple(RecordedEvent(event, Status.ERROR_SUCCESS) for event in events)
 
 
 def begun() -> Run:
@@ -73,7 +73,7 @@ def stays_without_checkpoints(
 
 def test_program_is_shortened() -> None:
     """Of seven events three are needed; a node does not join that did not stop."""
-    run, violation = shortened(begun(), happened(*LONG))
+    run, violation = shrink_run(begun(), happened(*LONG))
 
     assert violation.rule is RuleID.NAMES_CASELESS
     assert tuple(one.event for one in run.program) == NEEDED
@@ -82,7 +82,7 @@ def test_program_is_shortened() -> None:
 def test_shortened_program_breaks_the_same_rule() -> None:
     """A shorter part that breaks another rule is not taken for the program."""
     stuck = replace(begun(), behaviour=stays_without_checkpoints)
-    other, same = first_violation(stuck, happened(MOVE)), shortened(stuck, happened(*MOVED))
+    other, same = first_violation(stuck, happened(MOVE)), shrink_run(stuck, happened(*MOVED))
 
     assert other is not None
     assert other[1].rule is RuleID.MOVE_GROUP
@@ -101,13 +101,13 @@ def test_program_ends_with_its_first_violation() -> None:
 def test_program_that_breaks_nothing_is_refused() -> None:
     """There is nothing to shorten where no rule is broken, and the message says so."""
     with pytest.raises(ValueError, match="violates no rule") as refused:
-        shortened(started(MSCS_PAGE_RULES, cluster()), happened(*LONG))
+        shrink_run(start_run(MSCS_PAGE_RULES, cluster()), happened(*LONG))
 
     assert str(refused.value) == ("cannot shrink a program that violates no rule")
 
 
 def test_broken_rule_is_told_with_its_program() -> None:
     """The message has the rule, got, allowed and because, and the program as a list."""
-    run, violation = shortened(begun(), happened(*LONG))
+    run, violation = shrink_run(begun(), happened(*LONG))
 
     assert str(RuleBroken(violation, begun(), run)) == TOLD

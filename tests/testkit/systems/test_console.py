@@ -9,7 +9,7 @@ from unittest.mock import Mock
 import pytest
 
 from clusckpt.files.errors import UnusableInput
-from clusckpt.testkit.systems.command_lines import DOABLE, command_line
+from clusckpt.testkit.systems.command_lines import MANUAL_CALLS, command_line
 from clusckpt.testkit.systems.console import ConsoleSystem
 from clusckpt.testkit.systems.prompts import MAX_ATTEMPTS, Dialogue
 from clusckpt.testkit.systems.system import FaultKind, SystemFault
@@ -198,7 +198,7 @@ def test_every_call_of_a_person_has_a_line() -> None:
     """A person can make every call but the steps of the cluster service itself."""
     events = {event.__name__ for event in get_args(AnyEvent)}
 
-    assert set(DOABLE) == events - {event.__name__ for event in get_args(InternalEvent)}
+    assert set(MANUAL_CALLS) == events - {event.__name__ for event in get_args(InternalEvent)}
 
 
 def test_answers_become_an_observation() -> None:
@@ -399,7 +399,7 @@ def test_an_answer_that_was_used_is_taken_back(tmp_path: Path) -> None:
         statuses.extend(map(system.call, (OnlineClusterResource("R"), OnlineClusterResource("R"))))
         return system.observe(ObserveParams(states=("R",)))
 
-    seen = system.with_all_taken_back(work)
+    seen = system.run_with_undo(work)
 
     assert seen.states == {"R": "Online"}
     assert statuses == [Answer(0), Answer(5), Answer(0), Answer(0)]

@@ -101,7 +101,7 @@ WANTED = ObserveParams(
 Told = tuple[Answer, Observation]
 
 
-def told(system: SystemUnderTest) -> list[Told]:
+def run_program(system: SystemUnderTest) -> list[Told]:
     """What an implementation answers to the program, and how the cluster looks after each event."""
     system.initialize()
     system.reset(START)
@@ -136,7 +136,7 @@ def with_buffer(answer: Answer, seen: Observation) -> Observation:
 def test_the_model_keeps_to_its_rules(reading: Reading, seed: int) -> None:
     """Whatever the seed chooses, the oracle finds nothing wrong with answers or observations."""
     header = Header(TRACE_FORMAT, CLUSTER, registry=START.registry, containers=START.containers)
-    answers = told(ModelSystem(reading, seed=seed))
+    answers = run_program(ModelSystem(reading, seed=seed))
 
     assert replay(header, lines(answers), rulebook(reading)).kind is VerdictKind.CONFORMS
 
@@ -144,7 +144,7 @@ def test_the_model_keeps_to_its_rules(reading: Reading, seed: int) -> None:
 def test_another_reading_can_be_told_apart() -> None:
     """The same program under the rules of another reading is not taken for this one."""
     header = Header(TRACE_FORMAT, CLUSTER, registry=START.registry, containers=START.containers)
-    answers = told(ModelSystem(READINGS["kb174070"]))
+    answers = run_program(ModelSystem(READINGS["kb174070"]))
 
     assert replay(header, lines(answers), rulebook(MSCS_PAGE)).kind is VerdictKind.VIOLATES
 
@@ -152,15 +152,17 @@ def test_another_reading_can_be_told_apart() -> None:
 def test_a_seed_makes_the_same_choices_after_every_reset() -> None:
     """Two systems with one seed answer alike, twice each; with another seed one answers else."""
     system = ModelSystem(MSCS_PAGE, seed=1)
-    first = told(system)
+    first = run_program(system)
 
-    assert told(system) == first == told(ModelSystem(MSCS_PAGE, seed=1))
-    assert any(told(ModelSystem(MSCS_PAGE, seed=seed)) != first for seed in range(2, 6))
+    assert run_program(system) == first == run_program(ModelSystem(MSCS_PAGE, seed=1))
+    assert any(run_program(ModelSystem(MSCS_PAGE, seed=seed)) != first for seed in range(2, 6))
 
 
 def test_nothing_is_under_way_after_an_answer() -> None:
     """After each event no resource is on its way to online or offline."""
-    states = chain.from_iterable(seen.states.values() for _, seen in told(ModelSystem(MSCS_PAGE)))
+    states = chain.from_iterable(
+        seen.states.values() for _, seen in run_program(ModelSystem(MSCS_PAGE))
+    )
 
     assert set(states) <= {"Online", "Offline", "Failed"}
 
@@ -178,7 +180,7 @@ def test_a_served_model_answers_alike() -> None:
     ]
     served = ProcessSystem(command)
 
-    assert told(served) == told(ModelSystem(MSCS_PAGE, seed=3))
+    assert run_program(served) == run_program(ModelSystem(MSCS_PAGE, seed=3))
     assert served.noise == []
 
 
@@ -259,7 +261,7 @@ def test_planted_bugs_are_noticed(name: str) -> None:
     """A planted bug that runs as a system is found out by the oracle, and for its own rule."""
     (bug,) = [one for one in GALLERY if one.name == name]
     header = Header(TRACE_FORMAT, CLUSTER, registry=START.registry, containers=START.containers)
-    answers = told(ModelSystem(bug.rulebook, behaviour=bug.behaviour))
+    answers = run_program(ModelSystem(bug.rulebook, behaviour=bug.behaviour))
     violation = replay(header, lines(answers), rulebook(bug.judged_by)).violation
 
     assert violation is not None
@@ -273,6 +275,6 @@ def test_oddities_are_not_accused(name: str) -> None:
     """An oddity that runs as an implementation is found to conform."""
     (odd,) = [one for one in VALID_VARIANTS if one.name == name]
     header = Header(TRACE_FORMAT, CLUSTER, registry=START.registry, containers=START.containers)
-    answers = told(ModelSystem(odd.rulebook, behaviour=odd.behaviour))
+    answers = run_program(ModelSystem(odd.rulebook, behaviour=odd.behaviour))
 
     assert replay(header, lines(answers), rulebook(odd.judged_by)).kind is VerdictKind.CONFORMS

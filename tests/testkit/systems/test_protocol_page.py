@@ -228,7 +228,7 @@ def row(name: str) -> list[str]:
     return found
 
 
-def told(cell: str) -> set[int]:
+def listed_statuses(cell: str) -> set[int]:
     """The statuses that a cell names."""
     return {int(one) for one in re.findall(r"\b\d+\b", cell)} | (
         {FAILS} if "fails" in cell else set()
@@ -249,7 +249,7 @@ def test_every_call_stands_on_the_page(name: str) -> None:
 
     assert tuple(re.findall(r"`(\w+)`", parameters)) == CALLABLE[name].__struct_fields__
     assert does
-    assert told(returned) == set().union(*shown)
+    assert listed_statuses(returned) == set().union(*shown)
 
 
 @pytest.mark.parametrize("code", [one for one in ControlCode if "_TYPE_" not in one.published_name])
@@ -267,7 +267,7 @@ def test_every_control_code_stands_on_the_page(code: ControlCode) -> None:
 
     assert int(number, 16) == code.value
     assert does
-    assert told(returned) == set().union(*shown)
+    assert listed_statuses(returned) == set().union(*shown)
 
 
 @pytest.mark.parametrize("event", REQUESTS)

@@ -83,7 +83,7 @@ def test_a_deep_request_does_no_harm() -> None:
 
 def test_a_long_line_ends_it(monkeypatch: pytest.MonkeyPatch) -> None:
     """A line longer than is allowed is refused, and nothing after it is read."""
-    monkeypatch.setattr("clusckpt.testkit.systems.rpc.LONGEST_LINE", 100)
+    monkeypatch.setattr("clusckpt.testkit.systems.rpc.MAX_LINE_BYTES", 100)
     (wrong,) = answered(b"x" * 200 + b"\n", RESET)
 
     assert wrong["error"] == {"code": rpc.ErrorCode.INVALID_REQUEST, "message": "line too long"}

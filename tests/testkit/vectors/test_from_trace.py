@@ -8,7 +8,7 @@ import pytest
 from clusckpt.core.rules import MSCS_PAGE_RULES
 from clusckpt.files.trace_file import load_trace
 from clusckpt.oracle import VerdictKind, replay
-from clusckpt.oracle.minimization import Slice, sliced
+from clusckpt.oracle.minimization import Slice, minimize_trace
 from clusckpt.testkit.vectors.from_trace import NoVector, regression_vector
 from clusckpt_spec.formats.events import DllOnline
 from clusckpt_spec.formats.trace import Trace
@@ -23,7 +23,7 @@ FLIPS = resources.files("clusckpt").joinpath("data", "incidents", "rc11-login-mo
 def _slice(whole: Trace) -> Slice:
     wanted = violation(whole, MSCS_PAGE_RULES)
     assert wanted is not None
-    return sliced(whole.header, whole.lines, MSCS_PAGE_RULES, wanted)
+    return minimize_trace(whole.header, whole.lines, MSCS_PAGE_RULES, wanted)
 
 
 def test_what_was_seen_is_forbidden_and_the_rest_allowed() -> None:

@@ -7,10 +7,10 @@ import msgspec
 from clusckpt.testkit.vectors.bundled import (
     Ledger,
     committed,
-    extended,
+    extended_ledger,
     folder,
     ledger,
-    unaccounted,
+    ledger_mismatches,
 )
 from clusckpt.testkit.vectors.cases import ID_DIGITS
 from clusckpt_spec.formats.vectors import Case, VectorFile
@@ -71,15 +71,15 @@ def test_ids_are_unique_and_in_the_ledger() -> None:
     ids = [case.id for file in committed().values() for case in file.cases]
 
     assert len(ids) == len(set(ids))
-    assert unaccounted(ledger(), set(ids)) == []
+    assert ledger_mismatches(ledger(), set(ids)) == []
 
 
 def test_a_lost_id_is_found() -> None:
     """An ID that is gone without a reason is told, and an extended ledger keeps it."""
     known = Ledger(("a", "b"))
 
-    assert unaccounted(known, {"a"}) == ["b was removed without a reason in the ledger"]
-    assert msgspec.json.decode(extended(known, {"c"}), type=Ledger).ids == ("a", "b", "c")
+    assert ledger_mismatches(known, {"a"}) == ["b was removed without a reason in the ledger"]
+    assert msgspec.json.decode(extended_ledger(known, {"c"}), type=Ledger).ids == ("a", "b", "c")
 
 
 def test_the_manifest_has_the_hashes() -> None:

@@ -35,7 +35,7 @@ def run_js(subject: str, reading: str, bug: str = "none") -> Told:
         reading,
         bug,
     ]
-    return told(subprocess.run(command, capture_output=True, text=True, check=False))  # noqa: S603 - our runner
+    return parse_results(subprocess.run(command, capture_output=True, text=True, check=False))  # noqa: S603 - our runner
 
 
 @pytest.fixture(scope="module")
@@ -60,7 +60,7 @@ def run_c(program: Path, subject: str, reading: str, bug: str = "none") -> Told:
     """What runner.c says of each case."""
     vectors = Path(str(folder())) / f"{subject}.json"
     adapter = shlex.join([sys.executable, str(SERVED), "plain", reading, bug])
-    return told(
+    return parse_results(
         subprocess.run(  # noqa: S603 - the program that was compiled from our sources
             [program, vectors, reading],
             capture_output=True,
@@ -71,7 +71,7 @@ def run_c(program: Path, subject: str, reading: str, bug: str = "none") -> Told:
     )
 
 
-def told(ended: subprocess.CompletedProcess[str]) -> Told:
+def parse_results(ended: subprocess.CompletedProcess[str]) -> Told:
     """What became of each case; the status says whether one failed."""
     lines = [line.split() for line in ended.stdout.splitlines()]
     found = {line[1]: line[0] for line in lines}

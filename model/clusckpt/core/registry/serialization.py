@@ -192,10 +192,11 @@ def _shorten(text: str) -> str:
     return text if len(text) <= MAX_SHOWN else f"{text[:half]}...{text[-half:]}"
 
 
-def unlike(key: RegistryKey | None, seen: ObservedKey) -> ObservedKey:
+def mismatched_values(key: RegistryKey | None, seen: ObservedKey) -> ObservedKey:
     """Return the observed values that do not match the key.
 
-    >>> unlike(key_from_written({"Port": 81, "Name": "web"}), {"Port": 80, "Name": "web"})
+    >>> key = key_from_written({"Port": 81, "Name": "web"})
+    >>> mismatched_values(key, {"Port": 80, "Name": "web"})
     {'Port': 80}
     """
     if key is None or seen is None:
@@ -203,19 +204,19 @@ def unlike(key: RegistryKey | None, seen: ObservedKey) -> ObservedKey:
     return {name: value for name, value in seen.items() if not observed_matches(key, {name: value})}
 
 
-def described_seen(seen: ObservedKey) -> str:
+def describe_observed(seen: ObservedKey) -> str:
     """Format an observed key for a message.
 
-    >>> described_seen({"Port": 80, "Path": None}), described_seen(None)
+    >>> describe_observed({"Port": 80, "Path": None}), describe_observed(None)
     ('Port = 80, Path = no such value', 'no such key')
     """
     return "no such key" if seen is None else _describe_values(seen) or "the key exists"
 
 
-def described_key(key: RegistryKey | None, seen: ObservedKey) -> str:
+def describe_key(key: RegistryKey | None, seen: ObservedKey) -> str:
     """Format the key's own versions of the observed values, for comparison in a message.
 
-    >>> described_key(key_from_written({"Port": 81}), {"Port": 80, "Path": None})
+    >>> describe_key(key_from_written({"Port": 81}), {"Port": 80, "Path": None})
     'Port = 81, Path = no such value'
     """
     if key is None:

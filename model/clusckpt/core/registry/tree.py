@@ -113,10 +113,10 @@ def walk(tree: RegistryKey, prefix: FoldedPath = ()) -> Iterator[tuple[FoldedPat
         yield from walk(tree.subkeys[folded][1], (*prefix, folded))
 
 
-LONGEST_KEY_NAME = 255
+MAX_KEY_NAME_LENGTH = 255
 """The maximum length of one component of a key path, in UTF-16 code units."""
 
-LONGEST_VALUE_NAME = 16_383
+MAX_VALUE_NAME_LENGTH = 16_383
 """The maximum length of a value name, in UTF-16 code units."""
 
 MAX_REGISTRY_LEVELS = 512
@@ -135,7 +135,7 @@ def key_fits(path: Path) -> bool:
     >>> key_fits(("Software", "x" * 255)), key_fits(("Software", "x" * 256))
     (True, False)
     """
-    names_fit = all(_utf16_length(name) <= LONGEST_KEY_NAME for name in path)
+    names_fit = all(_utf16_length(name) <= MAX_KEY_NAME_LENGTH for name in path)
     return names_fit and len(path) <= MAX_REGISTRY_LEVELS
 
 
@@ -145,7 +145,7 @@ def value_name_fits(name: str) -> bool:
     >>> value_name_fits("v" * 16_383), value_name_fits("v" * 16_384)
     (True, False)
     """
-    return _utf16_length(name) <= LONGEST_VALUE_NAME
+    return _utf16_length(name) <= MAX_VALUE_NAME_LENGTH
 
 
 def content_fits_everywhere(value: Value) -> bool:

@@ -28,10 +28,10 @@ from clusckpt_spec.register.record import RuleID
 SAVE_FAILED = 1080
 """The event ID that is logged when the Cluster service cannot write a checkpoint file."""
 
-Changed = Callable[[Checkpoint], bool]
+IsChanged = Callable[[Checkpoint], bool]
 """A predicate: did the tree or container of this checkpoint change?"""
 
-ChangeHandler = Callable[[Transition, Folded, Changed], Transition]
+ChangeHandler = Callable[[Transition, Folded, IsChanged], Transition]
 """A clause that applies the consequences of a change on a node."""
 
 IsWatched = Callable[[Resource, CheckpointName], bool]
@@ -39,8 +39,8 @@ IsWatched = Callable[[Resource, CheckpointName], bool]
 
 
 @clause(RuleID.CAPTURE_ONLINE, RuleID.KB_CAPTURE_ONLINE)
-def captured(
-    transition: Transition, node: Folded, changed: Changed, is_watched: IsWatched
+def capture_now(
+    transition: Transition, node: Folded, changed: IsChanged, is_watched: IsWatched
 ) -> Transition:
     """Capture every watched checkpoint that changed, in the same step as the change.
 
@@ -58,7 +58,7 @@ def captured(
 
 @clause(RuleID.CAPTURE_ONLINE, RuleID.KB_CAPTURE_ONLINE)
 def mark_dirty(
-    transition: Transition, node: Folded, changed: Changed, is_watched: IsWatched
+    transition: Transition, node: Folded, changed: IsChanged, is_watched: IsWatched
 ) -> Transition:
     """Mark every watched checkpoint that changed as dirty, to be captured later (A1).
 
@@ -71,7 +71,7 @@ def mark_dirty(
 
 
 def mark_doubtful(
-    transition: Transition, node: Folded, changed: Changed, is_watched: IsWatched
+    transition: Transition, node: Folded, changed: IsChanged, is_watched: IsWatched
 ) -> Transition:
     """Mark every watched checkpoint that changed as doubtful, which makes its capture optional."""
     for name, checkpoint in affected_checkpoints(transition.state, node, changed, is_watched):
@@ -79,13 +79,13 @@ def mark_doubtful(
     return transition
 
 
-def ignored(transition: Transition, _node: Folded, _changed: Changed) -> Transition:
+def ignore_change(transition: Transition, _node: Folded, _changed: IsChanged) -> Transition:
     """Leave the transition unchanged."""
     return transition
 
 
 @clause(RuleID.OFFLINE_OVERWRITTEN)
-def require_new_restore(transition: Transition, node: Folded, changed: Changed) -> Transition:
+def require_new_restore(transition: Transition, node: Folded, changed: IsChanged) -> Transition:
     """Require another restore of checkpoints that changed while their resource was coming online.
 
     Under this choice of A3, such a change counts as an offline change and is overwritten.
@@ -121,7 +121,7 @@ def mark_severed(transition: Transition, node: Folded, deleted_path: FoldedPath)
 
 
 def affected_checkpoints(
-    state: ClusterState, node: Folded, changed: Changed, is_watched: IsWatched
+    state: ClusterState, node: Folded, changed: IsChanged, is_watched: IsWatched
 ) -> list[tuple[Folded, Checkpoint]]:
     """Return the watched checkpoints on a node that changed, sorted by resource.
 

@@ -5,11 +5,11 @@ from functools import partial
 
 from clusckpt.core.names import Folded
 from clusckpt.core.rules.capture import (
-    Changed,
     ChangeHandler,
+    IsChanged,
     IsWatched,
-    captured,
-    ignored,
+    capture_now,
+    ignore_change,
     mark_dirty,
     mark_doubtful,
     require_new_restore,
@@ -19,13 +19,13 @@ from clusckpt.core.rules.removal import (
     BackUp,
     Comparison,
     Deletion,
-    backed_up,
     backup_without_crypto,
     case_insensitive,
-    compared_with_case,
+    case_sensitive,
     delete_leaving_copies,
+    delete_with_copies,
     delete_with_trees,
-    deleted,
+    full_backup,
 )
 from clusckpt.core.rules.restore import (
     RequiredRestores,
@@ -50,7 +50,7 @@ def select_recapture(reading: Reading) -> ChangeHandler:
         return select_capture(reading)
     if reading.restore_may_trigger_capture:
         return _handler(mark_doubtful, _watched_while_online(reading))
-    return ignored
+    return ignore_change
 
 
 def select_pending_change(reading: Reading) -> ChangeHandler:
@@ -81,35 +81,35 @@ def select_deletion(reading: Reading) -> Deletion:
     """Return the clause that deletes a resource (A32, A42)."""
     if reading.deletion_removes_keys:
         return delete_with_trees
-    return deleted if reading.deletes_atomically else delete_leaving_copies
+    return delete_with_copies if reading.deletes_atomically else delete_leaving_copies
 
 
 def select_backup(reading: Reading) -> BackUp:
     """Return the clause that creates a backup (A36)."""
     both = reading.backs_up_containers
-    return backed_up if both else backup_without_crypto
+    return full_backup if both else backup_without_crypto
 
 
 def select_comparison(reading: Reading) -> Comparison:
     """Return the clause that normalizes checkpoint names for comparison (A9)."""
     caseless = reading.ignores_path_case
-    return case_insensitive if caseless else compared_with_case
+    return case_insensitive if caseless else case_sensitive
 
 
-_Effect = Callable[[Transition, Folded, Changed, IsWatched], Transition]
+_Effect = Callable[[Transition, Folded, IsChanged, IsWatched], Transition]
 
 
 def _handler(effect: _Effect, is_watched: IsWatched) -> ChangeHandler:
     """Return a handler that applies an effect to the watched checkpoints that changed."""
 
-    def follow(transition: Transition, node: Folded, changed: Changed) -> Transition:
+    def follow(transition: Transition, node: Folded, changed: IsChanged) -> Transition:
         return effect(transition, node, changed, is_watched)
 
     return follow
 
 
 def _capture_effect(reading: Reading) -> _Effect:
-    return captured if reading.captures_immediately else mark_dirty
+    return capture_now if reading.captures_immediately else mark_dirty
 
 
 def _watched_while_online(reading: Reading) -> IsWatched:

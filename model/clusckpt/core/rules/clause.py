@@ -37,7 +37,7 @@ def clauses() -> Iterator[tuple[str, tuple[RuleID, ...]]]:
     """Yield the qualified name and the rules of every clause, sorted by name.
 
     >>> import clusckpt.core.rules.capture
-    >>> [str(rule) for rule in dict(clauses())["clusckpt.core.rules.capture.captured"]]
+    >>> [str(rule) for rule in dict(clauses())["clusckpt.core.rules.capture.capture_now"]]
     ['CKPT-CAPTURE-ONLINE', 'CKPT-KB-CAPTURE-ONLINE']
     """
     yield from sorted(_CLAUSES.items())

@@ -6,7 +6,14 @@ from dataclasses import replace
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.registry import delete_key
 from clusckpt.core.rules.clause import clause
-from clusckpt.core.state import RESTING, UNDER_WAY, Backup, CheckpointName, ClusterState, Container
+from clusckpt.core.state import (
+    PROGRESS_FIELDS,
+    STOPPED,
+    Backup,
+    CheckpointName,
+    ClusterState,
+    Container,
+)
 from clusckpt_spec.register.record import RuleID
 
 Deletion = Callable[[ClusterState, Folded], ClusterState]
@@ -20,7 +27,7 @@ Comparison = Callable[[str], Folded]
 
 
 @clause(RuleID.DELETED_WITH_RESOURCE)
-def deleted(state: ClusterState, resource: Folded) -> ClusterState:
+def delete_with_copies(state: ClusterState, resource: Folded) -> ClusterState:
     """Delete a resource, its checkpoint list and its stored copies, but no registry keys (A32).
 
     CKPT-DELETED-WITH-RESOURCE: "If the resource is deleted, the checkpoint is deleted."
@@ -38,7 +45,7 @@ def delete_with_trees(state: ClusterState, resource: Folded) -> ClusterState:
     for entry in state.resources[resource].checkpoints.values():
         if entry.root:
             registry = delete_key(registry, entry.root)
-    return deleted(state.with_registry(node, registry), resource)
+    return delete_with_copies(state.with_registry(node, registry), resource)
 
 
 def delete_leaving_copies(state: ClusterState, resource: Folded) -> ClusterState:
@@ -56,7 +63,7 @@ def without_copies(state: ClusterState, resource: Folded) -> ClusterState:
 
 
 @clause(RuleID.IN_BACKUP)
-def backed_up(state: ClusterState) -> Backup:
+def full_backup(state: ClusterState) -> Backup:
     """Return a backup of every resource, checkpoint list and stored copy.
 
     CKPT-IN-BACKUP: "Checkpoints are included in backups created by the BackupClusterDatabase
@@ -71,7 +78,7 @@ def backup_without_crypto(state: ClusterState) -> Backup:
     for key, copy in state.copies.items():
         if isinstance(copy, Container):
             copies = copies.remove(key)
-    return replace(backed_up(state), copies=copies)
+    return replace(full_backup(state), copies=copies)
 
 
 @clause(RuleID.NAMES_CASELESS)
@@ -80,7 +87,7 @@ def case_insensitive(given: str) -> Folded:
     return fold(given)
 
 
-def compared_with_case(given: str) -> Folded:
+def case_sensitive(given: str) -> Folded:
     """Leave a checkpoint name unchanged, so that case matters (A9)."""
     return Folded(given)
 
@@ -97,10 +104,10 @@ def without_checkpoint(
         entry,
         checkpoints=entry.checkpoints.discard(name),
         snapshots=entry.snapshots.discard(name),
-        **{kind: getattr(entry, kind) - {name} for kind in UNDER_WAY},
+        **{kind: getattr(entry, kind) - {name} for kind in PROGRESS_FIELDS},
     )
     copies = state.copies
-    if not keeps_copy or entry.state in RESTING:
+    if not keeps_copy or entry.state in STOPPED:
         copies = copies.discard((resource, name))
     return replace(state.with_resource(resource, kept), copies=copies)
 

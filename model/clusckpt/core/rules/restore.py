@@ -72,7 +72,7 @@ def no_restores(_state: ClusterState, _resource: Folded) -> frozenset[Checkpoint
 
 
 @dataclass(frozen=True, slots=True)
-class Restoring:
+class RestoreClauses:
     """The clauses of a rulebook that a restore uses."""
 
     replacement: Replacement
@@ -81,13 +81,13 @@ class Restoring:
     recapture: ChangeHandler
 
 
-Restoration = Callable[[Transition, Folded, Checkpoint, Restoring], Transition]
+Restoration = Callable[[Transition, Folded, Checkpoint, RestoreClauses], Transition]
 """A clause that restores one checkpoint of a resource."""
 
 
 @clause(RuleID.INSTANCES)
-def restored(
-    transition: Transition, resource: Folded, checkpoint: Checkpoint, by: Restoring
+def apply_restore(
+    transition: Transition, resource: Folded, checkpoint: Checkpoint, by: RestoreClauses
 ) -> Transition:
     """Restore one checkpoint of a resource, even if that overwrites another resource's data.
 
@@ -109,7 +109,9 @@ def restored(
     transition = write_stored_copy(transition, node, resource, checkpoint, by.replacement)
     transition = by.between(transition, node, lambda other: _touches(other, checkpoint))
     transition = by.recapture(transition, node, lambda other: _touches(other, checkpoint))
-    return transition.to(marked(transition.state, resource, entry.restored | {checkpoint.name}))
+    return transition.to(
+        with_restored(transition.state, resource, entry.restored | {checkpoint.name})
+    )
 
 
 def write_stored_copy(
@@ -148,7 +150,9 @@ def find_blocker(
     return (blocking[0],) if blocking else None
 
 
-def marked(state: ClusterState, name: Folded, restored: frozenset[CheckpointName]) -> ClusterState:
+def with_restored(
+    state: ClusterState, name: Folded, restored: frozenset[CheckpointName]
+) -> ClusterState:
     """Return the state with a resource's set of restored checkpoints replaced."""
     return state.with_resource(name, replace(state.resources[name], restored=restored))
 

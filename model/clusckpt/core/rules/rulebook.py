@@ -26,11 +26,11 @@ from clusckpt.core.rules.restore import (
     Replacement,
     RequiredRestores,
     Restoration,
-    Restoring,
+    RestoreClauses,
     Target,
+    apply_restore,
     owner_node,
     replace_tree,
-    restored,
 )
 from clusckpt.core.state import Checkpoint, ClusterState, Copy
 from clusckpt_spec.ambiguities import AmbiguityID
@@ -68,7 +68,7 @@ class Rulebook:
     backup: BackUp
     comparison: Comparison
     recapture: ChangeHandler | None = None
-    restoration: Restoration = restored
+    restoration: Restoration = apply_restore
     replacement: Replacement = replace_tree
     target: Target = owner_node
     of_product: bool = False
@@ -152,10 +152,10 @@ class Rulebook:
         return elsewhere or self.remembers_node or self.leaves_keys_out
 
     @cached_property
-    def restoring(self) -> Restoring:
+    def restoring(self) -> RestoreClauses:
         """The clauses that a restore uses."""
         recapture = self.capture if self.recapture is None else self.recapture
-        return Restoring(self.replacement, self.target, self.between, recapture)
+        return RestoreClauses(self.replacement, self.target, self.between, recapture)
 
     def restore(self, course: Transition, resource: Folded, checkpoint: Checkpoint) -> Transition:
         """Restore one checkpoint. `course` is the transition so far; the name is public API."""

@@ -14,7 +14,7 @@ from clusckpt.core.rules import Change, Move, Part, Rulebook, Transition
 from clusckpt.core.rules.capture import monitored_copy, try_capture
 from clusckpt.core.rules.clause import clause
 from clusckpt.core.rules.removal import without_unlisted
-from clusckpt.core.state import RESTING, Checkpoint, CheckpointName, ClusterState, Resource
+from clusckpt.core.state import STOPPED, Checkpoint, CheckpointName, ClusterState, Resource
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.register.record import RuleID
 
@@ -28,7 +28,7 @@ def may_begin_online(state: ClusterState, name: Folded) -> bool:
     owner = state.owner_of(name)
     resource = state.resources[name]
     possible = owner in resource.possible_owners
-    return resource.state in RESTING and state.nodes[owner].up and possible
+    return resource.state in STOPPED and state.nodes[owner].up and possible
 
 
 @clause(RuleID.ONLINE_STATES)
@@ -66,7 +66,7 @@ def complete_online(rules: Rulebook, transition: Transition, name: Folded) -> Tr
         move=Move("complete_online", (name,)),
     )
     if rules.first_copy_at_online:
-        for checkpoint in in_order(resource):
+        for checkpoint in sorted_checkpoints(resource):
             if checkpoint.name in resource.uncaptured:
                 transition = try_capture(transition, name, checkpoint, RuleID.KB_CAPTURE_AT_ADD)
     return transition
@@ -110,7 +110,7 @@ def _must_save(rules: Rulebook, checkpoint: Checkpoint) -> bool:
 def _save_all(rules: Rulebook, transition: Transition, name: Folded) -> Transition:
     """Save every checkpoint whose stored copy is not protected by a failed restore (A28)."""
     resource = transition.state.resources[name]
-    for checkpoint in in_order(resource):
+    for checkpoint in sorted_checkpoints(resource):
         if checkpoint.name not in resource.failed and _must_save(rules, checkpoint):
             transition = try_capture(transition, name, checkpoint, RuleID.KB_SAVE_AT_OFFLINE)
     return transition
@@ -126,7 +126,7 @@ def unsaved(rules: Rulebook, state: ClusterState, name: Folded) -> list[Checkpoi
         return []
     return [
         entry
-        for entry in in_order(resource)
+        for entry in sorted_checkpoints(resource)
         if entry.name not in resource.saved | resource.failed
         and _must_save(rules, entry)
         and monitored_copy(state, name, entry) is not None
@@ -227,7 +227,7 @@ def set_persistent_state(
     return state
 
 
-def rested(resource: Resource, state: ResourceState) -> Resource:
+def enter_state(resource: Resource, state: ResourceState) -> Resource:
     """Return the resource in a new state, with its capture and restore progress cleared."""
     return replace(
         resource,
@@ -247,11 +247,11 @@ def stop_resource(state: ClusterState, name: Folded, reached: ResourceState) -> 
 
     The copies remain if no node is up to drop them.
     """
-    state = state.with_resource(name, rested(state.resources[name], reached))
+    state = state.with_resource(name, enter_state(state.resources[name], reached))
     return without_unlisted(state, name) if state.is_served else state
 
 
-def in_order(resource: Resource) -> list[Checkpoint]:
+def sorted_checkpoints(resource: Resource) -> list[Checkpoint]:
     """Return the checkpoints of a resource, sorted by name."""
     return [resource.checkpoints[name] for name in sorted(resource.checkpoints)]
 
@@ -260,10 +260,10 @@ def _change_state(
     transition: Transition, name: Folded, state: ResourceState, action: str
 ) -> Transition:
     """Change the state of a resource and log the step under the name `action`."""
-    if state in RESTING:
+    if state in STOPPED:
         changed = stop_resource(transition.state, name, state)
     else:
-        resource = rested(transition.state.resources[name], state)
+        resource = enter_state(transition.state.resources[name], state)
         changed = transition.state.with_resource(name, resource)
     rule = RuleID.ONLINE_STATES if state is ResourceState.ONLINE_PENDING else RuleID.OFFLINE_STATES
     return transition.to(changed, Change(Part.STATE, name, rule), move=Move(action, (name,)))

@@ -12,7 +12,7 @@ from clusckpt.core.rules import Move, Rulebook, Transition
 from clusckpt.core.rules.capture import commit_snapshot, is_exportable, monitored_copy, try_capture
 from clusckpt.core.rules.removal import without_copies
 from clusckpt.core.state import (
-    RESTING,
+    STOPPED,
     Checkpoint,
     CheckpointName,
     ClusterState,
@@ -25,10 +25,10 @@ from clusckpt.core.steps.elementary import (
     RUNNING,
     complete_offline,
     complete_online,
-    in_order,
     may_complete_offline,
     may_complete_online,
     save,
+    sorted_checkpoints,
     terminate,
     unsaved,
 )
@@ -131,7 +131,7 @@ def capturable(rules: Rulebook, state: ClusterState, name: Folded) -> list[Check
         names &= resource.restored
     if rules.of_product and resource.state is ResourceState.ONLINE:
         names |= _out_of_date(state, name)
-    return [entry for entry in in_order(resource) if entry.name in names]
+    return [entry for entry in sorted_checkpoints(resource) if entry.name in names]
 
 
 def _out_of_date(state: ClusterState, name: Folded) -> frozenset[CheckpointName]:
@@ -289,7 +289,7 @@ def internal_events(state: ClusterState, rules: Rulebook) -> Iterator[InternalEv
     for name, resource in sorted(state.resources.items()):
         if resource.state in RUNNING or resource.dirty or resource.doubtful:
             yield from _resource_events(state, rules, name, resource)
-        if resource.state in RESTING and should_auto_start(state, name):
+        if resource.state in STOPPED and should_auto_start(state, name):
             yield events.BringOnline(resource.name)
     for group in sorted(state.groups):
         yield from _group_events(state, group)

@@ -12,7 +12,7 @@ from clusckpt.core.rules import Change, Move, Part, Rulebook, Transition
 from clusckpt.core.rules.capture import local_copy, store_copy
 from clusckpt.core.rules.clause import clause
 from clusckpt.core.state import Backup, CheckpointName, ClusterState, Quorum
-from clusckpt.core.steps.elementary import crash, in_order, stop_resource
+from clusckpt.core.steps.elementary import crash, sorted_checkpoints, stop_resource
 from clusckpt.core.steps.outcome import Outcome, outcome, precondition_failure, unchanged
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
@@ -84,7 +84,7 @@ def recreate_checkpoints(
     if not state.nodes[owner].up or state.quorum is not Quorum.ONLINE:
         return unchanged(Status.UNSPECIFIED_FAILURE, state, rule)
     transition = Transition(state).to(state, move=Move("recreate", (name,)))
-    for checkpoint in in_order(state.resources[name]):
+    for checkpoint in sorted_checkpoints(state.resources[name]):
         copy = local_copy(state, owner, checkpoint)
         if copy is not None:
             transition = store_copy(transition, name, checkpoint, copy, rule)

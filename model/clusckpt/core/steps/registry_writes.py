@@ -11,7 +11,7 @@ path is a different key.
 from collections.abc import Callable
 from dataclasses import replace
 
-from clusckpt.core.blocking import blocked, without_blocks
+from clusckpt.core.blocking import is_blocked, without_blocks
 from clusckpt.core.containers import container_id
 from clusckpt.core.names import (
     Folded,
@@ -254,7 +254,7 @@ def _update_blocking(
     state: ClusterState, name: Folded, where: FoldedPath, node: Node
 ) -> frozenset[Outcome]:
     """Replace a node, and log a step if the key became blocked or unblocked."""
-    was, now = blocked(state.nodes[name], where), blocked(node, where)
+    was, now = is_blocked(state.nodes[name], where), is_blocked(node, where)
     move = Move("block" if now else "unblock", (name, where)) if was is not now else None
     transition = Transition(state).to(state.with_node(name, node), move=move)
     return frozenset({outcome(Status.ERROR_SUCCESS, transition, _BLOCKING_RULE)})

@@ -12,17 +12,17 @@ from collections.abc import Iterable
 from dataclasses import replace
 
 from clusckpt.core.blocking import blocked_keys
-from clusckpt.core.components import connected
+from clusckpt.core.components import connected_components
 from clusckpt.core.names import Folded, lies_under
 from clusckpt.core.registry import RegistryKey, find
 from clusckpt.core.rules import Change, LogEntry, Move, Part, Rulebook, Transition
 from clusckpt.core.rules.clause import MoveArgument, clause
-from clusckpt.core.rules.restore import find_blocker, marked
+from clusckpt.core.rules.restore import find_blocker, with_restored
 from clusckpt.core.state import Checkpoint, CheckpointKind, ClusterState
 from clusckpt.core.steps.elementary import (
     complete_online,
-    in_order,
     may_complete_online,
+    sorted_checkpoints,
     stop_resource,
 )
 from clusckpt_spec.api.states import ResourceState
@@ -43,7 +43,7 @@ def unrestored(rules: Rulebook, state: ClusterState, name: Folded) -> list[Check
         required = frozenset(entry for entry in required if (name, entry) in state.copies)
     return [
         entry
-        for entry in in_order(resource)
+        for entry in sorted_checkpoints(resource)
         if entry.name in required and entry.name not in resource.restored
     ]
 
@@ -55,7 +55,7 @@ def restorable(rules: Rulebook, state: ClusterState, name: Folded) -> list[Check
     if resource.state is ResourceState.ONLINE_PENDING and rules.reading.may_capture_pending_changes:
         again = [
             entry
-            for entry in in_order(resource)
+            for entry in sorted_checkpoints(resource)
             if entry.name in resource.doubtful & resource.restored
             if (name, entry.name) in state.copies
         ]
@@ -104,7 +104,7 @@ def _restore_failed(
     if rules.reading.keeps_copy_after_failed_restore:
         resource = replace(resource, failed=resource.failed | {checkpoint.name})
     changed = transition.state.with_resource(name, resource)
-    return transition.to(marked(changed, name, restored), move=move)
+    return transition.to(with_restored(changed, name, restored), move=move)
 
 
 def _fail_resource(transition: Transition, name: Folded, move: Move) -> Transition:
@@ -125,7 +125,7 @@ def _skip_batch(
     if not rules.survives_failures or resource.state is ResourceState.FAILED:
         return transition
     restored = resource.restored | {entry.name for entry in batch}
-    return transition.to(marked(transition.state, name, restored))
+    return transition.to(with_restored(transition.state, name, restored))
 
 
 def _clear_failures(transition: Transition, name: Folded, batch: list[Checkpoint]) -> Transition:
@@ -230,7 +230,7 @@ def _order_dependent_sets(
         if first is second or _disagree(state, name, first, second)
     ]
     return sorted(
-        (sorted(part, key=lambda entry: entry.name) for part in connected(edges)),
+        (sorted(part, key=lambda entry: entry.name) for part in connected_components(edges)),
         key=lambda part: part[0].name,
     )
 

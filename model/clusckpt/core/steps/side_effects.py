@@ -12,8 +12,8 @@ from dataclasses import replace
 from clusckpt.core.names import Folded
 from clusckpt.core.rules import Move, Rulebook, Transition
 from clusckpt.core.rules.restore import write_stored_copy
-from clusckpt.core.state import RESTING, CheckpointName, ClusterState
-from clusckpt.core.steps.elementary import RUNNING, in_order
+from clusckpt.core.state import STOPPED, CheckpointName, ClusterState
+from clusckpt.core.steps.elementary import RUNNING, sorted_checkpoints
 from clusckpt.core.steps.outcome import Outcome
 from clusckpt.core.steps.restore import failure_log_entry, restore_blocker
 from clusckpt_spec.register.record import RuleID
@@ -88,7 +88,7 @@ def _replicate_to_nodes(
 def _restore_at_move(rules: Rulebook, transition: Transition, name: Folded) -> Transition:
     """Restore every checkpoint on the new owner. Log and skip those that are blocked (A30)."""
     node = transition.state.owner_of(name)
-    for entry in in_order(transition.state.resources[name]):
+    for entry in sorted_checkpoints(transition.state.resources[name]):
         if (name, entry.name) not in transition.state.copies:
             continue
         if restore_blocker(rules, transition.state, name, node, entry) is not None:
@@ -104,7 +104,7 @@ def _moved_resources(before: ClusterState, after: ClusterState) -> list[Folded]:
     return [
         name
         for name, resource in sorted(after.resources.items())
-        if name in before.resources and resource.state in RESTING
+        if name in before.resources and resource.state in STOPPED
         if before.owner_of(name) != after.owner_of(name)
     ]
 
@@ -113,7 +113,7 @@ def _record_last_node(before: ClusterState, after: ClusterState) -> ClusterState
     """Record the node on which each resource that has just stopped was running."""
     for name, resource in after.resources.items():
         was = before.resources.get(name)
-        if was is not None and was.state in RUNNING and resource.state in RESTING:
+        if was is not None and was.state in RUNNING and resource.state in STOPPED:
             left = replace(resource, left=before.owner_of(name))
             after = after.with_resource(name, left)
     return after

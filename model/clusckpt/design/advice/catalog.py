@@ -350,7 +350,7 @@ UNCOVERED_KEY = Advice(
 
 
 # All advice, sorted by ID.
-EVERY_ADVICE: Final = (
+ALL_ADVICE: Final = (
     coverage.CHECKPOINT_IN_OTHER_GROUP,
     CLUSTER_DATABASE_KEY,
     EDITED_WHILE_OFFLINE,

@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterable, Mapping
 
 from clusckpt.core.names import fold, join_path
-from clusckpt.design.advice.catalog import EVERY_ADVICE, UNCOVERED_KEY
+from clusckpt.design.advice.catalog import ALL_ADVICE, UNCOVERED_KEY
 from clusckpt.design.advice.definitions import Advice, Place
 from clusckpt.design.collisions.overlaps import comparison_key
 from clusckpt.design.collisions.roots import entries_of
@@ -13,7 +13,7 @@ from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint
 
 
 def places_of_advice(
-    cluster: Cluster, every: Iterable[Advice] = EVERY_ADVICE, *, whole: bool = True
+    cluster: Cluster, every: Iterable[Advice] = ALL_ADVICE, *, whole: bool = True
 ) -> Mapping[str, tuple[Place, ...]]:
     r"""Map the ID of each applicable piece of advice to the places where it applies.
 

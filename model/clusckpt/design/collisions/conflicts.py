@@ -72,7 +72,7 @@ def _possible_nodes(
     return reduce(frozenset.union, known, NO_NODES) if len(known) == len(bounds) else None
 
 
-MOST_OVERLAPS = 2_000_000
+MAX_OVERLAPS = 2_000_000
 """Limit on the pairs of overlapping roots to classify; each pair can be a separate conflict."""
 
 
@@ -159,9 +159,9 @@ def _overlaps(cluster: Cluster, classifier: PairClassifier) -> Iterator[Overlap]
 
 
 def _bounded(pairs: Iterator[Overlap]) -> Iterator[Overlap]:
-    yield from islice(pairs, MOST_OVERLAPS)
+    yield from islice(pairs, MAX_OVERLAPS)
     if next(pairs, None) is not None:
-        message = f"more than {MOST_OVERLAPS} pairs of overlapping roots"
+        message = f"more than {MAX_OVERLAPS} pairs of overlapping roots"
         raise TooManyOverlaps(message)
 
 

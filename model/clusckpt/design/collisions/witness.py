@@ -21,9 +21,9 @@ from clusckpt.design.collisions.witness_schedule import (
     effects,
     observation,
     schedule,
-    seen,
+    snapshot,
 )
-from clusckpt.design.collisions.witness_setup import Roles, cast, left_by, opening
+from clusckpt.design.collisions.witness_setup import Roles, assign_roles, initial_header, marker_of
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.cluster import Cluster
@@ -89,16 +89,16 @@ def find_witness(
         ModelBug: the schedule cannot run, or does not end in data loss.
     """
     cluster = _involved_groups_only(cluster, conflict)
-    roles = cast(cluster, conflict)
-    header = opening(cluster, roles)
+    roles = assign_roles(cluster, conflict)
+    header = initial_header(cluster, roles)
     state, replaced_at = initial_state(header), 0
-    history = [seen(state, roles)]
+    history = [snapshot(state, roles)]
     steps: list[WitnessStep] = []
     for planned in schedule(roles):
         replaced_at = len(history)
         for event, after in _run(state, planned, rules):
             state = after
-            history.append(seen(state, roles))
+            history.append(snapshot(state, roles))
             changed = effects(*history[-2:])
             watched = observation(state, roles)
             steps.append(WitnessStep(len(steps) + 1, event, Status.ERROR_SUCCESS, changed, watched))
@@ -167,7 +167,7 @@ def _check_loss(history: list[Snapshot], loss_step: int, roles: Roles, *, recapt
     location = (Part.REGISTRY if registry else Part.CONTAINER), roles.node
     state = Part.STATE, roles.replaced.resource
     copy = Part.COPY, roles.replaced.resource
-    own, foreign = left_by(roles.replaced), left_by(roles.replacing)
+    own, foreign = marker_of(roles.replaced), marker_of(roles.replacing)
     before, end = history[loss_step - 1], history[loss_step]
     expectations = {
         "the resource does not stay online": before[state] == end[state] == _ONLINE,

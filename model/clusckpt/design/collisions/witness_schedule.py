@@ -15,7 +15,7 @@ from clusckpt.core.registry import EMPTY_KEY, RegistryKey, find
 from clusckpt.core.rules import Part
 from clusckpt.core.state import CheckpointKind, ClusterState, Container, Copy
 from clusckpt.design.collisions.roots import CheckpointedRoot
-from clusckpt.design.collisions.witness_setup import MARKER_VALUE, Roles, keys_of, left_by
+from clusckpt.design.collisions.witness_setup import MARKER_VALUE, Roles, keys_of, marker_of
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.api.states import state_label
 from clusckpt_spec.formats.events import (
@@ -74,7 +74,7 @@ def _containers_in_turn(roles: Roles) -> Iterator[AnyEvent]:
 
 
 def _write(roles: Roles, writer: CheckpointedRoot, node: str) -> AnyEvent:
-    return RegSetValueEx(node, roles.key.text, MARKER_VALUE, left_by(writer))
+    return RegSetValueEx(node, roles.key.text, MARKER_VALUE, marker_of(writer))
 
 
 Snapshot = dict[tuple[Part, str], str | None]
@@ -91,7 +91,7 @@ class Effect:
     after: str | None
 
 
-def seen(state: ClusterState, roles: Roles) -> Snapshot:
+def snapshot(state: ClusterState, roles: Roles) -> Snapshot:
     """Return the values that the witness observes in a state."""
     entries = roles.replaced, roles.replacing
     values: Snapshot = {}
@@ -124,7 +124,7 @@ def effects(before: Snapshot, after: Snapshot) -> tuple[Effect, ...]:
 
 def observation(state: ClusterState, roles: Roles) -> Observation:
     """Return the observed values in the format of a trace."""
-    values = seen(state, roles)
+    values = snapshot(state, roles)
     registry: dict[str, ObservedTree] = {
         node: {roles.key.text: _observed_key(_contested_key(state, roles, node), value)}
         for (part, node), value in values.items()

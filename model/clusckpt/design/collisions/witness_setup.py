@@ -48,7 +48,7 @@ class Roles:
         return (self.node,) if self.elsewhere is None else (self.node, self.elsewhere)
 
 
-def cast(cluster: Cluster, conflict: Conflict) -> Roles:
+def assign_roles(cluster: Cluster, conflict: Conflict) -> Roles:
     """Assign roles, across two nodes if the design allows it and otherwise on one shared node.
 
     A resource comes online after its dependencies (MsCS/resource-dependencies), so the overwriting
@@ -103,12 +103,12 @@ def keys_of(entry: CheckpointedRoot) -> str:
     return f"keys of {entry.resource}"
 
 
-def left_by(entry: CheckpointedRoot) -> str:
+def marker_of(entry: CheckpointedRoot) -> str:
     """Return the data that a resource writes to the contested key or container."""
     return entry.resource if entry.root.kind is CheckpointKind.REGISTRY else keys_of(entry)
 
 
-def opening(cluster: Cluster, roles: Roles) -> Header:
+def initial_header(cluster: Cluster, roles: Roles) -> Header:
     """Return the trace header of a witness, with each group on its node and the roots created.
 
     For a container, the initial keys make the first stored copies differ. On one node they belong

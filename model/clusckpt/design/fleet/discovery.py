@@ -18,12 +18,12 @@ from clusckpt.design.fleet.task import Task
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import escaped, quoted
 from clusckpt.files.source_text import FILE_LIMIT, read_source, unreadable
-from clusckpt.importers.reader import Contents
+from clusckpt.importers.reader import FileContents
 
 EVERY_ENTRY = "*"
 """The glob pattern for all direct children of a folder."""
 
-MOST_FILES = 10_000
+MAX_FILES = 10_000
 """The maximum number of files read for one cluster."""
 
 
@@ -35,7 +35,7 @@ class ClusterFiles:
     """
 
     place: str
-    files: tuple[Contents, ...]
+    files: tuple[FileContents, ...]
     refused: tuple[UnusableInput, ...] = ()
     fingerprint: str = ""
 
@@ -83,20 +83,20 @@ def read_cluster(folder: Path, path: Path, task: Task) -> ClusterFiles:
         path: the cluster in it, a file or a folder.
         task: the review options, which are part of the fingerprint.
     """
-    files: list[Contents] = []
+    files: list[FileContents] = []
     refused: list[UnusableInput] = []
     remaining_bytes = FILE_LIMIT
-    paths = list(islice(_files(path), MOST_FILES + 1))
-    for file in paths[:MOST_FILES]:
+    paths = list(islice(_files(path), MAX_FILES + 1))
+    for file in paths[:MAX_FILES]:
         name = relative_name(folder, file)
         try:
-            files.append(Contents(name, _read(file, remaining_bytes)))
+            files.append(FileContents(name, _read(file, remaining_bytes)))
         except UnusableInput as error:
             refused.append(UnusableInput(name, *error.args[1:]))
         else:
             remaining_bytes -= len(files[-1].raw)
-    if len(paths) > MOST_FILES:
-        came, allowed = "too many files", f"at most {MOST_FILES} files per cluster"
+    if len(paths) > MAX_FILES:
+        came, allowed = "too many files", f"at most {MAX_FILES} files per cluster"
         advice = "review this cluster separately: clusckpt review FILE…"
         refused.append(UnusableInput(relative_name(folder, path), None, came, allowed, advice))
     read = [(item.path, sha256(item.raw).hexdigest()) for item in files]
@@ -142,7 +142,7 @@ def _children(path: Path) -> list[Path] | None:
     try:
         if path.is_symlink() or not path.is_dir():
             return None
-        return sorted(islice(path.iterdir(), MOST_FILES + 1), reverse=True)
+        return sorted(islice(path.iterdir(), MAX_FILES + 1), reverse=True)
     except OSError:
         return None
 

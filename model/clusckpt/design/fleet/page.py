@@ -7,7 +7,7 @@ from typing import Final
 from clusckpt.design.fleet.rows import GRADES
 from clusckpt.design.fleet.summary import GRADE_TEXT, status_line
 from clusckpt.design.review.report import FOUND, HOLDS, NOT_DECIDED
-from clusckpt.pages.html_frame import PAGE_STYLES, rendered
+from clusckpt.pages.html_frame import PAGE_STYLES, render_template
 from clusckpt_spec.formats.fleet import FindingRow, FleetSummary
 
 VERDICTS: Final = {FOUND: "violates", NOT_DECIDED: "undecided", HOLDS: "conforms"}
@@ -21,7 +21,7 @@ def fleet_page(summary: FleetSummary) -> str:
     >>> fleet_page(empty).splitlines()[0]
     '<!DOCTYPE html>'
     """
-    return rendered(
+    return render_template(
         "fleet.html.j2",
         folder="design/fleet",
         styles=[*PAGE_STYLES, "fleet.css"],

@@ -10,7 +10,7 @@ import pyarrow as pa
 from pyarrow.parquet import ParquetWriter
 
 from clusckpt.design.fleet.results import Results
-from clusckpt.files.atomic_write import replaced
+from clusckpt.files.atomic_write import atomic_writer
 from clusckpt_spec.formats.fleet import ClusterRow, FindingRow
 
 BATCH_SIZE: Final = 10_000
@@ -32,7 +32,7 @@ def write_parquet(folder: Path, results: Results) -> None:
 
 def _write(path: Path, kind: type[msgspec.Struct], rows: Iterator[msgspec.Struct]) -> None:
     columns = columns_of(kind)
-    with replaced(path) as stream, ParquetWriter(stream, columns) as writer:
+    with atomic_writer(path) as stream, ParquetWriter(stream, columns) as writer:
         while batch := [msgspec.to_builtins(row) for row in islice(rows, BATCH_SIZE)]:
             writer.write_table(pa.Table.from_pylist(batch, columns))
 

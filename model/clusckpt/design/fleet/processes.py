@@ -20,7 +20,7 @@ from clusckpt.design.fleet.rows import ClusterResult, timed_out, unfinished
 from clusckpt.design.fleet.task import Task
 from clusckpt.design.fleet.worker import review_cluster
 from clusckpt.files.errors import UnusableInput
-from clusckpt_spec.system.workers import ignore_interrupts, side_by_side, uninterrupted
+from clusckpt_spec.system.workers import ignore_interrupts, limit_jobs, uninterrupted
 
 if sys.platform != "win32":
     import resource
@@ -65,9 +65,7 @@ def review_in_processes(
     workers: list[_Worker] = []
     try:
         while True:
-            while (
-                len(workers) < side_by_side(jobs) and (cluster := next(clusters, None)) is not None
-            ):
+            while len(workers) < limit_jobs(jobs) and (cluster := next(clusters, None)) is not None:
                 with uninterrupted():
                     workers.append(_start_worker(cluster, task, jobs))
             if not workers:

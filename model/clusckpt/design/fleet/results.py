@@ -14,7 +14,7 @@ from time import monotonic
 import msgspec
 
 from clusckpt.design.fleet.rows import ClusterResult
-from clusckpt.files.atomic_write import replaced
+from clusckpt.files.atomic_write import atomic_writer
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.syntax import SURROGATE
 from clusckpt_spec.formats.fleet import ClusterRow, FindingRow
@@ -142,6 +142,6 @@ def write_json_lines(folder: Path, results: Results) -> None:
     """
     encode = msgspec.json.Encoder().encode
     for name, rows in (("clusters", results.clusters()), ("findings", results.findings())):
-        with replaced(folder / f"{name}.jsonl") as stream:
+        with atomic_writer(folder / f"{name}.jsonl") as stream:
             stream.writelines(encode(row) + b"\n" for row in rows)
         (folder / f"{name}.parquet").unlink(missing_ok=True)

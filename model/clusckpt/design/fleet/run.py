@@ -12,7 +12,7 @@ from clusckpt.design.fleet.task import Task
 ResultStream = Generator[ClusterResult, None, None]
 """Cluster results in any order. Closing the generator stops the remaining workers."""
 
-Reviewers = Callable[[Iterator[ClusterFiles]], ResultStream]
+Executor = Callable[[Iterator[ClusterFiles]], ResultStream]
 """A function that consumes clusters lazily and reviews them."""
 
 
@@ -21,7 +21,7 @@ def review_fleet(
     clusters: Iterable[Path],
     task: Task,
     results: Results,
-    reviewers: Reviewers,
+    reviewers: Executor,
     done: Callable[[], None],
 ) -> None:
     """Bring the results of a fleet up to date.

@@ -46,7 +46,7 @@ MAX_EXAMPLES = 5
 """Limit on the example clusters named for a key."""
 
 
-def summarised(folder: str, results: Results) -> FleetSummary:
+def summarize(folder: str, results: Results) -> FleetSummary:
     """Return the summary of a fleet.
 
     Args:

@@ -6,8 +6,8 @@ from dataclasses import dataclass, field
 from hashlib import sha256
 from importlib import metadata
 
-from clusckpt.design.repairs import Means
-from clusckpt.design.review import Terms
+from clusckpt.design.repairs import RepairStrategy
+from clusckpt.design.review import ReviewOptions
 from clusckpt.design.review.options import FailOn
 from clusckpt_spec.formats.review import Acceptance
 
@@ -21,14 +21,14 @@ class Task:
     A fleet needs no reading: it only affects witnesses, and the findings are the same under all.
     """
 
-    means: Means = Means.NAMES
+    means: RepairStrategy = RepairStrategy.NAMES
     fail_on: FailOn = FailOn.TWO_FAILURES
     accepted: Mapping[str, Acceptance] = field(default_factory=dict)
     version: str = VERSION
 
-    def terms(self) -> Terms:
+    def terms(self) -> ReviewOptions:
         """Return the options for a single review."""
-        return Terms(means=self.means, fail_on=self.fail_on, accepted=self.accepted)
+        return ReviewOptions(means=self.means, fail_on=self.fail_on, accepted=self.accepted)
 
     def fingerprint(self, *read: object) -> str:
         """Return a digest of the options and the input, which together determine the result.

@@ -17,7 +17,7 @@ from clusckpt.design.review import ReviewInput, document_of, review_design
 from clusckpt.design.review.inputs import design_of, empty_folder
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import cut
-from clusckpt.importers.detection import facts_of
+from clusckpt.importers.detection import read_contents
 from clusckpt.importers.facts import Facts
 
 _REVIEW_LOCK = Lock()
@@ -99,7 +99,7 @@ def _merge_files(cluster: ClusterFiles) -> ReviewInput:
     refused = [*cluster.refused]
     for file in cluster.files:
         try:
-            facts[file.path] = facts_of(file)
+            facts[file.path] = read_contents(file)
         except UnusableInput as error:
             refused.append(error)
     if not facts and not refused:

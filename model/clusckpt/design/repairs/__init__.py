@@ -7,13 +7,13 @@ repair that fails the replay is rejected. Start with `repair`.
 """
 
 from clusckpt.design.repairs.changes import NarrowedOwners, RenamedRoot
-from clusckpt.design.repairs.repair import Means, Repair, repair_design, repaired_cluster
+from clusckpt.design.repairs.repair import Repair, RepairStrategy, repair_design, repaired_cluster
 
 __all__ = [
-    "Means",
     "NarrowedOwners",
     "RenamedRoot",
     "Repair",
+    "RepairStrategy",
     "repair_design",
     "repaired_cluster",
 ]

@@ -118,7 +118,7 @@ def cheapest_changes(
 
     import z3
 
-    from clusckpt_spec.system.solver import solved
+    from clusckpt_spec.system.solver import check_interruptibly
 
     # Use a fresh context: earlier solving affects which of the cheapest solutions z3 picks.
     context = z3.Context()
@@ -133,7 +133,7 @@ def cheapest_changes(
         solver.add(z3.AtMost(*(made[change] for change in changes), limit))
     for change, weight in weights.items():
         solver.add_soft(z3.Not(made[change]), weight)
-    if solved(solver) != z3.sat:
+    if check_interruptibly(solver) != z3.sat:
         return None
     model = solver.model()
     return frozenset(change for change, term in made.items() if z3.is_true(model[term]))

@@ -34,7 +34,7 @@ from clusckpt.core.names import (
     join_path,
     parse_path,
 )
-from clusckpt.core.registry import ALTERNATE, CURRENT_CONTROL_SET, LONGEST_KEY_NAME, canonical
+from clusckpt.core.registry import ALTERNATE, CURRENT_CONTROL_SET, MAX_KEY_NAME_LENGTH, canonical
 from clusckpt.core.state import Checkpoint, CheckpointKind
 from clusckpt.design.collisions import Cause, CheckpointedRoot
 from clusckpt.design.collisions.containers import container_parts
@@ -220,10 +220,10 @@ def candidate_names(name: str, resource: str) -> Iterator[str]:
     label = resource.replace(SEPARATOR, "-")
     for number in count(1):
         suffix = f" ({label})" if number == 1 else f" ({label} {number})"
-        if len(name) + len(suffix) > LONGEST_KEY_NAME:
+        if len(name) + len(suffix) > MAX_KEY_NAME_LENGTH:
             seed = "\0".join((name, resource, str(number))).encode("utf-8", "surrogatepass")
             suffix = f" ({hashlib.sha256(seed).hexdigest()[:12]})"
-        yield name[: LONGEST_KEY_NAME - len(suffix)] + suffix
+        yield name[: MAX_KEY_NAME_LENGTH - len(suffix)] + suffix
 
 
 def _check_renamable(resource: str, root: Path, level: int) -> None:

@@ -20,7 +20,7 @@ from clusckpt.design import plans
 from clusckpt.design.collisions import CheckpointedRoot, Conflict
 from clusckpt.design.collisions.hosts import Hosts, hosts_of_groups, owners_of_groups
 from clusckpt.design.collisions.roots import Root, canonical_root, checkpoint_of
-from clusckpt.design.collisions.witness_setup import MARKER_VALUE, left_by
+from clusckpt.design.collisions.witness_setup import MARKER_VALUE, marker_of
 from clusckpt.design.plans import OwnerOf, PlanStep, literal, physical_key
 from clusckpt.design.repairs.changes import NarrowedOwners, RenamedRoot
 from clusckpt_spec.formats import events
@@ -303,13 +303,13 @@ def _manual_check(data: ResourceData, when: str) -> PlanStep:
     )
     if data.is_container:
         return PlanStep(
-            events.CryptGenKey(owner, data.after, left_by(data.entry)),
+            events.CryptGenKey(owner, data.after, marker_of(data.entry)),
             doubt,
             RuleID.INSTANCES,
             f"Check that {literal(data.after)} holds the keys of {literal(resource)}.",
         )
     return PlanStep(
-        events.RegSetValueEx(owner, data.after, MARKER_VALUE, left_by(data.entry)),
+        events.RegSetValueEx(owner, data.after, MARKER_VALUE, marker_of(data.entry)),
         f"{doubt} {when}",
         RuleID.INSTANCES,
         f"Check that {_hklm(data.after)} holds the data of {literal(resource)}, and correct it if "

@@ -7,7 +7,7 @@ from typing import Final
 
 import msgspec
 
-from clusckpt.core.components import connected
+from clusckpt.core.components import connected_components
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import CheckpointKind
 from clusckpt.design.collisions import Analysis, Cause, ModelBug, find_conflicts
@@ -36,7 +36,7 @@ MAX_CAUSES_TRIED = 50
 """Limit on the causes tried one at a time when no choice of owners repairs all of them."""
 
 
-class Means(StrEnum):
+class RepairStrategy(StrEnum):
     """The kind of change to try first. The other kind is the fallback."""
 
     NAMES = "names"
@@ -62,7 +62,7 @@ class Repair:
 
 
 def repair_design(
-    cluster: Cluster, analysis: Analysis, means: Means = Means.NAMES
+    cluster: Cluster, analysis: Analysis, means: RepairStrategy = RepairStrategy.NAMES
 ) -> tuple[Repair, ...]:
     """Return one repair per cause, in order. Each repair works independently of the others.
 
@@ -72,7 +72,9 @@ def repair_design(
     Raises:
         ModelBug: a repaired cause still has a conflict in the second analysis.
     """
-    first, second = (_by_names, _by_owners) if means is Means.NAMES else (_by_owners, _by_names)
+    first, second = (
+        (_by_names, _by_owners) if means is RepairStrategy.NAMES else (_by_owners, _by_names)
+    )
     if not analysis.causes:
         return ()
     repairs = _with_plans(cluster, analysis.causes, first(cluster, analysis.causes))
@@ -137,7 +139,7 @@ def _by_owners(cluster: Cluster, causes: Iterable[Cause]) -> list[Repair]:
     causes = list(causes)
     groups = [_groups(cause) for cause in causes]
     repairs = [Repair(refusal=NO_OWNERS)] * len(causes)
-    for part in connected(
+    for part in connected_components(
         (cause_groups[0], group) for cause_groups in groups for group in cause_groups
     ):
         own = [place for place, cause_groups in enumerate(groups) if cause_groups[0] in part]

@@ -20,7 +20,7 @@ from clusckpt.core.names import SEPARATOR, Folded, fold
 from clusckpt.core.registry import key_from_written
 from clusckpt.core.state import ClusterState, Container
 from clusckpt.design.collisions import Conflict
-from clusckpt.design.collisions.witness_setup import MARKER_VALUE, left_by
+from clusckpt.design.collisions.witness_setup import MARKER_VALUE, marker_of
 from clusckpt.design.plans import Goal, OwnerOf, Plan, PlanStep, Property, successors, verify
 from clusckpt.design.repairs.changes import RenamedRoot
 from clusckpt.design.repairs.planning import (
@@ -210,7 +210,7 @@ def _replay(case: _Case) -> Property | None:
 
 
 def _goal(data: ResourceData) -> Goal:
-    own, resource = left_by(data.entry), data.entry.resource
+    own, resource = marker_of(data.entry), data.entry.resource
     if data.is_container:
         return Goal(resource, data.after, Container(own), old_key=data.before)
     return Goal(
@@ -239,7 +239,7 @@ def _start_states(cluster: Cluster, first: ResourceData, last: ResourceData) -> 
 
 def _initial_state(cluster: Cluster, data: ResourceData) -> ClusterState:
     """Return the initial state with one resource's data on every node."""
-    own = left_by(data.entry)
+    own = marker_of(data.entry)
     if data.is_container:
         names = [name for resource in cluster.resources for name in resource.crypto_checkpoints]
         containers = dict.fromkeys(cluster.nodes, dict.fromkeys(names, own))

@@ -11,7 +11,7 @@ from clusckpt.design.review.document import document_of
 from clusckpt.design.review.findings import Finding
 from clusckpt.design.review.inputs import ReviewInput, read_design
 from clusckpt.design.review.merging import Unreadable
-from clusckpt.design.review.options import Terms
+from clusckpt.design.review.options import ReviewOptions
 from clusckpt.design.review.report import Review, review_design
 from clusckpt.design.review.text import review_text, show_review
 
@@ -19,7 +19,7 @@ __all__ = [
     "Finding",
     "Review",
     "ReviewInput",
-    "Terms",
+    "ReviewOptions",
     "Unreadable",
     "document_of",
     "read_design",

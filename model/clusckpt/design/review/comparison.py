@@ -12,7 +12,7 @@ from clusckpt.core.names import Folded, fold
 from clusckpt.design.review.document import document_of
 from clusckpt.design.review.inputs import read_design
 from clusckpt.design.review.report import Review, review_design
-from clusckpt.files.conversion import converted
+from clusckpt.files.conversion import to_struct
 from clusckpt.files.documents import parse_document
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import listed
@@ -21,7 +21,7 @@ from clusckpt_spec.formats.cluster import Cluster, Resource
 from clusckpt_spec.formats.review import REVIEW_FORMAT, Earlier, Finding, ReviewDocument, Since
 
 
-def compared(path: Path, review: Review, document: ReviewDocument) -> Since:
+def compare_with_earlier(path: Path, review: Review, document: ReviewDocument) -> Since:
     """Return what has changed since an earlier review.
 
     Args:
@@ -56,7 +56,7 @@ def _load_earlier(path: Path, review: Review) -> ReviewDocument:
     if not contains_text(raw, REVIEW_FORMAT):
         return document_of(review_design(read_design([path]), review.terms))
     document = parse_document(decoded_text(raw, path), str(path))
-    return converted(document.content, ReviewDocument, document)
+    return to_struct(document.content, ReviewDocument, document)
 
 
 def _was_undecided(finding: Finding, before: ReviewDocument) -> bool:

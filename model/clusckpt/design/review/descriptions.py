@@ -8,7 +8,7 @@ import msgspec
 
 from clusckpt.core.names import fold
 from clusckpt.design.collisions import Conflict
-from clusckpt.importers.logs.findings import KEEP_THE_KEY
+from clusckpt.importers.logs.findings import KEEP_KEY_ADVICE
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.review import (
     Failover,
@@ -30,7 +30,7 @@ SEVERITY_TEXT: Final[dict[Severity, str]] = {
 NOT_CAPTURED: Final = (
     "A change made while the resource was online should have been captured within seconds. If it "
     "was not, a script may have deleted and recreated the key, and Windows does not monitor the "
-    f"new key. {KEEP_THE_KEY}"
+    f"new key. {KEEP_KEY_ADVICE}"
 )
 """Why a node can have changes that the stored copy lacks, and what to do (A45)."""
 

@@ -31,10 +31,10 @@ def seen_in_logs(given: ReviewInput) -> Iterator[Seen]:
             yield Seen(path, *fields, problem.line, meaning.rule)
 
 
-MOST_CONFLICTS = 100
+MAX_CONFLICTS = 100
 """Limit on the conflicts listed for one finding, most severe first. The rest are counted."""
 
-MOST_WITNESSES = 100
+MAX_WITNESSES = 100
 """Limit on the findings that get a witness, most severe first."""
 
 
@@ -47,7 +47,7 @@ def document_of(review: Review, *, with_witnesses: bool = False) -> written.Revi
     """
     # Without a restore there is no run in which one replaces the data of another.
     with_witnesses &= review.terms.rules.reading.product.restore_when != "continuous"
-    executed = MOST_WITNESSES if with_witnesses else 0
+    executed = MAX_WITNESSES if with_witnesses else 0
     findings = [_finding(finding, review, None) for finding in review.findings[executed:]]
     fingerprints = {
         conflict: finding.fingerprint
@@ -96,10 +96,10 @@ def _finding(finding: Finding, review: Review, witness: written.Witness | None) 
         nodes=tuple(node for node in review.given.cluster.nodes if node in nodes),
         conflicts=tuple(
             _conflict(failures, conflict)
-            for failures, conflict in finding.conflicts[:MOST_CONFLICTS]
+            for failures, conflict in finding.conflicts[:MAX_CONFLICTS]
         ),
         conflict_count=len(finding.conflicts),
-        apart=tuple(_pair(pair) for pair in finding.cause.apart[:MOST_CONFLICTS]),
+        apart=tuple(_pair(pair) for pair in finding.cause.apart[:MAX_CONFLICTS]),
         witness=witness,
         repair=None if finding.repair is None else _repair(finding.repair, review),
         accepted=finding.accepted,

@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 from typing import Literal
 
 from clusckpt.core.names import Folded, fold
-from clusckpt.design.advice import EVERY_ADVICE, places_of_advice
+from clusckpt.design.advice import ALL_ADVICE, places_of_advice
 from clusckpt.design.advice.definitions import AdviceText
 from clusckpt.design.collisions import Analysis, Cause, Conflict
 from clusckpt.design.collisions.conflicts import incompletely_known
@@ -21,17 +21,17 @@ from clusckpt.design.repairs import Repair, repair_design
 from clusckpt.design.review.descriptions import natural_key
 from clusckpt.design.review.evidence import evidence_warnings
 from clusckpt.design.review.inputs import ReviewInput
-from clusckpt.design.review.options import Terms
+from clusckpt.design.review.options import ReviewOptions
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import SEVERITIES, Acceptance, Failover, Severity
 from clusckpt_spec.register import RuleID
 
 FINGERPRINT_DIGITS = 12
 
-MOST_REPAIRS = 1_000
+MAX_REPAIRS = 1_000
 """Repairs are computed only for designs with at most this many findings."""
 
-TOO_MANY = f"repairs are computed only for designs with at most {MOST_REPAIRS} findings"
+TOO_MANY = f"repairs are computed only for designs with at most {MAX_REPAIRS} findings"
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,9 +68,11 @@ class FoundAdvice:
         return "note" if self.advice.level == "note" else "advice"
 
 
-def find_findings(cluster: Cluster, analysis: Analysis, terms: Terms) -> tuple[Finding, ...]:
+def find_findings(
+    cluster: Cluster, analysis: Analysis, terms: ReviewOptions
+) -> tuple[Finding, ...]:
     """Return all findings of a design, most severe first."""
-    if len(analysis.causes) <= MOST_REPAIRS:
+    if len(analysis.causes) <= MAX_REPAIRS:
         repairs = repair_design(cluster, analysis, terms.means)
     else:
         repairs = (Repair(refusal=TOO_MANY),) * len(analysis.causes)
@@ -89,7 +91,7 @@ def _sort_key(finding: Finding) -> tuple[int, list[tuple[int, str]]]:
 
 
 def find_advice(
-    given: ReviewInput, terms: Terms, failovers: Sequence[Failover] = ()
+    given: ReviewInput, terms: ReviewOptions, failovers: Sequence[Failover] = ()
 ) -> tuple[FoundAdvice, ...]:
     """Return the warnings from evidence, then the advice about the design."""
     whole = not given.unreadable and not incompletely_known(given.cluster)
@@ -98,7 +100,7 @@ def find_advice(
     for warning, where in evidence_warnings(given, failovers):
         fingerprint = fingerprint_of(warning.id, sorted(map(fold, where)))
         matches.append(FoundAdvice(fingerprint, warning, where, terms.accepted.get(fingerprint)))
-    for advice in EVERY_ADVICE:
+    for advice in ALL_ADVICE:
         if advice.id in places:
             named = sorted(
                 (fold(place.resource.name), fold(place.checkpoint)) for place in places[advice.id]
@@ -111,7 +113,7 @@ def find_advice(
 
 
 def _finding(
-    cause: Cause, repair: Repair | None, owners: Mapping[Folded, Folded], terms: Terms
+    cause: Cause, repair: Repair | None, owners: Mapping[Folded, Folded], terms: ReviewOptions
 ) -> Finding:
     ranked = sorted(
         ((failures_until_live(conflict, owners), conflict) for conflict in cause.conflicts),

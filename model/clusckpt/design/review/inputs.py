@@ -14,8 +14,8 @@ from clusckpt.design.review.merging import DesignMerger, ListedKey, Unreadable
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import listed, quoted
 from clusckpt.importers.detection import read_facts
-from clusckpt.importers.facts import EVERY_KIND, ExportedKey, Facts, NodeRegistry, Unread
-from clusckpt.importers.hives.pending_restores import restores, rows
+from clusckpt.importers.facts import ALL_KINDS, ExportedKey, Facts, NodeRegistry, Unread
+from clusckpt.importers.hives.pending_restores import change_rows, predict_restores
 from clusckpt.importers.node_registries import exported_registries
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Overwritten, Restore
@@ -108,7 +108,7 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
     cluster = merging.design()
     keys = [key for facts in files.values() for key in facts.keys]
     exports = dict(exported_registries(keys, cluster.nodes))
-    saved = restores(files.values())
+    saved = predict_restores(files.values())
     return ReviewInput(
         cluster=cluster,
         files=tuple(files),
@@ -123,7 +123,7 @@ def design_of(files: Mapping[str, Facts], refused: Sequence[UnusableInput] = ())
                 restore.resource,
                 restore.key,
                 restore.live,
-                tuple(Overwritten(*row) for row in rows(restore)),
+                tuple(Overwritten(*row) for row in change_rows(restore)),
                 restore.assumed,
                 restore.whole,
             )
@@ -166,7 +166,7 @@ def _check_same_cluster(files: Mapping[str, Facts]) -> None:
     complete = [
         (path, facts)
         for path, facts in ordered
-        if facts.every_resource and facts.whole != EVERY_KIND
+        if facts.every_resource and facts.whole != ALL_KINDS
     ]
     for path, facts in ordered if complete else ():
         first, known = complete[0]

@@ -9,14 +9,14 @@ from collections.abc import Set as AbstractSet
 from dataclasses import dataclass, field
 from itertools import groupby
 
-from clusckpt.core.components import connected
+from clusckpt.core.components import connected_components
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import CheckpointKind
 from clusckpt.design.review.partial_objects import PartialGroup, PartialObject, PartialResource
 from clusckpt.files.messages import quoted
 from clusckpt.importers.facts import (
-    EVERY_KIND,
-    NO_KIND,
+    ALL_KINDS,
+    NO_KINDS,
     Facts,
     GroupFacts,
     OwnerList,
@@ -74,14 +74,14 @@ class DesignMerger:
         self.resources: dict[Folded, PartialResource] = {}
         self.unreadable: list[Unreadable] = []
         self.unclear_owners: dict[Folded, tuple[str, str]] = {}
-        self.whole = NO_KIND.union(*(facts.whole for facts in all_facts))
+        self.whole = NO_KINDS.union(*(facts.whole for facts in all_facts))
         self._first_file: dict[Folded, str] = {}
         # Add files that list the nodes first: they describe a whole cluster, so their spelling
         # wins.
         for path, facts in sorted(files.items(), key=lambda item: item[1].nodes is None):
             self._add(path, facts)
         if "name" in self.cluster.disputed:
-            self.whole = NO_KIND  # all that one cluster has says nothing of another
+            self.whole = NO_KINDS  # all that one cluster has says nothing of another
         self.unreadable[:0] = (
             Unreadable(path, part.line, part.text, part.reason, part.decides)
             for path, facts in files.items()
@@ -162,7 +162,7 @@ class DesignMerger:
     def _is_covered_elsewhere(self, unread: Unread) -> bool:
         """Return whether other complete lists cover the checkpoints that could not be read."""
         resource = self.resources.get(fold(unread.resource))
-        whole = self.whole | (resource.whole if resource else NO_KIND)
+        whole = self.whole | (resource.whole if resource else NO_KINDS)
         return bool(unread.kinds) and unread.kinds <= whole
 
     def _has_every_resource(self, facts: Facts) -> bool:
@@ -177,7 +177,7 @@ class DesignMerger:
         """Yield the cluster-level lists that may be incomplete."""
         if self.cluster.get_list("nodes") is None:
             yield "nodes"
-        if not self.every_resource and self.whole != EVERY_KIND:
+        if not self.every_resource and self.whole != ALL_KINDS:
             yield "resources"
 
     def _add_owners(
@@ -264,7 +264,7 @@ class DesignMerger:
             }
         )
         component_of = {
-            name: index for index, names in enumerate(connected(edges)) for name in names
+            name: index for index, names in enumerate(connected_components(edges)) for name in names
         }
         group_names = {component_of[name]: group for name, group in declared.items() if group}
         for name, resource in self.resources.items():

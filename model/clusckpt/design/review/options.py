@@ -6,7 +6,7 @@ from enum import StrEnum
 from typing import Final, Literal
 
 from clusckpt.core.rules import MSCS_PAGE_RULES, Rulebook
-from clusckpt.design.repairs import Means
+from clusckpt.design.repairs import RepairStrategy
 from clusckpt_spec.formats.review import SEVERITIES, Acceptance, Severity
 
 _GRADES: Final = (*SEVERITIES, "advice", "note")
@@ -24,7 +24,7 @@ class FailOn(StrEnum):
 
 
 @dataclass(frozen=True, slots=True)
-class Terms:
+class ReviewOptions:
     """The options of a review.
 
     `rules` selects the reading for witnesses, and `means` the kind of repair to try first. A
@@ -34,7 +34,7 @@ class Terms:
     """
 
     rules: Rulebook = MSCS_PAGE_RULES
-    means: Means = Means.NAMES
+    means: RepairStrategy = RepairStrategy.NAMES
     fail_on: FailOn = FailOn.TWO_FAILURES
     accepted: Mapping[str, Acceptance] = field(default_factory=dict)
     failed: tuple[str, ...] = ()
@@ -44,7 +44,7 @@ class Terms:
     ) -> bool:
         """Return whether a finding or advice of this severity fails the review.
 
-        >>> terms = Terms(fail_on=FailOn.NOW)
+        >>> terms = ReviewOptions(fail_on=FailOn.NOW)
         >>> terms.fails("now", None), terms.fails("one-failure", None)
         (True, False)
         """

@@ -14,10 +14,10 @@ from clusckpt.core.names import SEPARATOR, Folded, fold
 from clusckpt.design.review.inputs import WITHOUT_FILE, ReviewInput
 from clusckpt.files.documents import is_json
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.json_text import json_steps
+from clusckpt.files.json_text import json_tokens
 from clusckpt.files.locations import scalars
 from clusckpt.files.source_text import contains_text, decoded_text, read_source
-from clusckpt.files.yaml_text import yaml_steps
+from clusckpt.files.yaml_text import yaml_tokens
 from clusckpt.importers.facts import Facts
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT
 
@@ -88,7 +88,7 @@ def _lines_of_design(text: str, path: str) -> Mapping[CheckpointId, int]:
     """Return the line of each checkpoint in a cluster file."""
     names: dict[int, str] = {}
     checkpoints: list[tuple[int, str, int]] = []
-    for location, step in scalars((json_steps if is_json(text) else yaml_steps)(text, path)):
+    for location, step in scalars((json_tokens if is_json(text) else yaml_tokens)(text, path)):
         match location:
             case "resources", int(place), "name":
                 names[place] = str(step.value)

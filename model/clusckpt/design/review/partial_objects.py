@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.files.messages import listed, quoted
-from clusckpt.importers.facts import NO_KIND, GroupFacts, Kinds, ResourceFacts
+from clusckpt.importers.facts import NO_KINDS, GroupFacts, Kinds, ResourceFacts
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
 
@@ -64,7 +64,7 @@ class PartialResource(PartialObject):
     """
 
     listings: list[ResourceFacts] = field(default_factory=list)
-    whole: Kinds = NO_KIND
+    whole: Kinds = NO_KINDS
     online: bool = False
     hosts: dict[Folded, str] = field(default_factory=dict)
     unseen: set[Folded] = field(default_factory=set)

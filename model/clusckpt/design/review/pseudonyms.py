@@ -10,9 +10,9 @@ from clusckpt.core.registry import ALTERNATE, RegistryKey, Value, canonical
 from clusckpt.core.registry.views import CURRENT_CONTROL_SET
 from clusckpt.design.coverage.sql_server import PRODUCT_KEY, SETTINGS, instance_key
 from clusckpt.design.review.inputs import WITHOUT_FILE, ReviewInput, design_of
-from clusckpt.files.pseudonyms import StandIns
+from clusckpt.files.pseudonyms import Pseudonyms
 from clusckpt.importers.facts import NodeRegistry, Sighting
-from clusckpt.importers.hives.tree_builder import GrowingKey, grown
+from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
 from clusckpt.importers.native_formats import facts_of_cluster
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Overwritten, Restore
@@ -20,7 +20,7 @@ from clusckpt_spec.formats.review import Overwritten, Restore
 _NO_CONTENT: Final = frozenset({"no such key", "no such value", "there", "created", "deleted"})
 
 
-def with_stand_ins(given: ReviewInput, stand_ins: StandIns) -> ReviewInput:
+def with_pseudonyms(given: ReviewInput, stand_ins: Pseudonyms) -> ReviewInput:
     """Return the same design and evidence with pseudonyms. File names and texts are left out."""
     facts = facts_of_cluster(stand_ins.cluster(given.exported()))
     hide = _Pseudonyms(stand_ins, given.cluster)
@@ -40,7 +40,7 @@ def with_stand_ins(given: ReviewInput, stand_ins: StandIns) -> ReviewInput:
 class _Pseudonyms:
     """Replaces names with pseudonyms, and contents with numbers that preserve equality."""
 
-    def __init__(self, stand_ins: StandIns, cluster: Cluster) -> None:
+    def __init__(self, stand_ins: Pseudonyms, cluster: Cluster) -> None:
         self.stand_ins = stand_ins
         self.design_levels = {
             *fold_path((*PRODUCT_KEY, SETTINGS, ALTERNATE, CURRENT_CONTROL_SET))
@@ -106,7 +106,7 @@ class _Pseudonyms:
         )
 
     def _tree(self, path: Path, tree: RegistryKey) -> RegistryKey:
-        top = GrowingKey("")
+        top = KeyBuilder("")
         pending = [(path, tree, top)]
         for where, key, copy in pending:
             for _, value in sorted(key.values.items()):
@@ -115,7 +115,7 @@ class _Pseudonyms:
                 copy.values[fold(name)] = Value(name, value.type, number.to_bytes(4, "big"))
             for folded in sorted(key.subkeys):
                 name, subkey = key.subkeys[folded]
-                hidden = GrowingKey(self._path((*where, name))[-1])
+                hidden = KeyBuilder(self._path((*where, name))[-1])
                 copy.subkeys[fold(hidden.name)] = hidden
                 pending.append(((*where, name), subkey, hidden))
-        return grown(top)
+        return build_tree(top)

@@ -26,7 +26,7 @@ from clusckpt.design.review.findings import Finding, FoundAdvice, find_advice, f
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.design.review.merging import Unreadable
 from clusckpt.design.review.missing_input import ASSUMPTION, find_missing, view_dependent_pairs
-from clusckpt.design.review.options import Terms
+from clusckpt.design.review.options import ReviewOptions
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.key_checks import KnownNames
 from clusckpt.files.locations import FileLine
@@ -34,7 +34,7 @@ from clusckpt.files.messages import listed
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import Failover, NotKnown
 
-MOST_CONFLICTS = 10_000
+MAX_CONFLICTS = 10_000
 """Limit on the conflicts included in the simulation of node failures."""
 
 MAX_DOUBLE_FAILURE_CHECKS = 200_000
@@ -48,7 +48,7 @@ def find_failures(
 
     The result is empty if the hosts of any group in conflict are unknown.
     """
-    conflicts = analysis.conflicts[:MOST_CONFLICTS]
+    conflicts = analysis.conflicts[:MAX_CONFLICTS]
     if groups_with_unknown_hosts(cluster, analysis):
         return ()
     failures = FailureSimulator(cluster, conflicts)
@@ -102,7 +102,7 @@ class Review:
     """
 
     given: ReviewInput
-    terms: Terms
+    terms: ReviewOptions
     findings: tuple[Finding, ...]
     advice: tuple[FoundAdvice, ...]
     failures: tuple[Failure, ...]
@@ -135,7 +135,7 @@ class Review:
         return NOT_DECIDED if self.undecided or unknown or unread else HOLDS
 
 
-def review_design(given: ReviewInput, terms: Terms | None = None) -> Review:
+def review_design(given: ReviewInput, terms: ReviewOptions | None = None) -> Review:
     """Analyse a design and return its review.
 
     Args:
@@ -145,7 +145,7 @@ def review_design(given: ReviewInput, terms: Terms | None = None) -> Review:
     Raises:
         UnusableInput: too many roots overlap, or a node to fail is not in the cluster.
     """
-    terms, cluster = terms or Terms(), given.cluster
+    terms, cluster = terms or ReviewOptions(), given.cluster
     _check_failed_nodes(given, terms)
     try:
         analysis = find_conflicts(cluster)
@@ -181,7 +181,7 @@ def _unclear_owners(given: ReviewInput, undecided: Iterable[str]) -> Iterator[Un
     )
 
 
-def _check_failed_nodes(given: ReviewInput, terms: Terms) -> None:
+def _check_failed_nodes(given: ReviewInput, terms: ReviewOptions) -> None:
     """Raise `UnusableInput` if a node to fail is not in the cluster."""
     known = KnownNames("node", given.cluster.nodes)
     for _, fault in known.unknown(((), node) for node in terms.failed):

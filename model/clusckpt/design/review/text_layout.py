@@ -9,7 +9,7 @@ from rich.table import Table
 from rich.text import Text
 
 from clusckpt.design.review.descriptions import MAX_NAMES
-from clusckpt.files.messages import escaped, typed
+from clusckpt.files.messages import escaped, shell_command
 from clusckpt_spec.formats.review import Finding, ReviewDocument
 
 MAX_LINES = 20
@@ -54,7 +54,7 @@ def is_long(review: ReviewDocument) -> bool:
 
 def review_command(review: ReviewDocument, options: str) -> str:
     """Return the shell command that reviews the same files with other options."""
-    return f"clusckpt review {options} {typed(review.files)}"
+    return f"clusckpt review {options} {shell_command(review.files)}"
 
 
 def visible_items(items: Sequence[_T], limit: int = MAX_LINES) -> Sequence[_T]:

@@ -20,7 +20,7 @@ from clusckpt.importers.hives.database import database_facts, is_database
 from clusckpt.importers.hives.hive import read_hive
 from clusckpt.importers.hives.hive_file import SIGNATURE
 from clusckpt.importers.hives.reg_text import RegExport, begins_as_reg, read_reg
-from clusckpt.importers.reader import Contents, Reader
+from clusckpt.importers.reader import FileContents, Reader
 
 __all__ = ["READERS", "registry_facts"]
 
@@ -33,11 +33,11 @@ _STORED_COPY_PATH = re.compile(
 )
 
 
-def _begins_as_hive(contents: Contents) -> bool:
+def _begins_as_hive(contents: FileContents) -> bool:
     return contents.raw.startswith(SIGNATURE)
 
 
-def _read_hive(contents: Contents) -> Facts:
+def _read_hive(contents: FileContents) -> Facts:
     tree = read_hive(contents.raw, contents.path)
     if is_database(tree):
         return database_facts(tree, whole=True)
@@ -47,11 +47,11 @@ def _read_hive(contents: Contents) -> Facts:
     return Facts(keys=(key,))
 
 
-def _begins_as_reg(contents: Contents) -> bool:
+def _begins_as_reg(contents: FileContents) -> bool:
     return begins_as_reg(contents.raw)
 
 
-def _read_reg(contents: Contents) -> Facts:
+def _read_reg(contents: FileContents) -> Facts:
     export = read_reg(contents.raw, contents.path)
     return registry_facts(export, contents.path, export.exported)
 

@@ -25,9 +25,9 @@ from clusckpt.importers.backstop import (
     names_checkpoint_subject,
     without_complete_lists,
 )
-from clusckpt.importers.facts import EVERY_KIND, NO_KIND, Facts, GroupFacts, ResourceFacts, Unread
+from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, Facts, GroupFacts, ResourceFacts, Unread
 from clusckpt.importers.hives.tree_builder import list_of, text_of
-from clusckpt.importers.reader import told
+from clusckpt.importers.reader import describe_fault
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 from clusckpt_spec.formats.values import RegistryType
 
@@ -69,9 +69,9 @@ def database_facts(tree: RegistryKey, *, whole: bool) -> Facts:
         unread=(*parser.unread, *unknown),
         every_group=whole,
         every_resource=whole,
-        whole=EVERY_KIND.intersection(*(resource.whole for resource in resources))
+        whole=ALL_KINDS.intersection(*(resource.whole for resource in resources))
         if whole
-        else NO_KIND,
+        else NO_KINDS,
     )
     return without_complete_lists(facts) if unknown else facts
 
@@ -184,7 +184,7 @@ class _DatabaseParser:
                     (*place, number), "the entry is not a string value with an eight-digit name"
                 )
             elif fault := fault_of(text):
-                self._report((*place, number), f"invalid checkpoint: {told(fault)}")
+                self._report((*place, number), f"invalid checkpoint: {describe_fault(fault)}")
             else:
                 checkpoints.append((number, text))
         return checkpoints, len(checkpoints) == len(values)

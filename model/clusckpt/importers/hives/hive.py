@@ -5,11 +5,11 @@ Security descriptors and class names are skipped, because no rule refers to them
 
 import struct
 
-from clusckpt.core.names import MOST_LEVELS, Folded, fold
+from clusckpt.core.names import MAX_LEVELS, Folded, fold
 from clusckpt.core.registry import RegistryKey, Value
 from clusckpt.files.messages import quoted
 from clusckpt.importers.hives.hive_file import Cells, DamagedHive
-from clusckpt.importers.hives.tree_builder import GrowingKey, grown
+from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
 
 _VALUE = struct.Struct("<2sHI4sIHxx")
 _BIG_DATA = struct.Struct("<2sHI")
@@ -124,8 +124,8 @@ def _read_tree(cells: Cells) -> RegistryKey:
     pending = [(top, children, 1)]
     while pending:
         parent, offsets, level = pending.pop()
-        if offsets and level > MOST_LEVELS:
-            problem = f"a hive with keys more than {MOST_LEVELS} levels deep"
+        if offsets and level > MAX_LEVELS:
+            problem = f"a hive with keys more than {MAX_LEVELS} levels deep"
             raise DamagedHive(problem)
         for offset in offsets:
             key, children = _read_key(cells, offset)
@@ -135,10 +135,10 @@ def _read_tree(cells: Cells) -> RegistryKey:
                 raise DamagedHive(problem)
             parent.subkeys[folded] = key
             pending.append((key, children, level + 1))
-    return grown(top)
+    return build_tree(top)
 
 
-def _read_key(cells: Cells, offset: int) -> tuple[GrowingKey, tuple[int, ...]]:
+def _read_key(cells: Cells, offset: int) -> tuple[KeyBuilder, tuple[int, ...]]:
     """Return a key with its values, and the offsets of its subkeys."""
     cell = cells.take(offset)
     if len(cell) < _KEY.size or not cell.startswith(b"nk"):
@@ -149,7 +149,7 @@ def _read_key(cells: Cells, offset: int) -> tuple[GrowingKey, tuple[int, ...]]:
     if cells.minor >= _MIN_MINOR_WITH_LAYERS and layer & _LAYER:
         problem = f"unsupported layered hive: key {quoted(name)} modifies a key in another hive"
         raise DamagedHive(problem)
-    key = GrowingKey(name)
+    key = KeyBuilder(name)
     if values and not flags & _PREDEFINED:
         key.values = read_values(cells, values_at, values)
     children = _read_subkeys(cells, subkeys_at) if subkeys else ()

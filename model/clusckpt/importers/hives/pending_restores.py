@@ -24,7 +24,7 @@ from clusckpt.core.names import (
 )
 from clusckpt.core.registry import EMPTY_KEY, RegistryKey, Value, canonical, find
 from clusckpt.importers.facts import ExportedKey, Facts, Unread
-from clusckpt.importers.hives.tree_builder import described, described_apart
+from clusckpt.importers.hives.tree_builder import describe_difference, describe_value
 
 
 @dataclass(frozen=True, slots=True)
@@ -54,7 +54,7 @@ class Differences:
     values: tuple[ChangedValue, ...]
 
 
-def differences(live: RegistryKey | None, saved: RegistryKey) -> Differences:
+def compare_trees(live: RegistryKey | None, saved: RegistryKey) -> Differences:
     r"""Return the changes caused by replacing the live tree with the saved one.
 
     Args:
@@ -63,7 +63,7 @@ def differences(live: RegistryKey | None, saved: RegistryKey) -> Differences:
 
     >>> from clusckpt.core.registry import value_of
     >>> port, path = value_of("Port", 80), value_of("Path", "C:\\")
-    >>> changes = differences(EMPTY_KEY.with_value(port), EMPTY_KEY.with_value(path))
+    >>> changes = compare_trees(EMPTY_KEY.with_value(port), EMPTY_KEY.with_value(path))
     >>> [(change.name, change.live is None, change.saved is None) for change in changes.values]
     [('Path', True, False), ('Port', False, True)]
     """
@@ -144,7 +144,7 @@ class _DatabaseEntry:
     key: Path
 
 
-def restores(files: Iterable[Facts]) -> Restores:
+def predict_restores(files: Iterable[Facts]) -> Restores:
     """Predict, for each stored copy and node, what the next restore would overwrite.
 
     Args:
@@ -153,7 +153,7 @@ def restores(files: Iterable[Facts]) -> Restores:
     >>> from clusckpt.core.registry import EMPTY_KEY
     >>> saved = ExportedKey(EMPTY_KEY, number="00000001")
     >>> live = ExportedKey(EMPTY_KEY, key=("Software", "Acme"))
-    >>> restores([Facts(keys=(saved, live))]).compared[0].differences.values
+    >>> predict_restores([Facts(keys=(saved, live))]).compared[0].differences.values
     ()
     """
     known = tuple(files)
@@ -211,7 +211,7 @@ def _compare_with_exports(
     wanted = fold_path(canonical(entry.key))
     for length in range(len(wanted) + 1):
         for export in live.get(wanted[:length], ()):
-            changes = differences(find(export.tree, entry.key[length:]), saved.tree)
+            changes = compare_trees(find(export.tree, entry.key[length:]), saved.tree)
             name = join_path(entry.key)
             yield Restore(entry.resource, name, export.file, changes, whole=export.whole)
 
@@ -224,7 +224,7 @@ def _compare_only_pair(
         entry.resource if entry else saved.resource,
         join_path((entry and entry.key) or live.key or ()),
         live.file,
-        differences(live.tree, saved.tree),
+        compare_trees(live.tree, saved.tree),
         assumed=True,
         whole=live.whole,
     )
@@ -248,13 +248,14 @@ COLUMNS = ("Key", "Value", "On the node now", "After the next online")
 _DEFAULT = "(Default)"
 
 
-def rows(restore: Restore) -> Iterator[tuple[str, str, str, str]]:
+def change_rows(restore: Restore) -> Iterator[tuple[str, str, str, str]]:
     r"""Yield a table row for each change: created keys, deleted keys, then values.
 
-    >>> from clusckpt.importers.hives.pending_restores import differences
+    >>> from clusckpt.importers.hives.pending_restores import compare_trees
     >>> from clusckpt.core.registry import EMPTY_KEY, value_of
     >>> live = EMPTY_KEY.with_value(value_of("Port", 80))
-    >>> [row] = rows(Restore("Web", "Software\\Acme", "N1.reg", differences(live, EMPTY_KEY)))
+    >>> changes = compare_trees(live, EMPTY_KEY)
+    >>> [row] = change_rows(Restore("Web", "Software\\Acme", "N1.reg", changes))
     >>> row
     ('Software\\Acme', 'Port', 'REG_DWORD 80', 'no such value')
     """
@@ -275,8 +276,8 @@ def _join_key(root: str, path: Path) -> str:
 def _describe_pair(live: Value | None, saved: Value | None) -> tuple[str, str]:
     if live is None or saved is None:
         return _describe_optional(live), _describe_optional(saved)
-    return described_apart(live, saved)
+    return describe_difference(live, saved)
 
 
 def _describe_optional(value: Value | None) -> str:
-    return "no such value" if value is None else described(value)
+    return "no such value" if value is None else describe_value(value)

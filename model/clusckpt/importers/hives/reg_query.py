@@ -10,14 +10,14 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from typing import Final
 
-from clusckpt.core.buffers import written_string
-from clusckpt.core.names import MOST_LEVELS, SEPARATOR, Path, fold
+from clusckpt.core.buffers import encode_string
+from clusckpt.core.names import MAX_LEVELS, SEPARATOR, Path, fold
 from clusckpt.core.registry import Value
 from clusckpt.files.messages import cut
 from clusckpt.importers.backstop import mentions_checkpoint
 from clusckpt.importers.facts import Unread
 from clusckpt.importers.hives.reg_text import RegExport
-from clusckpt.importers.hives.tree_builder import GrowingKey, grown
+from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
 from clusckpt.importers.pasted_text import PROMPT
 from clusckpt_spec.formats.values import RegistryType
 
@@ -43,12 +43,12 @@ _TRANSCRIPT_END = re.compile(r"\*{10,}\s*")
 
 def _multi_string(data: str) -> bytes:
     r"""Encode a REG_MULTI_SZ, whose strings are printed with `\0` between them."""
-    return written_string("".join(f"{text}\0" for text in data.split("\\0") if text))
+    return encode_string("".join(f"{text}\0" for text in data.split("\\0") if text))
 
 
 _ENCODERS: Final[dict[str, Callable[[str], bytes]]] = {
-    "REG_SZ": written_string,
-    "REG_EXPAND_SZ": written_string,
+    "REG_SZ": encode_string,
+    "REG_EXPAND_SZ": encode_string,
     "REG_MULTI_SZ": _multi_string,
     "REG_DWORD": lambda data: int(data, 16).to_bytes(4, "little"),
     # Not documented. Wine's reg.exe prints it like a REG_DWORD, without swapping the bytes.
@@ -100,7 +100,7 @@ def read_reg_query(lines: list[str]) -> RegQueryResult:
     parser = _QueryParser()
     for number, (line, below) in enumerate(zip(lines, [*lines[1:], ""], strict=True), 1):
         parser.feed(number, line, below)
-    export = RegExport(grown(parser.top), parser.top.topmost(parser.listed), (*parser.unread,))
+    export = RegExport(build_tree(parser.top), parser.top.topmost(parser.listed), (*parser.unread,))
     return RegQueryResult(export, (*parser.complete,), parser.output, parser.commands)
 
 
@@ -112,8 +112,8 @@ def _value_line(line: str) -> re.Match[str] | None:
 class _QueryParser:
     """A line-by-line parser that tracks the current command and key."""
 
-    top: GrowingKey = field(default_factory=lambda: GrowingKey(""))
-    listed: set[GrowingKey] = field(default_factory=set)
+    top: KeyBuilder = field(default_factory=lambda: KeyBuilder(""))
+    listed: set[KeyBuilder] = field(default_factory=set)
     complete: list[Path] = field(default_factory=list)
     output: set[int] = field(default_factory=set)
     commands: set[int] = field(default_factory=set)
@@ -121,7 +121,7 @@ class _QueryParser:
     _in_query: bool = False
     _padded: bool = False
     _recursive: str = ""
-    _key: GrowingKey | None = None
+    _key: KeyBuilder | None = None
     _above: Value | None = None
 
     def feed(self, number: int, line: str, below: str) -> None:
@@ -160,9 +160,9 @@ class _QueryParser:
     def _open_key(self, number: int, written: str) -> None:
         path = tuple(written.rstrip(SEPARATOR).split(SEPARATOR))
         self._key = None
-        if not all(path) or len(path) > MOST_LEVELS:
+        if not all(path) or len(path) > MAX_LEVELS:
             self._report(
-                number, written, f"the key is invalid or has more than {MOST_LEVELS} levels"
+                number, written, f"the key is invalid or has more than {MAX_LEVELS} levels"
             )
             return
         self.output.add(number)
@@ -175,7 +175,7 @@ class _QueryParser:
             self.listed.add(self.top.opened(path[: len(asked)]))
         self._recursive = ""
 
-    def _add_value(self, key: GrowingKey, number: int, printed: re.Match[str]) -> None:
+    def _add_value(self, key: KeyBuilder, number: int, printed: re.Match[str]) -> None:
         self.output.add(number)
         name, data = printed["name"].strip(), printed["data"] or ""
         data = data.rstrip() if self._padded else data

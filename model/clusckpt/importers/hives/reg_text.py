@@ -13,13 +13,13 @@ types with one byte per character. Both are checked against Samba's `net registr
 import re
 from dataclasses import dataclass, field
 
-from clusckpt.core.buffers import written_string
-from clusckpt.core.names import MOST_LEVELS, SEPARATOR, Path, fold
+from clusckpt.core.buffers import encode_string
+from clusckpt.core.names import MAX_LEVELS, SEPARATOR, Path, fold
 from clusckpt.core.registry import RegistryKey, Value
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import cut
 from clusckpt.importers.facts import Unread
-from clusckpt.importers.hives.tree_builder import GrowingKey, grown
+from clusckpt.importers.hives.tree_builder import KeyBuilder, build_tree
 from clusckpt_spec.formats.values import RegistryType
 
 _TEXTS = frozenset({RegistryType.REG_SZ, RegistryType.REG_EXPAND_SZ, RegistryType.REG_MULTI_SZ})
@@ -112,7 +112,7 @@ _LINE = re.compile(
 )
 """One logical line, including continuations and line breaks in strings. It matches any input."""
 
-MOST_LINES = 5_000_000
+MAX_LINES = 5_000_000
 """The line limit. Even a short line that names a key takes about 500 bytes of memory."""
 MAX_UNREAD = 10_000
 """A file with more unreadable lines than this is rejected as not being an export."""
@@ -168,14 +168,14 @@ def read_reg(raw: bytes, path: str) -> RegExport:
     parser = _RegParser(header[1] == VERSION_4, _undecodable_pattern(raw, header[1]))
     for line in _LINE.finditer(text, header.end()):
         parser.feed(line)
-        if parser.line > MOST_LINES + 1:
-            raise _input_error(path, parser.line, f"more than {MOST_LINES} lines")
+        if parser.line > MAX_LINES + 1:
+            raise _input_error(path, parser.line, f"more than {MAX_LINES} lines")
         if len(parser.unread) > MAX_UNREAD:
             raise _input_error(path, parser.line, f"more than {MAX_UNREAD} unreadable lines")
     exported = parser.top.topmost(parser.listed)
     if not exported:
         raise _input_error(path, None, "no readable key")
-    return RegExport(grown(parser.top), exported, tuple(parser.unread))
+    return RegExport(build_tree(parser.top), exported, tuple(parser.unread))
 
 
 def _decode(raw: bytes) -> str:
@@ -205,9 +205,9 @@ class _RegParser:
     single_byte: bool
     undecodable: re.Pattern[str] | None
     line: int = 2
-    top: GrowingKey = field(default_factory=lambda: GrowingKey(""))
-    key: GrowingKey | None = None
-    listed: set[GrowingKey] = field(default_factory=set)
+    top: KeyBuilder = field(default_factory=lambda: KeyBuilder(""))
+    key: KeyBuilder | None = None
+    listed: set[KeyBuilder] = field(default_factory=set)
     unread: list[Unread] = field(default_factory=list)
 
     def feed(self, line: re.Match[str]) -> None:
@@ -242,15 +242,15 @@ class _RegParser:
             message = "the value is not under a readable key"
             raise UnclearValue(message)
 
-    def _open_key(self, written: str) -> GrowingKey:
+    def _open_key(self, written: str) -> KeyBuilder:
         """Return the key named by a bracketed line, creating it and its ancestors."""
         if written.startswith("-"):
             message = "the line deletes a key, which an export never does"
             raise UnclearValue(message)
         name, bracket, rest = written.rpartition("]")
         path = name.split(SEPARATOR)
-        if not bracket or rest.strip() or not all(path) or len(path) > MOST_LEVELS:
-            message = f"the line is not a bracketed key of at most {MOST_LEVELS} levels"
+        if not bracket or rest.strip() or not all(path) or len(path) > MAX_LEVELS:
+            message = f"the line is not a bracketed key of at most {MAX_LEVELS} levels"
             raise UnclearValue(message)
         key = self.top.opened(path)
         self.listed.add(key)
@@ -264,4 +264,4 @@ class _RegParser:
         if line["rest"].partition(";")[0].strip():
             message = "unexpected characters after the string"
             raise UnclearValue(message)
-        return Value(name, RegistryType.REG_SZ, written_string(read_text(line["text"])))
+        return Value(name, RegistryType.REG_SZ, encode_string(read_text(line["text"])))

@@ -13,7 +13,7 @@ _DWORD_BYTES = 4
 _NOT_IN_QUOTES = re.compile("[\0-\x08\n-\x1f\x85\u2028\u2029\ud800-\udfff]")
 
 
-def reg_file(tree: RegistryKey, path: Path) -> bytes:
+def format_reg_file(tree: RegistryKey, path: Path) -> bytes:
     """Return the `.reg` export of a tree. `path` starts with a key such as HKEY_LOCAL_MACHINE."""
     lines = ["Windows Registry Editor Version 5.00", ""]
     for place, key in _keys(tree, path):

@@ -8,7 +8,7 @@ from typing import Literal
 
 from rpds import HashTrieMap
 
-from clusckpt.core.buffers import MalformedList, decoded
+from clusckpt.core.buffers import MalformedList, decode_list
 from clusckpt.core.names import Folded, Path, fold
 from clusckpt.core.registry import EMPTY_KEY, RegistryKey, Value
 from clusckpt.files.messages import listed, quoted
@@ -45,34 +45,34 @@ def list_of(value: Value | None) -> tuple[str, ...] | None:
     if value is None or value.type != RegistryType.REG_MULTI_SZ:
         return None
     try:
-        return decoded(value.content)
+        return decode_list(value.content)
     except MalformedList:
         return None
 
 
-def described(value: Value) -> str:
+def describe_value(value: Value) -> str:
     r"""Return a short one-line description of a value's type and data, with escapes visible.
 
-    >>> print(described(Value("Port", 4, b"P\0\0\0")))
+    >>> print(describe_value(Value("Port", 4, b"P\0\0\0")))
     REG_DWORD 80
-    >>> print(described(Value("Path", 2, b"%\0A\0%\0\0\0")))
+    >>> print(describe_value(Value("Path", 2, b"%\0A\0%\0\0\0")))
     REG_EXPAND_SZ "%A%"
-    >>> print(described(Value("Blob", 3, bytes(20))))
+    >>> print(describe_value(Value("Blob", 3, bytes(20))))
     REG_BINARY 00 00 00 00 00 00 00 00 00 00 00 00 00 00 00 00 … (20 bytes)
     """
     kind = _KIND_NAMES.get(value.type, f"type {value.type:#x}")
     return f"{kind} {_format_typed(value) or _format_bytes(value.content)}"
 
 
-def described_apart(first: Value, second: Value) -> tuple[str, str]:
+def describe_difference(first: Value, second: Value) -> tuple[str, str]:
     r"""Describe two different values, adding detail if the descriptions would be identical.
 
-    >>> described_apart(Value("A", 1, b"A\0\0\0"), Value("A", 1, b"B\0\0\0"))
+    >>> describe_difference(Value("A", 1, b"A\0\0\0"), Value("A", 1, b"B\0\0\0"))
     ('REG_SZ "A"', 'REG_SZ "B"')
-    >>> print(described_apart(Value("A", 3, bytes(17)), Value("A", 3, bytes(16) + b"1"))[1])
+    >>> print(describe_difference(Value("A", 3, bytes(17)), Value("A", 3, bytes(16) + b"1"))[1])
     REG_BINARY 00 00 00 00 00 00 00 00 00 00 00 00 00 00 00 00 … (17 bytes), with 31 at byte 16
     """
-    shown = described(first), described(second)
+    shown = describe_value(first), describe_value(second)
     if shown[0] != shown[1]:
         return shown
     sizes = len(first.content), len(second.content)
@@ -111,31 +111,31 @@ def _terminated_text(content: bytes) -> str | None:
 
 
 @dataclass(slots=True, eq=False)
-class GrowingKey:
+class KeyBuilder:
     """A mutable registry key under construction. Values and subkeys are indexed by folded name.
 
-    `grown` stores the immutable result in `finished`.
+    `build_tree` stores the immutable result in `finished`.
     """
 
     name: str
     values: dict[Folded, Value] = field(default_factory=dict)
-    subkeys: dict[Folded, GrowingKey] = field(default_factory=dict)
+    subkeys: dict[Folded, KeyBuilder] = field(default_factory=dict)
     finished: RegistryKey = EMPTY_KEY
 
-    def opened(self, path: Iterable[str]) -> GrowingKey:
+    def opened(self, path: Iterable[str]) -> KeyBuilder:
         """Return the key at a path below this one, creating what is missing."""
         key = self
         for component in path:
             folded = fold(component)
             if folded not in key.subkeys:
-                key.subkeys[folded] = GrowingKey(component)
+                key.subkeys[folded] = KeyBuilder(component)
             key = key.subkeys[folded]
         return key
 
-    def topmost(self, listed: Container[GrowingKey]) -> tuple[Path, ...]:
+    def topmost(self, listed: Container[KeyBuilder]) -> tuple[Path, ...]:
         """Return the paths of the listed keys that have no listed key above them."""
         paths = []
-        pending: list[tuple[Path, GrowingKey]] = [((), self)]
+        pending: list[tuple[Path, KeyBuilder]] = [((), self)]
         while pending:
             path, key = pending.pop()
             if key in listed:
@@ -145,11 +145,11 @@ class GrowingKey:
         return tuple(paths)
 
 
-def grown(top: GrowingKey) -> RegistryKey:
+def build_tree(top: KeyBuilder) -> RegistryKey:
     """Convert a key under construction, with all its subkeys, to an immutable tree.
 
-    >>> top = GrowingKey("", subkeys={fold("Software"): GrowingKey("Software")})
-    >>> grown(top).subkeys[fold("software")]
+    >>> top = KeyBuilder("", subkeys={fold("Software"): KeyBuilder("Software")})
+    >>> build_tree(top).subkeys[fold("software")]
     ('Software', RegistryKey(values=HashTrieMap({}), subkeys=HashTrieMap({})))
     """
     keys = [top]

@@ -46,7 +46,7 @@ from clusckpt.importers.logs.event_text import (
 )
 from clusckpt.importers.logs.messages import is_truncated, messages_in
 from clusckpt.importers.pasted_text import PROMPT, normalize_text, strip_colours
-from clusckpt.importers.reader import Contents, Reader
+from clusckpt.importers.reader import FileContents, Reader
 
 _LINE = re.compile(
     r"[ \t]{0,16}+(?:\[[^\][]{1,100}\] *+(?=[0-9a-fA-F]{1,8}\.))?+"
@@ -380,7 +380,7 @@ def _is_log_line(line: str) -> bool:
     return begins_entry(line) or bool(_SECTION.fullmatch(line) or (entry and entry.stamp))
 
 
-def _recognises(contents: Contents) -> bool:
+def _recognises(contents: FileContents) -> bool:
     """Return whether the file starts like a log that is not mixed with other programs' output."""
     with as_text(BytesIO(contents.raw[:_HEAD_BYTES])) as text:
         lines = [line for _, line in numbered_lines(text)]
@@ -389,7 +389,7 @@ def _recognises(contents: Contents) -> bool:
     return any(map(_is_log_line, lines)) and (is_long or not mixed)
 
 
-def _read(contents: Contents) -> Facts:
+def _read(contents: FileContents) -> Facts:
     return read_log(BytesIO(contents.raw), contents.path)
 
 

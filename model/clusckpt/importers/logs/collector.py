@@ -21,7 +21,7 @@ from clusckpt.importers.backstop import Backstop, with_repeat_count
 from clusckpt.importers.facts import Facts, GroupFacts, ResourceFacts, Sighting, Unread
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 
-MOST_KEPT: Final = 100_000
+MAX_KEPT: Final = 100_000
 """The limit on each of sightings, groups and resources per log. Any excess is reported."""
 
 _MAX_REASONS: Final = 1_000
@@ -135,11 +135,11 @@ class LogCollector:
         joined = " ".join(names)
         if len(joined) > _MAX_TEXT:
             self.report_unread(line or 0, joined, f"names longer than {_MAX_TEXT} characters")
-        elif kept >= MOST_KEPT:
+        elif kept >= MAX_KEPT:
             self.report_unread(
                 line or 0,
                 joined,
-                f"too many entries of this kind; only the first {MOST_KEPT} are kept",
+                f"too many entries of this kind; only the first {MAX_KEPT} are kept",
             )
         else:
             return True

@@ -17,7 +17,7 @@ from clusckpt.importers.facts import Facts
 from clusckpt.importers.logs.collector import LogCollector, parse_export_time
 from clusckpt.importers.logs.decoding import REPLACEMENT_CHARACTER, as_text, numbered_lines
 from clusckpt.importers.logs.events import LoggedEntry, collect_entry
-from clusckpt.importers.reader import Contents, Reader
+from clusckpt.importers.reader import FileContents, Reader
 
 _HEAD_BYTES: Final = 64 * 1024
 _DELIMITERS: Final = (",", ";", "\t")
@@ -152,7 +152,7 @@ def _mark_lost_characters(text: str) -> str:
     return text.replace("?", REPLACEMENT_CHARACTER) if text.isascii() else text
 
 
-def _recognises(contents: Contents) -> bool:
+def _recognises(contents: FileContents) -> bool:
     """Return whether the file has a plausible header and its first row is an event."""
     with as_text(BytesIO(contents.raw[:_HEAD_BYTES])) as text:
         columns, rows = _open_rows(text, LogCollector())
@@ -160,7 +160,7 @@ def _recognises(contents: Contents) -> bool:
         return columns is not None and first is not None and _parse_row(columns, *first) is not None
 
 
-def _read(contents: Contents) -> Facts:
+def _read(contents: FileContents) -> Facts:
     return read_event_csv(BytesIO(contents.raw), contents.path)
 
 

@@ -18,7 +18,7 @@ from clusckpt.importers.facts import Facts
 from clusckpt.importers.logs.collector import LogCollector, parse_export_time
 from clusckpt.importers.logs.decoding import as_text
 from clusckpt.importers.logs.events import CHECKPOINT_EVENTS, LoggedEntry, collect_entry
-from clusckpt.importers.reader import Contents, Reader
+from clusckpt.importers.reader import FileContents, Reader
 
 MAX_EVENT_LENGTH: Final = 1024 * 1024
 """The maximum number of characters in one event. The event log's own limit is 64 KiB."""
@@ -146,12 +146,12 @@ class _EventParser:
             self.texts[self._inside][-1] += text
 
 
-def _recognises(contents: Contents) -> bool:
+def _recognises(contents: FileContents) -> bool:
     with as_text(BytesIO(contents.raw[:_CHUNK])) as text:
         return _HEAD.match(text.read()) is not None
 
 
-def _read(contents: Contents) -> Facts:
+def _read(contents: FileContents) -> Facts:
     return read_event_xml(BytesIO(contents.raw), contents.path)
 
 

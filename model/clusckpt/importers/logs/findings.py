@@ -16,7 +16,7 @@ from clusckpt_spec.register import RuleID
 
 EVENTS_REFERENCE = "Microsoft's system-events reference"
 
-KEEP_THE_KEY = (
+KEEP_KEY_ADVICE = (
     "In scripts, set values with Set-ItemProperty, and call New-Item only if Test-Path finds no "
     "key: New-Item -Force deletes an existing key and recreates it."
 )
@@ -97,7 +97,7 @@ def _root_deleted(sighting: Sighting) -> Meaning:
         "the resource next comes online.",
         "A recreated key is not captured. If the key was recreated, note its values. Then take "
         "the resource offline, bring it online, and set the values again. If the checkpoint is "
-        f"not needed, remove it instead. {KEEP_THE_KEY}",
+        f"not needed, remove it instead. {KEEP_KEY_ADVICE}",
         "KB897666; KB914148; knandu/control-plane-experiment, docs/day-05.6.md",
         RuleID.ROOT_DELETED,
     )

@@ -98,7 +98,7 @@ def _has_name(resource: Resource, name: Folded) -> bool:
 NOT_LOGGED: Final[tuple[Missing, ...]] = ("registry", "lifecycle", "ownership", "hindrances")
 """What logs do not show: registry writes, online and offline steps, moves and blocked keys."""
 
-SKEW: Final = 300.0
+DEFAULT_SKEW: Final = 300.0
 """The default clock skew in seconds, which is the most that Kerberos tolerates in a domain."""
 
 _MAX_CLOCK_NAME: Final = 255
@@ -113,8 +113,8 @@ class _Occurrence:
     clock: str
 
 
-def trace_of(
-    cluster: Cluster, logs: Mapping[str, Iterable[Sighting]], skew: float = SKEW
+def trace_from_logs(
+    cluster: Cluster, logs: Mapping[str, Iterable[Sighting]], skew: float = DEFAULT_SKEW
 ) -> tuple[Trace, tuple[OmittedSighting, ...]]:
     r"""Return a trace of the sightings, and the sightings that had to be omitted from it.
 
@@ -129,7 +129,7 @@ def trace_of(
     >>> sql = Resource("SQL", "G", registry_checkpoints=(RegistryCheckpoint("Software\\Acme"),))
     >>> cluster = Cluster("clusckpt-cluster/1", ("N1",), (Group("G"),), (sql,))
     >>> entry = Sighting(SightingKind.NOT_RESTORED, node="N1", about="Software\\Acme", event=1024)
-    >>> [line.event for line in trace_of(cluster, {"System.xml": [entry]})[0].lines]
+    >>> [line.event for line in trace_from_logs(cluster, {"System.xml": [entry]})[0].lines]
     [RestoreCheckpoint(resource='SQL', checkpoint='Software\\Acme')]
     """
     index, occurrences, omitted = (

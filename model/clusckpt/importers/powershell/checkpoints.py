@@ -18,7 +18,7 @@ from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import CheckpointKind
 from clusckpt.files.messages import quoted
 from clusckpt.importers.checkpoint_list import Checkpoint, CheckpointList, parse_checkpoint
-from clusckpt.importers.facts import NO_KIND, Kinds, ResourceFacts
+from clusckpt.importers.facts import NO_KINDS, Kinds, ResourceFacts
 from clusckpt.importers.powershell.commands import ParsedCommand
 from clusckpt.importers.powershell.objects import CmdletObject, text_of, texts_of
 from clusckpt.importers.powershell.outputs import ShownObjects
@@ -153,7 +153,7 @@ class CheckpointLists:
         self._current = {}
         self._adding = adding
 
-    def add(self, name: str, *checkpoints: Checkpoint, whole: Kinds = NO_KIND) -> None:
+    def add(self, name: str, *checkpoints: Checkpoint, whole: Kinds = NO_KINDS) -> None:
         """Add checkpoints to a resource, and mark its list as complete for the kinds in `whole`."""
         resource = self._listed.setdefault(fold(name), CheckpointList(name))
         resource.whole |= whole
@@ -180,9 +180,9 @@ class CheckpointLists:
         self._complete_listings.append((self._time, command, shown))
         if not shown.names:
             return
-        kinds = command.checkpoints - shown.lost.get(None, NO_KIND)
+        kinds = command.checkpoints - shown.lost.get(None, NO_KINDS)
         for name in self._listed.keys() & shown.names if command.names else self._listed:
-            gone = kinds - shown.lost.get(name, NO_KIND)
+            gone = kinds - shown.lost.get(name, NO_KINDS)
             self._listed[name].retain(self._current.get(name, ()), gone)
 
     def complete_kinds(self, resources: Iterable[ResourceFacts]) -> Kinds:
@@ -190,16 +190,16 @@ class CheckpointLists:
 
         Call this at the end of the file, when all resources are known.
         """
-        every, known = NO_KIND, [*resources]
+        every, known = NO_KINDS, [*resources]
         for time, command, shown in self._complete_listings:
             lost = dict(shown.lost)
             for _, name, kinds in (doubt for doubt in self._doubts if doubt[0] > time):
-                lost[name or None] = lost.get(name or None, NO_KIND) | kinds
-            kinds = command.checkpoints - lost.get(None, NO_KIND)
+                lost[name or None] = lost.get(name or None, NO_KINDS) | kinds
+            kinds = command.checkpoints - lost.get(None, NO_KINDS)
             for resource in _covered_resources(
                 command, shown, known if lost or command.of == "group" else ()
             ):
-                self.add(resource, whole=kinds - lost.get(fold(resource), NO_KIND))
+                self.add(resource, whole=kinds - lost.get(fold(resource), NO_KINDS))
             if not command.names:
                 every |= kinds.difference(*lost.values())
         return every

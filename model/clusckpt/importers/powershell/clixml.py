@@ -19,7 +19,7 @@ from clusckpt.importers.powershell.facts_builder import build_facts
 from clusckpt.importers.powershell.nested_objects import objects_in
 from clusckpt.importers.powershell.objects import LostValue
 from clusckpt.importers.powershell.outputs import CommandOutput
-from clusckpt.importers.reader import Contents, Reader
+from clusckpt.importers.reader import FileContents, Reader
 
 _ESCAPED = re.compile("(?:_[xX][0-9A-Fa-f]{4}_)+")
 _UNIT = re.compile("[0-9A-Fa-f]{4}")
@@ -161,11 +161,11 @@ class ClixmlTree:
 _START = re.compile(r"\s*+(?:<\?xml[^>]*+>\s*+)?<Objs\b")
 
 
-def _recognises(contents: Contents) -> bool:
+def _recognises(contents: FileContents) -> bool:
     return _START.match(contents.text) is not None
 
 
-def _read(contents: Contents) -> Facts:
+def _read(contents: FileContents) -> Facts:
     tree = ClixmlTree(contents.text, contents.path)
     return build_facts(contents.path, [CommandOutput([*objects_in(tree.content, tree.lines)])])
 

@@ -12,7 +12,7 @@ from functools import lru_cache
 
 from clusckpt.core.state import CheckpointKind
 from clusckpt.importers.backstop import mentions_checkpoint
-from clusckpt.importers.facts import EVERY_KIND, NO_KIND, Kinds
+from clusckpt.importers.facts import ALL_KINDS, NO_KINDS, Kinds
 from clusckpt.importers.pasted_text import normalize_command
 from clusckpt.importers.powershell.edits import ADD, REMOVE, CheckpointEdit, parse_edit
 from clusckpt.importers.powershell.objects import ObjectKind
@@ -97,7 +97,7 @@ class ParsedCommand:
     names: tuple[str, ...] = ()
     owned: ObjectKind | None = None
     whole: bool = False
-    checkpoints: Kinds = EVERY_KIND
+    checkpoints: Kinds = ALL_KINDS
     prints: bool = True
     cluster: str = ""
     changes: bool = False
@@ -235,7 +235,7 @@ def _parse_get(before: ParsedCommand, name: str, stage: _Stage) -> ParsedCommand
         return ParsedCommand(whole=stage.is_literal, cluster=_short_name(named[0]) if named else "")
     cluster = before.cluster
     of, names, owned = before.of or before.kind, before.names, before.kind
-    whole, checkpoints = before.whole and stage.is_literal, NO_KIND
+    whole, checkpoints = before.whole and stage.is_literal, NO_KINDS
     options = iter(stage.words[1:])
     for word in options:
         option = word[0].lower()
@@ -253,7 +253,7 @@ def _parse_get(before: ParsedCommand, name: str, stage: _Stage) -> ParsedCommand
         else:
             whole = False
     return ParsedCommand(
-        kind, of, names, owned, whole, checkpoints or EVERY_KIND, before.prints, cluster
+        kind, of, names, owned, whole, checkpoints or ALL_KINDS, before.prints, cluster
     )
 
 

@@ -45,7 +45,7 @@ from clusckpt.importers.powershell.table_rows import (
     row_with_resource,
 )
 from clusckpt.importers.powershell.trimmed_tables import checkpoint_row, with_plain_dashes
-from clusckpt.importers.reader import Contents, Reader
+from clusckpt.importers.reader import FileContents, Reader
 
 _EQUIVALENT_CMDLET = {
     "resource": "Get-ClusterResource",
@@ -75,7 +75,7 @@ _DOUBLE_SPACED = 2
 _RULE = re.compile(r" *+[-=]{2}[-= ]*+")
 
 
-def _recognises(contents: Contents) -> bool:
+def _recognises(contents: FileContents) -> bool:
     text = _without_tabs(contents.text)
     tables = (match[0].rstrip("\r") for match in _DASHED.finditer(text))
     return text.lstrip()[:1] not in {"{", "<"} and bool(
@@ -86,7 +86,7 @@ def _recognises(contents: Contents) -> bool:
     )
 
 
-def _read(contents: Contents) -> Facts:
+def _read(contents: FileContents) -> Facts:
     parser, text = _ConsoleParser(), _without_tabs(contents.text)
     lines = [with_plain_dashes(line.removesuffix("\r")) for line in strip_colours(text).split("\n")]
     if _has_only_rows(text):

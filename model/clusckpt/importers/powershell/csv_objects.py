@@ -20,7 +20,7 @@ from clusckpt.importers.powershell.commands import is_understood, only_lists, pa
 from clusckpt.importers.powershell.facts_builder import build_facts
 from clusckpt.importers.powershell.objects import CmdletObject, LostValue, kind_of, missing_column
 from clusckpt.importers.powershell.outputs import CommandOutput
-from clusckpt.importers.reader import Contents, Reader
+from clusckpt.importers.reader import FileContents, Reader
 
 _DELIMITERS = (",", ";", "\t")
 """The comma, the semicolon that -UseCulture selects in many locales, and the tab."""
@@ -45,13 +45,13 @@ class _Header(NamedTuple):
     delimiter: str
 
 
-def _recognises(contents: Contents) -> bool:
+def _recognises(contents: FileContents) -> bool:
     """Accept a known header, unless dashes follow it as in a printed table."""
     header = _find_header(contents.text)
     return header is not None and not contents.text.startswith("--", header.end)
 
 
-def _read(contents: Contents) -> Facts:
+def _read(contents: FileContents) -> Facts:
     header = _find_header(contents.text) or _Header([], 0, 0, 0, ",")
     tables = _CsvTables(contents.text, header)
     for number, above in enumerate(contents.text[: header.start].split("\n"), 1):
@@ -114,7 +114,7 @@ def _command(line: str) -> str:
     return match["command"].strip() or ";" if match else ""
 
 
-def _rows(contents: Contents, header: _Header) -> Iterator[tuple[int, list[str]]]:
+def _rows(contents: FileContents, header: _Header) -> Iterator[tuple[int, list[str]]]:
     """Yield each non-blank row below the header with the number of its first line.
 
     Raises:

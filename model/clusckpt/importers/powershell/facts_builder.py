@@ -15,8 +15,8 @@ from clusckpt.core.names import fold
 from clusckpt.files.messages import listed
 from clusckpt.importers.backstop import Backstop, mentions_checkpoint
 from clusckpt.importers.facts import (
-    EVERY_KIND,
-    NO_KIND,
+    ALL_KINDS,
+    NO_KINDS,
     Facts,
     Unread,
 )
@@ -129,7 +129,7 @@ class _FactsBuilder:
         for command, objects in lists:
             if command.kind == "checkpoint":
                 self._inventory.checkpoints.mark_complete(command, objects)
-                if not command.names and command.checkpoints == EVERY_KIND:
+                if not command.names and command.checkpoints == ALL_KINDS:
                     self._uncertain_edits.clear()
             elif command.kind is not None:
                 self._complete.add(command.kind)
@@ -159,7 +159,7 @@ class _FactsBuilder:
     def _report_uncertain_edit(self, edit: CheckpointEdit, why: str) -> None:
         """Report an edit whose effect is unknown. A later complete list cancels the report."""
         if edit.adds:
-            self._inventory.checkpoints.mark_lost("", EVERY_KIND)
+            self._inventory.checkpoints.mark_lost("", ALL_KINDS)
         reason = f"a command {'adds' if edit.adds else 'removes'} a checkpoint, {why}"
         unread = Unread(self._output.line, self._output.command.strip(), reason)
         subject = _subject(edit) if edit.checkpoint else (str(unread.line), unread.text)
@@ -224,7 +224,7 @@ class _FactsBuilder:
         except UnclearInput as unclear:
             kinds = possible_kinds(obj)
             shown.mark_lost(name, kinds)
-            kinds = kinds if kind == "checkpoint" else NO_KIND
+            kinds = kinds if kind == "checkpoint" else NO_KINDS
             if kinds:
                 self._inventory.checkpoints.mark_lost(name, kinds)
             self._inventory.report(obj, str(unclear), name, kinds)

@@ -8,7 +8,7 @@ from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import CheckpointKind
 from clusckpt.files.messages import quoted
 from clusckpt.importers.facts import (
-    NO_KIND,
+    NO_KINDS,
     GroupFacts,
     Kinds,
     OwnerList,
@@ -150,7 +150,7 @@ class Inventory:
         obj: CmdletObject,
         reason: str,
         resource: str = "",
-        kinds: Kinds = NO_KIND,
+        kinds: Kinds = NO_KINDS,
         *,
         decides: bool = False,
     ) -> None:

@@ -12,7 +12,7 @@ from typing import Final
 
 from clusckpt.files.documents import is_json
 from clusckpt.files.errors import UnusableInput
-from clusckpt.files.json_text import json_steps, parse_documents
+from clusckpt.files.json_text import json_tokens, parse_documents
 from clusckpt.importers.backstop import Backstop
 from clusckpt.importers.facts import Facts
 from clusckpt.importers.node_registries import HASHES_PROPERTY, hashed_registries
@@ -21,7 +21,7 @@ from clusckpt.importers.powershell.commands import ParsedCommand, only_lists, pa
 from clusckpt.importers.powershell.facts_builder import build_facts
 from clusckpt.importers.powershell.nested_objects import objects_in
 from clusckpt.importers.powershell.outputs import CommandOutput
-from clusckpt.importers.reader import Contents, Reader
+from clusckpt.importers.reader import FileContents, Reader
 
 _PROPERTY = re.compile(
     r'"(?:ClusterObject|DependencyExpression|NodeWeight|OwnerGroup|OwnerNode|ResourceType|Resource'
@@ -40,13 +40,13 @@ _SCRIPT_COMMANDS: Final = {
 """The top-level properties that `Export-ClusterDesign.ps1` writes, and the command behind each."""
 
 
-def _recognises(contents: Contents) -> bool:
+def _recognises(contents: FileContents) -> bool:
     """Accept JSON that has a cmdlet property and is not in one of clusckpt's own formats."""
     text = _without_commands(contents.text)
     return is_json(text) and "clusckpt-" not in text and _PROPERTY.search(text) is not None
 
 
-def _read(contents: Contents) -> Facts:
+def _read(contents: FileContents) -> Facts:
     text = _without_commands(contents.text)
     documents = parse_documents(text, contents.path)
     commands = [*_commands(contents.text)] if text is not contents.text else []
@@ -96,7 +96,7 @@ def _outputs(
 
 def _mapping_lines(content: object, text: str, path: str) -> dict[int, int]:
     """Return the first line of each dict by its `id`, relying on dicts being in document order."""
-    begun = (step.line for step in json_steps(text, path) if step.kind == "mapping")
+    begun = (step.line for step in json_tokens(text, path) if step.kind == "mapping")
     return {id(mapping): line for mapping, line in zip(_mappings(content), begun, strict=True)}
 
 
@@ -109,7 +109,7 @@ def _mappings(content: object) -> Iterator[Mapping[str, object]]:
             yield from _mappings(entry)
 
 
-def _read_with_commands(contents: Contents) -> Facts:
+def _read_with_commands(contents: FileContents) -> Facts:
     """Read JSON, and pass any commands around it that may edit checkpoints to the backstop."""
     backstop = Backstop()
     if PROMPT.match(contents.text.lstrip()):

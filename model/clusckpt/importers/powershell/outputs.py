@@ -18,7 +18,7 @@ from typing import Final
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import CheckpointKind
 from clusckpt.files.messages import escaped, listed
-from clusckpt.importers.facts import EVERY_KIND, Kinds
+from clusckpt.importers.facts import ALL_KINDS, Kinds
 from clusckpt.importers.powershell.commands import ParsedCommand
 from clusckpt.importers.powershell.objects import CmdletObject, ObjectKind, kind_of, make_object
 
@@ -67,7 +67,7 @@ class ShownObjects:
     names: dict[Folded, str] = field(default_factory=dict)
     lost: dict[Folded | None, Kinds] = field(default_factory=dict)
 
-    def mark_lost(self, name: str, kinds: Kinds = EVERY_KIND) -> None:
+    def mark_lost(self, name: str, kinds: Kinds = ALL_KINDS) -> None:
         """Record an unreadable object. `name` is empty if it is unknown."""
         of = fold(name) if name else None
         self.lost[of] = self.lost.get(of, frozenset()) | kinds
@@ -99,7 +99,7 @@ def possible_kinds(obj: CmdletObject) -> Kinds:
     [<CheckpointKind.CRYPTO: 'crypto'>]
     """
     if obj.unclear or not {"type", "key"} <= obj.properties.keys():
-        return EVERY_KIND
+        return ALL_KINDS
     crypto = obj.properties["type"] or obj.properties["key"]
     return frozenset({CheckpointKind.CRYPTO if crypto else CheckpointKind.REGISTRY})
 

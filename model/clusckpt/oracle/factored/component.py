@@ -16,7 +16,7 @@ from msgspec.structs import replace
 
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.rules import Rulebook
-from clusckpt.core.state import RESTING, ClusterState
+from clusckpt.core.state import STOPPED, ClusterState
 from clusckpt.core.steps import Outcome
 from clusckpt.core.steps.internal import CaptureStep
 from clusckpt.oracle.candidates import Candidate, TooManyCandidates, candidate_key
@@ -141,7 +141,7 @@ class Component(Struct, frozen=True):
 
     def settled(self) -> "Component":
         """Drop the states in which a resource is pending, unless all are like that."""
-        stable = (ResourceState.ONLINE, *RESTING)
+        stable = (ResourceState.ONLINE, *STOPPED)
         products = [
             product
             for product in self.products

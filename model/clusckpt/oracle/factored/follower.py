@@ -8,7 +8,7 @@ from typing import TypeVar
 from clusckpt.core.initial import initial_state
 from clusckpt.core.rules import Rulebook, rulebook
 from clusckpt.core.state import ClusterState
-from clusckpt.oracle.candidates import LARGEST_SET, Candidate, TooManyCandidates
+from clusckpt.oracle.candidates import MAX_CANDIDATES, Candidate, TooManyCandidates
 from clusckpt.oracle.clock_skew import Window
 from clusckpt.oracle.factored.bursts import Bursts
 from clusckpt.oracle.factored.component import Component
@@ -169,7 +169,7 @@ class FactoredFollower(BaseFollower[FactoredStates]):
         """Return the most advanced state of the components that a line involves."""
         return self.inspect(lambda states: states.sample(states.route(line).components), line).state
 
-    def candidates(self, limit: int = LARGEST_SET) -> list[Candidate]:
+    def candidates(self, limit: int = MAX_CANDIDATES) -> list[Candidate]:
         """Multiply out all possible states, which is feasible for a small cluster only.
 
         Raises:

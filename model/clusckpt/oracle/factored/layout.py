@@ -7,12 +7,12 @@ from typing import Any, Final
 
 from msgspec import Struct
 
-from clusckpt.core.components import connected
+from clusckpt.core.components import connected_components
 from clusckpt.core.containers import container_id
 from clusckpt.core.names import Folded, FoldedPath, fold
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import ClusterState
-from clusckpt.core.steps.elementary import in_order
+from clusckpt.core.steps.elementary import sorted_checkpoints
 
 CheckpointID = tuple[Folded, Folded]
 """A resource and one of its checkpoints; equal for all spellings of the checkpoint's name."""
@@ -150,12 +150,12 @@ def initial_layout(state: ClusterState) -> Layout:
     layout = Layout()
     group_of = {name: resource.group for name, resource in sorted(state.resources.items())}
     for name in group_of:
-        for entry in in_order(state.resources[name]):
+        for entry in sorted_checkpoints(state.resources[name]):
             layout.add(single_cell(name, entry.given, entry.folded_root), 0)
     first = {cell: group_of[min(cell.resources)] for cell in layout.cells if cell.resources}
     ties = [(group, group) for group in state.groups]
     ties += [(group, group_of[name]) for cell, group in first.items() for name in cell.resources]
-    for number, groups in enumerate(sorted(map(sorted, connected(ties))), 1):
+    for number, groups in enumerate(sorted(map(sorted, connected_components(ties))), 1):
         layout.groups |= dict.fromkeys(groups, number)
     layout.resources = {name: layout.groups[group] for name, group in group_of.items()}
     layout.cells |= {cell: layout.groups[group] for cell, group in first.items()}

@@ -11,7 +11,7 @@ from clusckpt.core.blocking import without_blocks
 from clusckpt.core.names import Folded, FoldedPath, fold, lies_under
 from clusckpt.core.registry import EMPTY_KEY, RegistryKey, delete_key
 from clusckpt.core.state import (
-    UNDER_WAY,
+    PROGRESS_FIELDS,
     Backup,
     CheckpointName,
     ClusterState,
@@ -20,7 +20,7 @@ from clusckpt.core.state import (
     NoTree,
     Resource,
 )
-from clusckpt.core.steps.elementary import rested
+from clusckpt.core.steps.elementary import enter_state
 from clusckpt.oracle.factored.layout import UNCOVERED, Cell, checkpoint_id
 
 Resources: TypeAlias = "HashTrieMap[Folded, Resource]"
@@ -128,7 +128,7 @@ def _database(source: ClusterState | Backup, cell: Cell) -> Backup:
         if names := [entry for entry in resource.checkpoints if owns(name, entry)]:
             data = resource_data(resource, names)
             # Restoring a backup discards whatever was in progress.
-            resources[name] = rested(data, data.state) if isinstance(source, Backup) else data
+            resources[name] = enter_state(data, data.state) if isinstance(source, Backup) else data
     copies = {key: copy for key, copy in source.copies.items() if owns(*key)}
     return Backup(HashTrieMap(resources), HashTrieMap(copies))
 
@@ -137,7 +137,7 @@ def resource_data(resource: Resource, names: Collection[CheckpointName]) -> Reso
     """Return what a resource records about some of its checkpoints."""
     flags = {
         flag: members.intersection(names)
-        for flag in UNDER_WAY
+        for flag in PROGRESS_FIELDS
         if (members := getattr(resource, flag))
     }
     snapshots = {name: tree for name, tree in resource.snapshots.items() if name in names}
@@ -214,7 +214,7 @@ def _join_trees(first: RegistryKey, second: RegistryKey) -> RegistryKey:
 def _join_resources(resource: Resource, data: Resource) -> Resource:
     flags = {
         flag: getattr(resource, flag) | members
-        for flag in UNDER_WAY
+        for flag in PROGRESS_FIELDS
         if (members := getattr(data, flag))
     }
     return replace(

@@ -11,14 +11,14 @@ from weakref import WeakValueDictionary
 
 from msgspec import Struct, structs
 
-from clusckpt.core.components import connected
+from clusckpt.core.components import connected_components
 from clusckpt.core.names import Folded, FoldedPath, join_path
 from clusckpt.core.registry import RegistryKey
 from clusckpt.core.rules import Change, Move, Part, Rulebook
 from clusckpt.core.state import CheckpointName, ClusterState
 from clusckpt.core.steps import Outcome, internal_events
 from clusckpt.core.steps.internal import CaptureStep
-from clusckpt.oracle.candidates import LARGEST_SET, sorted_outcomes
+from clusckpt.oracle.candidates import MAX_CANDIDATES, sorted_outcomes
 from clusckpt.oracle.factored.layout import Cell, LayoutTooFine, checkpoint_id
 from clusckpt.oracle.factored.projection import cell_data, control_state, join
 from clusckpt.oracle.factored.provenance import DATA, History, extended
@@ -86,10 +86,10 @@ class Transitions:
         self.extended: Callable[[History, History], History] = cached(
             lambda history, more: self._intern(extended(history, more))
         )
-        self.control_outcomes = lru_cache(LARGEST_SET)(self._control_outcomes)
-        self.control_events = lru_cache(LARGEST_SET)(self._control_events)
-        self.control = lru_cache(LARGEST_SET)(self._control)
-        self.context = lru_cache(LARGEST_SET)(self._context)
+        self.control_outcomes = lru_cache(MAX_CANDIDATES)(self._control_outcomes)
+        self.control_events = lru_cache(MAX_CANDIDATES)(self._control_events)
+        self.control = lru_cache(MAX_CANDIDATES)(self._control)
+        self.context = lru_cache(MAX_CANDIDATES)(self._context)
         self.edges = lru_cache(CACHE_SIZE)(self._edges)
         self.write_edges = lru_cache(CACHE_SIZE)(self._write_edges)
         self.internal_edges = lru_cache(CACHE_SIZE)(self._internal_edges)
@@ -140,7 +140,7 @@ class Transitions:
             return self._interned_context(state, frozenset(name for name, _ in resources))
         ties = [(name, other) for name, resource in resources for other in resource.dependencies]
         return self._control(
-            state, names.union(*(tied for tied in connected(ties) if tied & names))
+            state, names.union(*(tied for tied in connected_components(ties) if tied & names))
         )
 
     def outcomes(

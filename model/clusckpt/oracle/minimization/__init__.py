@@ -5,7 +5,7 @@ lines that can affect it, and `shrinking` has the generic delta debugging, which
 also uses.
 """
 
-from clusckpt.oracle.minimization.minimize import NotViolated, sliced
+from clusckpt.oracle.minimization.minimize import NotViolated, minimize_trace
 from clusckpt.oracle.verdict import Slice
 
-__all__ = ["NotViolated", "Slice", "sliced"]
+__all__ = ["NotViolated", "Slice", "minimize_trace"]

@@ -10,7 +10,7 @@ from typing import Any
 import msgspec
 
 from clusckpt.core.buffers import read_string
-from clusckpt.core.components import connected as connected_sets
+from clusckpt.core.components import connected_components as connected_sets
 from clusckpt.core.containers import container_id
 from clusckpt.core.names import (
     Folded,
@@ -22,7 +22,7 @@ from clusckpt.core.names import (
     parse_path,
 )
 from clusckpt.core.registry import canonical
-from clusckpt.oracle.minimization.trials import Lines, ResultPath, keep_results, parts
+from clusckpt.oracle.minimization.trials import Lines, ResultPath, keep_results, result_paths
 from clusckpt_spec.formats.cluster import Cluster, Platform, Resource, View
 from clusckpt_spec.formats.events import AnyEvent, ClusterResourceControl
 from clusckpt_spec.formats.trace import Header, TraceLine
@@ -153,7 +153,7 @@ def connected_subtraces(header: Header, lines: Lines, violating: TraceLine) -> I
         violating: the last line, reduced to the results that violate the rules.
     """
     platform = header.cluster.platform
-    if any(part[0] == "backup_files" for part in parts(violating)):
+    if any(part[0] == "backup_files" for part in result_paths(violating)):
         return  # a backup holds files of every resource
     named = [event_entities(line.event, platform) for line in lines]
     seen = [_line_observed_entities(line, header.cluster) for line in lines]
@@ -171,7 +171,9 @@ def connected_subtraces(header: Header, lines: Lines, violating: TraceLine) -> I
 
 
 def _line_observed_entities(line: TraceLine, cluster: Cluster) -> frozenset[Entity]:
-    return frozenset().union(*(observed_entities(part, cluster.platform) for part in parts(line)))
+    return frozenset().union(
+        *(observed_entities(part, cluster.platform) for part in result_paths(line))
+    )
 
 
 def _direct_dependencies(
@@ -209,7 +211,11 @@ def _restrict_trace(header: Header, lines: Lines, relevant: frozenset[Entity]) -
     kept = [
         keep_results(
             line,
-            [part for part in parts(line) if _is_relevant_result(part, line, cluster, relevant)],
+            [
+                part
+                for part in result_paths(line)
+                if _is_relevant_result(part, line, cluster, relevant)
+            ],
         )
         for line in lines
         if line is lines[-1]

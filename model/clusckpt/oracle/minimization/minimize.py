@@ -28,9 +28,9 @@ from clusckpt.core.rules import Rulebook
 from clusckpt.oracle import VerdictKind, Violation, replay
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.minimization.dependencies import Subtrace, connected_subtraces
-from clusckpt.oracle.minimization.shrinking import minimal, simpler_starts
+from clusckpt.oracle.minimization.shrinking import minimal_subsequence, simpler_starts
 from clusckpt.oracle.minimization.trials import (
-    MOST_WORK,
+    MAX_WORK,
     RETURNED,
     BudgetExhausted,
     Lines,
@@ -41,12 +41,12 @@ from clusckpt.oracle.minimization.trials import (
     is_lifecycle,
     is_well_formed,
     keep_results,
-    parts,
     remove_results,
+    result_paths,
 )
-from clusckpt.oracle.observation_text import observed
-from clusckpt.oracle.replay import LOST
-from clusckpt.oracle.underspecified import width
+from clusckpt.oracle.observation_text import describe_observation
+from clusckpt.oracle.replay import UNDECIDED_ERRORS
+from clusckpt.oracle.underspecified import count_checkpoints
 from clusckpt.oracle.verdict import Slice
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.events import AnyEvent, RegSetValueEx
@@ -99,10 +99,10 @@ def coarse_subtraces(
 
 def _single_value_subsets(lines: Lines, violating: TraceLine) -> Iterator[Lines]:
     """If a single value is wrong, drop writes to other values: keep its last writes, then all."""
-    match list(parts(violating)):
+    match list(result_paths(violating)):
         case [("registry", _, _, name) | ("stored", _, _, _, name) as part]:
             *earlier, last = lines
-            last = keep_results(last, [part, *filter(is_lifecycle, parts(last))])
+            last = keep_results(last, [part, *filter(is_lifecycle, result_paths(last))])
             writes = {
                 index: line.event
                 for index, line in enumerate(earlier)
@@ -148,14 +148,18 @@ def violating_part(line: TraceLine, violation: Violation) -> TraceLine:
     if violation.got.startswith("returned "):
         return keep_results(line, [RETURNED])
     # Only a part whose names all appear in the message can match; a line may have thousands.
-    named = (part for part in parts(line) if all(name in violation.got for name in part[1:3]))
+    named = (
+        part for part in result_paths(line) if all(name in violation.got for name in part[1:3])
+    )
     alone = (keep_results(line, [part]) for part in named if part != RETURNED)
-    return next((reduced for reduced in alone if observed(reduced) == (violation.got,)), line)
+    return next(
+        (reduced for reduced in alone if describe_observation(reduced) == (violation.got,)), line
+    )
 
 
 def without_contents(line: TraceLine) -> TraceLine:
     """Return a line with only its lifecycle results: status, states and owners."""
-    return keep_results(line, [part for part in parts(line) if is_lifecycle(part)])
+    return keep_results(line, [part for part in result_paths(line) if is_lifecycle(part)])
 
 
 FIRST_LINE = 2
@@ -166,13 +170,13 @@ class NotViolated(ValueError):
     """The violation to minimize is not the first violation of the trace."""
 
 
-def sliced(
+def minimize_trace(
     header: Header,
     lines: Iterable[TraceLine],
     rules: Rulebook,
     violation: Violation,
     *,
-    most_work: int = MOST_WORK,
+    max_work: int = MAX_WORK,
     progress: Progress | None = None,
 ) -> Slice:
     """Return a minimal slice of a trace whose last line has the same violation.
@@ -182,13 +186,13 @@ def sliced(
         lines: the trace; nothing after the violation is read.
         rules: the rulebook of the reading that finds the violation.
         violation: the first violation of the trace under that reading.
-        most_work: the work budget. When it runs out, the best slice so far is returned.
+        max_work: the work budget. When it runs out, the best slice so far is returned.
         progress: called for every trial.
 
     Raises:
         NotViolated: if this is not the first violation of the trace under this reading.
     """
-    trials = TrialRunner(rules, violation, most_work, progress)
+    trials = TrialRunner(rules, violation, max_work, progress)
     trace = tuple(_lines_through(lines, violation.line)) if isinstance(lines, Iterator) else lines
     if related := _related_trace(header, trace, rules, violation):
         header, trace = related.header, related.lines
@@ -214,7 +218,7 @@ def _related_trace(
 ) -> Trace | None:
     """Drop the unrelated roots of a wide trace. This makes trials cheap, so it is not budgeted."""
     if (
-        width(header, islice(_lines_through(trace, wanted.line), SETUP_LINES))
+        count_checkpoints(header, islice(_lines_through(trace, wanted.line), SETUP_LINES))
         <= MAX_NARROW_CHECKPOINTS
     ):
         return None
@@ -289,22 +293,22 @@ class _Slicer:
         wanted = self._trials.wanted
 
         def still_violates(kept: Iterable[ResultPath]) -> bool:
-            with suppress(*LOST):
+            with suppress(*UNDECIDED_ERRORS):
                 return follower.violation_if_next(keep_results(last, [*kept])) == wanted
             return False
 
-        if follower.has_ended or not still_violates(parts(last)):
+        if follower.has_ended or not still_violates(result_paths(last)):
             message = (
                 f"line {wanted.line} is not the first violation of {wanted.rule} under "
                 f"{self._trials.rules.reading.name}; slice a violation that the oracle reports"
             )
             raise NotViolated(message)
 
-        lifecycle = [part for part in parts(last) if is_lifecycle(part)]
-        contents = tuple(part for part in parts(last) if not is_lifecycle(part))
-        kept = minimal(contents, lambda fewer: still_violates([*lifecycle, *fewer]))
+        lifecycle = [part for part in result_paths(last) if is_lifecycle(part)]
+        contents = tuple(part for part in result_paths(last) if not is_lifecycle(part))
+        kept = minimal_subsequence(contents, lambda fewer: still_violates([*lifecycle, *fewer]))
         self.lines = (*earlier, keep_results(last, [*lifecycle, *kept]))
-        needed = minimal(lifecycle, lambda fewer: still_violates([*fewer, *kept]))
+        needed = minimal_subsequence(lifecycle, lambda fewer: still_violates([*fewer, *kept]))
         self._violating = keep_results(last, [*needed, *kept])
 
     def _remove_unconnected(self) -> None:
@@ -319,7 +323,7 @@ class _Slicer:
         removable = tuple(
             (index, part)
             for index, line in enumerate(lines)
-            for part in parts(line)
+            for part in result_paths(line)
             if is_removable(index, part)
         )
 
@@ -331,7 +335,7 @@ class _Slicer:
                 self._trials.reproduces(self.header, keeping(kept)), keeping(kept)
             )
 
-        minimal(removable, still_violates)
+        minimal_subsequence(removable, still_violates)
         self._baseline = self._trials.leave_one_out(
             self.header, self.lines, with_lifecycle=self._with_lifecycle
         )
@@ -339,7 +343,7 @@ class _Slicer:
     def _remove_events(self, is_removable: Callable[[Sequence[ResultPath]], bool]) -> None:
         """Remove as many lines as possible among those whose results satisfy a predicate."""
         earlier = self.lines[:-1]
-        removable = tuple(line for line in earlier if is_removable(tuple(parts(line))))
+        removable = tuple(line for line in earlier if is_removable(tuple(result_paths(line))))
         numbers = {line.number for line in removable}
         fixed = [line for line in self.lines if line.number not in numbers]
 
@@ -350,13 +354,13 @@ class _Slicer:
             )
             return self._accept_if(is_valid, lines)
 
-        minimal(removable, still_violates)
+        minimal_subsequence(removable, still_violates)
 
     def _removed_results_are_redundant(self, lines: Lines) -> bool:
         """Return whether the violation survives if the dropped lines lose only their results."""
         kept = {line.number for line in lines}
         removed = [index for index, line in enumerate(self.lines) if line.number not in kept]
-        results = {(index, part) for index in removed for part in parts(self.lines[index])}
+        results = {(index, part) for index in removed for part in result_paths(self.lines[index])}
         if not results:
             return True
         trial = self._trials.outcome(self.header, remove_results(self.lines, results))

@@ -15,14 +15,16 @@ from clusckpt_spec.formats.events import AnyEvent
 T = TypeVar("T")
 
 
-def minimal(items: Sequence[T], predicate: Callable[[tuple[T, ...]], bool]) -> tuple[T, ...]:
+def minimal_subsequence(
+    items: Sequence[T], predicate: Callable[[tuple[T, ...]], bool]
+) -> tuple[T, ...]:
     """Return a subsequence that satisfies a predicate and from which no one item can be removed.
 
     Args:
         items: a sequence that satisfies the predicate.
         predicate: tests a subsequence.
 
-    >>> minimal(range(1000), lambda fewer: 7 in fewer and 900 in fewer)
+    >>> minimal_subsequence(range(1000), lambda fewer: 7 in fewer and 900 in fewer)
     (7, 900)
     """
     remaining = tuple(items)

@@ -20,7 +20,7 @@ from clusckpt.files.trace_checks import (
 )
 from clusckpt.oracle import VerdictKind, Violation
 from clusckpt.oracle.factored import FactoredFollower
-from clusckpt.oracle.underspecified import width
+from clusckpt.oracle.underspecified import count_checkpoints
 from clusckpt_spec.formats.events import RegistryWrite
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
 
@@ -49,12 +49,12 @@ def is_lifecycle(part: ResultPath) -> bool:
     return part[0] in _LIFECYCLE
 
 
-def parts(line: TraceLine) -> Iterator[ResultPath]:
+def result_paths(line: TraceLine) -> Iterator[ResultPath]:
     """Yield the path of every result that a line records.
 
     >>> from clusckpt_spec.formats.events import NodeCrash
     >>> seen = Observation({"A": "Failed"}, registry={"N2": {"Software": {"v": 1}}})
-    >>> list(parts(TraceLine(2, NodeCrash("N1"), 0, seen)))
+    >>> list(result_paths(TraceLine(2, NodeCrash("N1"), 0, seen)))
     [('returned',), ('states', 'A'), ('registry', 'N2', 'Software', 'v')]
     """
     if line.returned is not None:
@@ -73,7 +73,7 @@ def keep_results(line: TraceLine, kept: Collection[ResultPath]) -> TraceLine:
     """
     seen: dict[str, Any] = {}
     fields, kept = _fields(line), set(kept)
-    for part in parts(line):
+    for part in result_paths(line):
         if part in kept and part != RETURNED:
             _copy_result(seen, part, fields)
     observed = msgspec.convert(seen, Observation) if seen else None
@@ -100,7 +100,7 @@ def _copy_result(target: dict[str, Any], part: ResultPath, source: Any) -> None:
     target[part[-1]] = source[part[-1]]
 
 
-MOST_WORK: Final = 200_000
+MAX_WORK: Final = 200_000
 """The default budget for all trials, in lines multiplied by tracked states."""
 
 BASE_TRIAL_WORK: Final = 100
@@ -146,13 +146,13 @@ class TrialRunner:
         self,
         rules: Rulebook,
         wanted: Violation,
-        most_work: int = MOST_WORK,
+        max_work: int = MAX_WORK,
         progress: Progress | None = None,
     ) -> None:
         """Set the rulebook, the violation to reproduce and the work budget."""
         self.rules, self.wanted = rules, wanted
         self.count = 0
-        self._budget = most_work
+        self._budget = max_work
         self.last_work = 0
         self._progress = progress
         self._cache: dict[bytes, tuple[TrialResult, int]] = {}
@@ -194,7 +194,7 @@ class TrialRunner:
         return outcome
 
     def _replay(self, header: Header, lines: Lines, work: int) -> TrialResult:
-        roots = width(header, lines)
+        roots = count_checkpoints(header, lines)
         follower = FactoredFollower(header, self.rules)
         for line in lines:
             used = follower.breadth + (0 if isinstance(line.event, RegistryWrite) else roots)
@@ -228,10 +228,10 @@ class TrialRunner:
         removable = [
             (index, part)
             for index, line in enumerate(lines)
-            for part in parts(line)
+            for part in result_paths(line)
             if with_lifecycle or index == last or not is_lifecycle(part)
         ]
-        is_only_result = sum(1 for line in lines for _ in parts(line)) == 1
+        is_only_result = sum(1 for line in lines for _ in result_paths(line)) == 1
         return (
             []
             if is_only_result
@@ -260,7 +260,7 @@ def remove_results(lines: Lines, removed: Collection[tuple[int, ResultPath]]) ->
     """Return the lines without some results, each given as a line index and a path."""
     touched = {index for index, _ in removed}
     return tuple(
-        keep_results(line, [part for part in parts(line) if (index, part) not in removed])
+        keep_results(line, [part for part in result_paths(line) if (index, part) not in removed])
         if index in touched
         else line
         for index, line in enumerate(lines)

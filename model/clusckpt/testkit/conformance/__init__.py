@@ -15,7 +15,7 @@ result. `__all__` lists the package API.
 from clusckpt.testkit.conformance.checked_run import Execution
 from clusckpt.testkit.conformance.execution import execute
 from clusckpt.testkit.conformance.program import Program
-from clusckpt.testkit.conformance.report import Difference, difference, load_report, report
+from clusckpt.testkit.conformance.report import Difference, compare_reports, load_report, report
 from clusckpt.testkit.conformance.result import Finding, Plan, Result
 from clusckpt.testkit.conformance.run import run
 from clusckpt.testkit.conformance.search import BadBudget, Budget, budget
@@ -32,7 +32,7 @@ __all__ = [
     "Program",
     "Result",
     "budget",
-    "difference",
+    "compare_reports",
     "execute",
     "load_report",
     "report",

@@ -8,7 +8,7 @@ import msgspec
 
 from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.trace_file import dump_trace
-from clusckpt.testkit.conformance.observations import wanted
+from clusckpt.testkit.conformance.observations import observation_request
 from clusckpt.testkit.conformance.program import Program, continues_burst
 from clusckpt.testkit.conformance.result import Finding, Result
 from clusckpt_spec.formats.adapter import ADAPTER_PROTOCOL, Capabilities
@@ -70,7 +70,7 @@ def replay_script(program: Program, capabilities: Capabilities, rule: str, name:
         rule: the rule that the program breaks.
         name: the file name of the script, for its usage line.
     """
-    asked = msgspec.to_builtins(wanted(program, capabilities.observes))
+    asked = msgspec.to_builtins(observation_request(program, capabilities.observes))
     hello = {"protocol": ADAPTER_PROTOCOL, "kit": "clusckpt"}
     requests: list[object] = [["initialize", hello]]
     requests.append(["reset", msgspec.to_builtins(program.start)])
@@ -97,14 +97,14 @@ def write_artifacts(result: Result, directory: Path) -> tuple[Path, ...]:
     """
     make_folder(directory, "--artifacts")
     written: list[Path] = []
-    for stem, finding in named(result):
+    for stem, finding in named_findings(result):
         for suffix, content in _artifact_contents(result, finding, stem):
             written.append(directory / f"{stem}{suffix}")
             write_file(written[-1], content.encode(), "--artifacts")
     return tuple(written)
 
 
-def named(result: Result) -> list[tuple[str, Finding]]:
+def named_findings(result: Result) -> list[tuple[str, Finding]]:
     """Return each finding with its file stem: `RULE`, or `reading-N-RULE` for a refuted reading."""
     named, counts = [], Counter[str]()
     for finding in result.violations:

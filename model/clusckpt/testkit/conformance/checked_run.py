@@ -11,8 +11,8 @@ from clusckpt.core.steps import step
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle import Judgement, JudgementKind, Report, VerdictKind
 from clusckpt.oracle.factored import FactoredFollower
-from clusckpt.oracle.replay import LOST
-from clusckpt.oracle.underspecified import width
+from clusckpt.oracle.replay import UNDECIDED_ERRORS
+from clusckpt.oracle.underspecified import count_checkpoints
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.rule_coverage import RuleCoverage
 from clusckpt.testkit.conformance.tolerances import is_unspecified
@@ -72,7 +72,7 @@ Reconsider = Callable[[Rulebook, Trace], Rulebook | None]
 """Given a rulebook that rejects a trace, returns a variant that accepts it, if there is one."""
 
 
-class JudgedRun:
+class CheckedRun:
     """A growing trace, with one oracle follower per reading."""
 
     def __init__(
@@ -153,10 +153,13 @@ class JudgedRun:
     def _note_actions(self, follower: FactoredFollower, rules: Rulebook, line: TraceLine) -> None:
         """Record the actions of the first call of each kind, in one of the possible states."""
         kind = type(line.event), getattr(line.event, "code", None), line.returned
-        if kind in self._kinds or width(self.program.header) > _MAX_CHECKPOINTS_FOR_ACTIONS:
+        if (
+            kind in self._kinds
+            or count_checkpoints(self.program.header) > _MAX_CHECKPOINTS_FOR_ACTIONS
+        ):
             return
         self._kinds.add(kind)
-        with suppress(*LOST):
+        with suppress(*UNDECIDED_ERRORS):
             for outcome in step(follower.sample(line), line.event, rules):
                 if line.returned is None or outcome.status.satisfied_by(
                     status_number(line.returned)

@@ -32,7 +32,9 @@ def node_names(count: int) -> tuple[str, ...]:
     return tuple(f"N{number + 1}" for number in range(count))
 
 
-def names_of(application: str, nodes: int = 2, resources: int = 1, groups: int = 1) -> ProgramNames:
+def application_names(
+    application: str, nodes: int = 2, resources: int = 1, groups: int = 1
+) -> ProgramNames:
     r"""Return the names that a program uses for one application's settings.
 
     The roots are the main key, a subkey of it, the main key in lower case, an unrelated key with
@@ -40,7 +42,7 @@ def names_of(application: str, nodes: int = 2, resources: int = 1, groups: int =
     key, its subkey, the unrelated key, the main key in the 32-bit view, a sibling whose name starts
     with the main key's, a deep subkey, and the main key in upper case.
 
-    >>> names_of("App").roots[:3]
+    >>> application_names("App").roots[:3]
     ('Software\\App', 'Software\\App\\Sub', 'software\\app')
     """
     root = _SOFTWARE + application
@@ -103,7 +105,7 @@ def starts(
     """
     application = "App" if plain else draw(st.sampled_from(_APPLICATIONS))
     nodes, resources = nodes or draw(st.integers(2, 3)), draw(st.integers(1, 3))
-    names = names_of(application, nodes, resources, draw(st.integers(1, resources)))
+    names = application_names(application, nodes, resources, draw(st.integers(1, resources)))
     entries = _resources(draw, names)
     owned = tuple(
         Group(name, owner=names.nodes[0] if index == 0 else draw(st.sampled_from(names.nodes)))

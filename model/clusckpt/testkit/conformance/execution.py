@@ -12,8 +12,8 @@ from clusckpt.core.rules import Rulebook
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_checks import ClusterNames, event_faults
 from clusckpt.files.trace_line import parse_line
-from clusckpt.testkit.conformance.checked_run import Execution, JudgedRun, Reconsider
-from clusckpt.testkit.conformance.observations import decisive_parts, wanted
+from clusckpt.testkit.conformance.checked_run import CheckedRun, Execution, Reconsider
+from clusckpt.testkit.conformance.observations import decisive_parts, observation_request
 from clusckpt.testkit.conformance.program import Program, continues_burst
 from clusckpt.testkit.conformance.sandbox import DEFAULT_SANDBOX, Sandbox
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault, SystemUnderTest
@@ -51,7 +51,7 @@ def execute(
         UnusableInput: if the initial state is outside the sandbox; nothing is sent.
     """
     judged = partial(
-        JudgedRun, rulebooks=rulebooks, settled=is_black_box(capabilities), reconsider=reconsider
+        CheckedRun, rulebooks=rulebooks, settled=is_black_box(capabilities), reconsider=reconsider
     )
     confined, fault, refused = sandbox.confine(program), None, 0
     run = None
@@ -63,7 +63,7 @@ def execute(
             refused += 1
         if run is not None:
             asked, names = (
-                wanted(run.program, capabilities.observes),
+                observation_request(run.program, capabilities.observes),
                 ClusterNames.of(start.cluster),
             )
             for line in make_calls(system, run, run.program.events, asked, names, sparing=sparing):
@@ -136,7 +136,7 @@ def _catch_unsupported() -> Iterator[list[Fault]]:
 
 def make_calls(
     system: SystemUnderTest,
-    run: JudgedRun,
+    run: CheckedRun,
     calls: Sequence[AnyEvent],
     asked: ObserveParams,
     names: ClusterNames,

@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 
 from clusckpt.core.rules import rulebook
-from clusckpt.oracle.blame import may_be_blamed
+from clusckpt.oracle.blame import reportable_rules
 from clusckpt.testkit.conformance.execution import execute
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.programs import callable_events, scenarios_for
@@ -37,7 +37,7 @@ def select_manual_programs(
     programs = [*map(simplest_program, batches)]
     tested = [_tested_rules(program, capabilities, reading) for program in programs]
     known: frozenset[RuleID] = frozenset()
-    wanted = may_be_blamed(rules, capabilities.observes) or frozenset(RuleID)
+    wanted = reportable_rules(rules, capabilities.observes) or frozenset(RuleID)
     for rule in (rule for rule in RuleID if rule in wanted):
         candidates = [
             index for index, rules_tested in enumerate(tested) if rule in rules_tested - known

@@ -20,8 +20,8 @@ from clusckpt.core.registry import canonical
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps.restore import TooManyOrders
 from clusckpt.oracle.candidates import TooManyCandidates
-from clusckpt.oracle.line import followed
-from clusckpt.testkit.conformance.checked_run import JudgedRun
+from clusckpt.oracle.line import apply_line
+from clusckpt.testkit.conformance.checked_run import CheckedRun
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.systems.model_view import StateView, observation_of
 from clusckpt_spec.api.control_codes import ControlCode, control_code
@@ -40,7 +40,7 @@ ROOT_ADDS: dict[ControlCode, View] = {
 """The codes that add a root, each with the view in which it names the root."""
 
 
-def wanted(program: Program, observes: Iterable[Observable]) -> ObserveParams:
+def observation_request(program: Program, observes: Iterable[Observable]) -> ObserveParams:
     """Return a request to observe everything that a program names and the system can report.
 
     Args:
@@ -202,7 +202,7 @@ JsonData = Any
 """Part of an observation or of an observation request, as plain JSON data."""
 
 
-def decisive_parts(run: JudgedRun, line: TraceLine, asked: ObserveParams) -> ObserveParams:
+def decisive_parts(run: CheckedRun, line: TraceLine, asked: ObserveParams) -> ObserveParams:
     """Reduce an observation request to what a call may have changed or is still unknown.
 
     Anything that is equal in all possible states before and after the call, under every reading, is
@@ -231,7 +231,7 @@ def decisive_parts(run: JudgedRun, line: TraceLine, asked: ObserveParams) -> Obs
     return msgspec.convert(open_parts, ObserveParams)
 
 
-def _possible_states(run: JudgedRun, line: TraceLine) -> Iterator[tuple[ClusterState, Reading]]:
+def _possible_states(run: CheckedRun, line: TraceLine) -> Iterator[tuple[ClusterState, Reading]]:
     """Yield the possible states after a call and, unless it is a direct write, before it."""
     written = isinstance(line.event, RegistryWrite | CryptGenKey)
     for name, follower in run.followers.items():
@@ -239,7 +239,7 @@ def _possible_states(run: JudgedRun, line: TraceLine) -> Iterator[tuple[ClusterS
             continue
         rules = run.rulebooks[name]
         before = follower.candidates()
-        after, _ = followed(before, line, rules)
+        after, _ = apply_line(before, line, rules)
         for candidate in after if written else (*before, *after):
             yield candidate.state, rules.reading
 

@@ -6,7 +6,7 @@ from itertools import chain
 
 import msgspec
 
-from clusckpt.oracle.minimization.shrinking import minimal, simpler_starts
+from clusckpt.oracle.minimization.shrinking import minimal_subsequence, simpler_starts
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
 from clusckpt_spec.formats.events import AnyEvent, RegCreateKeyEx, RegSetValueEx
@@ -66,10 +66,10 @@ def shrink_program(program: Program, still_fails: Callable[[Program], bool]) -> 
     1
     """
     first = program.start
-    events = minimal(
+    events = minimal_subsequence(
         program.events, lambda fewer: bool(fewer) and still_fails(Program(first, fewer))
     )
-    roots = minimal(
+    roots = minimal_subsequence(
         tuple(
             (resource.name, root)
             for resource in first.cluster.resources
@@ -78,7 +78,7 @@ def shrink_program(program: Program, still_fails: Callable[[Program], bool]) -> 
         lambda fewer: still_fails(Program(_with_roots(first, fewer), events)),
     )
     start = _with_roots(first, roots)
-    written = minimal(
+    written = minimal_subsequence(
         _registry_items(start),
         lambda fewer: still_fails(Program(_with_registry_items(start, fewer), events)),
     )

@@ -9,7 +9,7 @@ from clusckpt.testkit.conformance.catalogue import CATALOGUE
 from clusckpt.testkit.conformance.clusters import starts
 from clusckpt.testkit.conformance.contents import VALUE_NAMES, VALUES
 from clusckpt.testkit.conformance.program import Program, ProgramNames
-from clusckpt.testkit.conformance.scenarios import Cast, Scenario, casts
+from clusckpt.testkit.conformance.scenarios import Scenario, ScenarioParams, scenario_params
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import Platform
 from clusckpt_spec.formats.events import AnyEvent, InternalEvent
@@ -100,7 +100,9 @@ def _pieces(
     """Draw a scenario or, half as often, a single call."""
     if playable and draw(st.sampled_from([False, True, True])):
         return draw(_scenario_calls(draw(st.sampled_from(playable)), names, kinds))
-    possible = [event for event in single_calls(draw(casts(names))) if type(event) in kinds]
+    possible = [
+        event for event in single_calls(draw(scenario_params(names))) if type(event) in kinds
+    ]
     return [draw(st.sampled_from(possible))] if possible else []
 
 
@@ -109,10 +111,12 @@ def _scenario_calls(
     draw: st.DrawFn, scenario: Scenario, names: ProgramNames, kinds: frozenset[type[AnyEvent]]
 ) -> list[AnyEvent]:
     """Draw the calls of a scenario, omitting unsupported ones."""
-    return [event for event in scenario.pattern(draw(casts(names))) if type(event) in kinds]
+    return [
+        event for event in scenario.pattern(draw(scenario_params(names))) if type(event) in kinds
+    ]
 
 
-def single_calls(cast: Cast) -> list[AnyEvent]:
+def single_calls(cast: ScenarioParams) -> list[AnyEvent]:
     """Return the calls that programs make outside scenarios."""
     return [
         events.RegSetValueEx(cast.node, cast.key, cast.name, cast.value),

@@ -18,7 +18,7 @@ from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.trace_file import dump_trace, parse_trace
 from clusckpt.oracle.evidence import with_choice
-from clusckpt.pages.counterexample import story
+from clusckpt.pages.counterexample import counterexample_lines
 from clusckpt.testkit.conformance.checked_run import Execution
 from clusckpt.testkit.conformance.clusters import node_names
 from clusckpt.testkit.conformance.program import Program, shrink_program
@@ -243,7 +243,9 @@ class _QuickRun:
     def _record(self, case: Case, failure: Finding | None, reading: str) -> CaseRecord:
         if failure is not None:
             return CaseRecord(
-                case.name, "violates", "\n".join((failure.rule, *story(*failure.counterexample)))
+                case.name,
+                "violates",
+                "\n".join((failure.rule, *counterexample_lines(*failure.counterexample))),
             )
         if (execution := self._done.get(case.name)) is None:
             reason = self._skipped.get(case.name)

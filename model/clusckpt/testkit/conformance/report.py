@@ -12,8 +12,8 @@ from clusckpt.files.errors import UnusableInput
 from clusckpt.files.source_text import encoding_of, read_source
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.oracle import VerdictKind
-from clusckpt.oracle.blame import blamed_instead
-from clusckpt.pages.counterexample import story
+from clusckpt.oracle.blame import blame_substitutes
+from clusckpt.pages.counterexample import counterexample_lines
 from clusckpt.testkit.conformance.catalogue import CATALOGUE
 from clusckpt.testkit.conformance.feature_coverage import COVERAGE_ITEMS, CoverageItem
 from clusckpt.testkit.conformance.programs import callable_events
@@ -72,8 +72,8 @@ def _why_not_observed(rule: RuleID, result: Result) -> str:
             "a node crash"
         )
     seen, shown = (
-        blamed_instead(["stored"]).get(rule),
-        blamed_instead(result.capabilities.observes).get(rule),
+        blame_substitutes(["stored"]).get(rule),
+        blame_substitutes(result.capabilities.observes).get(rule),
     )
     if shown is not None:
         unseen = (
@@ -227,7 +227,7 @@ def _reading_result(result: Result, name: str) -> ReadingResult:
 
 
 def _finding_record(finding: Finding, result: Result) -> FindingRecord:
-    reported_as = blamed_instead(result.capabilities.observes)
+    reported_as = blame_substitutes(result.capabilities.observes)
     instead_of = {rule for rule in result.plan.rules if reported_as.get(rule) is finding.rule}
     trace, violation = finding.counterexample
     return FindingRecord(
@@ -235,7 +235,7 @@ def _finding_record(finding: Finding, result: Result) -> FindingRecord:
         readings=finding.readings,
         got=violation.got,
         allowed=violation.allowed,
-        story=story(trace, violation),
+        story=counterexample_lines(trace, violation),
         trace=tuple(dump_trace(trace).splitlines()),
         instead_of=tuple(sorted(instead_of - {finding.rule})),
         steady=finding.steady,
@@ -251,7 +251,7 @@ class Difference(msgspec.Struct, frozen=True):
     no_longer_covered: tuple[str, ...] = ()
 
 
-def difference(old: ConformanceReport, new: ConformanceReport) -> Difference:
+def compare_reports(old: ConformanceReport, new: ConformanceReport) -> Difference:
     """Compare an older report with a newer one.
 
     A violated rule counts as fixed only if the newer run tested it. Otherwise it is reported as no
@@ -272,10 +272,10 @@ def difference(old: ConformanceReport, new: ConformanceReport) -> Difference:
     )
 
 
-def told(changes: Difference) -> tuple[str, ...]:
+def difference_lines(changes: Difference) -> tuple[str, ...]:
     """Format a difference as lines of text.
 
-    >>> told(Difference(mended=("CKPT-IN-BACKUP",)))
+    >>> difference_lines(Difference(mended=("CKPT-IN-BACKUP",)))
     ('fixed: CKPT-IN-BACKUP',)
     """
     labels = {"mended": "fixed"}

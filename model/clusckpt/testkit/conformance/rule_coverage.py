@@ -12,7 +12,7 @@ from clusckpt.core.containers import container_id
 from clusckpt.core.names import Folded, fold, lies_under
 from clusckpt.core.rules import Part, Rulebook
 from clusckpt.core.rules.clause import Where
-from clusckpt.oracle.blame import Mismatch, concerns, rule_of_mismatch
+from clusckpt.oracle.blame import Mismatch, can_affect, rule_of_mismatch
 from clusckpt.oracle.candidates import Candidate
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.factored.cell import key_path
@@ -158,7 +158,7 @@ def _last_changed_by(
     changes = [
         (moment, rule)
         for moment, changed, rule in candidate.provenance.rules(part, subject)
-        if concerns(changed, where)
+        if can_affect(changed, where)
     ]
     rules = [rule for _, rule in sorted(changes)[-1:]]
     if part is not Part.COPY:

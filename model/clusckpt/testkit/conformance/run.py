@@ -9,7 +9,7 @@ from typing import Final
 
 import msgspec
 
-from clusckpt.oracle.blame import blamed_instead, may_be_blamed
+from clusckpt.oracle.blame import blame_substitutes, reportable_rules
 from clusckpt.testkit.conformance.checked_run import Execution
 from clusckpt.testkit.conformance.manual_programs import select_manual_programs
 from clusckpt.testkit.conformance.program import Program, shrink_program
@@ -234,8 +234,10 @@ class _SearchLoop:
     def _matters(self, rule: RuleID) -> bool:
         rules, observes = self.plan.rules, self.session.capabilities.observes
         # Without stored copies, what is blamed on a capture may have been the restore.
-        either = {rule, blamed_instead(observes).get(rule)} if "stored" not in observes else {rule}
-        return not rules or not either.isdisjoint(may_be_blamed(rules, observes))
+        either = (
+            {rule, blame_substitutes(observes).get(rule)} if "stored" not in observes else {rule}
+        )
+        return not rules or not either.isdisjoint(reportable_rules(rules, observes))
 
     def _note_refuted(self, execution: Execution) -> None:
         for name, report in execution.judgement.reports.items():

@@ -30,7 +30,7 @@ RESTORE_RULES: Final = frozenset(
 
 
 @dataclass(frozen=True, slots=True)
-class Cast:
+class ScenarioParams:
     """The parameters of a scenario: names and a value, drawn once and used throughout it.
 
     `roots` are all the roots of the program, in the order that `clusters` documents.
@@ -50,7 +50,7 @@ class Cast:
     roots: tuple[str, ...]
 
 
-Pattern = Callable[[Cast], list[AnyEvent]]
+Pattern = Callable[[ScenarioParams], list[AnyEvent]]
 
 
 @dataclass(frozen=True, slots=True)
@@ -87,10 +87,10 @@ def scenario(
 
 
 @st.composite
-def casts(draw: st.DrawFn, names: ProgramNames) -> Cast:
+def scenario_params(draw: st.DrawFn, names: ProgramNames) -> ScenarioParams:
     """Draw the parameters of a scenario, preferring the first names so that scenarios interact."""
     resource = draw(_mostly_first(names.resources))
-    return Cast(
+    return ScenarioParams(
         resource=resource,
         other=draw(_mostly_first(names.resources[::-1])),
         group=draw(_mostly_first(names.groups)),
@@ -111,14 +111,16 @@ def _mostly_first(items: tuple[str, ...]) -> st.SearchStrategy[str]:
     return st.sampled_from((*items[:1], *items[:1], *items))
 
 
-def write(cast: Cast, node: str | None = None, value: WrittenValue | None = None) -> AnyEvent:
+def write(
+    cast: ScenarioParams, node: str | None = None, value: WrittenValue | None = None
+) -> AnyEvent:
     """Return a call that sets the scenario's value, by default on its main node."""
     chosen = cast.value if value is None else value
     return events.RegSetValueEx(node or cast.node, cast.key, cast.name, chosen)
 
 
 def control(
-    cast: Cast, code: str, given: str | None, access: Literal["All", "Read"] = "All"
+    cast: ScenarioParams, code: str, given: str | None, access: Literal["All", "Read"] = "All"
 ) -> AnyEvent:
     """Return a control code call for the scenario's resource.
 
@@ -132,7 +134,7 @@ def control(
     )
 
 
-def restart(cast: Cast) -> list[AnyEvent]:
+def restart(cast: ScenarioParams) -> list[AnyEvent]:
     """Return the calls that take the resource offline and bring it online again."""
     name = cast.resource
     return [events.OfflineClusterResource(name), events.OnlineClusterResource(name)]

@@ -16,13 +16,13 @@ from clusckpt.files.trace_checks import ClusterNames, event_faults, header_fault
 from clusckpt.files.trace_line import CALLS
 from clusckpt.oracle import Judgement, Report, VerdictKind, for_products
 from clusckpt.oracle.factored import FactoredFollower
-from clusckpt.testkit.conformance.checked_run import Execution, JudgedRun, is_undecided
+from clusckpt.testkit.conformance.checked_run import CheckedRun, Execution, is_undecided
 from clusckpt.testkit.conformance.execution import call_name, execute, is_black_box, set_up
 from clusckpt.testkit.conformance.feature_coverage import CoverageItem, covered_items
-from clusckpt.testkit.conformance.observations import wanted
+from clusckpt.testkit.conformance.observations import observation_request
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.sandbox import DEFAULT_SANDBOX, Sandbox
-from clusckpt.testkit.conformance.tolerances import alternatives, of_products
+from clusckpt.testkit.conformance.tolerances import alternatives, tolerant_rulebook
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault, SystemUnderTest
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.adapter import Capabilities, Observable, ResetParams
@@ -91,7 +91,7 @@ class Session:
         self.system, self.capabilities = system, capabilities
         self.readings = tuple(readings)
         self.rulebooks: dict[str, Rulebook] = {
-            reading.name: of_products(reading) for reading in readings
+            reading.name: tolerant_rulebook(reading) for reading in readings
         }
         self.refuted: dict[str, Execution] = {}
         self.faults: list[RecordedFault] = []
@@ -144,7 +144,7 @@ class Session:
             ResetParams(header.cluster, header.registry, header.containers),
             tuple(line.event for line in trace.lines),
         )
-        run = JudgedRun(
+        run = CheckedRun(
             program,
             list(self.rulebooks.values()),
             settled=is_black_box(self.capabilities),
@@ -210,7 +210,7 @@ class Session:
         """Record which parts of an observation were requested, and which were ever returned."""
         self._latest = execution.program
         seen = [line.observed for line in execution.trace.lines if line.observed is not None]
-        asked = wanted(execution.program, self.capabilities.observes)
+        asked = observation_request(execution.program, self.capabilities.observes)
         for part in self.capabilities.observes if seen else ():
             if getattr(asked, part):
                 shown = any(getattr(observation, part) for observation in seen)

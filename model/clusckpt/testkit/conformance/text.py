@@ -6,7 +6,7 @@ from itertools import groupby
 from textwrap import wrap
 from xml.etree import ElementTree as ET
 
-from clusckpt.pages.junit import clean
+from clusckpt.pages.junit import replace_invalid_xml
 from clusckpt_spec.formats.conformance import ConformanceReport, FindingRecord, RuleResult
 
 RARELY_TRIED = 5
@@ -210,7 +210,7 @@ def junit(document: ConformanceReport) -> str:
     rules = () if document.suite else document.rules
     suite = ET.Element(
         "testsuite",
-        name=clean(f"clusckpt conform {document.implementation.name}".strip()),
+        name=replace_invalid_xml(f"clusckpt conform {document.implementation.name}".strip()),
         time=str(document.seconds),
     )
     for rule in rules:
@@ -222,9 +222,9 @@ def junit(document: ConformanceReport) -> str:
         if tag := {"violates": "failure", "undecided": "error", "skipped": "skipped"}.get(
             record.verdict
         ):
-            ET.SubElement(case, tag, message=clean(record.detail.partition("\n")[0])).text = clean(
-                record.detail
-            )
+            ET.SubElement(
+                case, tag, message=replace_invalid_xml(record.detail.partition("\n")[0])
+            ).text = replace_invalid_xml(record.detail)
     for required in document.required_not_tested:
         case = ET.SubElement(suite, "testcase", classname="clusckpt", name=f"--require {required}")
         ET.SubElement(case, "error", message="the rule was not tested")
@@ -236,7 +236,9 @@ def junit(document: ConformanceReport) -> str:
             f"{fault.kind}: {fault.method}: {fault.detail} ({fault.times})"
             for fault in document.faults
         ]
-        ET.SubElement(case, "error", message=clean(lines[0])).text = clean("\n".join(lines))
+        ET.SubElement(
+            case, "error", message=replace_invalid_xml(lines[0])
+        ).text = replace_invalid_xml("\n".join(lines))
     for count, tag in (
         ("tests", "testcase"),
         ("failures", "failure"),
@@ -251,9 +253,9 @@ def junit(document: ConformanceReport) -> str:
 def _add_rule_case(suite: ET.Element, rule: RuleResult, document: ConformanceReport) -> None:
     case = ET.SubElement(suite, "testcase", classname="clusckpt", name=rule.rule)
     if rule.verdict == "not exercised":
-        ET.SubElement(case, "skipped", message=clean(rule.reason))
+        ET.SubElement(case, "skipped", message=replace_invalid_xml(rule.reason))
     if rule.verdict == "violates":
         findings = (*document.findings, *document.refutations)
         record = next(record for record in findings if record.rule == rule.rule)
-        failure = ET.SubElement(case, "failure", message=clean(record.got))
-        failure.text = clean("\n".join(record.story))
+        failure = ET.SubElement(case, "failure", message=replace_invalid_xml(record.got))
+        failure.text = replace_invalid_xml("\n".join(record.story))

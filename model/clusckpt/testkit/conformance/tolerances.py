@@ -43,7 +43,7 @@ OPEN_CHOICES: Final[tuple[tuple[AmbiguityID, str, type | UnionType], ...]] = (
 """Choices that no document rules out, each with the event types that can reveal it."""
 
 
-def of_products(reading: Reading) -> Rulebook:
+def tolerant_rulebook(reading: Reading) -> Rulebook:
     """Return a reading's rulebook, relaxed to allow whatever no document forbids."""
     return replace(rulebook(for_products(reading)), of_product=True)
 
@@ -56,7 +56,7 @@ def alternatives(rules: Rulebook, base: Reading, lines: Sequence[TraceLine]) -> 
         if is_open and any(
             isinstance(line.event, kind) for line in (lines[-1:] if kind is _CODE else lines)
         ):
-            yield of_products(
+            yield tolerant_rulebook(
                 replace(with_choice(rules.reading, ambiguity, choice), name=base.name)
             )
 

@@ -4,14 +4,14 @@ Start with `case`, which defines a test case. `model_cases`, `cluster_cases` and
 the cases, `runner` runs the kit on them, and `result` builds the report.
 """
 
-from clusckpt.testkit.gallery.case import UNSEEN, GalleryCase
+from clusckpt.testkit.gallery.case import UNOBSERVABLE, GalleryCase
 from clusckpt.testkit.gallery.result import gallery_report
-from clusckpt.testkit.gallery.runner import EXHIBITS, run_case
+from clusckpt.testkit.gallery.runner import GALLERY_CASES, run_case
 from clusckpt_spec.formats.gallery import GalleryReport, Kind, Showing
 
 __all__ = [
-    "EXHIBITS",
-    "UNSEEN",
+    "GALLERY_CASES",
+    "UNOBSERVABLE",
     "GalleryCase",
     "GalleryReport",
     "Kind",

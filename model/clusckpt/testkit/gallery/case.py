@@ -78,7 +78,7 @@ UNOBSERVABLE_CHOICES: Final[Mapping[AmbiguityID, str]] = MappingProxyType(
 )
 """Ambiguities for which a conformance run cannot refute any choice."""
 
-UNSEEN: Final[Mapping[str, str]] = MappingProxyType(
+UNOBSERVABLE: Final[Mapping[str, str]] = MappingProxyType(
     {
         **UNOBSERVABLE_BUGS,
         **{

@@ -14,7 +14,7 @@ from rpds import HashTrieMap
 from clusckpt.core.names import Folded
 from clusckpt.core.registry import RegistryKey, Value
 from clusckpt.core.rules import WINDOWS_OBSERVED_RULES, Rulebook
-from clusckpt.core.rules.capture import ignored
+from clusckpt.core.rules.capture import ignore_change
 from clusckpt.core.state import Checkpoint, ClusterState
 from clusckpt.core.steps import Outcome, step
 from clusckpt.testkit.gallery.case import GalleryCase
@@ -169,7 +169,7 @@ class _StopsCapturingAfter(ModelSystem):
     def call(self, event: AnyEvent) -> Answer:
         answer = super().call(event)
         if isinstance(event, self._event):
-            self._rules = replace(WINDOWS_OBSERVED_RULES, capture=ignored)
+            self._rules = replace(WINDOWS_OBSERVED_RULES, capture=ignore_change)
         return answer
 
 

@@ -24,8 +24,8 @@ from clusckpt_spec.system.workers import in_parallel
 def run_case(case: GalleryCase, budget: Budget, seed: int = 0) -> Showing:
     """Run the kit on one case and return the result. The system is always closed afterwards.
 
-    >>> from clusckpt.testkit.gallery import EXHIBITS
-    >>> result = run_case(EXHIBITS["skip capture"], Budget(programs=4))
+    >>> from clusckpt.testkit.gallery import GALLERY_CASES
+    >>> result = run_case(GALLERY_CASES["skip capture"], Budget(programs=4))
     >>> result.found, result.is_as_it_should_be
     ('CKPT-CAPTURE-ONLINE', True)
     """
@@ -80,7 +80,7 @@ def _faulted_result(case: GalleryCase, fault: str) -> Showing:
     )
 
 
-EXHIBITS: Final[Mapping[str, GalleryCase]] = MappingProxyType(
+GALLERY_CASES: Final[Mapping[str, GalleryCase]] = MappingProxyType(
     {
         case.name: case
         for case in (
@@ -92,7 +92,7 @@ EXHIBITS: Final[Mapping[str, GalleryCase]] = MappingProxyType(
 """All cases by name: the bugs, then the valid variants."""
 
 
-def showings(names: Sequence[str], budget: Budget, seed: int, jobs: int) -> Iterator[Showing]:
+def run_cases(names: Sequence[str], budget: Budget, seed: int, jobs: int) -> Iterator[Showing]:
     """Run the kit on the named cases, and yield each result as it completes.
 
     Args:
@@ -109,4 +109,4 @@ def showings(names: Sequence[str], budget: Budget, seed: int, jobs: int) -> Iter
 
 
 def _run_named_case(name: str, budget: Budget, seed: int) -> Showing:
-    return run_case(EXHIBITS[name], budget, seed)
+    return run_case(GALLERY_CASES[name], budget, seed)

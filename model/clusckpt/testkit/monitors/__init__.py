@@ -8,17 +8,17 @@ model's implementation. Start with `monitor`; `run` applies them to a sequence o
 from clusckpt.testkit.monitors import codes, groups, quorum, restores
 from clusckpt.testkit.monitors.monitor import Violation, monitors
 from clusckpt.testkit.monitors.run import (
-    Happening,
     Program,
+    RecordedEvent,
     Run,
     first_violation,
-    shortened,
-    started,
+    shrink_run,
+    start_run,
 )
 
 __all__ = [
-    "Happening",
     "Program",
+    "RecordedEvent",
     "Run",
     "Violation",
     "codes",
@@ -27,6 +27,6 @@ __all__ = [
     "monitors",
     "quorum",
     "restores",
-    "shortened",
-    "started",
+    "shrink_run",
+    "start_run",
 ]

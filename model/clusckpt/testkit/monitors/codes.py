@@ -10,7 +10,7 @@ from typing import Final
 from clusckpt.core.containers import container_id
 from clusckpt.core.names import SEPARATOR, Folded, FoldedPath, fold, fold_path
 from clusckpt.core.registry import canonical, find, key_fits
-from clusckpt.core.state import UNDER_WAY, Checkpoint, CheckpointKind, ClusterState, Quorum
+from clusckpt.core.state import PROGRESS_FIELDS, Checkpoint, CheckpointKind, ClusterState, Quorum
 from clusckpt.core.steps import Outcome
 from clusckpt.testkit.monitors.monitor import Violation, monitor_of, violation, wrong_refusal
 from clusckpt_spec.api.control_codes import ControlCode, control_code
@@ -322,7 +322,7 @@ def _only_list_changed(
     """
     was, now = before.resources[name], after.resources[name]
     changed = {*was.checkpoints} ^ {*now.checkpoints}
-    under_way = {kind: getattr(was, kind) for kind in (*UNDER_WAY, "snapshots")}
+    under_way = {kind: getattr(was, kind) for kind in (*PROGRESS_FIELDS, "snapshots")}
     copies = after.copies
     for checkpoint in changed:
         copies = copies.discard((name, checkpoint))

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from typing import Final
 
 from clusckpt.core.names import Folded, fold
-from clusckpt.core.state import RESTING, ClusterState
+from clusckpt.core.state import STOPPED, ClusterState
 from clusckpt.core.steps import Outcome
 from clusckpt.testkit.monitors.monitor import Violation, monitor_of, violation, wrong_refusal
 from clusckpt.testkit.monitors.restores import online_may_fail
@@ -209,7 +209,7 @@ def _online_answers(before: ClusterState, name: Folded) -> list[_Answer]:
     resource, owner = before.resources[name], before.owner_of(name)
     if resource.state is ResourceState.ONLINE:
         return [(Status.ERROR_SUCCESS, ResourceState.ONLINE)]
-    if resource.state not in RESTING:
+    if resource.state not in STOPPED:
         return []
     at_rest = {
         other for other in _dependencies(before, name) if not _is_in(before, other, *_RUNNING)
@@ -280,7 +280,7 @@ def _refused_deletion(before: ClusterState, name: Folded) -> Status | None:
         return Status.ERROR_RESOURCE_NOT_FOUND
     if _is_online(before, name):
         return Status.ERROR_RESOURCE_ONLINE
-    if not _is_in(before, name, *RESTING):
+    if not _is_in(before, name, *STOPPED):
         return Status.UNSPECIFIED_FAILURE
     needed = any(name in other.dependencies for other in before.resources.values())
     return Status.ERROR_DEPENDENT_RESOURCE_EXISTS if needed else None

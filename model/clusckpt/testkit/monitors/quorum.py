@@ -2,7 +2,7 @@
 
 from collections.abc import Iterator
 
-from clusckpt.core.state import RESTING, ClusterState, Quorum
+from clusckpt.core.state import STOPPED, ClusterState, Quorum
 from clusckpt.core.steps import Outcome
 from clusckpt.testkit.monitors.monitor import Violation, monitor_of, violation
 from clusckpt_spec.formats.events import AnyEvent, QuorumChange, RestoreClusterDatabase
@@ -19,7 +19,7 @@ def lost_quorum_stops_everything(
     if after.quorum is Quorum.LOST:
         up = sorted(name for name, node in after.nodes.items() if node.up)
         running = sorted(
-            name for name, resource in after.resources.items() if resource.state not in RESTING
+            name for name, resource in after.resources.items() if resource.state not in STOPPED
         )
         if up or running:
             yield violation(

@@ -10,7 +10,7 @@ from typing import Final
 from clusckpt.core.containers import container_id
 from clusckpt.core.names import Folded, fold, lies_under
 from clusckpt.core.rules import LogEntry
-from clusckpt.core.state import RESTING, Checkpoint, ClusterState, Container
+from clusckpt.core.state import STOPPED, Checkpoint, ClusterState, Container
 from clusckpt.core.steps import Outcome
 from clusckpt.testkit.monitors.monitor import Violation, monitor_of, violation
 from clusckpt_spec.formats.events import AnyEvent, ClusterResourceControl, CryptGenKey
@@ -149,7 +149,7 @@ def _restored(before: ClusterState, after: ClusterState) -> Iterator[tuple[Folde
     """Yield the checkpoints whose restore succeeded or failed during a step."""
     for name, resource in sorted(after.resources.items()):
         was = before.resources.get(name)
-        began = was is None or was.state in RESTING or before.owner_of(name) != after.owner_of(name)
+        began = was is None or was.state in STOPPED or before.owner_of(name) != after.owner_of(name)
         known = frozenset() if was is None or began else was.restored
         for identity in sorted(resource.restored - known):
             if identity in resource.checkpoints:

@@ -8,7 +8,7 @@ from dataclasses import dataclass, replace
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import Outcome, step
-from clusckpt.oracle.minimization.shrinking import minimal
+from clusckpt.oracle.minimization.shrinking import minimal_subsequence
 from clusckpt.testkit.monitors.monitor import Violation, violations
 from clusckpt.testkit.systems.model import Behaviour, canonical_text
 from clusckpt_spec.api.status import Status
@@ -17,7 +17,7 @@ from clusckpt_spec.readings import Reading
 
 
 @dataclass(frozen=True, slots=True)
-class Happening:
+class RecordedEvent:
     """A recorded event, with its status and the zero-based index of the outcome that occurred."""
 
     event: AnyEvent
@@ -25,7 +25,7 @@ class Happening:
     choice: int = 0
 
 
-Program = tuple[Happening, ...]
+Program = tuple[RecordedEvent, ...]
 """A sequence of recorded events."""
 
 
@@ -53,7 +53,7 @@ class Run:
 
     def then(self, event: AnyEvent, outcome: Outcome, choice: int = 0) -> Run:
         """Return the run extended by an event. `choice` is the outcome's index in `outcomes`."""
-        happened = Happening(event, outcome.status, choice)
+        happened = RecordedEvent(event, outcome.status, choice)
         return replace(self, state=outcome.state, program=(*self.program, happened))
 
     def __str__(self) -> str:
@@ -63,7 +63,7 @@ class Run:
         )
 
 
-def started(
+def start_run(
     rules: Rulebook,
     state: ClusterState,
     reading: Reading | None = None,
@@ -74,7 +74,7 @@ def started(
     >>> from clusckpt.examples import two_nodes
     >>> from clusckpt.core.rules import MSCS_PAGE_RULES
     >>> from clusckpt_spec.formats.events import NodeCrash
-    >>> run = started(MSCS_PAGE_RULES, two_nodes())
+    >>> run = start_run(MSCS_PAGE_RULES, two_nodes())
     >>> crash = NodeCrash("N1")
     >>> print(run.then(crash, run.outcomes(crash)[0]))
       1. NodeCrash(node='N1') -> ERROR_SUCCESS
@@ -100,7 +100,7 @@ def first_violation(initial: Run, program: Program) -> tuple[Run, Violation] | N
     return None
 
 
-def shortened(initial: Run, program: Program) -> tuple[Run, Violation]:
+def shrink_run(initial: Run, program: Program) -> tuple[Run, Violation]:
     """Shrink a failing program until no event can be removed, and return its run and violation.
 
     A subsequence that violates a different rule first is rejected, because it shows another bug.
@@ -122,10 +122,10 @@ def shortened(initial: Run, program: Program) -> tuple[Run, Violation]:
         first = first_violation(initial, part)
         return first is not None and first[1].rule is rule
 
-    return first_violation(initial, minimal(found[0].program, breaks_it)) or found
+    return first_violation(initial, minimal_subsequence(found[0].program, breaks_it)) or found
 
 
-def _choice(outcomes: list[Outcome], happened: Happening) -> int:
+def _choice(outcomes: list[Outcome], happened: RecordedEvent) -> int:
     """Return the index of the recorded outcome or, failing that, of one with the same status."""
     if happened.choice < len(outcomes) and outcomes[happened.choice].status is happened.status:
         return happened.choice

@@ -3,7 +3,7 @@
 from dataclasses import replace
 
 from clusckpt.core.rules import KB174070_RULES, MSCS_PAGE_RULES
-from clusckpt.core.rules.removal import compared_with_case
+from clusckpt.core.rules.removal import case_sensitive
 from clusckpt.core.state import CheckpointKind
 from clusckpt.testkit.planted import clauses, codes, service_faults
 from clusckpt.testkit.planted.definitions import PlantedBug
@@ -131,7 +131,7 @@ CODE_BUGS: tuple[PlantedBug, ...] = (
         "case-sensitive duplicate check",
         RuleID.NAMES_CASELESS,
         "A root that is already listed in different letter case is added again.",
-        replace(_PAGE, comparison=compared_with_case),
+        replace(_PAGE, comparison=case_sensitive),
     ),
     PlantedBug(
         "strip a leading backslash",

@@ -10,9 +10,9 @@ from rpds import HashTrieMap
 from clusckpt.core.names import Folded
 from clusckpt.core.registry import EMPTY_KEY, RegistryKey, find
 from clusckpt.core.rules import MSCS_PAGE_RULES, Transition
-from clusckpt.core.rules.capture import Changed
-from clusckpt.core.rules.removal import backed_up, deleted
-from clusckpt.core.rules.restore import Restoring, marked, restored
+from clusckpt.core.rules.capture import IsChanged
+from clusckpt.core.rules.removal import delete_with_copies, full_backup
+from clusckpt.core.rules.restore import RestoreClauses, apply_restore, with_restored
 from clusckpt.core.state import (
     Backup,
     Checkpoint,
@@ -28,13 +28,13 @@ captured = MSCS_PAGE_RULES.capture
 """The correct capture clause of the `mscs-page` reading, which the faulty ones wrap."""
 
 
-def nothing_captured(transition: Transition, _node: Folded, _changed: Changed) -> Transition:
+def nothing_captured(transition: Transition, _node: Folded, _changed: IsChanged) -> Transition:
     """Ignore all changes."""
     return transition
 
 
 def roots_captured_without_subkeys(
-    transition: Transition, node: Folded, changed: Changed
+    transition: Transition, node: Folded, changed: IsChanged
 ) -> Transition:
     """Capture only the values of the root itself."""
     after = captured(transition, node, changed)
@@ -45,7 +45,7 @@ def roots_captured_without_subkeys(
     return _with_copies(after, copies)
 
 
-def captured_offline_too(transition: Transition, node: Folded, changed: Changed) -> Transition:
+def captured_offline_too(transition: Transition, node: Folded, changed: IsChanged) -> Transition:
     """Capture changed trees regardless of the resource's state."""
     transition = captured(transition, node, changed)
     copies = transition.state.copies
@@ -58,7 +58,7 @@ def captured_offline_too(transition: Transition, node: Folded, changed: Changed)
 
 
 def captured_empty_without_root(
-    transition: Transition, node: Folded, changed: Changed
+    transition: Transition, node: Folded, changed: IsChanged
 ) -> Transition:
     """Capture an empty tree if the root of an online resource has been deleted."""
     transition = captured(transition, node, changed)
@@ -71,7 +71,7 @@ def captured_empty_without_root(
     return _with_copies(transition, copies)
 
 
-def captured_by_key_name(transition: Transition, node: Folded, changed: Changed) -> Transition:
+def captured_by_key_name(transition: Transition, node: Folded, changed: IsChanged) -> Transition:
     """Store copies by key name, so that resources with the same key share one copy."""
     after = captured(transition, node, changed)
     fresh: dict[CheckpointName, Copy] = {
@@ -120,29 +120,31 @@ def waits_for_nothing(_state: ClusterState, _resource: Folded) -> frozenset[Chec
 
 def resource_deleted_alone(state: ClusterState, resource: Folded) -> ClusterState:
     """Delete a resource but keep its stored copies."""
-    return replace(deleted(state, resource), copies=state.copies)
+    return replace(delete_with_copies(state, resource), copies=state.copies)
 
 
 def backed_up_without_copies(state: ClusterState) -> Backup:
     """Back up the checkpoint lists without the stored copies."""
-    return replace(backed_up(state), copies=HashTrieMap())
+    return replace(full_backup(state), copies=HashTrieMap())
 
 
 def restores_no_tree(
-    transition: Transition, resource: Folded, checkpoint: Checkpoint, by: Restoring
+    transition: Transition, resource: Folded, checkpoint: Checkpoint, by: RestoreClauses
 ) -> Transition:
     """Mark a root as restored without changing its tree."""
     if checkpoint.name.kind is CheckpointKind.CRYPTO:
-        return restored(transition, resource, checkpoint, by)
+        return apply_restore(transition, resource, checkpoint, by)
     restored_so_far = transition.state.resources[resource].restored
-    return transition.to(marked(transition.state, resource, restored_so_far | {checkpoint.name}))
+    return transition.to(
+        with_restored(transition.state, resource, restored_so_far | {checkpoint.name})
+    )
 
 
 def keeps_containers(
-    transition: Transition, resource: Folded, checkpoint: Checkpoint, by: Restoring
+    transition: Transition, resource: Folded, checkpoint: Checkpoint, by: RestoreClauses
 ) -> Transition:
     """Restore without overwriting any key container that already exists."""
-    after = restored(transition, resource, checkpoint, by)
+    after = apply_restore(transition, resource, checkpoint, by)
     node = transition.state.owner_of(resource)
     if checkpoint.name.kind is CheckpointKind.REGISTRY:
         return after

@@ -2,7 +2,7 @@
 
 from dataclasses import replace
 
-from clusckpt.core.buffers import OutputBuffer, answers
+from clusckpt.core.buffers import OutputBuffer, list_results
 from clusckpt.core.names import fold
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import CheckpointKind, ClusterState, Resource
@@ -154,7 +154,7 @@ def _listing(
 ) -> Outcome:
     """Replace the list in an outcome, subject to the size of the output buffer."""
     buffer = OutputBuffer(asked.output_size, asked.output_null)
-    answer = next(iter(answers((tuple(sorted(strings)),), buffer, rules.reading)))
+    answer = next(iter(list_results((tuple(sorted(strings)),), buffer, rules.reading)))
     written = answer.listing is not None and answer.listing.is_written
     output = strings if written else None
     return replace(outcome, status=answer.status, output=output, listing=answer.listing)

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from clusckpt.core.rules import MSCS_PAGE_RULES, Rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import step
-from clusckpt.testkit.monitors import Run, started
+from clusckpt.testkit.monitors import Run, start_run
 from clusckpt.testkit.systems.model import Behaviour
 from clusckpt_spec.readings import MSCS_PAGE, Reading
 from clusckpt_spec.register.record import RuleID
@@ -29,7 +29,7 @@ class PlantedBug:
 
     def run(self, state: ClusterState) -> Run:
         """Start a monitored run of the faulty model in a state."""
-        return started(self.rulebook, state, self.judged_by, self.behaviour)
+        return start_run(self.rulebook, state, self.judged_by, self.behaviour)
 
 
 @dataclass(frozen=True)

@@ -9,7 +9,7 @@ from rpds import HashTrieMap
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.registry import RegistryKey, find, put_key
 from clusckpt.core.rules import Rulebook
-from clusckpt.core.state import RESTING, ClusterState, Node, Resource
+from clusckpt.core.state import STOPPED, ClusterState, Node, Resource
 from clusckpt.core.steps import Outcome, step
 from clusckpt.testkit.planted.clauses import restores_no_tree
 from clusckpt.testkit.systems.model import Behaviour
@@ -157,7 +157,7 @@ def restarted_without_restore(state: ClusterState, event: AnyEvent, rules: Ruleb
     The resource's `left` field is reused to record the node on which it failed.
     """
     name = _name(event)
-    if _state_of(state, event, FailClusterResource) not in (None, *RESTING):
+    if _state_of(state, event, FailClusterResource) not in (None, *STOPPED):
         here = replace(state.resources[name], left=state.owner_of(name))
         return step(state.with_resource(name, here), event, rules)
     resource = state.resources.get(name)

@@ -18,7 +18,7 @@ from clusckpt.core.rules import (
     Transition,
     rulebook,
 )
-from clusckpt.core.rules.capture import Changed, ignored
+from clusckpt.core.rules.capture import IsChanged, ignore_change
 from clusckpt.core.state import Backup, CheckpointName, ClusterState, Quorum
 from clusckpt.core.steps import Outcome, step
 from clusckpt.oracle.evidence import with_choice
@@ -38,7 +38,7 @@ from clusckpt_spec.readings import KB174070, WINDOWS_OBSERVED
 Outcomes = frozenset[Outcome]
 
 
-def every_tree_captured(transition: Transition, node: Folded, changed: Changed) -> Transition:
+def every_tree_captured(transition: Transition, node: Folded, changed: IsChanged) -> Transition:
     """On any change, capture every tree of every online resource on the node."""
     transition = captured(transition, node, changed)
     state = transition.state
@@ -49,7 +49,7 @@ def every_tree_captured(transition: Transition, node: Folded, changed: Changed) 
 
 
 def every_waiting_tree_captured(
-    transition: Transition, node: Folded, changed: Changed
+    transition: Transition, node: Folded, changed: IsChanged
 ) -> Transition:
     """On any change, complete all pending captures of the node's online resources.
 
@@ -193,13 +193,13 @@ VALID_VARIANTS: tuple[ValidVariant, ...] = (
             "A restore for one resource does not trigger a capture for another resource with "
             "the same key."
         ),
-        replace(WINDOWS_OBSERVED_RULES, recapture=ignored),
+        replace(WINDOWS_OBSERVED_RULES, recapture=ignore_change),
         WINDOWS_OBSERVED,
     ),
     ValidVariant(
         "takes no notice of changes between online and offline",
         "Changes made while a resource is coming online are neither captured nor overwritten.",
-        replace(WINDOWS_OBSERVED_RULES, between=ignored),
+        replace(WINDOWS_OBSERVED_RULES, between=ignore_change),
         WINDOWS_OBSERVED,
     ),
 )

@@ -18,7 +18,7 @@ from uuid import uuid4
 
 from clusckpt.files.messages import cut
 from clusckpt.testkit.systems.process_group import MARK, ProcessGroup, Survivor, new_group_options
-from clusckpt.testkit.systems.rpc import LONGEST_LINE
+from clusckpt.testkit.systems.rpc import MAX_LINE_BYTES
 
 CHUNK = 64 * 1024
 
@@ -134,7 +134,7 @@ class AdapterProcess:
             **group,
         )
         self.group = ProcessGroup(self._process.pid, mark)
-        self._lines = BoundedLines(_detach_descriptor(self._process.stdout), LONGEST_LINE)
+        self._lines = BoundedLines(_detach_descriptor(self._process.stdout), MAX_LINE_BYTES)
         self._errors = _Tail(_detach_descriptor(self._process.stderr))
         self._requests: SimpleQueue[bytes | None] = SimpleQueue()
         self._writer = threading.Thread(target=self._write, daemon=True)

@@ -106,7 +106,7 @@ _SELECT_BY_NAME: Final = re.compile(
 _LARGE_BUFFER: Final = 4096
 """A buffer of this many bytes is treated like a cmdlet's, which fits any list."""
 
-DOABLE: Final = (
+MANUAL_CALLS: Final = (
     *(field.__name__ for field in _INSTRUCTIONS),
     "RegSetValueEx",
     "ClusterResourceControl",

@@ -7,7 +7,7 @@ from typing import TypeVar
 from msgspec.structs import replace
 
 from clusckpt.core.names import fold
-from clusckpt.testkit.systems.command_lines import DOABLE, command_line
+from clusckpt.testkit.systems.command_lines import MANUAL_CALLS, command_line
 from clusckpt.testkit.systems.console_view import ask_observation, status_fault
 from clusckpt.testkit.systems.prompts import BACK, AnswerUndone, Check, Dialogue, SessionEnded
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
@@ -82,7 +82,7 @@ class ConsoleSystem:
     def initialize(self) -> Capabilities:
         """Declare every call except the internal steps of the Cluster service."""
         implementation = Implementation("a person at a console", version("clusckpt"))
-        return Capabilities(ADAPTER_PROTOCOL, implementation, DOABLE, _OBSERVES)
+        return Capabilities(ADAPTER_PROTOCOL, implementation, MANUAL_CALLS, _OBSERVES)
 
     def start_program(self, number: int, of: int, calls: int) -> None:
         """Show which program is starting."""
@@ -108,7 +108,7 @@ class ConsoleSystem:
     def call(self, event: AnyEvent) -> Answer:
         """Print the instruction for a call, and ask for its status if it has one."""
         method = type(event).__name__
-        if method not in DOABLE:
+        if method not in MANUAL_CALLS:
             detail = "this is an internal step of the cluster service and cannot be called"
             fault = Fault(FaultKind.REFUSES, method, detail, "remove the call from the program")
             raise SystemFault(fault)
@@ -149,7 +149,7 @@ class ConsoleSystem:
                 if not self._dialogue.rewind(first):
                     raise
 
-    def with_all_taken_back(self, work: Callable[[], T]) -> T:
+    def run_with_undo(self, work: Callable[[], T]) -> T:
         """Run `work`, and restart it whenever the person undoes an answer.
 
         Earlier answers are replayed without asking again.

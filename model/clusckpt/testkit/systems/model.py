@@ -25,7 +25,7 @@ from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import Outcome, internal_events, step
 from clusckpt.core.steps.internal import CaptureStep
 from clusckpt.core.steps.restore import TooManyOrders
-from clusckpt.files.locations import Found, spelled
+from clusckpt.files.locations import LocatedFault, format_location
 from clusckpt.files.trace_checks import ClusterNames, event_faults, header_faults
 from clusckpt.files.trace_line import CALLS
 from clusckpt.testkit.systems.model_view import StateView, observation_of
@@ -273,10 +273,10 @@ def _bytes_returned(listing: Listing) -> int:
     return len(listing.example) if listing.is_written else max(listing.sizes)
 
 
-def _refuse(method: str, found: Found | None) -> None:
+def _refuse(method: str, found: LocatedFault | None) -> None:
     if found is not None:
         location, fault = found
-        detail = f"{fault.came} at {spelled(location)}; expected {fault.allowed}"
+        detail = f"{fault.came} at {format_location(location)}; expected {fault.allowed}"
         raise _refusal(method, detail, fault.advice)
 
 

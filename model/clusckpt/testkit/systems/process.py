@@ -9,18 +9,18 @@ from typing import Any, TypeVar
 import msgspec
 
 from clusckpt.files.key_checks import bytes_fault
-from clusckpt.files.locations import Found, spelled
-from clusckpt.files.messages import closest, cut, did_you_mean, quoted, shown
+from clusckpt.files.locations import LocatedFault, format_location
+from clusckpt.files.messages import closest, cut, did_you_mean, format_value, quoted
 from clusckpt.files.trace_checks import ClusterNames, observation_faults
 from clusckpt.testkit.systems.adapter_process import AdapterProcess, EndOfLines
 from clusckpt.testkit.systems.launch_errors import not_started
 from clusckpt.testkit.systems.rpc import (
-    LONGEST_LINE,
+    MAX_LINE_BYTES,
     ErrorCode,
     Parameters,
     Response,
     decode_response,
-    encoded_request,
+    encode_request,
     split_trailing_response,
 )
 from clusckpt.testkit.systems.system import Fault, FaultKind, SystemFault
@@ -75,7 +75,7 @@ def _misspelled_field(fields: dict[str, object], result: msgspec.Struct) -> str 
     known = result.__struct_fields__
     for name in fields.keys() - set(known):
         if meant := closest(name, known):
-            return f"unknown field {shown(name)} (did you mean {quoted(meant)}?)"
+            return f"unknown field {format_value(name)} (did you mean {quoted(meant)}?)"
     return None
 
 
@@ -89,7 +89,7 @@ def answer_error(answer: Answer) -> str | None:
     advice = "return a 32-bit status number, a status name, or null"
     if isinstance(returned, str) and returned not in Status.__members__:
         advice = did_you_mean(returned, Status.__members__, advice)
-        return f"unknown status {shown(returned)} ({advice})"
+        return f"unknown status {format_value(returned)} ({advice})"
     if isinstance(returned, int) and not LEAST_STATUS <= returned <= MOST_STATUS:
         return f"status {cut(str(returned))} is out of range ({advice})"
     fault = bytes_fault(answer.output)
@@ -107,9 +107,9 @@ def observation_error(observation: Observation, names: ClusterNames) -> str | No
     return _first_error(observation_faults(observation, names))
 
 
-def _first_error(found: Iterator[Found]) -> str | None:
+def _first_error(found: Iterator[LocatedFault]) -> str | None:
     for location, fault in found:
-        return f"{fault.came} at {spelled(location)}; expected {fault.allowed}"
+        return f"{fault.came} at {format_location(location)}; expected {fault.allowed}"
     return None
 
 
@@ -144,7 +144,7 @@ class RpcClient:
     def response(self, method: str, parameters: Parameters) -> Response | Fault:
         """Send a request, and return its response or the fault that prevented one."""
         self._number += 1
-        self.process.send(encoded_request(self._number, method, parameters))
+        self.process.send(encode_request(self._number, method, parameters))
         deadline = time.monotonic() + self._timeout_s
         ignored: list[str] = []
         size = 0
@@ -197,7 +197,7 @@ class RpcClient:
     def _no_response(self, method: str, came: EndOfLines | None, ignored: list[str]) -> Fault:
         """Return the fault for closed output, an overlong line or a timeout."""
         if came is EndOfLines.TOO_LONG:
-            detail = f"an output line is longer than {LONGEST_LINE} bytes"
+            detail = f"an output line is longer than {MAX_LINE_BYTES} bytes"
             return Fault(FaultKind.FLOODS, method, detail, "send shorter responses")
         status = self.process.exit_status(_SETTLE_S) if came is EndOfLines.CLOSED else None
         if ignored and not status:

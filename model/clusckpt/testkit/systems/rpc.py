@@ -14,7 +14,7 @@ from clusckpt.files.trace_line import CALLS
 from clusckpt.testkit.systems.system import FaultKind, SystemFault, SystemUnderTest
 from clusckpt_spec.formats.adapter import InitializeParams, ObserveParams, ResetParams
 
-LONGEST_LINE: Final = 16 * 1024 * 1024
+MAX_LINE_BYTES: Final = 16 * 1024 * 1024
 """The maximum size of a request or response, in bytes."""
 
 Parameters = msgspec.Struct | dict[str, Any]
@@ -73,10 +73,10 @@ class Response(msgspec.Struct, frozen=True, omit_defaults=True):
         return self.id is None and self.error is not None
 
 
-def encoded_request(number: int, method: str, parameters: Parameters) -> bytes:
+def encode_request(number: int, method: str, parameters: Parameters) -> bytes:
     r"""Encode a request as one line.
 
-    >>> encoded_request(1, "shutdown", {})
+    >>> encode_request(1, "shutdown", {})
     b'{"jsonrpc":"2.0","id":1,"method":"shutdown","params":{}}\n'
     """
     request = {"jsonrpc": "2.0", "id": number, "method": method, "params": parameters}
@@ -162,8 +162,8 @@ def serve(system: SystemUnderTest, requests: IO[bytes], responses: IO[bytes]) ->
     """
     methods = _methods(system)
     try:
-        while line := requests.readline(LONGEST_LINE + 1):
-            if len(line) > LONGEST_LINE:
+        while line := requests.readline(MAX_LINE_BYTES + 1):
+            if len(line) > MAX_LINE_BYTES:
                 _write(responses, encode_error(None, ErrorCode.INVALID_REQUEST, "line too long"))
                 return
             if not line.strip():

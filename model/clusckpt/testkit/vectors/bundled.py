@@ -82,13 +82,13 @@ def ledger() -> Ledger:
     return msgspec.json.decode(folder().joinpath(LEDGER_NAME).read_bytes(), type=Ledger)
 
 
-def found(identity: str) -> tuple[VectorFile, Case]:
+def find_case(identity: str) -> tuple[VectorFile, Case]:
     """Return the committed case with an ID, and the file that contains it.
 
     Raises:
         UnknownCase: if no case has that ID.
 
-    >>> found("none")
+    >>> find_case("none")
     Traceback (most recent call last):
     ...
     clusckpt.testkit.vectors.bundled.UnknownCase: unknown test vector ID 'none'; ...
@@ -104,18 +104,18 @@ def found(identity: str) -> tuple[VectorFile, Case]:
     raise UnknownCase(message)
 
 
-def extended(known: Ledger, ids: set[str]) -> bytes:
+def extended_ledger(known: Ledger, ids: set[str]) -> bytes:
     """Return the contents of the ledger file with these IDs added."""
     every = Ledger(tuple(sorted({*known.ids, *ids})), known.withdrawn)
     return msgspec.json.format(msgspec.json.encode(every), indent=1) + b"\n"
 
 
-def unaccounted(known: Ledger, ids: set[str]) -> list[str]:
+def ledger_mismatches(known: Ledger, ids: set[str]) -> list[str]:
     """Return a message for each mismatch between the ledger and the generated IDs.
 
-    >>> unaccounted(Ledger(("a", "b"), {"b": "wrong"}), {"a", "c"})
+    >>> ledger_mismatches(Ledger(("a", "b"), {"b": "wrong"}), {"a", "c"})
     ['c is not in the ledger']
-    >>> unaccounted(Ledger(("a", "b"), {"b": "wrong"}), {"b"})
+    >>> ledger_mismatches(Ledger(("a", "b"), {"b": "wrong"}), {"b"})
     ['a was removed without a reason in the ledger', 'b is withdrawn but still generated']
     """
     gone = {*known.ids} - ids - {*known.withdrawn}
@@ -133,7 +133,7 @@ Flat = dict[str, str]
 """An observation as a mapping from each item's location to its value."""
 
 
-def told(file: VectorFile, case: Case) -> Iterator[str]:
+def describe_case(file: VectorFile, case: Case) -> Iterator[str]:
     """Yield a readable description of a case, showing what each result changes."""
     yield f"{case.id}  {case.title} ({file.title})"
     yield f"readings: {', '.join(case.readings)}"

@@ -8,7 +8,7 @@ import msgspec
 from clusckpt.core.registry import value_of
 from clusckpt.core.rules import Rulebook
 from clusckpt.files.trace_line import status_number
-from clusckpt.oracle.minimization.trials import RETURNED, parts
+from clusckpt.oracle.minimization.trials import RETURNED, result_paths
 from clusckpt.oracle.verdict import Slice
 from clusckpt.testkit.vectors.cases import GeneratedCase, Returned, case_id, statuses
 from clusckpt.testkit.vectors.exploration import (
@@ -45,7 +45,7 @@ def agrees(line: TraceLine, whole: Observation) -> bool:
     if line.observed is None:
         return True
     seen, there = msgspec.to_builtins(line.observed), msgspec.to_builtins(whole)
-    looked = [part for part in parts(line) if part[0] not in _LEFT_OUT]
+    looked = [part for part in result_paths(line) if part[0] not in _LEFT_OUT]
     return all(_same(part, seen, there) for part in looked)
 
 
@@ -99,7 +99,7 @@ def watched(trace: Trace) -> ObserveParams:
         containers=containers,
         stored=stored,
         backup_files=_all((), (path for observation in seen for path in observation.backup_files)),
-        logged=any(part[0] == "logged" for line in trace.lines for part in parts(line)),
+        logged=any(part[0] == "logged" for line in trace.lines for part in result_paths(line)),
     )
 
 
@@ -240,7 +240,7 @@ def _patched(right: Observation, line: TraceLine) -> Observation:
     """Return an allowed observation, overwritten with everything that a line observed."""
     whole = msgspec.to_builtins(right)
     seen = {} if line.observed is None else msgspec.to_builtins(line.observed)
-    for part in parts(line):
+    for part in result_paths(line):
         if part == RETURNED or part[0] in {"output", "bytes_returned"}:
             continue
         place, held = whole, seen

@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.core.buffers import written_string
+from clusckpt.core.buffers import encode_string
 from clusckpt.core.state import Container
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.control_codes import ControlCode
@@ -113,7 +113,7 @@ def test_what_is_no_container(given: str) -> None:
 def test_an_unterminated_string(choice: str, answer: set[Status]) -> None:
     """The buffer of a container is read as that of a path is (A8)."""
     cluster = driver({AmbiguityID.A8: choice})
-    data = written_string(CONTAINER)[:-2].hex()
+    data = encode_string(CONTAINER)[:-2].hex()
 
     assert cluster.statuses(ClusterResourceControl("A", ADD, input_bytes=data)) == answer
 

@@ -4,7 +4,7 @@ from itertools import permutations
 
 import pytest
 
-from clusckpt.core.buffers import encoded
+from clusckpt.core.buffers import encode_list
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.api.status import Status
@@ -55,7 +55,7 @@ def test_the_worked_example() -> None:
 
     assert sizes(cluster, GET_CRYPTO, 16) == {234: {26}}
     assert sizes(cluster, GET_CRYPTO, 26) == {0: {26}}
-    assert len(encoded(["1\\\\AcmeKeys"])) == 26
+    assert len(encode_list(["1\\\\AcmeKeys"])) == 26
 
 
 @pytest.mark.rule("CKPT-GET-REGISTRY")

@@ -2,7 +2,7 @@
 
 import pytest
 
-from clusckpt.core.buffers import written_string
+from clusckpt.core.buffers import encode_string
 from clusckpt.core.initial import initial_state
 from clusckpt.core.names import fold
 from clusckpt.core.registry import RegistryKey
@@ -135,13 +135,13 @@ def test_malformed_paths_of_a_delete(choice: str, answer: set[Status]) -> None:
     [
         (None, (FAILS, FAILS, FAILS)),
         (b"", (FAILS, FAILS, FAILS)),
-        (written_string(""), (FAILS, FAILS, FAILS)),
-        (written_string(KEY), (ADDED, ADDED, ADDED)),
-        (written_string(KEY)[:-2], (FAILS, ADDED, ADDED)),
-        (written_string(KEY)[:-1], (FAILS, ADDED, ADDED)),
-        (written_string(KEY) + b"\0", (FAILS, ADDED, ADDED)),
-        (written_string(KEY + "\0x"), (FAILS, ADDED, ADDED)),
-        (written_string(KEY + "\ud800"), (FAILS, FAILS, FAILS)),
+        (encode_string(""), (FAILS, FAILS, FAILS)),
+        (encode_string(KEY), (ADDED, ADDED, ADDED)),
+        (encode_string(KEY)[:-2], (FAILS, ADDED, ADDED)),
+        (encode_string(KEY)[:-1], (FAILS, ADDED, ADDED)),
+        (encode_string(KEY) + b"\0", (FAILS, ADDED, ADDED)),
+        (encode_string(KEY + "\0x"), (FAILS, ADDED, ADDED)),
+        (encode_string(KEY + "\ud800"), (FAILS, FAILS, FAILS)),
     ],
 )
 def test_malformed_buffers(data: bytes | None, answers: tuple[set[Status], ...]) -> None:
@@ -168,7 +168,7 @@ def test_paths_that_no_key_can_have(text: str, choice: str) -> None:
 
 def test_a_path_keeps_its_spelling() -> None:
     """What joins the list is the string as it was given."""
-    found = registry_path(MSCS_PAGE_RULES, written_string("sOFTWARE\\acme"))
+    found = registry_path(MSCS_PAGE_RULES, encode_string("sOFTWARE\\acme"))
 
     assert found == RegistryPath("sOFTWARE\\acme", ("sOFTWARE", "acme"))
 

@@ -7,9 +7,15 @@ from importlib.resources import as_file, files
 
 import msgspec
 
-from clusckpt.core.registry.tree import LONGEST_KEY_NAME
+from clusckpt.core.registry.tree import MAX_KEY_NAME_LENGTH
 from clusckpt.core.rules import MSCS_PAGE_RULES
-from clusckpt.design.review import ReviewInput, Terms, document_of, read_design, review_design
+from clusckpt.design.review import (
+    ReviewInput,
+    ReviewOptions,
+    document_of,
+    read_design,
+    review_design,
+)
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,
@@ -66,7 +72,7 @@ def reviewed(
     )
     cluster = Cluster(CLUSTER_FORMAT, nodes, groups, resources, name)
     given = ReviewInput(cluster, (file,))
-    review = review_design(given, Terms(rules=MSCS_PAGE_RULES, accepted=accepted or {}))
+    review = review_design(given, ReviewOptions(rules=MSCS_PAGE_RULES, accepted=accepted or {}))
     return Reviewed(given, document_of(review, with_witnesses=True))
 
 
@@ -95,7 +101,9 @@ def three_findings() -> Reviewed:
 def hostile(name: str) -> Reviewed:
     """A design in which everything has a hostile name."""
     plain = name.replace("\\", "|")
-    levels = (plain[at : at + LONGEST_KEY_NAME] for at in range(0, len(plain), LONGEST_KEY_NAME))
+    levels = (
+        plain[at : at + MAX_KEY_NAME_LENGTH] for at in range(0, len(plain), MAX_KEY_NAME_LENGTH)
+    )
     key = "\\".join(("Software", *levels))
     nodes = (f"1{name}", f"2{name}")
     owned = [

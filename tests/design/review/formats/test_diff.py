@@ -11,7 +11,7 @@ from typer.testing import CliRunner
 
 from clusckpt.cli.app import app
 from clusckpt.design.collisions import find_conflicts
-from clusckpt.design.repairs import Means, repair_design, repaired_cluster
+from clusckpt.design.repairs import RepairStrategy, repair_design, repaired_cluster
 from clusckpt.files.cluster_file import dump_cluster, load_cluster
 from clusckpt_spec.formats.cluster import Cluster
 from tests.designs import clusters
@@ -144,7 +144,7 @@ def test_a_patched_file_is_the_repaired_design(form: str, *, owners: bool, tmp_p
     file = tmp_path / "our design.yaml"
     file.write_bytes(contents(BLOCK, form))
     before, lines = load_cluster(file), set(file.read_bytes().split(b"\n"))
-    means = Means.OWNERS if owners else Means.NAMES
+    means = RepairStrategy.OWNERS if owners else RepairStrategy.NAMES
     repairs = repair_design(before, find_conflicts(before), means)
     told = diff(file, owners=owners)
     patched(file)

@@ -21,7 +21,7 @@ from clusckpt_spec.formats.review import (
     UndecidedPair,
     Unread,
 )
-from tests.browsing import Reader
+from tests.browsing import HtmlReader
 from tests.design.review.formats.designs import (
     LONG,
     Reviewed,
@@ -40,9 +40,9 @@ def html(of: Reviewed, document: ReviewDocument | None = None) -> str:
 
 
 @cache
-def read() -> Reader:
+def read() -> HtmlReader:
     """The page about two SQL Servers."""
-    return Reader(html(sql_server()))
+    return HtmlReader(html(sql_server()))
 
 
 def test_verdict_then_map_then_finding() -> None:
@@ -75,7 +75,7 @@ def test_a_finding_is_complete() -> None:
 def test_a_repair_is_complete() -> None:
     """The new name, what it costs, the commands, and the script that is better than typing them."""
     of = reviewed(resource("A", "N1", r"Software\X"), resource("B", "N1", r"Software\X"))
-    told = " ".join(Reader(html(of)).text)
+    told = " ".join(HtmlReader(html(of)).text)
 
     assert "repair give B its own key: Software\\X (B)" in told
     assert "impact Offline during the repair: B. You must configure the application of B" in told
@@ -99,7 +99,7 @@ def test_the_page_stands_alone() -> None:
 @pytest.mark.parametrize("of", [sql_server, three_findings])
 def test_ids_are_unique_and_references_lead_somewhere(of: Callable[[], Reviewed]) -> None:
     """Every element is closed, no id is there twice, and every label and link has its target."""
-    reader = Reader(html(of()))
+    reader = HtmlReader(html(of()))
     ids = [one["id"] for _, one in reader.elements if "id" in one]
     labels = [one["aria-labelledby"] for _, one in reader.elements if "aria-labelledby" in one]
     links = [(one["href"] or "").removeprefix("#") for _, one in reader.elements if "href" in one]
@@ -112,7 +112,7 @@ def test_ids_are_unique_and_references_lead_somewhere(of: Callable[[], Reviewed]
 def test_hostile_names_are_text() -> None:
     """Names that look like markup, script or template come out as the text that they are."""
     text = html(hostile(HOSTILE))
-    reader = Reader(text)
+    reader = HtmlReader(text)
     hidden = {letter for letter in text if unicodedata.category(letter) in ("Cc", "Cf", "Cs")}
 
     assert len(reader.all("script")) == len(read().all("script"))
@@ -154,13 +154,13 @@ def test_what_stands_beside_findings() -> None:
         assumptions=("Taken in the native view.",),
         notes=("Remove it.",),
     )
-    text = Reader(html(of, told)).text
+    text = HtmlReader(html(of, told)).text
 
     for one in ("A service key", "A copy was not made.", "old", "owners are not known", "cut off"):
         assert one in " ".join(text)
     assert "Taken in the native view." in text
     assert NOT_CAPTURED in text
-    assert "Warnings and notes" not in Reader(html(reviewed(resource("A", "N1")))).text
+    assert "Warnings and notes" not in HtmlReader(html(reviewed(resource("A", "N1")))).text
 
 
 def test_accepted_findings_are_marked() -> None:
@@ -168,7 +168,7 @@ def test_accepted_findings_are_marked() -> None:
     resources = resource("A", "N1", r"Software\X"), resource("B", "N1", r"Software\X")
     (finding,) = reviewed(*resources).document.findings
     accepted = {finding.fingerprint: Acceptance("never written", "2030-01-01")}
-    text = Reader(html(reviewed(*resources, accepted=accepted))).text
+    text = HtmlReader(html(reviewed(*resources, accepted=accepted))).text
 
     assert "until 2030-01-01:" in text
     assert "never written" in text
@@ -176,7 +176,7 @@ def test_accepted_findings_are_marked() -> None:
 
 def test_a_design_without_findings_has_no_map() -> None:
     """Where nothing is shared, the page says so and lists what is proved."""
-    reader = Reader(html(reviewed(resource("A", "N1", r"Software\X"))))
+    reader = HtmlReader(html(reviewed(resource("A", "N1", r"Software\X"))))
 
     assert "No key collision" in reader.text
     assert "Map of shared keys" not in reader.text
@@ -185,7 +185,7 @@ def test_a_design_without_findings_has_no_map() -> None:
 
 def test_what_is_not_on_the_page_is_counted(monkeypatch: pytest.MonkeyPatch) -> None:
     """Of very many findings some are on the page, and the others are counted."""
-    monkeypatch.setattr("clusckpt.design.review.formats.page.MOST_FINDINGS", 1)
-    text = " ".join(Reader(html(three_findings())).text)
+    monkeypatch.setattr("clusckpt.design.review.formats.page.MAX_FINDINGS", 1)
+    text = " ".join(HtmlReader(html(three_findings())).text)
 
     assert "2 more findings are not shown" in text

@@ -10,7 +10,7 @@ import jsonschema
 import msgspec
 import pytest
 
-from clusckpt.design.advice import EVERY_ADVICE
+from clusckpt.design.advice import ALL_ADVICE
 from clusckpt.design.review.formats.sarif import sarif
 from clusckpt.design.review.origins import find_origins
 from clusckpt_spec.formats.review import Acceptance, NotKnown, UndecidedPair, Unread
@@ -131,7 +131,7 @@ def test_rules_explain_themselves() -> None:
     assert {one["ruleId"] for one in log["results"]} < {one["id"] for one in rules}
     assert rules[0]["help"]["markdown"].startswith("> Multiple resource instances on different")
     assert max(map(len, texts)) <= 1024
-    assert max(len(one.reason) for one in EVERY_ADVICE) <= 1024
+    assert max(len(one.reason) for one in ALL_ADVICE) <= 1024
 
 
 def test_other_places_are_linked() -> None:

@@ -11,7 +11,7 @@ malformed buffers (A8) and for backslashes in the key name (A21).
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 
-from clusckpt.core.buffers import OutputBuffer, accepted_text, read_string, written_string
+from clusckpt.core.buffers import OutputBuffer, accepted_text, encode_string, read_string
 from clusckpt.core.containers import InvalidContainer, container_id, parse_container
 from clusckpt.core.names import SEPARATOR, Folded, Path, fold, join_path
 from clusckpt.core.registry import key_fits
@@ -62,7 +62,7 @@ def input_bytes(event: ClusterResourceControl) -> bytes:
     """
     if event.input_bytes is not None:
         return bytes.fromhex(event.input_bytes)
-    return b"" if event.input is None else written_string(event.input)
+    return b"" if event.input is None else encode_string(event.input)
 
 
 def container_text(rules: Rulebook, data: bytes) -> str | None:
@@ -72,11 +72,11 @@ def container_text(rules: Rulebook, data: bytes) -> str | None:
         rules: decides A8 and A21.
         data: the bytes of the buffer.
 
-    >>> from clusckpt.core.buffers import written_string
+    >>> from clusckpt.core.buffers import encode_string
     >>> from clusckpt.core.rules import MSCS_PAGE_RULES
-    >>> container_text(MSCS_PAGE_RULES, written_string("1\\\\K"))
+    >>> container_text(MSCS_PAGE_RULES, encode_string("1\\\\K"))
     '1\\\\K'
-    >>> container_text(MSCS_PAGE_RULES, written_string("PROV_RSA_FULL\\\\K")) is None
+    >>> container_text(MSCS_PAGE_RULES, encode_string("PROV_RSA_FULL\\\\K")) is None
     True
     """
     text = accepted_text(read_string(data), rules.reading[AmbiguityID.A8])
@@ -135,9 +135,9 @@ def registry_path(rules: Rulebook, data: bytes) -> RegistryPath | None:
         rules: decides A7 and A8.
         data: the bytes of the buffer.
 
-    >>> from clusckpt.core.buffers import written_string
+    >>> from clusckpt.core.buffers import encode_string
     >>> from clusckpt.core.rules import MSCS_PAGE_RULES
-    >>> registry_path(MSCS_PAGE_RULES, written_string("\\Software\\Acme")) is None
+    >>> registry_path(MSCS_PAGE_RULES, encode_string("\\Software\\Acme")) is None
     True
     """
     text = accepted_text(read_string(data), rules.reading[AmbiguityID.A8])

@@ -12,7 +12,7 @@ from collections import defaultdict
 from collections.abc import Callable, Iterable
 from enum import IntEnum
 
-from clusckpt.core.buffers import ListResult, Ranks, answers
+from clusckpt.core.buffers import ListResult, Ranks, list_results
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.rules import Rulebook, Transition
 from clusckpt.core.rules.clause import clause
@@ -137,7 +137,7 @@ def _list_outcomes(
     rules: Rulebook, state: ClusterState, call: CodeCall, entries: Iterable[Checkpoint]
 ) -> frozenset[Outcome]:
     """Return every result that the output buffer allows. The state is unchanged."""
-    possible = answers(_ranks(entries), call.output_buffer, rules.reading)
+    possible = list_results(_ranks(entries), call.output_buffer, rules.reading)
     return frozenset(_outcome(state, call, result) for result in possible)
 
 

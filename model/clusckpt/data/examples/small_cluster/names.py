@@ -7,8 +7,8 @@ not implemented.
 from typing import Final
 
 SEPARATOR: Final = "\\"
-LONGEST_KEY_NAME: Final = 255
-MOST_LEVELS: Final = 512
+MAX_KEY_NAME_LENGTH: Final = 255
+MAX_LEVELS: Final = 512
 _HIVES: Final = ("HKLM", "HKEY_LOCAL_MACHINE")
 
 
@@ -39,8 +39,8 @@ def is_key(text: str) -> bool:
     (True, False, False)
     """
     parts = text.split(SEPARATOR)
-    fits = all(0 < length(part) <= LONGEST_KEY_NAME for part in parts)
-    return fits and len(parts) <= MOST_LEVELS and "\0" not in text
+    fits = all(0 < length(part) <= MAX_KEY_NAME_LENGTH for part in parts)
+    return fits and len(parts) <= MAX_LEVELS and "\0" not in text
 
 
 def is_root(text: str) -> bool:

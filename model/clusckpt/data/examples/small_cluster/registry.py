@@ -11,8 +11,8 @@ from typing import Final, TypedDict
 from . import files, status
 from .names import SEPARATOR, fold, is_key, length, lies_under
 
-MOST_LEVELS_AT_ONCE: Final = 32
-LONGEST_VALUE_NAME: Final = 16_383
+MAX_LEVELS_AT_ONCE: Final = 32
+MAX_VALUE_NAME_LENGTH: Final = 16_383
 
 Content = str | int | dict[str, str]
 """The data of a value: a string, an integer, or hexadecimal bytes with their type."""
@@ -107,14 +107,14 @@ class Registry:
     def create_key(self, key: str) -> int:
         """Handle RegCreateKeyEx."""
         missing = [one for one in levels(key) if fold(one) not in self.keys]
-        if not is_key(key) or len(missing) > MOST_LEVELS_AT_ONCE:
+        if not is_key(key) or len(missing) > MAX_LEVELS_AT_ONCE:
             return status.INVALID_PARAMETER
         create(self.keys, key)
         return self._kept() if missing else status.SUCCESS
 
     def set_value(self, key: str, name: str, content: Content) -> int:
         """Handle RegSetValueEx, creating the key if needed. An identical value is no change."""
-        if not is_key(key) or length(name) > LONGEST_VALUE_NAME:
+        if not is_key(key) or length(name) > MAX_VALUE_NAME_LENGTH:
             return status.INVALID_PARAMETER
         missing = create(self.keys, key)
         values, value = self.keys[fold(key)]["values"], Value(name=name, content=content)

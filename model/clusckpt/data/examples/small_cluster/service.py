@@ -23,7 +23,7 @@ from .planting import add_arguments, arguments_of, plant_chosen
 from .refusal import Refusal
 from .registry_calls import registry_call
 
-LONGEST_LINE: Final = 64 << 20
+MAX_LINE_BYTES: Final = 64 << 20
 """In bytes."""
 
 PARSE_ERROR, INVALID_REQUEST, METHOD_NOT_FOUND = -32700, -32600, -32601
@@ -162,8 +162,8 @@ def respond(service: Service, line: bytes) -> dict[str, Any]:
 
 
 def _request(line: bytes) -> dict[str, Any]:
-    if len(line) > LONGEST_LINE:
-        raise Fault(PARSE_ERROR, f"a line is longer than {LONGEST_LINE} bytes")
+    if len(line) > MAX_LINE_BYTES:
+        raise Fault(PARSE_ERROR, f"a line is longer than {MAX_LINE_BYTES} bytes")
     try:
         request = json.loads(line)
     except (ValueError, RecursionError) as wrong:
@@ -175,7 +175,7 @@ def _request(line: bytes) -> dict[str, Any]:
 
 def serve(service: Service, requests: BinaryIO, answers: BinaryIO) -> None:
     """Answer line by line until `shutdown` or the end of the input."""
-    while not service.ended and (line := requests.readline(LONGEST_LINE + 1)):
+    while not service.ended and (line := requests.readline(MAX_LINE_BYTES + 1)):
         response = respond(service, line)
         answers.write(json.dumps(response).encode() + b"\n")
         answers.flush()

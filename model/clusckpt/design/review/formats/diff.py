@@ -15,12 +15,12 @@ from clusckpt.core.names import fold
 from clusckpt.design.review.formats.summary import open_findings
 from clusckpt.files.documents import is_json
 from clusckpt.files.hive_prefixes import without_hive
-from clusckpt.files.json_text import json_steps
+from clusckpt.files.json_text import json_tokens
 from clusckpt.files.locations import scalars
 from clusckpt.files.messages import escaped
 from clusckpt.files.source_text import encoding_of, read_source
-from clusckpt.files.syntax import Step
-from clusckpt.files.yaml_text import yaml_steps
+from clusckpt.files.syntax import Token
+from clusckpt.files.yaml_text import yaml_tokens
 from clusckpt_spec.formats.cluster import CLUSTER_FORMAT
 from clusckpt_spec.formats.review import Repair, ReviewDocument
 
@@ -96,7 +96,7 @@ def _lines(text: str) -> list[str]:
 
 def _edits(text: str, path: str, repairs: Iterable[Repair]) -> Iterator[Edit]:
     """Yield the edits that apply the repairs to the text of a design."""
-    values = dict(scalars((json_steps if is_json(text) else yaml_steps)(text, path)))
+    values = dict(scalars((json_tokens if is_json(text) else yaml_tokens)(text, path)))
     names = {
         location[1]: fold(str(step.value))
         for location, step in values.items()
@@ -107,7 +107,7 @@ def _edits(text: str, path: str, repairs: Iterable[Repair]) -> Iterator[Edit]:
     for repair in repairs:
         renamed |= {(fold(change.resource), change.before): change.after for change in repair.names}
         kept |= {fold(change.resource): set(map(fold, change.after)) for change in repair.owners}
-    owners: dict[str, list[Step]] = {}
+    owners: dict[str, list[Token]] = {}
     for location, step in values.items():
         match location:
             case ("resources", place, "registry_checkpoints", _, "key") | (
@@ -123,7 +123,7 @@ def _edits(text: str, path: str, repairs: Iterable[Repair]) -> Iterator[Edit]:
         yield from _remove_items(text, listed, kept[name])
 
 
-def _replace_value(text: str, step: Step, new: str) -> Edit:
+def _replace_value(text: str, step: Token, new: str) -> Edit:
     """Replace a value, keeping its quoting style unless the new value needs other quotes."""
     old = text[step.start : step.end].rstrip()
     if not new.isprintable():
@@ -137,7 +137,7 @@ def _replace_value(text: str, step: Step, new: str) -> Edit:
     return Edit(step.start, step.start + len(old), written)
 
 
-def _remove_items(text: str, listed: Sequence[Step], kept: Container[str]) -> Iterator[Edit]:
+def _remove_items(text: str, listed: Sequence[Token], kept: Container[str]) -> Iterator[Edit]:
     """Yield the edits that remove list items not in `kept`. At least one item remains."""
     stays = [fold(str(item.value)) in kept for item in listed]
     for index, item in enumerate(listed):

@@ -32,7 +32,7 @@ from clusckpt.files.messages import escaped, shortened
 from clusckpt_spec.formats.review import Advice, Failover, Finding, Repair, ReviewDocument
 
 MAX_CHANGES: Final = 5
-MOST_FINDINGS: Final = 25
+MAX_FINDINGS: Final = 25
 MAX_LISTED: Final = 20
 """Limit on the items in a list, because a GitHub comment holds at most 65,536 characters."""
 
@@ -81,8 +81,8 @@ def _lines(review: ReviewDocument) -> Iterator[str]:
     detailed = detailed_findings(findings)
     for finding in detailed:
         yield from _finding(finding)
-    yield from map(_finding_item, findings[len(detailed) : MOST_FINDINGS])
-    yield from _omitted_note(len(findings) - MOST_FINDINGS)
+    yield from map(_finding_item, findings[len(detailed) : MAX_FINDINGS])
+    yield from _omitted_note(len(findings) - MAX_FINDINGS)
     for title, items in comparison_sections(review):
         yield from _section(code(title), map(code, items))
     advice = (advice for advice in review.advice if advice.accepted is None)

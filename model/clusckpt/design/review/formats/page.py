@@ -30,9 +30,9 @@ from clusckpt.design.review.formats.summary import SYMBOLS, summary_of
 from clusckpt.design.review.formats.svg import STYLE as MAP_STYLE
 from clusckpt.design.review.formats.svg import picture_of
 from clusckpt.files.trace_file import parse_trace
-from clusckpt.pages.diagram_builder import drawn
+from clusckpt.pages.diagram_builder import build_diagram
 from clusckpt.pages.figure import SCRIPT, STYLE, Figure, figure
-from clusckpt.pages.html_frame import PAGE_STYLES, rendered
+from clusckpt.pages.html_frame import PAGE_STYLES, render_template
 from clusckpt_spec.formats.cluster import Cluster, Group, Resource
 from clusckpt_spec.formats.review import SEVERITIES, Finding, ReviewDocument, Root
 from clusckpt_spec.formats.trace import Header
@@ -51,7 +51,7 @@ def witness_figure(finding: Finding, rules: Rulebook) -> Figure | None:
     trace = parse_trace(finding.witness.trace, "witness")
     header = _reduced_header(trace.header, finding.conflicts[0].roots)
     name, end = f"run-{finding.fingerprint}", len(trace.lines)
-    return figure(name, drawn(header, trace.lines, rules), marked=end)
+    return figure(name, build_diagram(header, trace.lines, rules), marked=end)
 
 
 def _reduced_header(header: Header, roots: tuple[Root, Root]) -> Header:
@@ -95,7 +95,7 @@ def _with_one_root(resource: Resource, given: Folded) -> Resource:
     )
 
 
-MOST_FINDINGS: Final = 500
+MAX_FINDINGS: Final = 500
 """Limit on the findings in the report. It counts the others and names a format that lists them."""
 
 LIBRARY: Final = "cytoscape-3.35.1.min.js"
@@ -109,8 +109,8 @@ def page(review: ReviewDocument, cluster: Cluster, rules: Rulebook) -> str:
         cluster: its design.
         rules: the rules under which its witnesses ran.
     """
-    shown = review.findings[:MOST_FINDINGS]
-    return rendered(
+    shown = review.findings[:MAX_FINDINGS]
+    return render_template(
         "review.html.j2",
         folder="design/review/formats",
         styles=[*PAGE_STYLES, STYLE, MAP_STYLE, "review.css"],

@@ -59,7 +59,7 @@ LINE_HASH: Final = "primaryLocationLineHash"
 NOT_KNOWN: Final = "not-known"
 """The ID of the rule for results that the input leaves undecided."""
 
-MOST_RESULTS: Final = 5_000
+MAX_RESULTS: Final = 5_000
 """The maximum number of results that GitHub shows for a run."""
 
 MAX_LOCATIONS: Final = 20
@@ -109,7 +109,7 @@ class _LogBuilder:
                     "toolExecutionNotifications": [*self._acceptance_notes()],
                 }
             ],
-            "results": [*islice(self._results(), MOST_RESULTS)],
+            "results": [*islice(self._results(), MAX_RESULTS)],
         }
         return {"$schema": SCHEMA, "version": "2.1.0", "runs": [run]}
 

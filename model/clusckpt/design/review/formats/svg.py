@@ -16,8 +16,8 @@ from clusckpt.design.review.formats.design_map import (
 )
 from clusckpt.design.review.formats.summary import SYMBOLS
 from clusckpt.files.messages import shortened
-from clusckpt.pages.html_frame import COLOURS, rendered
-from clusckpt.pages.text_wrap import BOLD, TEXT_SIZE, fitted
+from clusckpt.pages.html_frame import COLOURS, render_template
+from clusckpt.pages.text_wrap import BOLD, TEXT_SIZE, wrap_text
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import ReviewDocument
 
@@ -99,7 +99,7 @@ def svg(review: ReviewDocument, cluster: Cluster) -> str:
         review: the review.
         cluster: its design, which gives the owners of groups.
     """
-    return rendered(
+    return render_template(
         "picture.svg.j2",
         folder="design/review/formats",
         styles=[COLOURS, STYLE],
@@ -181,4 +181,4 @@ def _css_class(finding: MappedFinding, *, live: bool) -> str:
 
 
 def _lines(text: str, max_lines: int, size: float = TEXT_SIZE) -> tuple[str, ...]:
-    return tuple(fitted(text, WIDTH - PAD, max_lines, size))
+    return tuple(wrap_text(text, WIDTH - PAD, max_lines, size))

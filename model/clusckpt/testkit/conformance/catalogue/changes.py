@@ -5,8 +5,8 @@ from typing import Final
 from clusckpt.testkit.conformance.scenarios import (
     CAPTURE_RULES,
     RESTORE_RULES,
-    Cast,
     Scenario,
+    ScenarioParams,
     control,
     restart,
     scenario,
@@ -31,7 +31,7 @@ from clusckpt_spec.register import RuleID
 
 
 @scenario({OnlineClusterResource, RegSetValueEx, NodeCrash}, {*CAPTURE_RULES, RuleID.FAILOVER})
-def _change_then_crash(cast: Cast) -> list[AnyEvent]:
+def _change_then_crash(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         OnlineClusterResource(cast.resource),
         write(cast),
@@ -41,7 +41,7 @@ def _change_then_crash(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({OnlineClusterResource, RegSetValueEx}, CAPTURE_RULES)
-def _changes_with_delays(cast: Cast) -> list[AnyEvent]:
+def _changes_with_delays(cast: ScenarioParams) -> list[AnyEvent]:
     later = 7 if cast.value != 7 else 8  # noqa: PLR2004 - any value that is not the first one
     passes = CaptureDelayPasses()
     return [
@@ -54,7 +54,7 @@ def _changes_with_delays(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({OnlineClusterResource, RegDeleteValue}, CAPTURE_RULES)
-def _deletion_with_delay(cast: Cast) -> list[AnyEvent]:
+def _deletion_with_delay(cast: ScenarioParams) -> list[AnyEvent]:
     passes = CaptureDelayPasses()
     deleted = RegDeleteValue(cast.node, cast.key, cast.name)
     return [OnlineClusterResource(cast.resource), write(cast), passes, deleted, passes]
@@ -63,7 +63,7 @@ def _deletion_with_delay(cast: Cast) -> list[AnyEvent]:
 @scenario(
     {OnlineClusterResource, ClusterResourceControl}, {RuleID.INSTANCES, RuleID.KB_CAPTURE_AT_ADD}
 )
-def _shared_key(cast: Cast) -> list[AnyEvent]:
+def _shared_key(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         control(cast, "ADD_REGISTRY_CHECKPOINT", cast.root),
         ClusterResourceControl(cast.other, "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT", cast.root),
@@ -75,7 +75,7 @@ def _shared_key(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({OnlineClusterResource, RegSetValueEx, MoveClusterGroup}, CAPTURE_RULES)
-def _moved_before_the_capture(cast: Cast) -> list[AnyEvent]:
+def _moved_before_the_capture(cast: ScenarioParams) -> list[AnyEvent]:
     """Move a group twice in a row, each time with a capture still pending."""
     return [
         OnlineClusterResource(cast.resource),
@@ -87,7 +87,7 @@ def _moved_before_the_capture(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({OnlineClusterResource, RegDeleteValue, RegDeleteTree, MoveClusterGroup}, CAPTURE_RULES)
-def _deletions_follow_a_move(cast: Cast) -> list[AnyEvent]:
+def _deletions_follow_a_move(cast: ScenarioParams) -> list[AnyEvent]:
     """Delete a value and a key, which must not reappear on the next node."""
     return [
         OnlineClusterResource(cast.resource),
@@ -100,7 +100,7 @@ def _deletions_follow_a_move(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({OnlineClusterResource, RegDeleteTree, RegSetValueEx}, CAPTURE_RULES)
-def _subkey_recreated(cast: Cast) -> list[AnyEvent]:
+def _subkey_recreated(cast: ScenarioParams) -> list[AnyEvent]:
     """Delete and recreate a subkey of the root. Its new contents must be captured."""
     below = f"{cast.root}\\Sub"
     return [
@@ -115,7 +115,7 @@ def _subkey_recreated(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({OnlineClusterResource, RegDeleteTree, RegSetValueEx}, {RuleID.ROOT_DELETED})
-def _root_recreated(cast: Cast) -> list[AnyEvent]:
+def _root_recreated(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         OnlineClusterResource(cast.resource),
         RegDeleteTree(cast.node, cast.root),
@@ -128,7 +128,7 @@ def _root_recreated(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({OnlineClusterResource, RegDeleteTree}, {RuleID.ROOT_DELETED, *CAPTURE_RULES})
-def _parent_deleted(cast: Cast) -> list[AnyEvent]:
+def _parent_deleted(cast: ScenarioParams) -> list[AnyEvent]:
     """Delete a root together with its parent, which is also a test key."""
     parent, nested, *_ = cast.roots
     return [
@@ -141,7 +141,7 @@ def _parent_deleted(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({OnlineClusterResource, RegSetValueEx}, {RuleID.KB_CAPTURE_AT_ADD, *CAPTURE_RULES})
-def _no_copy_at_first(cast: Cast) -> list[AnyEvent]:
+def _no_copy_at_first(cast: ScenarioParams) -> list[AnyEvent]:
     """Create the key of a listed root later. It has no stored copy until something changes."""
     later = cast.roots[-1]
     return [
@@ -173,7 +173,7 @@ CHANGES: Final[tuple[Scenario, ...]] = (
     {OnlineClusterResource, OfflineClusterResource, RegSetValueEx},
     {*RESTORE_RULES, RuleID.OFFLINE_OVERWRITTEN, RuleID.KB_SAVE_AT_OFFLINE},
 )
-def _offline_edit(cast: Cast) -> list[AnyEvent]:
+def _offline_edit(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         OnlineClusterResource(cast.resource),
         OfflineClusterResource(cast.resource),
@@ -186,12 +186,12 @@ def _offline_edit(cast: Cast) -> list[AnyEvent]:
     {OnlineClusterResource, RegSetValueEx},
     {*RESTORE_RULES, RuleID.OFFLINE_OVERWRITTEN},
 )
-def _edit_before_online(cast: Cast) -> list[AnyEvent]:
+def _edit_before_online(cast: ScenarioParams) -> list[AnyEvent]:
     return [write(cast), OnlineClusterResource(cast.resource)]
 
 
 @scenario({OnlineClusterResource, RegSetValueEx, FailClusterResource}, RESTORE_RULES)
-def _edit_while_failed(cast: Cast) -> list[AnyEvent]:
+def _edit_while_failed(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         OnlineClusterResource(cast.resource),
         FailClusterResource(cast.resource),
@@ -204,7 +204,7 @@ def _edit_while_failed(cast: Cast) -> list[AnyEvent]:
     {OnlineClusterResource, RegSetValueEx, MoveClusterGroup},
     {*RESTORE_RULES, RuleID.MOVE_GROUP, RuleID.INSTANCES},
 )
-def _move_and_move_back(cast: Cast) -> list[AnyEvent]:
+def _move_and_move_back(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         OnlineClusterResource(cast.resource),
         write(cast),
@@ -215,7 +215,7 @@ def _move_and_move_back(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({OnlineClusterResource, RegDeleteTree}, {*RESTORE_RULES, RuleID.ROOT_DELETED})
-def _root_deleted(cast: Cast) -> list[AnyEvent]:
+def _root_deleted(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         OnlineClusterResource(cast.resource),
         RegDeleteTree(cast.node, cast.key),
@@ -228,7 +228,7 @@ def _root_deleted(cast: Cast) -> list[AnyEvent]:
     {OnlineClusterResource, RegDeleteTree, FailClusterResource},
     {*RESTORE_RULES, RuleID.ROOT_DELETED},
 )
-def _failed_without_its_root(cast: Cast) -> list[AnyEvent]:
+def _failed_without_its_root(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         OnlineClusterResource(cast.resource),
         write(cast),

@@ -5,8 +5,8 @@ from typing import Final
 from clusckpt.testkit.conformance.scenarios import (
     CAPTURE_RULES,
     LARGE_BUFFER,
-    Cast,
     Scenario,
+    ScenarioParams,
     control,
     scenario,
     write,
@@ -35,7 +35,7 @@ _VIEW_TEST_KEY: Final = "Software\\Viewed"
         RuleID.KB_CAPTURE_AT_ADD,
     },
 )
-def _added_and_listed(cast: Cast) -> list[AnyEvent]:
+def _added_and_listed(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         write(cast),
         control(cast, "ADD_REGISTRY_CHECKPOINT", cast.root),
@@ -50,7 +50,7 @@ def _added_and_listed(cast: Cast) -> list[AnyEvent]:
     {OnlineClusterResource, ClusterResourceControl},
     {*CAPTURE_RULES, RuleID.KB_CAPTURE_AT_ADD, RuleID.NOT_PASSED_TO_DLL},
 )
-def _added_while_online(cast: Cast) -> list[AnyEvent]:
+def _added_while_online(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         OnlineClusterResource(cast.resource),
         write(cast),
@@ -62,7 +62,7 @@ def _added_while_online(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({ClusterResourceControl}, {RuleID.ADD_REGISTRY, RuleID.GET_REGISTRY})
-def _invalid_paths(cast: Cast) -> list[AnyEvent]:
+def _invalid_paths(cast: ScenarioParams) -> list[AnyEvent]:
     # An add of a listed root would fail anyway, as a duplicate.
     unlisted = cast.root + "\\Unlisted"
     return [
@@ -78,7 +78,7 @@ def _invalid_paths(cast: Cast) -> list[AnyEvent]:
     {ClusterResourceControl, RegSetValueEx},
     {RuleID.ADD_REGISTRY_32BIT, RuleID.ADD_REGISTRY_64BIT, RuleID.DELETE_REGISTRY},
 )
-def _32_bit_view(cast: Cast) -> list[AnyEvent]:
+def _32_bit_view(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         *_write_both_views(cast),
         control(cast, "ADD_REGISTRY_CHECKPOINT_32BIT", _VIEW_TEST_KEY),
@@ -92,7 +92,7 @@ def _32_bit_view(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({ClusterResourceControl, RegSetValueEx}, {RuleID.ADD_REGISTRY_64BIT})
-def _64_bit_view(cast: Cast) -> list[AnyEvent]:
+def _64_bit_view(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         *_write_both_views(cast),
         control(cast, "ADD_REGISTRY_CHECKPOINT_64BIT", _VIEW_TEST_KEY),
@@ -102,7 +102,7 @@ def _64_bit_view(cast: Cast) -> list[AnyEvent]:
     ]
 
 
-def _write_both_views(cast: Cast) -> list[AnyEvent]:
+def _write_both_views(cast: ScenarioParams) -> list[AnyEvent]:
     """Write different contents to the same key in each view."""
     return [
         RegSetValueEx(cast.node, _VIEW_TEST_KEY, cast.name, "wide", "64"),
@@ -111,7 +111,7 @@ def _write_both_views(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({ClusterResourceControl, RegSetValueEx}, {RuleID.ADD_REGISTRY_32BIT}, platform="x86")
-def _32_bit_view_on_x86(cast: Cast) -> list[AnyEvent]:
+def _32_bit_view_on_x86(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         RegSetValueEx(cast.node, _VIEW_TEST_KEY, cast.name, "only"),
         control(cast, "ADD_REGISTRY_CHECKPOINT_32BIT", _VIEW_TEST_KEY),
@@ -120,7 +120,7 @@ def _32_bit_view_on_x86(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({ClusterResourceControl, RegSetValueEx}, {RuleID.ADD_REGISTRY})
-def _nested_roots(cast: Cast) -> list[AnyEvent]:
+def _nested_roots(cast: ScenarioParams) -> list[AnyEvent]:
     outer, inner, *_ = cast.roots
     return [
         RegSetValueEx(cast.node, inner, cast.name, cast.value),
@@ -130,7 +130,7 @@ def _nested_roots(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({ClusterResourceControl}, {RuleID.ADD_REGISTRY, RuleID.DELETE_REGISTRY})
-def _read_only_handle(cast: Cast) -> list[AnyEvent]:
+def _read_only_handle(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         write(cast),
         control(cast, "ADD_REGISTRY_CHECKPOINT", cast.key, "Read"),
@@ -144,7 +144,7 @@ def _read_only_handle(cast: Cast) -> list[AnyEvent]:
     {ClusterResourceControl},
     {RuleID.TYPE_GET_REGISTRY, RuleID.TYPE_GET_CRYPTO},
 )
-def _resource_type_codes(cast: Cast) -> list[AnyEvent]:
+def _resource_type_codes(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         control(cast, "ADD_REGISTRY_CHECKPOINT", cast.root),
         control(cast, "TYPE_GET_REGISTRY_CHECKPOINTS", None),
@@ -153,7 +153,7 @@ def _resource_type_codes(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({ClusterResourceControl}, {RuleID.GET_REGISTRY})
-def _listed_in_any_buffer(cast: Cast) -> list[AnyEvent]:
+def _listed_in_any_buffer(cast: ScenarioParams) -> list[AnyEvent]:
     """List checkpoints with buffers that fit none, part or all of the list."""
     code = "CLUSCTL_RESOURCE_GET_REGISTRY_CHECKPOINTS"
     return [
@@ -173,7 +173,7 @@ def _listed_in_any_buffer(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({ClusterResourceControl}, {RuleID.ADD_CRYPTO, RuleID.DELETE_CRYPTO})
-def _no_such_container(cast: Cast) -> list[AnyEvent]:
+def _no_such_container(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         control(cast, "ADD_CRYPTO_CHECKPOINT", "1\\\\Nobody"),
         control(cast, "DELETE_CRYPTO_CHECKPOINT", "1\\\\Nobody"),

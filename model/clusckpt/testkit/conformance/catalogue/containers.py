@@ -4,8 +4,8 @@ from typing import Final
 
 from clusckpt.testkit.conformance.sandbox import BACKUP
 from clusckpt.testkit.conformance.scenarios import (
-    Cast,
     Scenario,
+    ScenarioParams,
     control,
     restart,
     scenario,
@@ -38,7 +38,7 @@ _DEEP: Final = "1\\\\Box\\Inner"
         RuleID.TYPE_GET_CRYPTO,
     },
 )
-def _container(cast: Cast) -> list[AnyEvent]:
+def _container(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         CryptGenKey(cast.node, cast.container, "kept"),
         control(cast, "ADD_CRYPTO_CHECKPOINT", cast.container),
@@ -52,7 +52,7 @@ def _container(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({CryptGenKey, ClusterResourceControl}, {RuleID.ADD_CRYPTO_EX})
-def _container_added_extended(cast: Cast) -> list[AnyEvent]:
+def _container_added_extended(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         CryptGenKey(cast.node, cast.container, "kept"),
         control(cast, "ADD_CRYPTO_CHECKPOINT_EX", cast.container),
@@ -64,7 +64,7 @@ def _container_added_extended(cast: Cast) -> list[AnyEvent]:
     {CryptGenKey, ClusterResourceControl},
     {RuleID.ADD_CRYPTO, RuleID.ADD_CRYPTO_EX, RuleID.GET_CRYPTO},
 )
-def _container_not_exportable(cast: Cast) -> list[AnyEvent]:
+def _container_not_exportable(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         CryptGenKey(cast.node, cast.container, "fixed", exportable=False),
         control(cast, "ADD_CRYPTO_CHECKPOINT", cast.container),
@@ -74,7 +74,7 @@ def _container_not_exportable(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({CryptGenKey, ClusterResourceControl}, {RuleID.ADD_CRYPTO, RuleID.GET_CRYPTO})
-def _container_by_both_names(cast: Cast) -> list[AnyEvent]:
+def _container_by_both_names(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         CryptGenKey(cast.node, _SHORT, "kept"),
         control(cast, "ADD_CRYPTO_CHECKPOINT", _SHORT),
@@ -84,7 +84,7 @@ def _container_by_both_names(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({CryptGenKey, ClusterResourceControl}, {RuleID.ADD_CRYPTO})
-def _container_with_a_backslash(cast: Cast) -> list[AnyEvent]:
+def _container_with_a_backslash(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         CryptGenKey(cast.node, _DEEP, "kept"),
         control(cast, "ADD_CRYPTO_CHECKPOINT", _DEEP),
@@ -92,7 +92,7 @@ def _container_with_a_backslash(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({CryptGenKey, ClusterResourceControl, OnlineClusterResource}, {RuleID.CRYPTO_CONTAINERS})
-def _container_changed_online(cast: Cast) -> list[AnyEvent]:
+def _container_changed_online(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         CryptGenKey(cast.node, cast.container, "kept"),
         control(cast, "ADD_CRYPTO_CHECKPOINT", cast.container),
@@ -106,7 +106,7 @@ def _container_changed_online(cast: Cast) -> list[AnyEvent]:
     {CryptGenKey, ClusterResourceControl, BackupClusterDatabase, RestoreClusterDatabase},
     {RuleID.IN_BACKUP},
 )
-def _container_backed_up(cast: Cast) -> list[AnyEvent]:
+def _container_backed_up(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         CryptGenKey(cast.node, cast.container, "kept"),
         control(cast, "ADD_CRYPTO_CHECKPOINT", cast.container),
@@ -121,7 +121,7 @@ def _container_backed_up(cast: Cast) -> list[AnyEvent]:
     {CryptGenKey, ClusterResourceControl, BackupClusterDatabase},
     {RuleID.DELETE_CRYPTO, RuleID.IN_BACKUP},
 )
-def _container_deleted_before_backup(cast: Cast) -> list[AnyEvent]:
+def _container_deleted_before_backup(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         CryptGenKey(cast.node, cast.container, "kept"),
         control(cast, "ADD_CRYPTO_CHECKPOINT", cast.container),

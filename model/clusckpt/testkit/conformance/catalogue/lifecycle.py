@@ -6,8 +6,8 @@ from clusckpt.testkit.conformance.sandbox import BACKUP
 from clusckpt.testkit.conformance.scenarios import (
     CAPTURE_RULES,
     RESTORE_RULES,
-    Cast,
     Scenario,
+    ScenarioParams,
     control,
     restart,
     scenario,
@@ -42,7 +42,7 @@ from clusckpt_spec.register import RuleID
     {DeleteClusterResource, ClusterResourceControl},
     {RuleID.DELETED_WITH_RESOURCE, RuleID.DELETE_STATES},
 )
-def _resource_deleted(cast: Cast) -> list[AnyEvent]:
+def _resource_deleted(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         control(cast, "ADD_REGISTRY_CHECKPOINT", cast.root),
         OfflineClusterResource(cast.resource),
@@ -54,7 +54,7 @@ def _resource_deleted(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({CreateClusterResource, ClusterResourceControl}, {RuleID.KB_CAPTURE_AT_ADD})
-def _resource_created(cast: Cast) -> list[AnyEvent]:
+def _resource_created(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         CreateClusterResource(cast.spare, cast.group),
         ClusterResourceControl(cast.spare, "CLUSCTL_RESOURCE_ADD_REGISTRY_CHECKPOINT", cast.root),
@@ -65,7 +65,7 @@ def _resource_created(cast: Cast) -> list[AnyEvent]:
 @scenario(
     {BackupClusterDatabase, RestoreClusterDatabase}, {RuleID.IN_BACKUP, RuleID.RESTORE_DATABASE}
 )
-def _backed_up(cast: Cast) -> list[AnyEvent]:
+def _backed_up(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         OnlineClusterResource(cast.resource),
         write(cast),
@@ -80,7 +80,7 @@ def _backed_up(cast: Cast) -> list[AnyEvent]:
     {DeleteClusterResource, ClusterResourceControl, BackupClusterDatabase},
     {RuleID.DELETED_WITH_RESOURCE, RuleID.DELETE_STATES},
 )
-def _deleted_after_backup(cast: Cast) -> list[AnyEvent]:
+def _deleted_after_backup(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         write(cast),
         control(cast, "ADD_REGISTRY_CHECKPOINT", cast.key),
@@ -101,7 +101,7 @@ def _deleted_after_backup(cast: Cast) -> list[AnyEvent]:
         RuleID.NOT_PASSED_TO_DLL,
     },
 )
-def _requests_in_wrong_state(cast: Cast) -> list[AnyEvent]:
+def _requests_in_wrong_state(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         OnlineClusterResource(cast.resource),
         OnlineClusterResource(cast.resource),
@@ -116,7 +116,7 @@ def _requests_in_wrong_state(cast: Cast) -> list[AnyEvent]:
     {OnlineClusterResource, OfflineClusterResource, FailClusterResource},
     {RuleID.ONLINE_STATES, RuleID.OFFLINE_STATES},
 )
-def _left_by_its_dependent(cast: Cast) -> list[AnyEvent]:
+def _left_by_its_dependent(cast: ScenarioParams) -> list[AnyEvent]:
     """Fail a resource that came online only as a dependency, so it is not restarted."""
     return [
         OnlineClusterResource(cast.other),
@@ -127,7 +127,7 @@ def _left_by_its_dependent(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({OnlineClusterResource, NodeCrash}, {RuleID.FAILOVER, RuleID.RESTORE_BEFORE_ONLINE})
-def _owner_lost(cast: Cast) -> list[AnyEvent]:
+def _owner_lost(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         OnlineClusterResource(cast.resource),
         NodeCrash(cast.node),
@@ -141,7 +141,7 @@ def _owner_lost(cast: Cast) -> list[AnyEvent]:
     {OnlineClusterResource, ClusterResourceControl, RegSetValueEx},
     {RuleID.KB_CAPTURE_AT_ADD, RuleID.DELETE_REGISTRY, RuleID.OFFLINE_OVERWRITTEN},
 )
-def _removed_edited_added_again(cast: Cast) -> list[AnyEvent]:
+def _removed_edited_added_again(cast: ScenarioParams) -> list[AnyEvent]:
     """Apply the usual workaround for an edit that keeps being overwritten."""
     return [
         RegSetValueEx(cast.node, cast.root, cast.name, "wrong"),
@@ -158,7 +158,7 @@ def _removed_edited_added_again(cast: Cast) -> list[AnyEvent]:
     {OnlineClusterResource, NodeCrash, NodeJoin, MoveClusterGroup},
     {RuleID.RESTORE_BEFORE_ONLINE, RuleID.MOVE_GROUP},
 )
-def _node_joins_later(cast: Cast) -> list[AnyEvent]:
+def _node_joins_later(cast: ScenarioParams) -> list[AnyEvent]:
     """Move a group to a node that was down while the settings changed."""
     return [
         NodeCrash(cast.second),
@@ -171,7 +171,7 @@ def _node_joins_later(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({OnlineClusterResource, FailClusterResource}, {*CAPTURE_RULES, *RESTORE_RULES})
-def _repeated_failures(cast: Cast) -> list[AnyEvent]:
+def _repeated_failures(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         OnlineClusterResource(cast.resource),
         write(cast),
@@ -185,7 +185,7 @@ def _repeated_failures(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({BackupClusterDatabase, RestoreClusterDatabase}, {RuleID.RESTORE_DATABASE})
-def _restore_refused(cast: Cast) -> list[AnyEvent]:
+def _restore_refused(cast: ScenarioParams) -> list[AnyEvent]:
     """Restore the database without `force` while other nodes are up.
 
     Paths that end in a file name are not tested, because a path alone does not show whether it
@@ -213,7 +213,7 @@ LIFECYCLE: Final[tuple[Scenario, ...]] = (
 
 
 @scenario({OnlineClusterResource, ClusterResourceControl, RegSetKeySecurity}, RESTORE_RULES)
-def _one_of_two_blocked(cast: Cast) -> list[AnyEvent]:
+def _one_of_two_blocked(cast: ScenarioParams) -> list[AnyEvent]:
     first, _, _, second, _ = cast.roots
     return [
         RegSetValueEx(cast.node, first, cast.name, "one"),
@@ -229,7 +229,7 @@ def _one_of_two_blocked(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({OnlineClusterResource, RegOpenKeyEx}, RESTORE_RULES)
-def _key_in_use(cast: Cast) -> list[AnyEvent]:
+def _key_in_use(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         OnlineClusterResource(cast.resource),
         FailClusterResource(cast.resource),
@@ -242,7 +242,7 @@ def _key_in_use(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({OnlineClusterResource, RegOpenKeyEx, RegSetValueEx}, CAPTURE_RULES)
-def _changed_after_a_failed_restore(cast: Cast) -> list[AnyEvent]:
+def _changed_after_a_failed_restore(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         RegOpenKeyEx(cast.node, cast.key),
         OnlineClusterResource(cast.resource),
@@ -252,7 +252,7 @@ def _changed_after_a_failed_restore(cast: Cast) -> list[AnyEvent]:
 
 
 @scenario({OnlineClusterResource, QuorumChange}, {*CAPTURE_RULES, RuleID.FAILOVER})
-def _quorum_full_then_lost(cast: Cast) -> list[AnyEvent]:
+def _quorum_full_then_lost(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         OnlineClusterResource(cast.resource),
         QuorumChange("full"),
@@ -267,7 +267,7 @@ def _quorum_full_then_lost(cast: Cast) -> list[AnyEvent]:
 @scenario(
     {OnlineClusterResource, ClusterResourceControl, LoseStoredCopy}, {RuleID.RESTORE_BEFORE_ONLINE}
 )
-def _copy_lost(cast: Cast) -> list[AnyEvent]:
+def _copy_lost(cast: ScenarioParams) -> list[AnyEvent]:
     return [
         control(cast, "ADD_REGISTRY_CHECKPOINT", cast.root),
         LoseStoredCopy(cast.resource, cast.root),
