@@ -22,7 +22,6 @@ from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import STOPPED, Checkpoint, ClusterState, Quorum
 from clusckpt.core.steps import internal_events, step
 from clusckpt.stateful import CheckpointMachine
-from clusckpt.testkit.monitors import Run, Violation
 from clusckpt.testkit.systems.objects import OPERATIONS
 from clusckpt_proofs.agreement import Carrier, explained
 from clusckpt_proofs.agreement.abstraction import Abstraction
@@ -31,6 +30,7 @@ from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.values import WrittenValue
 from tests import strategies
+from tests.monitors import Run, Violation
 from tests.strategies import NODES, choices, picks
 
 Item = TypeVar("Item")

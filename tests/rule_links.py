@@ -1,7 +1,7 @@
-"""Regenerate the list of tests per rule from their marks: `python -m tests.rule_links`.
+"""Regenerate the lists of tests and monitors per rule: `python -m tests.rule_links`.
 
 Tests are marked with `@pytest.mark.rule(...)`. The wheel has no tests, so `clusckpt rules ID` reads
-the committed list, and a test checks that the list is current.
+the committed lists, and a test checks that they are current.
 """
 
 import ast
@@ -12,9 +12,11 @@ from functools import cache
 from pathlib import Path
 
 from clusckpt_spec.register import RuleID
+from tests.monitors import monitors
 
 REPOSITORY = Path(__file__).resolve().parent.parent
 COMMITTED = REPOSITORY / "model" / "clusckpt" / "data" / "rule-tests.json"
+COMMITTED_MONITORS = COMMITTED.with_name("rule-monitors.json")
 
 
 @cache
@@ -30,6 +32,11 @@ def collected() -> dict[str, list[str]]:
 def written() -> str:
     """Return the text of the committed file."""
     return json.dumps(collected(), indent=2) + "\n"
+
+
+def written_monitors():
+    """Return the text of the committed list of monitors."""
+    return json.dumps(dict(sorted(monitors())), indent=2) + "\n"
 
 
 def _marks(module: ast.Module) -> Iterator[tuple[str, str]]:
@@ -52,3 +59,4 @@ def _rules(decorator: ast.expr) -> Iterator[str]:
 
 if __name__ == "__main__":
     COMMITTED.write_text(written(), encoding="utf-8")
+    COMMITTED_MONITORS.write_text(written_monitors(), encoding="utf-8")

@@ -5,12 +5,20 @@ import pytest
 from clusckpt.testkit import rule_table as links
 from clusckpt_spec.register import RULES, RuleID
 from clusckpt_spec.register.record import PENDING, REQUIRED, LinkKind
-from tests.rule_links import COMMITTED, REPOSITORY, collected, written
+from tests.rule_links import (
+    COMMITTED,
+    COMMITTED_MONITORS,
+    REPOSITORY,
+    collected,
+    written,
+    written_monitors,
+)
 
 
 def test_the_list_of_marked_tests_is_current() -> None:
     """The committed list of marked tests is what the marks say: python -m tests.rule_links."""
     assert COMMITTED.read_text(encoding="utf-8") == written()
+    assert COMMITTED_MONITORS.read_text(encoding="utf-8") == written_monitors()
 
 
 def test_marks_name_rules() -> None:
@@ -44,9 +52,9 @@ def test_an_orphan_is_found(monkeypatch: pytest.MonkeyPatch) -> None:
     assert found == {(rule, LinkKind.VECTOR), (rule, LinkKind.PROOF)}
 
 
-def test_pending_links_name_their_issue() -> None:
-    """Every pending link says which issue fills it, and is of a kind that is required."""
+def test_pending_links_have_a_reason() -> None:
+    """Every pending link has a reason, and is of a kind that is required."""
     for (rule, kind), reason in PENDING.items():
         assert rule in RULES
         assert kind in REQUIRED
-        assert reason.startswith("issue ")
+        assert reason

@@ -5,13 +5,13 @@ from collections.abc import Callable
 import pytest
 from hypothesis import Phase, settings
 
-from clusckpt.testkit.monitors import shrink_run
 from clusckpt.testkit.planted import GALLERY, PlantedBug
 from clusckpt_proofs.agreement import Carrier, compare
 from clusckpt_proofs.agreement.scope import COPIES, CREATION, DATABASE, ENDS, HANDLES, NODES
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID
 from tests.machines import RuleBroken, bounded, check_model
+from tests.monitors import shrink_run
 
 
 def one_key(reading: Reading) -> Carrier:

@@ -4,7 +4,6 @@ import pytest
 
 from clusckpt.core.names import fold
 from clusckpt.core.rules import rulebook
-from clusckpt.testkit.monitors import RecordedEvent, first_violation, start_run
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import (
     AnyEvent,
@@ -21,7 +20,8 @@ from clusckpt_spec.formats.events import (
     RestoreClusterDatabase,
 )
 from clusckpt_spec.readings import LIVE_PAIR, READINGS, Reading
-from tests.testkit.monitors.scenes import (
+from tests.monitors import RecordedEvent, first_violation, start_run
+from tests.monitors.scenes import (
     CONTAINER,
     KEY,
     MORE,

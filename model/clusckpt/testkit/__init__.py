@@ -2,7 +2,6 @@
 
 Start with `api.conform`. `conformance` generates and checks test programs, and `systems` runs them
 on an implementation. `vectors` generates the test vectors. `planted` defines deliberately incorrect
-models, and `gallery` checks that a conformance run detects them. `monitors` are runtime checks on
-the reference model, `predictions` has the verdicts for the bundled traces, and `rule_table` lists
-what tests each rule.
+models, and `gallery` checks that a conformance run detects them. `predictions` has the verdicts
+for the bundled traces, and `rule_table` lists what tests each rule.
 """

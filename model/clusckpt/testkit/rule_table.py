@@ -5,7 +5,6 @@ properties checked on random runs of the model, the incident traces that conform
 and the planted bugs that are tested under the reading.
 """
 
-import json
 from collections import defaultdict
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
@@ -14,9 +13,10 @@ from functools import cache
 from importlib import resources
 from typing import Final
 
+import msgspec
+
 from clusckpt.core.rules import clauses
 from clusckpt.oracle import VerdictKind
-from clusckpt.testkit.monitors import monitors
 from clusckpt.testkit.planted import GALLERY
 from clusckpt.testkit.predictions import Prediction, predictions
 from clusckpt.testkit.vectors.bundled import committed_manifest
@@ -67,7 +67,7 @@ AGREEMENT: Final = "clusckpt_proofs.agreement.compare"
 
 def properties() -> Iterator[tuple[str, tuple[RuleID, ...]]]:
     """Yield each check on model runs with its rules: the monitors and the agreement check."""
-    yield from monitors()
+    yield from _monitors().items()
     yield AGREEMENT, tuple({rule for action in CHECKPOINTS.actions for rule in action.rules})
 
 
@@ -171,6 +171,9 @@ Links = Mapping[RuleID, Mapping[LinkKind, tuple[str, ...]]]
 TESTS_FILE = "rule-tests.json"
 """The marked tests by rule, as `python -m tests.rule_links` writes them."""
 
+MONITORS_FILE = "rule-monitors.json"
+"""The rules of each monitor in tests/monitors, written by the same command."""
+
 
 @dataclass(frozen=True, slots=True)
 class LinkError:
@@ -239,5 +242,14 @@ def _specification_links() -> Iterator[tuple[RuleID, LinkKind, str]]:
 
 def marked_tests() -> Mapping[RuleID, list[str]]:
     """Return the tests that are marked with each rule."""
-    text = resources.files("clusckpt").joinpath("data", TESTS_FILE).read_text(encoding="utf-8")
-    return {RuleID(rule): tests for rule, tests in json.loads(text).items()}
+    return {RuleID(rule): tests for rule, tests in _load(TESTS_FILE).items()}
+
+
+@cache
+def _monitors() -> Mapping[str, tuple[RuleID, ...]]:
+    return {name: tuple(map(RuleID, rules)) for name, rules in _load(MONITORS_FILE).items()}
+
+
+def _load(name: str) -> dict[str, list[str]]:
+    content = resources.files("clusckpt").joinpath("data", name).read_bytes()
+    return msgspec.json.decode(content, type=dict[str, list[str]])

@@ -3,9 +3,7 @@
 from dataclasses import dataclass
 
 from clusckpt.core.rules import MSCS_PAGE_RULES, Rulebook
-from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import step
-from clusckpt.testkit.monitors import Run, start_run
 from clusckpt.testkit.systems.model import Behaviour
 from clusckpt_spec.readings import MSCS_PAGE, Reading
 from clusckpt_spec.register.record import RuleID
@@ -26,10 +24,6 @@ class PlantedBug:
     rulebook: Rulebook = MSCS_PAGE_RULES
     judged_by: Reading = MSCS_PAGE
     behaviour: Behaviour = step
-
-    def run(self, state: ClusterState) -> Run:
-        """Start a monitored run of the faulty model in a state."""
-        return start_run(self.rulebook, state, self.judged_by, self.behaviour)
 
 
 @dataclass(frozen=True)

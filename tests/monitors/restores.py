@@ -12,10 +12,10 @@ from clusckpt.core.names import Folded, fold, lies_under
 from clusckpt.core.rules import LogEntry
 from clusckpt.core.state import STOPPED, Checkpoint, ClusterState, Container
 from clusckpt.core.steps import Outcome
-from clusckpt.testkit.monitors.monitor import Violation, monitor_of, violation
 from clusckpt_spec.formats.events import AnyEvent, ClusterResourceControl, CryptGenKey
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID
+from tests.monitors.monitor import Violation, monitor_of, violation
 
 _REGISTRY_FAILED: Final = 1024
 _CRYPTO_FAILED: Final = 1121

@@ -10,8 +10,6 @@ from typing import Final
 from clusckpt.core.names import Folded, fold
 from clusckpt.core.state import STOPPED, ClusterState
 from clusckpt.core.steps import Outcome
-from clusckpt.testkit.monitors.monitor import Violation, monitor_of, violation, wrong_refusal
-from clusckpt.testkit.monitors.restores import online_may_fail
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import (
@@ -27,6 +25,8 @@ from clusckpt_spec.formats.events import (
 )
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID
+from tests.monitors.monitor import Violation, monitor_of, violation, wrong_refusal
+from tests.monitors.restores import online_may_fail
 
 _PENDING: Final = (ResourceState.ONLINE_PENDING, ResourceState.OFFLINE_PENDING)
 _RUNNING: Final = (ResourceState.ONLINE, *_PENDING)

@@ -4,10 +4,10 @@ from collections.abc import Iterator
 
 from clusckpt.core.state import STOPPED, ClusterState, Quorum
 from clusckpt.core.steps import Outcome
-from clusckpt.testkit.monitors.monitor import Violation, monitor_of, violation
 from clusckpt_spec.formats.events import AnyEvent, QuorumChange, RestoreClusterDatabase
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID
+from tests.monitors.monitor import Violation, monitor_of, violation
 
 
 @monitor_of(RuleID.FAILOVER)

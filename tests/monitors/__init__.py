@@ -5,9 +5,9 @@ quorum, key containers and the event log. They are written from the documents, i
 model's implementation. Start with `monitor`; `run` applies them to a sequence of events.
 """
 
-from clusckpt.testkit.monitors import codes, groups, quorum, restores
-from clusckpt.testkit.monitors.monitor import Violation, monitors
-from clusckpt.testkit.monitors.run import (
+from tests.monitors import codes, groups, quorum, restores
+from tests.monitors.monitor import Violation, monitors
+from tests.monitors.run import (
     Program,
     RecordedEvent,
     Run,

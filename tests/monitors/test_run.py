@@ -8,7 +8,6 @@ from clusckpt.core.names import fold
 from clusckpt.core.rules import MSCS_PAGE_RULES, Rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import Outcome, step
-from clusckpt.testkit.monitors import RecordedEvent, Run, first_violation, shrink_run, start_run
 from clusckpt.testkit.planted import GALLERY
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import (
@@ -20,7 +19,8 @@ from clusckpt_spec.formats.events import (
 )
 from clusckpt_spec.register import RuleID
 from tests.machines import RuleBroken
-from tests.testkit.monitors.scenes import KEY, cluster, code
+from tests.monitors import RecordedEvent, Run, first_violation, shrink_run, start_run
+from tests.monitors.scenes import KEY, cluster, code
 
 MINDS_CASE = next(bug for bug in GALLERY if bug.name == "case-sensitive duplicate check")
 ADD, AGAIN = code("ADD_REGISTRY_CHECKPOINT"), code("ADD_REGISTRY_CHECKPOINT", KEY.upper())
@@ -58,7 +58,7 @@ def happened(*events: AnyEvent) -> tuple[RecordedEvent, ...]:
 
 def begun() -> Run:
     """The start of a run of a model that minds the case of names."""
-    return MINDS_CASE.run(cluster())
+    return start_run(MINDS_CASE.rulebook, cluster(), MINDS_CASE.judged_by, MINDS_CASE.behaviour)
 
 
 def stays_without_checkpoints(

@@ -12,12 +12,12 @@ from clusckpt.core.names import SEPARATOR, Folded, FoldedPath, fold, fold_path
 from clusckpt.core.registry import canonical, find, key_fits
 from clusckpt.core.state import PROGRESS_FIELDS, Checkpoint, CheckpointKind, ClusterState, Quorum
 from clusckpt.core.steps import Outcome
-from clusckpt.testkit.monitors.monitor import Violation, monitor_of, violation, wrong_refusal
 from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent, ClusterResourceControl
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID
+from tests.monitors.monitor import Violation, monitor_of, violation, wrong_refusal
 
 _ADDS: Final = {
     ControlCode.ADD_REGISTRY_CHECKPOINT: CheckpointKind.REGISTRY,

@@ -6,10 +6,10 @@ from clusckpt.core.names import fold
 from clusckpt.core.rules import WINDOWS_OBSERVED_RULES, LogEntry
 from clusckpt.core.state import Container
 from clusckpt.core.steps import Outcome
-from clusckpt.testkit.monitors import quorum, restores
 from clusckpt_spec.formats.events import CryptGenKey, QuorumChange, RegOpenKeyEx
 from clusckpt_spec.register import RuleID
-from tests.testkit.monitors.scenes import (
+from tests.monitors import quorum, restores
+from tests.monitors.scenes import (
     CONTAINER,
     GENERATE,
     KEY,

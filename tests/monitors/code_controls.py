@@ -5,12 +5,12 @@ from dataclasses import replace
 from clusckpt.core.names import fold, parse_path
 from clusckpt.core.state import Checkpoint, CheckpointKind, CheckpointName
 from clusckpt.core.steps import Outcome
-from clusckpt.testkit.monitors import codes
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import NodeCrash, RegCreateKeyEx
 from clusckpt_spec.register.record import RuleID
-from tests.testkit.monitors.scenes import (
+from tests.monitors import codes
+from tests.monitors.scenes import (
     CONTAINER,
     GENERATE,
     KEY,

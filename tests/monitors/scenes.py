@@ -9,8 +9,6 @@ from clusckpt.core.registry import EMPTY_KEY, RegistryKey, delete_key, put_key, 
 from clusckpt.core.rules import MSCS_PAGE_RULES, Rulebook
 from clusckpt.core.state import Checkpoint, ClusterState, Container, Copy
 from clusckpt.core.steps import Outcome
-from clusckpt.testkit.monitors import Run, start_run
-from clusckpt.testkit.monitors.monitor import Monitor
 from clusckpt_spec.api.control_codes import ControlCode
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
@@ -24,6 +22,8 @@ from clusckpt_spec.formats.events import (
 )
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
 from clusckpt_spec.register.record import RuleID
+from tests.monitors import Run, start_run
+from tests.monitors.monitor import Monitor
 
 KEY = "Software\\A"
 CONTAINER = "1\\\\K"

@@ -1,7 +1,6 @@
 """Negative controls for the group monitors: one violating step for each monitor and rule."""
 
 from clusckpt.core.names import fold
-from clusckpt.testkit.monitors import groups
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import (
@@ -14,7 +13,8 @@ from clusckpt_spec.formats.events import (
     OnlineClusterResource,
 )
 from clusckpt_spec.register import RuleID
-from tests.testkit.monitors.scenes import (
+from tests.monitors import groups
+from tests.monitors.scenes import (
     ONLINE,
     Control,
     answer,

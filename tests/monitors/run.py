@@ -9,11 +9,11 @@ from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps import Outcome, step
 from clusckpt.oracle.minimization.shrinking import minimal_subsequence
-from clusckpt.testkit.monitors.monitor import Violation, violations
 from clusckpt.testkit.systems.model import Behaviour, canonical_text
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.readings import Reading
+from tests.monitors.monitor import Violation, violations
 
 
 @dataclass(frozen=True, slots=True)

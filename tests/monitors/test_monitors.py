@@ -2,11 +2,11 @@
 
 import pytest
 
-from clusckpt.testkit.monitors import monitors
-from tests.testkit.monitors.code_controls import CODE_CONTROLS
-from tests.testkit.monitors.group_controls import GROUP_CONTROLS
-from tests.testkit.monitors.scenes import Control
-from tests.testkit.monitors.service_controls import SERVICE_CONTROLS
+from tests.monitors import monitors
+from tests.monitors.code_controls import CODE_CONTROLS
+from tests.monitors.group_controls import GROUP_CONTROLS
+from tests.monitors.scenes import Control
+from tests.monitors.service_controls import SERVICE_CONTROLS
 
 CONTROLS = (*CODE_CONTROLS, *GROUP_CONTROLS, *SERVICE_CONTROLS)
 
