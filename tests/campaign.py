@@ -26,7 +26,7 @@ from clusckpt_proofs.agreement import Carrier
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.readings import READINGS
 from tests.machines import RuleBroken, check_agreement, check_model
-from tests.monitors import Run, shrink_run, start_run
+from tests.monitors.run import Run, shrink_run, start_run
 
 _BATCH_SIZE = 200
 """The number of runs in one batch."""

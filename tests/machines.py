@@ -30,7 +30,8 @@ from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.values import WrittenValue
 from tests import strategies
-from tests.monitors import Run, Violation
+from tests.monitors.monitor import Violation
+from tests.monitors.run import Run
 from tests.strategies import NODES, choices, picks
 
 Item = TypeVar("Item")

@@ -12,7 +12,8 @@ from functools import cache
 from pathlib import Path
 
 from clusckpt_spec.register import RuleID
-from tests.monitors import monitors
+from tests.monitors import run  # noqa: F401 - registers the monitors
+from tests.monitors.monitor import monitors
 
 REPOSITORY = Path(__file__).resolve().parent.parent
 COMMITTED = REPOSITORY / "model" / "clusckpt" / "data" / "rule-tests.json"

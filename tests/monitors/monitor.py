@@ -1,4 +1,9 @@
-"""The monitor registry. A monitor checks one step of a run and yields the rules it violates."""
+"""Monitors: runtime checks on single steps of the reference model, used by the property tests.
+
+They cover what the agreement check with the transition system does not: groups, control codes, the
+quorum, key containers and the event log. They are written from the documents, independently of the
+model's implementation. `run` applies them to a sequence of events.
+"""
 
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass

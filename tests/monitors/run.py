@@ -13,6 +13,7 @@ from clusckpt.testkit.systems.model import Behaviour, canonical_text
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.readings import Reading
+from tests.monitors import codes, groups, quorum, restores  # noqa: F401 - registers the monitors
 from tests.monitors.monitor import Violation, violations
 
 

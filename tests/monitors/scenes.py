@@ -22,8 +22,8 @@ from clusckpt_spec.formats.events import (
 )
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
 from clusckpt_spec.register.record import RuleID
-from tests.monitors import Run, start_run
 from tests.monitors.monitor import Monitor
+from tests.monitors.run import Run, start_run
 
 KEY = "Software\\A"
 CONTAINER = "1\\\\K"

@@ -2,9 +2,9 @@
 
 import pytest
 
-from tests.monitors import monitors
 from tests.monitors.code_controls import CODE_CONTROLS
 from tests.monitors.group_controls import GROUP_CONTROLS
+from tests.monitors.monitor import monitors
 from tests.monitors.scenes import Control
 from tests.monitors.service_controls import SERVICE_CONTROLS
 

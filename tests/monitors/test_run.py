@@ -19,7 +19,7 @@ from clusckpt_spec.formats.events import (
 )
 from clusckpt_spec.register import RuleID
 from tests.machines import RuleBroken
-from tests.monitors import RecordedEvent, Run, first_violation, shrink_run, start_run
+from tests.monitors.run import RecordedEvent, Run, first_violation, shrink_run, start_run
 from tests.monitors.scenes import KEY, cluster, code
 
 MINDS_CASE = next(bug for bug in GALLERY if bug.name == "case-sensitive duplicate check")

@@ -11,7 +11,7 @@ from clusckpt_proofs.agreement.scope import COPIES, CREATION, DATABASE, ENDS, HA
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import RuleID
 from tests.machines import RuleBroken, bounded, check_model
-from tests.monitors import shrink_run
+from tests.monitors.run import shrink_run, start_run
 
 
 def one_key(reading: Reading) -> Carrier:
@@ -95,7 +95,9 @@ def test_the_transition_system_disagrees_with_a_bug(name: str) -> None:
 def test_a_monitor_accuses_any_other_bug(bug: PlantedBug) -> None:
     """The stateful test fails, and the shortest part of its program breaks the bug's own rule."""
     with pytest.raises(RuleBroken) as caught:
-        check_model(bug.run, SEARCH)
+        check_model(
+            lambda state: start_run(bug.rulebook, state, bug.judged_by, bug.behaviour), SEARCH
+        )
     run, violation = shrink_run(caught.value.begun, caught.value.run.program)
 
     assert violation.rule is bug.rule, f"{violation.message}\n{run}"

@@ -12,7 +12,7 @@ from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 from tests.drive import rules_with
 from tests.machines import bounded, check_model
-from tests.monitors import Run, start_run
+from tests.monitors.run import Run, start_run
 
 
 @pytest.mark.parametrize("reading", READINGS.values(), ids=READINGS)

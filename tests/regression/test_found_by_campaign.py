@@ -20,7 +20,7 @@ from clusckpt_spec.formats.events import (
     RestoreClusterDatabase,
 )
 from clusckpt_spec.readings import LIVE_PAIR, READINGS, Reading
-from tests.monitors import RecordedEvent, first_violation, start_run
+from tests.monitors.run import RecordedEvent, first_violation, start_run
 from tests.monitors.scenes import (
     CONTAINER,
     KEY,

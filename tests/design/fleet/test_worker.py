@@ -164,7 +164,7 @@ def test_a_review_that_breaks_is_an_answer(
         assert contents.path == "a.json"
         raise error
 
-    monkeypatch.setattr(worker, "facts_of", broken)
+    monkeypatch.setattr(worker, "read_contents", broken)
     row = review_cluster(cluster("a.json", sound()), Task()).cluster
 
     assert (row.status, row.fingerprint) == (3, fingerprint)

@@ -11,7 +11,7 @@ from clusckpt_spec.system.solver import check_interruptibly
 
 FACTORS: Final = """
 import os, signal, threading, z3
-from clusckpt_spec.system.solver import solved
+from clusckpt_spec.system.solver import check_interruptibly
 
 signal.signal(signal.SIGINT, signal.default_int_handler)
 solver = z3.{kind}()
@@ -20,7 +20,7 @@ solver.add(first * second * third == 0x123456789ABCDEF123456789, first > 1, seco
 solver.add(z3.URem(first * first, second) == z3.URem(third, 1234567891), first < second)
 threading.Timer(0.5, signal.raise_signal, [signal.SIGINT]).start()
 try:
-    print(solved(solver))
+    print(check_interruptibly(solver))
 except KeyboardInterrupt:
     print("interrupted")
 """

@@ -54,7 +54,7 @@ class FactoredFollower(BaseFollower[FactoredStates]):
         """Check one more line, unless the report is final."""
         self._last = line
         if not self.has_ended and self._bursts.defer(self._states, line):
-            self._looked_at, self._deferred = line.observed, line
+            self._last_observation, self._deferred = line.observed, line
             self._explained += not self._violations
         else:
             super().follow(line)
