@@ -219,7 +219,7 @@ def costs(cluster: Cluster, repair: Repair) -> Iterator[str]:
         if changed:
             what = "application" if len(changed) == 1 else "applications"
             yield template.format(f"the {what} of {names_or_count(changed, 'resources')}")
-    owners = owners_of_groups(cluster)
+    owners = owners_of_groups(cluster) if repair.narrowed else {}
     for group, remaining in {change.group: change.after for change in repair.narrowed}.items():
         if (owner := owners.get(fold(group))) and owner not in map(fold, remaining):
             yield f"{group} must move first, and is offline during the move."
@@ -228,10 +228,17 @@ def costs(cluster: Cluster, repair: Repair) -> Iterator[str]:
 
 def _describe_downtime(cluster: Cluster, offline: dict[Folded, str]) -> str:
     """Describe which resources go offline, including their dependents."""
-    needs = dependency_closures(cluster)
+    # This runs once per finding, so leave out the resources that cannot be on a path to these.
+    names = set(offline.values())
+    related = tuple(
+        resource
+        for resource in cluster.resources
+        if resource.dependencies or resource.name in names
+    )
+    needs = dependency_closures(msgspec.structs.replace(cluster, resources=related))
     dependents = [
         resource.name
-        for resource in cluster.resources
+        for resource in related
         if fold(resource.name) not in offline and not needs[fold(resource.name)].isdisjoint(offline)
     ]
     suffix = (
