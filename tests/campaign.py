@@ -119,7 +119,7 @@ def campaign(
     reports: list[BatchResult] = []
     if jobs == 1:
         for batch in planned:
-            if not any(batch.found and batch.batch.reading == batch.reading for batch in reports):
+            if batch.reading not in {report.batch.reading for report in reports if report.found}:
                 reports.append(run_batch(batch))
                 done(reports[-1])
         return reports

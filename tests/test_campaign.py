@@ -47,3 +47,12 @@ def test_what_is_found_is_told(
     assert status == 1
     assert "\nmscs-page:\nCKPT-" in told
     assert f"program, judged by {MSCS_PAGE.name}:\n  1. " in told
+
+
+def test_a_reading_is_skipped_after_its_first_failure(monkeypatch):
+    """Other readings still run."""
+    monkeypatch.setattr(campaign, "run_batch", lambda batch: campaign.BatchResult(batch, 0, 0, "x"))
+    planned = [campaign.Batch(name, 1, 1, 0) for name in ("mscs-page", "mscs-page", "kb174070")]
+    results = campaign.campaign(planned, 1, lambda _: None)
+
+    assert [result.batch.reading for result in results] == ["mscs-page", "kb174070"]

@@ -18,11 +18,11 @@ WHOLE = "deletion"
 
 SMALL_SCRIPT = (
     "from dataclasses import replace;"
-    "from clusckpt.testkit.vectors.cases import Teller;"
-    "from clusckpt.testkit.vectors.files import rendered;"
+    "from clusckpt.testkit.vectors.cases import CaseGenerator;"
+    "from clusckpt.testkit.vectors.files import serialize_topic;"
     "from clusckpt.testkit.vectors.topics.failures import FAILURES as F;"
     "small = replace(F, scripts=F.scripts[::40]);"
-    "print(rendered(small, list(Teller(small).cases())).listed.sha256)"
+    "print(serialize_topic(small, list(CaseGenerator(small).cases())).listed.sha256)"
 )
 
 
