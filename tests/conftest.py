@@ -5,6 +5,7 @@ import gc
 import pytest
 from hypothesis import settings
 
+from tests.programs import perl
 from tests.thorough import THOROUGH
 
 # Inherit from the profile that Hypothesis chose, so that CI stays derandomized. Deadlines are off,
@@ -23,6 +24,12 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     for item in items:
         if item.name in THOROUGH:
             item.add_marker("thorough")
+
+
+def pytest_runtest_setup(item):
+    """Require Perl for the released command line that runs the Perl adapter."""
+    if hasattr(item, "callspec") and " -- perl " in str(item.callspec.params.get("line")):
+        perl()
 
 
 def pytest_collection_finish() -> None:

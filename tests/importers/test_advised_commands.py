@@ -5,8 +5,6 @@ objects with the documented properties.
 """
 
 import json
-import os
-import shutil
 import subprocess
 
 import pytest
@@ -17,6 +15,7 @@ from clusckpt.importers.detection import read_facts
 from clusckpt.importers.powershell.columns import LIST_CHECKPOINTS, LIST_OWNERS
 from tests.commands import run
 from tests.importers.reviews import DESIGN, EVIDENCE, MESSAGE, review, saved
+from tests.programs import program
 
 KEY = r"Software\Microsoft\Microsoft SQL Server\MSSQL15.A_LONG_INSTANCE_NAME\MSSQLServer\Parameters"
 PROVIDER = "Microsoft Enhanced Cryptographic Provider v1.0"
@@ -50,10 +49,7 @@ def advised(cmdlet):
 
 def transcript(folder, command):
     """Run a command, and return the facts of its output, copied together with the command."""
-    pwsh = shutil.which("pwsh")
-    if pwsh is None:
-        assert not os.environ.get("CLUSCKPT_REQUIRE_PWSH")
-        pytest.skip("pwsh is not installed")
+    pwsh = program("pwsh")
     script = saved(folder, f"{CMDLETS}\n{command} | Out-String -Width 80", name="run.ps1")
     done = subprocess.run(  # noqa: S603 - our own script
         [pwsh, "-NoProfile", "-NonInteractive", "-Command", f". '{script}'"],
