@@ -29,7 +29,7 @@ from clusckpt.files.atomic_write import write_file
 from clusckpt.files.hive_prefixes import without_hive
 from clusckpt.files.key_checks import key_fault
 from clusckpt.files.messages import quoted
-from clusckpt.files.source_text import encoding_of
+from clusckpt.files.source_text import contains_text
 from clusckpt.files.source_text import opened as opened_source
 from clusckpt.files.trace_file import trace_file
 from clusckpt.importers.reader import describe_fault
@@ -228,7 +228,7 @@ def _node_value(written: str) -> tuple[str, str]:
 def _is_trace(path: Path) -> bool:
     with opened_source(path) as stream:
         head = stream.read(_HEAD_BYTES)
-    return TRACE_FORMAT in head.decode(encoding_of(head), "replace")
+    return contains_text(head, TRACE_FORMAT)
 
 
 def interview(incident: Incident, text: str | None) -> Incident:

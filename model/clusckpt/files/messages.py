@@ -37,15 +37,15 @@ def printable(text: str) -> str:
     return _NOT_PRINTABLE_ASCII.sub(lambda match: escaped(match.group()), text)
 
 
-def cut(text: str) -> str:
-    """Escape text and truncate it to 80 characters, so that no message grows with its input.
+def cut(text: str, limit: int = MAX_SHOWN_CHARACTERS) -> str:
+    """Escape text and truncate it, so that no message grows with its input.
 
     >>> len(cut("name" * 1000))
     81
     """
-    if len(text) <= MAX_SHOWN_CHARACTERS:
+    if len(text) <= limit:
         return escaped(text)
-    return f"{escaped(text[:MAX_SHOWN_CHARACTERS])}…"
+    return f"{escaped(text[:limit])}…"
 
 
 def quoted(text: str) -> str:
@@ -141,6 +141,4 @@ def shortened(text: str) -> str:
     >>> len(shortened("long" * 1000))
     401
     """
-    if len(text) <= MAX_REPORT_CHARACTERS:
-        return escaped(text)
-    return f"{escaped(text[:MAX_REPORT_CHARACTERS])}…"
+    return cut(text, MAX_REPORT_CHARACTERS)

@@ -31,8 +31,7 @@ class QueryError(UnusableInput):
     """A mistake in a query, with its file and line."""
 
     def __str__(self) -> str:
-        place = self.path if self.line is None else f"{self.path}:{self.line}"
-        return escaped(f"{place}: {self.came}" + (self.advice and f"; {self.advice}"))
+        return escaped(f"{self.place}: {self.came}" + (self.advice and f"; {self.advice}"))
 
 
 class _Mistake(Exception):
