@@ -48,6 +48,7 @@ from clusckpt.oracle import (
 from clusckpt.oracle.evidence import with_choice
 from clusckpt.oracle.resource_failures import WithImpliedFailures
 from clusckpt.oracle.rule_coverage import VerdictBasis, verdict_basis
+from clusckpt.oracle.saved_by_conform import judge_as_saved, rulebook_for, tolerance_notes
 from clusckpt.oracle.underspecified import count_checkpoints
 from clusckpt.pages.descriptions import RECREATED_KEY_ADVICE
 from clusckpt.pages.junit import junit
@@ -258,14 +259,15 @@ def check_trace(
     file, with_failures = trace, WithImpliedFailures(trace.lines)
     if chosen is not None:
         readings = (chosen,)
-        judgement = judge(trace.header, trace.lines, readings, readings)
+        judgement = judge_as_saved(trace.header, trace.lines, readings, readings)
     else:
         deciding = WINDOWS_READINGS if by_all else (WINDOWS_OBSERVED,)
         if not by_all:
             trace = replace(trace, lines=with_failures)
-        judgement = judge(trace.header, trace.lines, readings, deciding)
+        judgement = judge_as_saved(trace.header, trace.lines, readings, deciding)
     weighed = _collect_evidence(trace, judgement, readings) if with_evidence else None
     advice = list(islice(starmap(_failure_note, with_failures.failures.items()), MAX_FAILURE_NOTES))
+    advice += tolerance_notes(trace.header, judgement.deciding_report.reading)
     is_explained = WINDOWS_OBSERVED.name in judgement.consistent
     if is_explained and file.has(RegDeleteTree) and _loses_recreated_key(trace):
         advice.append(RECREATED_KEY_ADVICE)
@@ -327,13 +329,13 @@ def _rule_coverage(
     deciding = next(
         reading for reading in readings if reading.name == judgement.deciding_report.reading
     )
-    return verdict_basis(trace.header, trace.lines, rulebook(deciding))
+    return verdict_basis(trace.header, trace.lines, rulebook_for(trace.header, deciding))
 
 
 def _loses_recreated_key(trace: TraceFile) -> bool:
     """Return whether a trace conforms only because changes to a recreated key are not captured."""
     followed = [with_choice(WINDOWS_OBSERVED, AmbiguityID.A45, "followed")]
-    return not judge(trace.header, trace.lines, followed, goes_on=False).consistent
+    return not judge_as_saved(trace.header, trace.lines, followed, goes_on=False).consistent
 
 
 def _collect_evidence(
@@ -375,7 +377,8 @@ def with_slice(judged: CheckedTrace, chosen: Reading | None, *, is_written: bool
     from clusckpt.oracle.minimization import NotViolated, minimize_trace  # noqa: PLC0415 - for violations only
     from clusckpt.oracle.minimization.trials import MAX_WORK  # noqa: PLC0415 - as above
 
-    rules = rulebook(chosen or READINGS[judged.judgement.deciding_report.reading])
+    reading = chosen or READINGS[judged.judgement.deciding_report.reading]
+    rules = rulebook_for(judged.header, reading)
     with stderr_console().status("minimizing") as status:
         try:
             minimized = minimize_trace(

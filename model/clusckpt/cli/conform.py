@@ -187,6 +187,14 @@ ArtifactsOption = Annotated[
         rich_help_panel=_RESULTS,
     ),
 ]
+CoverageOption = Annotated[
+    bool,
+    typer.Option(
+        "--coverage",
+        help="List the rules, data and calls that were and were not tested in the text report.",
+        rich_help_panel=_RESULTS,
+    ),
+]
 DiffOption = Annotated[
     tuple[Path, Path] | None,
     typer.Option(
@@ -221,6 +229,7 @@ def conform(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
     key_prefix: KeyPrefixOption = None,
     dry_run: DryRunOption = False,
     require: RequireOption = None,
+    coverage: CoverageOption = False,
 ) -> None:
     """Test an implementation against the checkpoint rules.
 
@@ -265,5 +274,6 @@ def conform(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes the
         key_prefix=key_prefix,
         dry_run=dry_run,
         required=tuple(require or ()),
+        coverage=coverage,
     )
     raise typer.Exit(run_conformance(options))

@@ -5,7 +5,7 @@ import tempfile
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from contextlib import ExitStack, contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import partial
 from pathlib import Path
 from typing import Final
@@ -21,6 +21,7 @@ from clusckpt.core.rules import rulebook
 from clusckpt.files.errors import UnusableInput
 from clusckpt.oracle import PRODUCT_READINGS, VerdictKind, replay
 from clusckpt.oracle.minimization import minimize_trace
+from clusckpt.oracle.saved_by_conform import rulebook_for
 from clusckpt.testkit.conformance.artifacts import named_findings, write_artifacts
 from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
 from clusckpt.testkit.conformance.quick_cases import CASES, SUITE
@@ -31,9 +32,10 @@ from clusckpt.testkit.conformance.report import (
     load_report,
     report,
 )
-from clusckpt.testkit.conformance.result import Finding, Plan, Result
+from clusckpt.testkit.conformance.result import Plan, Result
 from clusckpt.testkit.conformance.run import run
 from clusckpt.testkit.conformance.sandbox import BACKUP, TEST_CONTAINERS, Sandbox
+from clusckpt.testkit.conformance.saved_traces import saved_trace
 from clusckpt.testkit.conformance.search import BadBudget, Budget, budget
 from clusckpt.testkit.conformance.text import junit, text
 from clusckpt.testkit.regression_files import write_slice
@@ -43,6 +45,7 @@ from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt.testkit.systems.prompts import Dialogue
 from clusckpt.testkit.systems.system import SystemFault, SystemUnderTest
 from clusckpt_spec.formats.adapter import Capabilities
+from clusckpt_spec.formats.trace import Trace
 from clusckpt_spec.readings import Reading
 from clusckpt_spec.register import rule
 
@@ -88,6 +91,7 @@ class RunOptions:
     key_prefix: str | None
     dry_run: bool
     required: tuple[str, ...]
+    coverage: bool = False
 
 
 def run_conformance(options: RunOptions) -> int:
@@ -105,12 +109,24 @@ def run_conformance(options: RunOptions) -> int:
             console.out("\n".join(_dry_run(options, plan)), highlight=False)
         return 0
     _require_one_system(options.command, options.model, options.console)
+    if options.quick and options.artifacts is None:
+        options = replace(options, artifacts=QUICK_FOLDER)
+    has_answers = _has_saved_answers(options.console)
     result = _run_suite(_system(options), plan, options)
+    result = replace(result, resumed=result.resumed or has_answers)
+    saved: tuple[Path, ...] = ()
     if options.artifacts is not None:
-        write_artifacts(result, options.artifacts)
+        saved = write_artifacts(result, options.artifacts)
         write_vectors(result, options.artifacts)
-    _write_report(result, options.form, options.output)
+    _write_report(result, options, saved)
     return INTERRUPTED if result.interrupted else EXIT_STATUS[result.verdict]
+
+
+def _has_saved_answers(session: Path | None) -> bool:
+    try:
+        return session is not None and session.stat().st_size > 0
+    except OSError:  # A new session, or one whose fault the dialogue reports.
+        return False
 
 
 def diff_reports(old: Path, new: Path, output: Path | None) -> int:
@@ -216,9 +232,7 @@ def _run_suite(system: SystemUnderTest, plan: Plan, options: RunOptions) -> Resu
         with _temporary_hypothesis_home(), ExitStack() as stack:
             work = partial(run, system, capabilities, plan)
             if options.quick:
-                quick_options = QuickOptions(
-                    options.allow, options.artifacts or QUICK_FOLDER, options.shrink
-                )
+                quick_options = QuickOptions(options.allow, options.artifacts, options.shrink)
                 stderr_console().print(f"traces and progress are saved in {quick_options.folder}")
                 work = partial(
                     run_quick, system, capabilities, plan, quick_options, stderr_console().print
@@ -257,16 +271,17 @@ def _temporary_hypothesis_home() -> Iterator[None]:
             set_hypothesis_home_dir(None)
 
 
-def _write_report(result: Result, form: ReportFormat, output: Path | None) -> None:
-    document = report(result)
-    with open_output(output) as console:
-        match form:
+def _write_report(result: Result, options: RunOptions, saved: Sequence[Path]) -> None:
+    names = (reading.name for reading in result.plan.readings)
+    document = report(result, saved, dict(zip(names, options.readings, strict=False)))
+    with open_output(options.output) as console:
+        match options.form:
             case ReportFormat.JSON:
                 write_json_text(console, dump_report(document))
             case ReportFormat.JUNIT:
                 write_verbatim(console, junit(document))
             case ReportFormat.TEXT:
-                for line in text(document):
+                for line in text(document, coverage=options.coverage):
                     console.out(line, highlight=False)
 
 
@@ -279,16 +294,17 @@ def write_vectors(result: Result, directory: Path) -> None:
     console = stderr_console()
     readings = {reading.name: reading for reading in result.plan.readings}
     for stem, finding in named_findings(result):
-        reason = _write_vector(finding, readings[finding.readings[0]], directory, stem)
+        trace = saved_trace(finding, result)
+        reason = _write_vector(trace, readings[finding.shown_reading], directory, stem)
         if reason:
             console.print(f"no test vector written for {stem}: {reason}")
 
 
-def _write_vector(finding: Finding, reading: Reading, directory: Path, stem: str) -> str:
+def _write_vector(trace: Trace, reading: Reading, directory: Path, stem: str) -> str:
     """Write a finding's slice and vector. Return why there is no vector, or an empty string."""
-    rules, trace = rulebook(reading), finding.execution.trace
+    rules = rulebook_for(trace.header, reading)
     violation = replay(trace.header, trace.lines, rules).violation
     if violation is None:
         return f"the trace alone does not violate {reading.name}"
     minimized = minimize_trace(trace.header, trace.lines, rules, violation)
-    return write_slice(directory, stem, minimized, rules).why_no_vector
+    return write_slice(directory, stem, minimized, rulebook(reading)).why_no_vector

@@ -28,7 +28,8 @@ class FindingRecord(_Part, frozen=True):
     """A rule violation with its minimized program, as readable steps (`story`) and as a trace.
 
     `instead_of` lists the requested rules whose violation is reported as a violation of this rule.
-    `steady` is false if rerunning the program gave a different result.
+    `steady` is false if rerunning the program gave a different result. `check` is the command that
+    checks the saved trace, if it was saved.
     """
 
     rule: str
@@ -39,6 +40,7 @@ class FindingRecord(_Part, frozen=True):
     trace: tuple[str, ...]
     instead_of: tuple[str, ...] = ()
     steady: bool = True
+    check: str = ""
 
 
 class ReadingResult(_Part, frozen=True):
@@ -79,7 +81,8 @@ class CaseRecord(_Part, frozen=True):
 class DecidedRecord(_Part, frozen=True):
     """The choices of an ambiguity that a run ruled out.
 
-    `specified` is the choice that windows-observed makes.
+    `specified` is the choice that windows-observed makes. `tolerated` is true if the run ruled that
+    choice out but is consistent with windows-observed, because no document requires the choice.
     """
 
     ambiguity: str
@@ -87,6 +90,7 @@ class DecidedRecord(_Part, frozen=True):
     possible: tuple[str, ...]
     refuted: tuple[str, ...]
     specified: str
+    tolerated: bool = False
 
 
 class ConformanceReport(_Part, frozen=True):
@@ -100,6 +104,9 @@ class ConformanceReport(_Part, frozen=True):
     `calls` counts the completed calls by name. `unsupported` counts the calls that were skipped
     because the implementation does not support them. `undecided` counts the executions that the
     oracle could not decide.
+
+    `resumed` is true if some results come from an earlier, unfinished run. `check` is the command
+    that checks the traces of a quick suite that passed.
     """
 
     format: Literal["clusckpt-conformance/1"]
@@ -136,3 +143,5 @@ class ConformanceReport(_Part, frozen=True):
     suite: str = ""
     cases: tuple[CaseRecord, ...] = ()
     decided: tuple[DecidedRecord, ...] = ()
+    resumed: bool = False
+    check: str = ""

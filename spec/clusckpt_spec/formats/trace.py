@@ -36,6 +36,39 @@ revoked permissions.
 Seconds = Annotated[float, msgspec.Meta(ge=0)]
 """Seconds since an arbitrary origin, on the clock of the line."""
 
+OwnChoice = Literal[
+    "A6 succeeds-empty",
+    "A8 normalised",
+    "A8 stored-as-given",
+    "A10 native-first-only",
+    "A11 plain-kind-only",
+    "A20 same-checkpoint",
+    "A21 first-two-separators",
+    "A22 refused",
+    "A33 kept-until-offline",
+    "A41 listed-without-copy",
+    "A25 fatal",
+    "A25 logged-and-survived",
+    "A26 all-or-nothing",
+    "A28 good-copy-kept",
+    "A27 fatal",
+    "A30 at-move",
+    "A31 eager",
+    "A43 since-2008",
+]
+"""An ambiguity and a choice that no document rules out."""
+
+
+class ConformSettings(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
+    """How `clusckpt conform` checked a trace: it allowed whatever no document forbids.
+
+    `own_choices` lists, by reading, the choices in which the implementation differs from it.
+    `settled` is true if no resource is pending after a line, as the adapter protocol guarantees.
+    """
+
+    own_choices: dict[str, tuple[OwnChoice, ...]] = {}
+    settled: bool = False
+
 
 class Header(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):
     """The first line of a trace: its source and the initial state of the cluster.
@@ -47,7 +80,7 @@ class Header(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
 
     `missing` lists the kinds of event that the source logs incompletely or not at all. `skew` is
     the maximum difference between two clocks, in seconds. If it is omitted, the lines are in
-    chronological order.
+    chronological order. `conform` is present in traces that `clusckpt conform` saved.
     """
 
     format: Literal["clusckpt-trace/1"]
@@ -60,6 +93,7 @@ class Header(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defau
     containers: dict[str, dict[str, str]] = {}
     missing: tuple[Missing, ...] = ()
     skew: Seconds | None = None
+    conform: ConformSettings | None = None
 
 
 class LoggedEvent(msgspec.Struct, frozen=True, forbid_unknown_fields=True, omit_defaults=True):

@@ -11,6 +11,7 @@ from clusckpt.files.trace_file import dump_trace
 from clusckpt.testkit.conformance.observations import observation_request
 from clusckpt.testkit.conformance.program import Program, continues_burst
 from clusckpt.testkit.conformance.result import Finding, Result
+from clusckpt.testkit.conformance.saved_traces import saved_trace
 from clusckpt_spec.formats.adapter import ADAPTER_PROTOCOL, Capabilities
 
 _SCRIPT: Final = '''\
@@ -119,7 +120,7 @@ def named_findings(result: Result) -> list[tuple[str, Finding]]:
 
 
 def _artifact_contents(result: Result, finding: Finding, stem: str) -> list[tuple[str, str]]:
-    trace = finding.counterexample[0]
+    trace = saved_trace(finding, result)
     title = f"violates {finding.rule} under {', '.join(finding.readings)}"
     headed = msgspec.structs.replace(
         trace, header=msgspec.structs.replace(trace.header, title=title)

@@ -24,6 +24,7 @@ from clusckpt.testkit.conformance.clusters import node_names
 from clusckpt.testkit.conformance.program import Program, shrink_program
 from clusckpt.testkit.conformance.quick_cases import CASES, SUITE, Case
 from clusckpt.testkit.conformance.result import Finding, Plan, Result, result_of, session_for
+from clusckpt.testkit.conformance.saved_traces import session_header
 from clusckpt.testkit.conformance.session import Session, SystemLost, broken_rule
 from clusckpt.testkit.systems.system import SystemUnderTest
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
@@ -96,6 +97,8 @@ class _QuickRun:
         self._skipped = {case.name: reason for case in CASES if (reason := self._why_skipped(case))}
         self._done: dict[str, Execution] = {}
         self._progress = self._load()
+        self._resumed = bool(self._progress.traces)
+        self._traces: set[Path] = set()
 
     def _why_skipped(self, case: Case) -> str:
         needs = {"RegSetValueEx", "OnlineClusterResource", *case.needs}
@@ -181,6 +184,8 @@ class _QuickRun:
             suite=SUITE,
             cases=records,
             decided=tuple(self._decided()),
+            resumed=self._resumed,
+            traces=tuple(sorted(self._traces)),
         )
 
     def _run_stage(self, cases: list[Case]) -> None:
@@ -211,10 +216,12 @@ class _QuickRun:
             lines += execution.trace.lines
             if folder := self._options.folder:
                 header = replace(self._plan.sandbox.confine(Program(whole, ())).header, title=SUITE)
+                header = session_header(header, session)
                 name = f"trace-{CASES.index(cases[0]) + 1:02d}.jsonl"
                 write_file(
                     folder / name, dump_trace(Trace(header, tuple(lines))).encode(), "--artifacts"
                 )
+                self._traces.add(folder / name)
                 write_file(
                     folder / PROGRESS_FILE, msgspec.json.encode(self._progress), "--artifacts"
                 )

@@ -1,6 +1,6 @@
 """Build, save, load and compare conformance reports (`clusckpt-conformance/1`)."""
 
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator, Mapping
 from datetime import UTC, datetime
 from importlib.metadata import version
 from pathlib import Path
@@ -14,15 +14,18 @@ from clusckpt.files.trace_file import dump_trace
 from clusckpt.oracle import VerdictKind
 from clusckpt.oracle.blame import blame_substitutes
 from clusckpt.pages.counterexample import counterexample_lines
+from clusckpt.testkit.conformance.artifacts import named_findings
 from clusckpt.testkit.conformance.catalogue import CATALOGUE
 from clusckpt.testkit.conformance.feature_coverage import COVERAGE_ITEMS, CoverageItem
 from clusckpt.testkit.conformance.programs import callable_events
 from clusckpt.testkit.conformance.result import Finding, Result
+from clusckpt.testkit.conformance.saved_traces import check_command, saved_trace
 from clusckpt.testkit.conformance.swarm import Feature, pairs_of, supported
 from clusckpt_spec.ambiguities import AMBIGUITIES
 from clusckpt_spec.formats.conformance import (
     CONFORMANCE_FORMAT,
     ConformanceReport,
+    DecidedRecord,
     FaultRecord,
     FindingRecord,
     ReadingResult,
@@ -30,7 +33,7 @@ from clusckpt_spec.formats.conformance import (
     TriedRecord,
     Verdict,
 )
-from clusckpt_spec.readings import Reading
+from clusckpt_spec.readings import WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RULES, RuleID
 
 RuleVerdict = Literal["conforms", "violates", "not exercised"]
@@ -96,8 +99,25 @@ def _rule_applies(reading: Reading, rule: RuleID) -> bool:
     return True
 
 
-def report(result: Result) -> ConformanceReport:
-    """Build the report for the result of a run."""
+def report(
+    result: Result, saved: Collection[Path] = (), reading_paths: Mapping[str, str] | None = None
+) -> ConformanceReport:
+    """Build the report for the result of a run.
+
+    Args:
+        result: the result.
+        saved: the artifacts that were written. The report has a `check` command for each trace.
+        reading_paths: the file of each reading that is not built in, by name.
+    """
+
+    def command(reading: str, traces: Collection[Path]) -> str:
+        return check_command((reading_paths or {}).get(reading, reading), traces) if traces else ""
+
+    def record(finding: Finding) -> FindingRecord:
+        names = {f"{stem}.jsonl" for stem, named in named_findings(result) if named is finding}
+        traces = [path for path in saved if path.name in names]
+        return _finding_record(finding, result, command(finding.shown_reading, traces))
+
     against = result.violations
     exercised = [rule for rule in RULES if result.tested[rule]]
     touched = {ambiguity for rule in exercised for ambiguity in RULES[rule].ambiguities}
@@ -115,11 +135,9 @@ def report(result: Result) -> ConformanceReport:
         programs=result.programs,
         executions=result.executions,
         seconds=round(result.seconds, 1),
-        findings=tuple(_finding_record(finding, result) for finding in against),
+        findings=tuple(map(record, against)),
         refutations=tuple(
-            _finding_record(finding, result)
-            for finding in result.refuted.values()
-            if finding not in against
+            record(finding) for finding in result.refuted.values() if finding not in against
         ),
         faults=tuple(
             FaultRecord(
@@ -157,12 +175,22 @@ def report(result: Result) -> ConformanceReport:
         ),
         suite=result.suite,
         cases=result.cases,
-        decided=result.decided,
+        decided=tuple(_with_tolerance(entry, result) for entry in result.decided),
+        resumed=result.resumed,
+        check=command(result.consistent[-1], result.traces)
+        if result.verdict is VerdictKind.CONFORMS
+        else "",
         kit=version("clusckpt"),
         date=datetime.now(tz=UTC).date().isoformat(),
         actions=tuple(sorted(result.actions)),
         ambiguities=tuple(sorted(touched, key=lambda name: int(name[1:]))),
     )
+
+
+def _with_tolerance(entry: DecidedRecord, result: Result) -> DecidedRecord:
+    """Mark a difference from windows-observed that did not refute that reading."""
+    tolerated = entry.specified in entry.refuted and WINDOWS_OBSERVED.name in result.consistent
+    return msgspec.structs.replace(entry, tolerated=tolerated)
 
 
 def _coverage_record(kind: CoverageItem, result: Result) -> TriedRecord:
@@ -226,7 +254,7 @@ def _reading_result(result: Result, name: str) -> ReadingResult:
     return ReadingResult(name, "undecided" if result.is_inconclusive else "conforms")
 
 
-def _finding_record(finding: Finding, result: Result) -> FindingRecord:
+def _finding_record(finding: Finding, result: Result, check: str) -> FindingRecord:
     reported_as = blame_substitutes(result.capabilities.observes)
     instead_of = {rule for rule in result.plan.rules if reported_as.get(rule) is finding.rule}
     trace, violation = finding.counterexample
@@ -236,9 +264,10 @@ def _finding_record(finding: Finding, result: Result) -> FindingRecord:
         got=violation.got,
         allowed=violation.allowed,
         story=counterexample_lines(trace, violation),
-        trace=tuple(dump_trace(trace).splitlines()),
+        trace=tuple(dump_trace(saved_trace(finding, result)).splitlines()),
         instead_of=tuple(sorted(instead_of - {finding.rule})),
         steady=finding.steady,
+        check=check,
     )
 
 

@@ -3,7 +3,6 @@
 from collections import Counter
 from collections.abc import Mapping
 from dataclasses import dataclass
-from operator import attrgetter
 from pathlib import Path
 from typing import Final
 
@@ -66,14 +65,22 @@ class Finding:
     steady: bool
 
     @property
+    def shown_reading(self) -> str:
+        """The reading under which `counterexample` violates the rule."""
+        return self._latest_violation()[0]
+
+    def _latest_violation(self) -> tuple[str, Violation]:
+        reports = self.execution.judgement.reports
+        found = ((name, reports[name].violation) for name in self.readings if name in reports)
+        return max(
+            ((name, broken) for name, broken in found if broken and broken.rule is self.rule),
+            key=lambda pair: pair[1].line,
+        )
+
+    @property
     def counterexample(self) -> tuple[Trace, Violation]:
         """The latest violation of the rule under these readings, and the trace that ends in it."""
-        reports, trace = self.execution.judgement.reports, self.execution.trace
-        found = (reports[name].violation for name in self.readings if name in reports)
-        violation = max(
-            (broken for broken in found if broken and broken.rule is self.rule),
-            key=attrgetter("line"),
-        )
+        trace, violation = self.execution.trace, self._latest_violation()[1]
         lines = tuple(line for line in trace.lines if line.number <= violation.line)
         return Trace(trace.header, lines), violation
 
@@ -88,6 +95,7 @@ class Result:
     counts the programs for each coverage item. `unsupported` counts the calls that the system
     refused as unsupported. `own_choices` has, for each reading, the ambiguities in which the
     implementation chose differently. `interrupted` is true if the user stopped the run.
+    `resumed` is true if it continued an earlier run. `traces` are the quick suite's trace files.
     """
 
     plan: Plan
@@ -113,6 +121,8 @@ class Result:
     suite: str = ""
     cases: tuple[CaseRecord, ...] = ()
     decided: tuple[DecidedRecord, ...] = ()
+    resumed: bool = False
+    traces: tuple[Path, ...] = ()
 
     @property
     def required_not_tested(self) -> list[RuleID]:

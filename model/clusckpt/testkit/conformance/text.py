@@ -7,30 +7,75 @@ from textwrap import wrap
 from xml.etree import ElementTree as ET
 
 from clusckpt.pages.junit import replace_invalid_xml
-from clusckpt_spec.formats.conformance import ConformanceReport, FindingRecord, RuleResult
+from clusckpt_spec.formats.conformance import (
+    ConformanceReport,
+    DecidedRecord,
+    FindingRecord,
+    RuleResult,
+)
+from clusckpt_spec.register import RuleID
 
 RARELY_TRIED = 5
 """Coverage items with fewer programs than this are listed as rarely tried."""
 
 
-def text(document: ConformanceReport) -> tuple[str, ...]:
-    """Return the lines of the plain-text report."""
+RESUMED = "resumed: some results come from an earlier, unfinished run"
+
+_ESSENTIAL_RULES = {"capture": RuleID.CAPTURE_ONLINE, "restore": RuleID.RESTORE_BEFORE_ONLINE}
+"""A pass that did not test one of these means little, so it gets a warning."""
+
+
+def text(document: ConformanceReport, *, coverage: bool = False) -> tuple[str, ...]:
+    """Return the lines of the plain-text report. `coverage` adds the lists of what was tested."""
     return (
-        *_verdict(document),
+        _headline(document),
         *_findings(document),
         *_faults(document),
+        "",
+        *_details(document),
+        *_extent(document),
         *_cases(document),
-        *_coverage(document),
-        *_pairs(document),
-        *_rules(document),
         *_other_readings(document),
+        *((*_coverage(document), *_pairs(document), *_rules(document)) if coverage else ()),
+        "",
+        *_warnings(document),
+        _summary(document) + ("" if coverage else "; --coverage lists what was tested"),
     )
 
 
-def _verdict(document: ConformanceReport) -> Iterator[str]:
+def _headline(document: ConformanceReport) -> str:
     implementation = document.implementation
     name = " ".join(part for part in (implementation.name, implementation.version) if part)
-    yield f"{document.verdict}: {name}" + ("" if document.findings else f" ({_scope(document)})")
+    return f"{document.verdict}: {name}" + ("" if document.findings else f" ({_scope(document)})")
+
+
+def _warnings(document: ConformanceReport) -> Iterator[str]:
+    untested = {
+        rule.rule: rule.reason for rule in document.rules if rule.verdict == "not exercised"
+    }
+    for name, rule in _ESSENTIAL_RULES.items():
+        if rule in untested and not document.findings:
+            yield f"warning: {name} was never tested ({rule}): {untested[rule]}"
+
+
+def _summary(document: ConformanceReport) -> str:
+    broken = ", ".join(dict.fromkeys(finding.rule for finding in document.findings))
+    size = _plural(document.programs, "case" if document.suite else "program")
+    return (
+        f"{document.verdict} {broken}".rstrip()
+        + " (resumed)" * document.resumed
+        + f": {size} in {document.seconds:.1f} s, {_rules_tested(document)}"
+    )
+
+
+def _rules_tested(document: ConformanceReport) -> str:
+    tested = sum(rule.verdict != "not exercised" for rule in document.rules)
+    return f"{tested} of {len(document.rules)} rules tested"
+
+
+def _details(document: ConformanceReport) -> Iterator[str]:
+    if document.resumed:
+        yield f"  {RESUMED}"
     if document.required_not_tested:
         yield f"  required, but not tested: {', '.join(document.required_not_tested)}"
     if document.consistent:
@@ -41,6 +86,9 @@ def _verdict(document: ConformanceReport) -> Iterator[str]:
     elif document.findings:
         asked = ", ".join(entry.reading for entry in document.readings)
         yield f"  no reading is consistent with all observations; checked: {asked}"
+
+
+def _extent(document: ConformanceReport) -> Iterator[str]:
     if document.undecided:
         in_part = f"{document.undecided} of {document.executions} executions"
         yield f"  {in_part} were only partly checked: too many possible states"
@@ -56,11 +104,12 @@ def _verdict(document: ConformanceReport) -> Iterator[str]:
         yield f"  {document.programs_not_run} more programs were refused or interrupted"
     if document.kit:
         yield f"  tested by clusckpt {document.kit} on {document.date}"
+    if document.check:
+        yield f"  check the saved traces: {document.check}"
 
 
 def _scope(document: ConformanceReport) -> str:
-    tested = sum(rule.verdict != "not exercised" for rule in document.rules)
-    parts = [f"{tested} of {len(document.rules)} rules tested"]
+    parts = [_rules_tested(document)]
     if document.without_status:
         parts.append(f"status never reported: {', '.join(document.without_status)}")
     if document.always_refused:
@@ -81,13 +130,17 @@ def _cases(document: ConformanceReport) -> Iterator[str]:
     for entry in document.decided:
         if entry.refuted:
             yield f"decided {entry.ambiguity}: {entry.question}"
-            differs = (
-                "; this contradicts windows-observed" if entry.specified in entry.refuted else ""
-            )
-            yield f"  {' or '.join(entry.possible)}, not {' or '.join(entry.refuted)}{differs}"
+            choices = f"{' or '.join(entry.possible)}, not {' or '.join(entry.refuted)}"
+            yield f"  {choices}{_difference_from_windows(entry)}"
     yield from _wrapped_list(
         "not decided", (entry.ambiguity for entry in document.decided if not entry.refuted)
     )
+
+
+def _difference_from_windows(entry: DecidedRecord) -> str:
+    if entry.tolerated:
+        return "; no document decides this, so it is allowed"
+    return "; this contradicts windows-observed" if entry.specified in entry.refuted else ""
 
 
 _MAX_PAIRS = 12
@@ -121,6 +174,8 @@ def _findings(document: ConformanceReport) -> Iterator[str]:
             )
         if not finding.steady:
             yield "   Not reproducible: the implementation behaved differently on a rerun."
+        if finding.check:
+            yield f"   check    {finding.check}"
 
 
 def _calls(finding: FindingRecord) -> str:
@@ -186,6 +241,8 @@ def _other_readings(document: ConformanceReport) -> Iterator[str]:
         yield f"  {finding.readings[0]}, after {_calls(finding)} ({finding.rule}):"
         yield f"    got      {textwrap.shorten(finding.got, 200)}"
         yield f"    allowed  {textwrap.shorten(' or '.join(finding.allowed), 200)}"
+        if finding.check:
+            yield f"    check    {finding.check}"
 
 
 def _counted(calls: Mapping[str, int]) -> list[str]:
@@ -213,6 +270,8 @@ def junit(document: ConformanceReport) -> str:
         name=replace_invalid_xml(f"clusckpt conform {document.implementation.name}".strip()),
         time=str(document.seconds),
     )
+    if document.resumed:
+        ET.SubElement(ET.SubElement(suite, "properties"), "property", name="resumed", value="true")
     for rule in rules:
         _add_rule_case(suite, rule, document)
     for record in document.cases:
@@ -239,6 +298,8 @@ def junit(document: ConformanceReport) -> str:
         ET.SubElement(
             case, "error", message=replace_invalid_xml(lines[0])
         ).text = replace_invalid_xml("\n".join(lines))
+    if notes := [*[RESUMED] * document.resumed, *_warnings(document)]:
+        ET.SubElement(suite, "system-out").text = replace_invalid_xml("\n".join(notes))
     for count, tag in (
         ("tests", "testcase"),
         ("failures", "failure"),
@@ -258,4 +319,4 @@ def _add_rule_case(suite: ET.Element, rule: RuleResult, document: ConformanceRep
         findings = (*document.findings, *document.refutations)
         record = next(record for record in findings if record.rule == rule.rule)
         failure = ET.SubElement(case, "failure", message=replace_invalid_xml(record.got))
-        failure.text = replace_invalid_xml("\n".join(record.story))
+        failure.text = replace_invalid_xml("\n".join(filter(None, (*record.story, record.check))))

@@ -6,17 +6,19 @@ from types import UnionType
 from typing import Final
 
 from clusckpt.core.names import fold
-from clusckpt.core.rules import Rulebook, rulebook
+from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import ClusterState, Quorum
 from clusckpt.core.steps.elementary import RUNNING
-from clusckpt.oracle import for_products
 from clusckpt.oracle.evidence import with_choice
+from clusckpt.oracle.saved_by_conform import tolerant_rulebook
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import TraceLine
 from clusckpt_spec.readings import Reading
+
+__all__ = ["OPEN_CHOICES", "alternatives", "is_unspecified", "tolerant_rulebook"]
 
 _CODE = events.ClusterResourceControl
 
@@ -41,11 +43,6 @@ OPEN_CHOICES: Final[tuple[tuple[AmbiguityID, str, type | UnionType], ...]] = (
     (AmbiguityID.A43, "since-2008", events.BackupClusterDatabase),
 )
 """Choices that no document rules out, each with the event types that can reveal it."""
-
-
-def tolerant_rulebook(reading: Reading) -> Rulebook:
-    """Return a reading's rulebook, relaxed to allow whatever no document forbids."""
-    return replace(rulebook(for_products(reading)), of_product=True)
 
 
 def alternatives(rules: Rulebook, base: Reading, lines: Sequence[TraceLine]) -> Iterator[Rulebook]:

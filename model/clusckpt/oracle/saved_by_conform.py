@@ -1,0 +1,62 @@
+"""Check a trace that `conform` saved with the rules that `conform` applied to it.
+
+The header of such a trace has a `conform` field. Any other trace is checked strictly.
+"""
+
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+
+from clusckpt.core.rules import Rulebook, rulebook
+from clusckpt.oracle.evidence import with_choice
+from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.oracle.judgement import WINDOWS_READINGS, Judgement, for_products, judge
+from clusckpt_spec.ambiguities import AmbiguityID
+from clusckpt_spec.formats.trace import Header, TraceLine
+from clusckpt_spec.readings import Reading
+
+
+def tolerant_rulebook(reading: Reading) -> Rulebook:
+    """Return a reading's rulebook, relaxed to allow whatever no document forbids."""
+    return replace(rulebook(for_products(reading)), of_product=True)
+
+
+def rulebook_for(header: Header, reading: Reading) -> Rulebook:
+    """Return the rulebook with which a reading applies to the trace that has this header."""
+    if header.conform is None:
+        return rulebook(reading)
+    chosen = reading
+    for own_choice in header.conform.own_choices.get(reading.name, ()):
+        ambiguity, choice = own_choice.split()
+        chosen = with_choice(chosen, AmbiguityID(ambiguity), choice)
+    return tolerant_rulebook(replace(chosen, name=reading.name))
+
+
+def judge_as_saved(
+    header: Header,
+    lines: Iterable[TraceLine],
+    readings: Sequence[Reading],
+    deciding: Sequence[Reading] = WINDOWS_READINGS,
+    *,
+    goes_on: bool = True,
+) -> Judgement:
+    """Like `judge`, but apply the header's `conform` field. The lines are read once per reading."""
+    if header.conform is None:
+        return judge(header, lines, readings, deciding, goes_on=goes_on)
+    reports = {
+        reading.name: FactoredFollower(
+            header, rulebook_for(header, reading), goes_on=goes_on, settled=header.conform.settled
+        ).follow_all(lines)
+        for reading in readings
+    }
+    return Judgement(
+        reports, tuple(reading.name for reading in deciding if reading.name in reports)
+    )
+
+
+def tolerance_notes(header: Header, reading: str) -> list[str]:
+    """Return a note that says how the header relaxes a reading, if it does."""
+    if header.conform is None:
+        return []
+    own_choices = ", ".join(header.conform.own_choices.get(reading, ()))
+    note = "saved by clusckpt conform, so behaviour that no document forbids is allowed"
+    return [note + (own_choices and f"; implementation choices: {own_choices}")]
