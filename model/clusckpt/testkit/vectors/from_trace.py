@@ -5,10 +5,11 @@ from typing import Any, Final
 
 import msgspec
 
+from clusckpt.core.names import fold
 from clusckpt.core.registry import value_of
 from clusckpt.core.rules import Rulebook
 from clusckpt.files.trace_line import status_number
-from clusckpt.oracle.minimization.trials import RETURNED, result_paths
+from clusckpt.oracle.minimization.trials import RETURNED, ResultPath, result_paths
 from clusckpt.oracle.verdict import Slice
 from clusckpt.testkit.vectors.cases import GeneratedCase, Returned, case_id, statuses
 from clusckpt.testkit.vectors.exploration import (
@@ -24,11 +25,11 @@ from clusckpt.testkit.vectors.script import PlannedEvent, Script, Topic
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats.adapter import NamedValues, ObserveParams
 from clusckpt_spec.formats.events import RegDeleteValue, RegSetValueEx
-from clusckpt_spec.formats.trace import Observation, ObservedKey, ObservedTree, Trace, TraceLine
+from clusckpt_spec.formats.trace import Observation, ObservedTree, Trace, TraceLine
 from clusckpt_spec.formats.values import WrittenValue
 from clusckpt_spec.formats.vectors import NearMiss, Start, VectorFile
 
-_KEYS = {"registry", "stored"}
+_VALUE_PATH_LENGTH = {"registry": 4, "stored": 5}
 
 _LEFT_OUT = {"returned", "output", "bytes_returned", "logged", "backup_files"}
 """The parts of a line that are not cluster state, or that it may record incompletely."""
@@ -49,22 +50,23 @@ def agrees(line: TraceLine, whole: Observation) -> bool:
     return all(_same(part, seen, there) for part in looked)
 
 
-def _same(part: tuple[str, ...], seen: Any, there: Any) -> bool:  # noqa: ANN401 - any JSON
+def _same(part: ResultPath, seen: Any, there: Any) -> bool:  # noqa: ANN401 - any JSON
     for name in part:
         if not isinstance(there, dict) or name not in there:
             return False
         seen, there = seen[name], there[name]
-    if part[0] in _KEYS:
-        return _same_key(seen, there)
-    if isinstance(seen, list):
-        return sorted(map(str, seen)) == sorted(map(str, there))
-    return bool(seen == there)
+    if _is_registry_value(part):
+        return _value(part[-1], seen) == _value(part[-1], there)
+    if isinstance(seen, dict):  # An empty listing shows only that the key or the copy exists.
+        return there is not None
+    if isinstance(seen, list | tuple):
+        return sorted(map(fold, seen)) == sorted(map(fold, there))
+    return fold(seen) == fold(there) if part[0] == "owners" else bool(seen == there)
 
 
-def _same_key(seen: ObservedKey, there: ObservedKey) -> bool:
-    if seen is None or there is None:
-        return seen is there
-    return all(_value(name, held) == _value(name, there.get(name)) for name, held in seen.items())
+def _is_registry_value(part: ResultPath) -> bool:
+    """Return whether a result is one value, as opposed to a key, a tree or a stored copy."""
+    return len(part) == _VALUE_PATH_LENGTH.get(part[0])
 
 
 def _value(name: str, written: Any) -> object:  # noqa: ANN401 - any JSON
@@ -249,6 +251,6 @@ def _patched(right: Observation, line: TraceLine) -> Observation:
                 place[name] = {}
             place, held = place[name], held[name]
         before, now = place.get(part[-1]), held[part[-1]]
-        both = isinstance(before, dict) and isinstance(now, dict)
-        place[part[-1]] = {**before, **now} if both else now
+        if now != {} or before is None:  # An empty listing does not contradict a fuller one.
+            place[part[-1]] = now
     return msgspec.convert(whole, Observation)
