@@ -8,7 +8,7 @@ import pytest
 from z3 import Z3Exception
 
 from clusckpt.cli import check, main
-from clusckpt.cli.errors import TRACEBACK_VARIABLE
+from clusckpt.files.secondary_output import TRACEBACK_VARIABLE
 from tests.commands import run
 
 

@@ -11,13 +11,12 @@ import typer
 from typer.core import TyperCommand, TyperGroup
 from typer.main import get_command
 
-from clusckpt.cli.arguments import expand_wildcards, reject_path_conflicts
+from clusckpt.cli.arguments import expand_wildcards, reject_path_conflicts, reject_unwritable_files
 from clusckpt.cli.errors import (
     BROKEN_PIPE,
     INTERRUPTED,
     UNDECIDED,
     UNUSABLE,
-    describe_internal_error,
     is_out_of_memory,
     print_error,
 )
@@ -26,6 +25,7 @@ from clusckpt.cli.interrupts import interruptible
 from clusckpt.cli.streams import OutputClosed, standard_streams
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import printable
+from clusckpt.files.secondary_output import describe_internal_error, missing_outputs
 from clusckpt_spec.register import UnknownRule
 
 TASKS: Final = {
@@ -120,12 +120,19 @@ class LazyGroup(_HelpMixin, TyperGroup):
 
 
 class Command(_HelpMixin, TyperCommand):
-    """A command that first checks that it will not overwrite its own input."""
+    """A command that first checks that it can write its output without overwriting its input."""
 
     def invoke(self, ctx: Any) -> Any:  # noqa: ANN401 - typer's own types
-        """Reject conflicting paths, then run the command."""
+        """Run the command. If a requested output is missing, only a violation keeps its status."""
         reject_path_conflicts(ctx.params)
-        return super().invoke(ctx)
+        reject_unwritable_files(ctx.params)
+        with missing_outputs() as missing:
+            try:
+                return super().invoke(ctx)
+            except typer.Exit as ending:
+                if missing and ending.exit_code in {0, UNDECIDED}:
+                    raise typer.Exit(UNUSABLE) from None
+                raise
 
 
 def _load_command(name: str) -> Any:  # noqa: ANN401 - typer's own type

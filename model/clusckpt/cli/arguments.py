@@ -7,6 +7,7 @@ from glob import glob
 from pathlib import Path
 from typing import Final
 
+from clusckpt.files.atomic_write import check_writable
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import quoted
 
@@ -40,6 +41,18 @@ def reject_path_conflicts(parameters: Mapping[str, object]) -> None:
         for other, used in paths if name in OUTPUT_PARAMETERS else ():
             if other != name and _conflicts(path, used, other):
                 _raise_conflict(path, name, used, other)
+
+
+def reject_unwritable_files(parameters: Mapping[str, object]) -> None:
+    """Reject an unusable output file before the command starts its work.
+
+    Raises:
+        UnusableInput: The file cannot be written.
+    """
+    is_folder = parameters.get("fleet") is not None
+    for name in () if is_folder else ("output", "reg"):
+        if isinstance(path := parameters.get(name), str | Path):
+            check_writable(Path(path), OUTPUT_PARAMETERS[name])
 
 
 def _paths(parameters: Mapping[str, object]) -> Iterator[tuple[str, Path]]:

@@ -5,6 +5,7 @@ This module reads the traces, runs the oracle and minimizes violations. `check_r
 """
 
 from collections.abc import Iterator, Sequence
+from contextlib import AbstractContextManager
 from dataclasses import replace
 from enum import StrEnum
 from itertools import islice, starmap
@@ -33,9 +34,10 @@ from clusckpt.cli.options import (
     resolve_reading,
     save_pseudonyms,
 )
-from clusckpt.cli.output import open_output, stderr_console, write_json, write_verbatim
+from clusckpt.cli.output import open_report, stderr_console, write_json, write_rendered
 from clusckpt.core.rules import rulebook
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.secondary_output import secondary_output
 from clusckpt.files.trace_file import TraceFile, trace_file
 from clusckpt.oracle import (
     WINDOWS_READINGS,
@@ -180,7 +182,10 @@ def check(
                 with_evidence=with_evidence,
                 writes_slice=slices is not None,
             )
-            judged.append(_with_other_readings(result) if is_brief else result)
+            if is_brief:
+                with secondary_output(f"check {path} under other readings", requested=False):
+                    result = _with_other_readings(result)
+            judged.append(result)
         except UnusableInput as error:
             if pseudonyms is not None:
                 raise
@@ -188,8 +193,7 @@ def check(
     save_pseudonyms(pseudonyms, stand_ins)
     is_human_readable = form in {CheckFormat.TEXT, CheckFormat.HTML}
     if judged or not is_human_readable:
-        with open_output(output) as console:
-            _write_report(console, form, judged, unreadable, chosen)
+        _write_report(output, form, judged, unreadable, chosen)
     if output is not None or form is not CheckFormat.TEXT or not judged:
         warn_of_unreadable(unreadable)
     if slices is not None:
@@ -212,24 +216,31 @@ def read_trace(path: Path) -> TraceFile:
 
 
 def _write_report(
-    console: Console,
+    output: Path | None,
     form: CheckFormat,
     judged: Sequence[CheckedTrace],
     unreadable: Sequence[UnusableInput],
     chosen: Reading | None,
 ) -> None:
-    match form:
-        case CheckFormat.JSON:
-            write_json(console, results_json(judged) | unreadable_json(unreadable))
-        case CheckFormat.JUNIT:
-            write_verbatim(console, add_junit_errors(junit(judged), unreadable))
-        case CheckFormat.HTML:
-            from clusckpt.cli.check_html import html_report  # noqa: PLC0415 - Jinja is slow to import
+    def as_text(console: Console) -> None:
+        print_results(console, judged)
+        print_unreadable(console, unreadable)
 
-            write_verbatim(console, html_report(judged, chosen))
-        case CheckFormat.TEXT:
-            print_results(console, judged)
-            print_unreadable(console, unreadable)
+    def render() -> str:
+        if form is CheckFormat.JUNIT:
+            return add_junit_errors(junit(judged), unreadable)
+        from clusckpt.cli.check_html import html_report  # noqa: PLC0415 - Jinja is slow to import
+
+        return html_report(judged, chosen)
+
+    if form in {CheckFormat.JUNIT, CheckFormat.HTML}:
+        write_rendered(output, form, render, as_text)
+        return
+    with open_report(output) as console:
+        if form is CheckFormat.JSON:
+            write_json(console, results_json(judged) | unreadable_json(unreadable))
+        else:
+            as_text(console)
 
 
 def check_trace(
@@ -262,15 +273,21 @@ def check_trace(
         judgement = judge_as_saved(trace.header, trace.lines, readings, readings)
     else:
         deciding = WINDOWS_READINGS if by_all else (WINDOWS_OBSERVED,)
-        if not by_all:
+        if not by_all and trace.header.conform is None:
             trace = replace(trace, lines=with_failures)
         judgement = judge_as_saved(trace.header, trace.lines, readings, deciding)
-    weighed = _collect_evidence(trace, judgement, readings) if with_evidence else None
+    weighed = grounds = None
+    if with_evidence:
+        with _addition("collect the evidence", trace, requested=True):
+            weighed = _collect_evidence(trace, judgement, readings)
+    with _addition("list the tested rules", trace):
+        grounds = _rule_coverage(trace, judgement, readings)
     advice = list(islice(starmap(_failure_note, with_failures.failures.items()), MAX_FAILURE_NOTES))
     advice += tolerance_notes(trace.header, judgement.deciding_report.reading)
     is_explained = WINDOWS_OBSERVED.name in judgement.consistent
-    if is_explained and file.has(RegDeleteTree) and _loses_recreated_key(trace):
-        advice.append(RECREATED_KEY_ADVICE)
+    with _addition("look for a recreated key", trace):
+        if is_explained and file.has(RegDeleteTree) and _loses_recreated_key(trace):
+            advice.append(RECREATED_KEY_ADVICE)
     judged = CheckedTrace(
         trace.path,
         trace.header,
@@ -279,10 +296,11 @@ def check_trace(
         reading,
         weighed,
         advice=tuple(advice),
-        grounds=_rule_coverage(trace, judgement, readings),
+        grounds=grounds,
     )
-    judged = with_slice(judged, chosen, is_written=writes_slice)
-    if chosen is not None:
+    with _addition("build the slice", trace, requested=writes_slice):
+        judged = with_slice(judged, chosen, is_written=writes_slice)
+    if chosen is not None or trace.header.conform is not None:
         return judged
     # Choices that field reports have settled are not varied, even if the documents leave them open.
     settled = () if by_all else WINDOWS_OBSERVED.reasons
@@ -292,6 +310,15 @@ def check_trace(
         judgement, trace.header, trace.lines, deciding, settled, minimized
     )
     return replace(judged, judgement=judgement)
+
+
+def _addition(
+    action: str, trace: TraceFile, *, requested: bool = False
+) -> AbstractContextManager[object]:
+    """Guard a part of the report other than the verdict. An invalid line is still an error."""
+    return secondary_output(
+        f"{action} for {trace.path}", requested=requested, reraise=(UnusableInput,)
+    )
 
 
 def _with_other_readings(judged: CheckedTrace) -> CheckedTrace:
@@ -404,9 +431,6 @@ def write_slices(judged: Sequence[CheckedTrace], folder: Path, chosen: Reading |
         judged: The traces with their slices.
         folder: The output folder.
         chosen: The reading that the user selected, if any.
-
-    Raises:
-        UnusableInput: The folder is not writable.
     """
     from clusckpt.testkit.regression_files import write_slice  # noqa: PLC0415 - slow to import
 
@@ -416,11 +440,15 @@ def write_slices(judged: Sequence[CheckedTrace], folder: Path, chosen: Reading |
             continue
         if result.slice is None:
             console.print(
-                f"{result.path}: no slice: the violation depends on unlogged events or timing"
+                f"{result.path}: no slice: the violation depends on unlogged events or timing, "
+                "or minimization failed"
             )
             continue
         rules = rulebook(chosen or READINGS[result.judgement.deciding_report.reading])
-        written = write_slice(folder, name, result.slice, rules)
+        with secondary_output(f"write the slice of {result.path}") as writing:
+            written = write_slice(folder, name, result.slice, rules)
+        if writing.failed:
+            continue
         console.print(
             f"{result.path}:{result.slice.lines[-1]} minimized to {len(result.slice.lines)} lines"
         )

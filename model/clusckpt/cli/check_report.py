@@ -13,6 +13,7 @@ from rich.markup import escape
 from clusckpt.cli.errors import print_error
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import shell_command
+from clusckpt.files.secondary_output import secondary_output
 from clusckpt.oracle import (
     Assumption,
     Evidence,
@@ -77,12 +78,14 @@ def _print_recovery_steps(console: Console, judged: CheckedTrace, *, in_full: bo
     # In a long trace, search only the slice.
     is_long = judged.judgement.deciding_report.explained > MAX_SEARCHED_LINES
     lines = judged.slice.trace.lines if judged.slice and is_long else judged.lines
-    incident = incident_in_trace(judged.header, lines, MAX_SEARCHED_LINES)
-    if incident is None:
+    with secondary_output(f"build recovery steps for {judged.path}", requested=False) as building:
+        incident = incident_in_trace(judged.header, lines, MAX_SEARCHED_LINES)
+        steps = format_answer(explain(incident)) if incident and in_full else ""
+    if building.failed or incident is None:
         return
     if in_full:
         console.print()
-        console.out(format_answer(explain(incident)), highlight=False, end="")
+        console.out(steps, highlight=False, end="")
     else:
         command = shell_command(("clusckpt", "explain", "--file", judged.path))
         console.print(f"  a setting was lost; for recovery steps, run: {escape(command)}")

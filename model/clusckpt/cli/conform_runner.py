@@ -12,18 +12,27 @@ from typing import Final
 
 import typer
 from hypothesis.configuration import set_hypothesis_home_dir
+from rich.console import Console
 
 from clusckpt.cli.errors import INTERRUPTED
 from clusckpt.cli.options import ReportFormat, resolve_reading
-from clusckpt.cli.output import open_output, stderr_console, write_json_text, write_verbatim
+from clusckpt.cli.output import (
+    open_output,
+    open_report,
+    stderr_console,
+    write_json_text,
+    write_rendered,
+)
 from clusckpt.cli.progress import progress
 from clusckpt.core.rules import rulebook
+from clusckpt.files.atomic_write import make_folder
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.secondary_output import secondary_output
 from clusckpt.oracle import PRODUCT_READINGS, VerdictKind, replay
 from clusckpt.oracle.minimization import minimize_trace
 from clusckpt.oracle.saved_by_conform import rulebook_for
 from clusckpt.testkit.conformance.artifacts import named_findings, write_artifacts
-from clusckpt.testkit.conformance.quick import QuickOptions, run_quick
+from clusckpt.testkit.conformance.quick import QuickOptions, discard_progress, run_quick
 from clusckpt.testkit.conformance.quick_cases import CASES, SUITE
 from clusckpt.testkit.conformance.report import (
     compare_reports,
@@ -111,14 +120,17 @@ def run_conformance(options: RunOptions) -> int:
     _require_one_system(options.command, options.model, options.console)
     if options.quick and options.artifacts is None:
         options = replace(options, artifacts=QUICK_FOLDER)
+    if options.artifacts is not None:
+        make_folder(options.artifacts, "--artifacts")
     has_answers = _has_saved_answers(options.console)
     result = _run_suite(_system(options), plan, options)
     result = replace(result, resumed=result.resumed or has_answers)
-    saved: tuple[Path, ...] = ()
-    if options.artifacts is not None:
-        saved = write_artifacts(result, options.artifacts)
-        write_vectors(result, options.artifacts)
+    saved = () if options.artifacts is None else write_artifacts(result, options.artifacts)
     _write_report(result, options, saved)
+    if options.artifacts is not None:
+        write_vectors(result, options.artifacts)  # After the report, because it can take long.
+        if options.quick:
+            discard_progress(result, options.artifacts)
     return INTERRUPTED if result.interrupted else EXIT_STATUS[result.verdict]
 
 
@@ -274,30 +286,30 @@ def _temporary_hypothesis_home() -> Iterator[None]:
 def _write_report(result: Result, options: RunOptions, saved: Sequence[Path]) -> None:
     names = (reading.name for reading in result.plan.readings)
     document = report(result, saved, dict(zip(names, options.readings, strict=False)))
-    with open_output(options.output) as console:
-        match options.form:
-            case ReportFormat.JSON:
-                write_json_text(console, dump_report(document))
-            case ReportFormat.JUNIT:
-                write_verbatim(console, junit(document))
-            case ReportFormat.TEXT:
-                for line in text(document, coverage=options.coverage):
-                    console.out(line, highlight=False)
+
+    def as_text(console: Console) -> None:
+        for line in text(document, coverage=options.coverage):
+            console.out(line, highlight=False)
+
+    if options.form is ReportFormat.JUNIT:
+        write_rendered(options.output, options.form, partial(junit, document), as_text)
+        return
+    with open_report(options.output) as console:
+        if options.form is ReportFormat.JSON:
+            write_json_text(console, dump_report(document))
+        else:
+            as_text(console)
 
 
 def write_vectors(result: Result, directory: Path) -> None:
-    """Write `RULE.slice.jsonl` and `RULE.vector.json` for each finding, or print why not.
-
-    Raises:
-        UnusableInput: The directory is not writable.
-    """
+    """Write `RULE.slice.jsonl` and `RULE.vector.json` for each finding, or print why not."""
     console = stderr_console()
     readings = {reading.name: reading for reading in result.plan.readings}
     for stem, finding in named_findings(result):
-        trace = saved_trace(finding, result)
-        reason = _write_vector(trace, readings[finding.shown_reading], directory, stem)
-        if reason:
-            console.print(f"no test vector written for {stem}: {reason}")
+        with secondary_output(f"write the slice of {stem}"):
+            trace = saved_trace(finding, result)
+            if reason := _write_vector(trace, readings[finding.shown_reading], directory, stem):
+                console.print(f"no test vector written for {stem}: {reason}")
 
 
 def _write_vector(trace: Trace, reading: Reading, directory: Path, stem: str) -> str:

@@ -15,7 +15,7 @@ import msgspec
 import typer
 
 from clusckpt.cli.options import Format, FormatOption, OutputOption
-from clusckpt.cli.output import open_output, write_json
+from clusckpt.cli.output import open_report, write_json
 from clusckpt.design.review.inputs import ReviewInput, read_design
 from clusckpt.explain.answer import Verdict
 from clusckpt.explain.answer import explain as explain_incident
@@ -26,9 +26,11 @@ from clusckpt.explain.output import format_answer
 from clusckpt.explain.topology import locate
 from clusckpt.explain.traces import incident_in_trace
 from clusckpt.files.atomic_write import write_file
+from clusckpt.files.errors import UnusableInput
 from clusckpt.files.hive_prefixes import without_hive
 from clusckpt.files.key_checks import key_fault
 from clusckpt.files.messages import quoted
+from clusckpt.files.secondary_output import secondary_output
 from clusckpt.files.source_text import contains_text
 from clusckpt.files.source_text import opened as opened_source
 from clusckpt.files.trace_file import trace_file
@@ -273,12 +275,15 @@ def write_stored_copy(path: Path, incident: Incident, inputs: ReviewInput | None
     """Write the stored copy as a file for `reg import`.
 
     Raises:
-        UnusableInput: the files have no stored copy, or the file cannot be written.
+        UnusableInput: the files have no stored copy.
     """
     if inputs is None:
         message = "requires a stored copy; pass --file with a file such as 00000001.CPT"
         raise typer.BadParameter(message, param_hint="--reg")
-    write_file(path, stored_copy_as_reg(inputs, incident.topology), "--reg")
+    with secondary_output("convert the stored copy", reraise=(UnusableInput,)):
+        content = stored_copy_as_reg(inputs, incident.topology)
+        with secondary_output("write the stored copy"):
+            write_file(path, content, "--reg")
 
 
 def write_answer(
@@ -288,7 +293,7 @@ def write_answer(
     answer = explain_incident(incident)
     files = inputs.facts if inputs else ()
     compared, logs = comparisons(files), log_messages(files)
-    with open_output(output) as console:
+    with open_report(output) as console:
         if form is Format.JSON:
             more = {"compared": msgspec.to_builtins(compared), "logs": list(logs)}
             write_json(console, msgspec.to_builtins(answer) | more)

@@ -7,7 +7,7 @@ from typing import Annotated
 import typer
 
 from clusckpt.cli.options import Format, FormatOption, OutputOption
-from clusckpt.cli.output import open_output, write_json_text
+from clusckpt.cli.output import open_output, open_report, write_json_text
 from clusckpt.cli.progress import progress
 from clusckpt.files.messages import did_you_mean, quoted
 from clusckpt.testkit.conformance.search import BadBudget, Budget, budget
@@ -117,7 +117,7 @@ def _with_progress(results: Iterator[Showing], done: Callable[[int], None]) -> I
 
 
 def _write_report(report: GalleryReport, form: Format, output: Path | None) -> None:
-    with open_output(output) as console:
+    with open_report(output) as console:
         if form is Format.JSON:
             write_json_text(console, dump_gallery(report))
             return

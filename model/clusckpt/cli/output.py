@@ -3,19 +3,22 @@
 import json
 import re
 import sys
-from collections.abc import Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator
 from contextlib import contextmanager
-from io import TextIOWrapper
+from io import StringIO, TextIOWrapper
 from pathlib import Path
 from typing import Any
 
 from rich.console import Console
 from rich.segment import Segment
 from rich.text import Text
+from typer import BadParameter
 
 from clusckpt.cli.help import without_padding
 from clusckpt.files.atomic_write import atomic_writer
+from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import printable
+from clusckpt.files.secondary_output import secondary_output
 
 PLAIN_WIDTH = 100
 """The width of tables when the output is not a terminal."""
@@ -50,6 +53,46 @@ def open_output(output: Path | None) -> Iterator[Console]:
         TextIOWrapper(file, "utf-8", errors="backslashreplace", newline="\n") as stream,
     ):
         yield PlainConsole(file=stream, highlight=False, soft_wrap=True, width=PLAIN_WIDTH)
+
+
+@contextmanager
+def open_report(output: Path | None) -> Iterator[Console]:
+    """Yield a console for a report with a verdict. If its file cannot be written, print it."""
+    if output is None:
+        with open_output(None) as console:
+            yield console
+            console.file.flush()
+        return
+    report = StringIO()
+    yield PlainConsole(file=report, highlight=False, soft_wrap=True, width=PLAIN_WIDTH)
+    with (
+        secondary_output("save the report, so it follows on standard output") as saving,
+        open_output(output) as console,
+    ):
+        write_verbatim(console, report.getvalue())
+    if saving.failed:
+        with open_report(None) as console:
+            write_verbatim(console, report.getvalue())
+
+
+def write_rendered(
+    output: Path | None, form: str, render: Callable[[], str], as_text: Callable[[Console], None]
+) -> None:
+    """Write a report in a derived format, such as HTML. If rendering fails, print the text report.
+
+    The text goes to standard error, because standard output may be redirected to a script.
+
+    Raises:
+        UnusableInput: The input cannot be expressed in this format.
+    """
+    action = f"build the {form} output, so the text report follows"
+    with secondary_output(action, reraise=(UnusableInput, BadParameter)) as rendering:
+        text = render()
+    if rendering.failed:
+        as_text(PlainConsole(stderr=True, highlight=False, soft_wrap=True))
+        return
+    with open_report(output) as console:
+        write_verbatim(console, text)
 
 
 def stderr_console() -> Console:

@@ -18,7 +18,7 @@ from rich.console import Console
 
 from clusckpt.cli.errors import UNDECIDED
 from clusckpt.cli.options import Format, FormatOption, OutputOption, resolve_reading
-from clusckpt.cli.output import open_output, stderr_console, write_json
+from clusckpt.cli.output import open_report, stderr_console, write_json
 from clusckpt.cli.progress import transient_bar
 from clusckpt.cli.prove_report import (
     Verdict,
@@ -30,6 +30,7 @@ from clusckpt.cli.prove_report import (
 )
 from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.messages import escaped, quoted, shell_command
+from clusckpt.files.secondary_output import secondary_output
 from clusckpt.files.trace_file import dump_trace
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 from clusckpt_spec.register import RuleID, rule
@@ -167,14 +168,14 @@ def prove(  # noqa: PLR0913, PLR0917 - each parameter is an option
             raise typer.BadParameter(message, param_hint="--invariant")
         readings = [resolve_reading(name) for name in reading or [WINDOWS_OBSERVED.name]]
         folder = counterexamples or Path("counterexamples")
-        with open_output(output) as console:
+        with open_report(output) as console:
             status = check_queries(
                 console, invariant, readings, (*scope, steps), timeout, folder, form
             )
         raise typer.Exit(status)
     chosen = None if only is None else rule(only).id
     readings = [resolve_reading(name) for name in reading or _default_readings()]
-    with open_output(output) as console:
+    with open_report(output) as console:
         if explain is not None:
             status = _explain(console, readings, explain, form)
         elif counterexamples is not None:
@@ -236,7 +237,16 @@ def run_proofs(
                 yield from prove(readings, only, jobs=processes, done=done)
             else:
                 _reject_only_option(only)
-                yield from certify(certificates, readings, jobs=processes, done=done)
+                reported: set[str] = set()
+                action = "write the certificates, so the proofs continue without them"
+                # `certify` raises OSError only for an unusable folder, before the first proof.
+                with secondary_output(action, reraise=(OSError, WorkerCrashed)) as certifying:
+                    for verdict in certify(certificates, readings, jobs=processes, done=done):
+                        reported.add(verdict.name)
+                        yield verdict
+                if certifying.failed:
+                    verdicts = prove(readings, None, jobs=processes, done=done)
+                    yield from (verdict for verdict in verdicts if verdict.name not in reported)
     except WorkerCrashed as error:
         raise ProofsUnfinished(str(error)) from error
     except OSError as error:
@@ -320,11 +330,11 @@ def check_queries(
     for query, reading in product(queries, readings):
         lemmas = [other for other in queries if other is not query and not other.asks_reachable]
         result = check_invariant(query, reading, lemmas=lemmas, bounds=bounds, timeout=timeout)
-        trace = (
-            _save_trace(folder, f"{reading.name}-{query.name}", dump_trace(result.trace).encode())
-            if result.trace
-            else None
-        )
+        trace = None
+        if result.trace:
+            with secondary_output(f"save the trace of {query.name}"):
+                content = dump_trace(result.trace).encode()
+                trace = _save_trace(folder, f"{reading.name}-{query.name}", content)
         statuses.add(result.status)
         records.append({**vars(result), "trace": trace})
         if form is Format.TEXT:

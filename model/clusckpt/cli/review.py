@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Mapping
 from datetime import UTC, datetime
+from functools import partial
 from pathlib import Path
 from typing import Annotated
 
@@ -17,7 +18,7 @@ from clusckpt.cli.options import (
     resolve_reading,
     save_pseudonyms,
 )
-from clusckpt.cli.output import open_output, write_json, write_verbatim
+from clusckpt.cli.output import open_report, write_json, write_rendered
 from clusckpt.core.rules import rulebook
 from clusckpt.design.fleet.discovery import EVERY_ENTRY
 from clusckpt.design.repairs import RepairStrategy
@@ -34,6 +35,7 @@ from clusckpt.design.review.comparison import compare_with_earlier
 from clusckpt.design.review.options import FailOn
 from clusckpt.design.review.pseudonyms import with_pseudonyms
 from clusckpt.files.baseline_file import load_baseline
+from clusckpt.files.secondary_output import secondary_output
 from clusckpt_spec.formats.review import ReviewDocument
 from clusckpt_spec.readings import MSCS_PAGE
 
@@ -249,18 +251,28 @@ def review(  # noqa: PLR0913, PLR0917 - each is an option, and typer passes them
     reviewed = review_design(given, terms)
     notes = tuple(notes_on(known, reviewed)) if known else ()
     witnessed = witness or form is ReviewFormat.HTML
-    document = msgspec.structs.replace(document_of(reviewed, with_witnesses=witnessed), notes=notes)
+    document = msgspec.structs.replace(_document(reviewed, witnessed=witnessed), notes=notes)
     if since is not None:
         before = compare_with_earlier(since, reviewed, document)
         document = msgspec.structs.replace(document, since=before)
-    with open_output(output) as console:
-        if form is ReviewFormat.JSON:
-            write_json(console, msgspec.to_builtins(document))
-        elif form is ReviewFormat.TEXT:
-            show_review(console, document)
-        else:
-            write_verbatim(console, _render(form, document, reviewed))
+    if form in {ReviewFormat.JSON, ReviewFormat.TEXT}:
+        with open_report(output) as console:
+            if form is ReviewFormat.JSON:
+                write_json(console, msgspec.to_builtins(document))
+            else:
+                show_review(console, document)
+    else:
+        render = partial(_render, form, document, reviewed)
+        write_rendered(output, form, render, lambda console: show_review(console, document))
     raise typer.Exit(document.status)
+
+
+def _document(reviewed: Review, *, witnessed: bool) -> ReviewDocument:
+    """Return the document of a review, without witnesses if they cannot be run."""
+    if witnessed:
+        with secondary_output("run the witnesses"):
+            return document_of(reviewed, with_witnesses=True)
+    return document_of(reviewed)
 
 
 def validate_options(context: typer.Context) -> None:

@@ -27,6 +27,7 @@ from clusckpt.design.fleet.summary import fleet_text, summarize
 from clusckpt.design.fleet.task import Task
 from clusckpt.files.atomic_write import write_file
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.secondary_output import secondary_output
 from clusckpt_spec.formats.fleet import FleetSummary
 
 WRITERS: Final[Mapping[str, Callable[[Console, FleetSummary], None]]] = {
@@ -88,8 +89,10 @@ def _review_and_summarize(options: FleetOptions, task: Task) -> FleetSummary:
         summary = summarize(str(options.folder), results)
         if options.output is not None:
             for write in write_tables:
-                write(folder, results)
-            write_file(folder / "summary.html", fleet_page(summary).encode())
+                with secondary_output("write the result tables"):
+                    write(folder, results)
+            with secondary_output("write summary.html"):
+                write_file(folder / "summary.html", fleet_page(summary).encode())
     return summary
 
 

@@ -11,5 +11,5 @@ stages:
 
 All input is untrusted. Every problem raises `errors.UnusableInput`, which gives the location, what
 was found, what was expected and how to fix it. Other packages also use `messages` to quote input
-safely and `atomic_write` to write files.
+safely, `atomic_write` to write files, and `secondary_output` to survive a failure to write one.
 """

@@ -36,10 +36,7 @@ def atomic_writer(path: Path, option: str = "--output") -> Iterator[BinaryIO]:
             with path.open("wb") as stream:
                 yield stream
             return
-        if old is not None and not os.access(target, os.W_OK):
-            raise PermissionError(errno.EACCES, os.strerror(errno.EACCES))
-        # The temporary name does not include the target's name, which could make it too long.
-        part = target.with_name(f".clusckpt-{os.urandom(6).hex()}.part")
+        part = _temporary_path(target, old)
         try:
             with part.open("xb") as stream:
                 yield stream
@@ -60,6 +57,24 @@ def write_file(path: Path, content: bytes, option: str = "--output") -> None:
     """
     with atomic_writer(path, option) as stream:
         stream.write(content)
+
+
+def check_writable(path: Path, option: str = "--output") -> None:
+    """Check that `atomic_writer` can start on a file, without changing or creating that file.
+
+    Raises:
+        UnusableInput: The file cannot be written.
+    """
+    try:
+        target, old = _resolve(path)
+        if old is not None and stat.S_ISDIR(old.st_mode):
+            raise IsADirectoryError(errno.EISDIR, os.strerror(errno.EISDIR))
+        if old is None or _is_replaceable(old):
+            part = _temporary_path(target, old)
+            part.touch(exist_ok=False)
+            part.unlink()
+    except OSError as error:
+        raise _write_error(path, "file", error, option) from error
 
 
 def make_folder(path: Path, option: str = "--output") -> None:
@@ -83,6 +98,14 @@ def _resolve(path: Path) -> tuple[Path, os.stat_result | None]:
         return target, None
     except ValueError as error:  # The name is invalid, for example because it contains NUL.
         raise OSError(errno.EINVAL, str(error)) from error
+
+
+def _temporary_path(target: Path, old: os.stat_result | None) -> Path:
+    """Return the path of the file that will replace a target, unless the target is read-only."""
+    if old is not None and not os.access(target, os.W_OK):
+        raise PermissionError(errno.EACCES, os.strerror(errno.EACCES))
+    # The temporary name does not include the target's name, which could make it too long.
+    return target.with_name(f".clusckpt-{os.urandom(6).hex()}.part")
 
 
 def _is_replaceable(old: os.stat_result) -> bool:

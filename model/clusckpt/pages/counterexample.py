@@ -3,6 +3,7 @@
 from collections.abc import Iterator
 
 from clusckpt.core.registry import describe_value
+from clusckpt.files.secondary_output import secondary_output
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle import Violation
 from clusckpt.oracle.verdict import status_name
@@ -18,7 +19,10 @@ def counterexample_lines(trace: Trace, violation: Violation) -> tuple[str, ...]:
         trace: the trace up to the violation.
         violation: the violation at its end.
     """
-    return (*_trace_lines(trace), *describe_violation(violation))
+    steps: tuple[str, ...] = ()
+    with secondary_output("describe the steps of the counterexample", requested=False):
+        steps = tuple(_trace_lines(trace))
+    return (*steps, *describe_violation(violation))
 
 
 def _trace_lines(trace: Trace) -> Iterator[str]:

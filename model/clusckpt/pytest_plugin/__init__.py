@@ -135,13 +135,15 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
 
 
 def _record_verdicts(item: pytest.Item, oracle: CheckpointOracle) -> None:
+    from clusckpt.files.secondary_output import secondary_output
     from clusckpt.pytest_plugin.summary import verdict_property
 
     item.user_properties += [
         verdict_property(kind.value, rules) for kind, rules in oracle.verdicts()
     ]
     if oracle.is_broken:
-        item.add_report_section("call", "trace for clusckpt check", oracle.text())
+        with secondary_output("attach the trace to the test report"):
+            item.add_report_section("call", "trace for clusckpt check", oracle.text())
 
 
 def _selected_names(config: pytest.Config) -> Sequence[str]:

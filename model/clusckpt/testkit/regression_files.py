@@ -7,6 +7,7 @@ import msgspec
 
 from clusckpt.core.rules import Rulebook
 from clusckpt.files.atomic_write import make_folder, write_file
+from clusckpt.files.secondary_output import secondary_output
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.oracle.verdict import Slice
 from clusckpt.testkit.vectors.from_trace import NoVector, regression_vector
@@ -36,16 +37,18 @@ def write_slice(folder: Path, name: str, found: Slice, rules: Rulebook) -> Writt
         rules: the rulebook of the reading that finds its violation.
 
     Raises:
-        UnusableInput: if the folder cannot be written to.
+        UnusableInput: if the slice cannot be written. For the vector, a warning is printed.
     """
     trace, vector = (folder / file for file in slice_file_names(name))
     make_folder(folder, "--slice")
     write_file(trace, dump_trace(found.trace).encode(), "--slice")
-    try:
-        file = regression_vector(found, rules, name)
-    except NoVector as reason:
-        vector.unlink(missing_ok=True)
-        return WrittenSlice(trace, None, str(reason))
-    content = msgspec.json.format(msgspec.json.encode(file), indent=1) + b"\n"
-    write_file(vector, content, "--slice")
-    return WrittenSlice(trace, vector)
+    with secondary_output(f"write the test vector {vector}"):
+        vector.unlink(missing_ok=True)  # An old vector would not belong to the new slice.
+        try:
+            file = regression_vector(found, rules, name)
+        except NoVector as reason:
+            return WrittenSlice(trace, None, str(reason))
+        content = msgspec.json.format(msgspec.json.encode(file), indent=1) + b"\n"
+        write_file(vector, content, "--slice")
+        return WrittenSlice(trace, vector)
+    return WrittenSlice(trace, None, "no vector: see the warning above")

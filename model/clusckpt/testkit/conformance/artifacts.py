@@ -7,6 +7,7 @@ from typing import Final
 import msgspec
 
 from clusckpt.files.atomic_write import make_folder, write_file
+from clusckpt.files.secondary_output import secondary_output
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.testkit.conformance.observations import observation_request
 from clusckpt.testkit.conformance.program import Program, continues_burst
@@ -93,15 +94,16 @@ def _embedded_json(value: object) -> str:
 def write_artifacts(result: Result, directory: Path) -> tuple[Path, ...]:
     """Write a `.jsonl` trace and a `.py` script for each violation and each refuted reading.
 
-    Raises:
-        UnusableInput: if the directory cannot be written to.
+    Return the files that were written. Any other file gets a warning.
     """
-    make_folder(directory, "--artifacts")
     written: list[Path] = []
     for stem, finding in named_findings(result):
-        for suffix, content in _artifact_contents(result, finding, stem):
-            written.append(directory / f"{stem}{suffix}")
-            write_file(written[-1], content.encode(), "--artifacts")
+        for suffix, content in ((".jsonl", _trace_text), (".py", _script_text)):
+            path = directory / f"{stem}{suffix}"
+            with secondary_output(f"write the artifact {path.name}"):
+                make_folder(directory, "--artifacts")
+                write_file(path, content(result, finding, path.name).encode(), "--artifacts")
+                written.append(path)
     return tuple(written)
 
 
@@ -119,14 +121,14 @@ def named_findings(result: Result) -> list[tuple[str, Finding]]:
     return named
 
 
-def _artifact_contents(result: Result, finding: Finding, stem: str) -> list[tuple[str, str]]:
+def _trace_text(result: Result, finding: Finding, _name: str) -> str:
     trace = saved_trace(finding, result)
     title = f"violates {finding.rule} under {', '.join(finding.readings)}"
-    headed = msgspec.structs.replace(
-        trace, header=msgspec.structs.replace(trace.header, title=title)
-    )
-    done = Program(finding.execution.program.start, tuple(line.event for line in trace.lines))
-    return [
-        (".jsonl", dump_trace(headed)),
-        (".py", replay_script(done, result.capabilities, finding.rule, f"{stem}.py")),
-    ]
+    header = msgspec.structs.replace(trace.header, title=title)
+    return dump_trace(msgspec.structs.replace(trace, header=header))
+
+
+def _script_text(result: Result, finding: Finding, name: str) -> str:
+    events = tuple(line.event for line in saved_trace(finding, result).lines)
+    done = Program(finding.execution.program.start, events)
+    return replay_script(done, result.capabilities, finding.rule, name)

@@ -16,6 +16,7 @@ from msgspec.structs import replace
 from clusckpt.core.rules import rulebook
 from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.errors import UnusableInput
+from clusckpt.files.secondary_output import secondary_output
 from clusckpt.files.trace_file import dump_trace, parse_trace
 from clusckpt.oracle.evidence import with_choice
 from clusckpt.pages.counterexample import counterexample_lines
@@ -36,6 +37,7 @@ from clusckpt_spec.formats.values import WrittenTree
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 
 PROGRESS_FILE: Final = "progress.json"
+_NOT_RUN: Final = "not run"
 
 
 @dataclass(frozen=True, slots=True)
@@ -83,10 +85,19 @@ def run_quick(
 ) -> Result:
     """Run every case that the adapter supports. A fault or Ctrl-C ends the run early.
 
+    The progress file stays until the caller calls `discard_progress`.
+
     Raises:
         UnusableInput: if the folder cannot be written, or has the progress of another run.
     """
     return _QuickRun(session_for(system, capabilities, plan), plan, options, log).result()
+
+
+def discard_progress(result: Result, folder: Path) -> None:
+    """Delete the progress of a run that finished every case. Deliver its report first."""
+    if all(case.detail != _NOT_RUN for case in result.cases):
+        with secondary_output("delete the progress file, so the next run will resume from it"):
+            (folder / PROGRESS_FILE).unlink(missing_ok=True)
 
 
 class _QuickRun:
@@ -160,8 +171,6 @@ class _QuickRun:
         except SystemLost:
             self._log("the adapter failed; run the same command again to resume")
         is_complete = all(case.name in {*self._done, *self._skipped} for case in CASES)
-        if is_complete and self._options.folder:
-            (self._options.folder / PROGRESS_FILE).unlink(missing_ok=True)
         # One reading has to explain every case, so failures are those of the nearest reading.
         failures = {reading.name: self._failures(reading.name) for reading in self._plan.readings}
         nearest = min(reversed(failures), key=lambda name: len(failures[name]))
@@ -211,20 +220,24 @@ class _QuickRun:
             if execution.fault:
                 raise SystemLost
             self._done[case.name] = execution
-            self._progress.traces[case.name] = dump_trace(execution.trace)
-            self._progress.refused[case.name] = dict(+execution.unsupported)
             lines += execution.trace.lines
             if folder := self._options.folder:
-                header = replace(self._plan.sandbox.confine(Program(whole, ())).header, title=SUITE)
-                header = session_header(header, session)
+                self._save_progress(folder, case, execution)
                 name = f"trace-{CASES.index(cases[0]) + 1:02d}.jsonl"
-                write_file(
-                    folder / name, dump_trace(Trace(header, tuple(lines))).encode(), "--artifacts"
-                )
-                self._traces.add(folder / name)
-                write_file(
-                    folder / PROGRESS_FILE, msgspec.json.encode(self._progress), "--artifacts"
-                )
+                self._save_trace(folder / name, whole, lines)
+
+    def _save_progress(self, folder: Path, case: Case, execution: Execution) -> None:
+        with secondary_output(f"save the progress after {case.name}"):
+            self._progress.traces[case.name] = dump_trace(execution.trace)
+            self._progress.refused[case.name] = dict(+execution.unsupported)
+            write_file(folder / PROGRESS_FILE, msgspec.json.encode(self._progress), "--artifacts")
+
+    def _save_trace(self, path: Path, start: ResetParams, lines: Sequence[TraceLine]) -> None:
+        with secondary_output(f"write the trace {path.name}"):
+            header = replace(self._plan.sandbox.confine(Program(start, ())).header, title=SUITE)
+            trace = Trace(session_header(header, self._session), tuple(lines))
+            write_file(path, dump_trace(trace).encode(), "--artifacts")
+            self._traces.add(path)
 
     def _failures(self, reading: str) -> dict[str, Finding]:
         return {
@@ -256,7 +269,7 @@ class _QuickRun:
             )
         if (execution := self._done.get(case.name)) is None:
             reason = self._skipped.get(case.name)
-            return CaseRecord(case.name, "skipped" if reason else "undecided", reason or "not run")
+            return CaseRecord(case.name, "skipped" if reason else "undecided", reason or _NOT_RUN)
         if decisive := execution.judgement.reports[reading].decisive:
             return CaseRecord(case.name, "undecided", decisive)
         refused = ", ".join(sorted(+execution.unsupported))

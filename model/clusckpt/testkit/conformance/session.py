@@ -12,12 +12,13 @@ from clusckpt.core.rules import Rulebook
 from clusckpt.files.atomic_write import make_folder, write_file
 from clusckpt.files.errors import UnusableInput
 from clusckpt.files.messages import closest, quoted
+from clusckpt.files.secondary_output import secondary_output
 from clusckpt.files.trace_checks import ClusterNames, event_faults, header_faults
 from clusckpt.files.trace_line import CALLS
 from clusckpt.oracle import Judgement, Report, VerdictKind, for_products
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.testkit.conformance.checked_run import CheckedRun, Execution, is_undecided
-from clusckpt.testkit.conformance.execution import call_name, execute, is_black_box, set_up
+from clusckpt.testkit.conformance.execution import MoreCalls, call_name, execute, is_black_box, set_up
 from clusckpt.testkit.conformance.feature_coverage import CoverageItem, covered_items
 from clusckpt.testkit.conformance.observations import observation_request
 from clusckpt.testkit.conformance.program import Program
@@ -112,7 +113,9 @@ class Session:
             *self.readings
         ]
 
-    def run_program(self, program: Program, *, reset: bool = True) -> Execution:
+    def run_program(
+        self, program: Program, *, reset: bool = True, more: MoreCalls = lambda _: ()
+    ) -> Execution:
         """Execute a program, check it under the remaining readings and record the result.
 
         Raises:
@@ -121,7 +124,7 @@ class Session:
         asked = self.active_readings()
         rulebooks = [self.rulebooks[reading.name] for reading in asked]
         return self._record(
-            self._check_refuted_readings(self._execute(program, rulebooks, reset=reset))
+            self._check_refuted_readings(self._execute(program, rulebooks, reset=reset, more=more))
         )
 
     def reset(self, start: ResetParams) -> bool:
@@ -228,7 +231,7 @@ class Session:
         return execution
 
     def _execute(
-        self, program: Program, rulebooks: Sequence[Rulebook], *, reset: bool = True
+        self, program: Program, rulebooks: Sequence[Rulebook], *, reset: bool = True, more: MoreCalls = lambda _: ()
     ) -> Execution:
         return execute(
             self.system,
@@ -238,6 +241,7 @@ class Session:
             sparing=self._sparing,
             sandbox=self._sandbox,
             reset=reset,
+            more=more,
             reconsider=self._reconsider,
         )
 
@@ -306,13 +310,10 @@ MAX_SAVED_PROGRAM_BYTES: Final = 2**20
 
 
 def save_program(directory: Path, rule: RuleID, program: Program) -> None:
-    """Save the program that violates a rule, replacing any earlier one for that rule.
-
-    Raises:
-        UnusableInput: if the directory cannot be written to.
-    """
-    make_folder(directory, "--database")
-    write_file(directory / f"{rule}.json", msgspec.json.encode(program), "--database")
+    """Save the program that violates a rule, replacing any earlier one, or print a warning."""
+    with secondary_output(f"save the program that violates {rule}"):
+        make_folder(directory, "--database")
+        write_file(directory / f"{rule}.json", msgspec.json.encode(program), "--database")
 
 
 def saved_programs(directory: Path, sandbox: Sandbox = DEFAULT_SANDBOX) -> Iterator[Program]:

@@ -1,0 +1,100 @@
+"""Keep a failed secondary output, such as a slice, an artifact or advice, from costing a verdict.
+
+Code that builds or writes one runs in a `secondary_output` block, which turns any error into a
+warning. The command line uses `missing_outputs` to learn whether a requested file is missing.
+"""
+
+import os
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from contextvars import ContextVar
+from dataclasses import dataclass
+from types import TracebackType
+from typing import Final
+
+from clusckpt.files.errors import UnusableInput
+from clusckpt.files.messages import cut, escaped
+
+TRACEBACK_VARIABLE: Final = "CLUSCKPT_TRACEBACK"
+"""The environment variable that turns on tracebacks for internal errors."""
+
+_MISSING: Final[ContextVar[list[str]]] = ContextVar("missing_outputs")
+
+
+@dataclass(slots=True)
+class Attempt:
+    """Whether a `secondary_output` block ended with an error."""
+
+    failed: bool = False
+
+
+@contextmanager
+def secondary_output(
+    action: str, *, requested: bool = True, reraise: tuple[type[Exception], ...] = ()
+) -> Iterator[Attempt]:
+    """Run a block. If it raises an exception, print a warning with the cause and continue.
+
+    Args:
+        action: What the block does, to follow "could not", such as "write the slice".
+        requested: Whether the user asked for this output. It is false for unsolicited advice.
+        reraise: Exceptions that the caller handles, such as those for invalid input.
+    """
+    attempt = Attempt()
+    try:
+        yield attempt
+    except reraise:
+        raise
+    except Exception as error:  # noqa: BLE001 - no error here may cost the verdict
+        attempt.failed = True
+        if requested:
+            _MISSING.get([]).append(action)
+        # Not `warnings.warn`, which a filter can turn into an exception.
+        with suppress(OSError):
+            sys.stderr.write(escaped(f"clusckpt: warning: could not {action}: {_cause(error)}"))
+            sys.stderr.write("\n")
+
+
+@contextmanager
+def missing_outputs() -> Iterator[list[str]]:
+    """Yield a list that collects the action of each requested output that fails in the block."""
+    missing: list[str] = []
+    token = _MISSING.set(missing)
+    try:
+        yield missing
+    finally:
+        _MISSING.reset(token)
+
+
+def _cause(error: Exception) -> str:
+    if isinstance(error, UnusableInput):
+        return f"{error.place}: {error.summary or error.came}"
+    if isinstance(error, MemoryError):
+        return "out of memory"
+    return str(error) if isinstance(error, OSError) else describe_internal_error(error)
+
+
+def describe_internal_error(error: Exception) -> str:
+    """Return a one-line message for an unexpected exception; print the traceback if enabled."""
+    import traceback  # noqa: PLC0415 - slow to import, and rarely needed
+    from importlib import metadata  # noqa: PLC0415 - as above
+
+    if os.environ.get(TRACEBACK_VARIABLE):
+        traceback.print_exception(error)
+    detail = f" ({cut(str(error))})" if str(error) else ""
+    return (
+        f"internal error: {type(error).__name__}{detail} at "
+        f"{_innermost_project_line(error.__traceback__)}, version {metadata.version('clusckpt')}; "
+        f"please report this message, and set {TRACEBACK_VARIABLE}=1 for a traceback"
+    )
+
+
+def _innermost_project_line(trace: TracebackType | None) -> str:
+    """Return the innermost location in a traceback that is in this project, as `module:line`."""
+    location = "an unknown location"
+    while trace is not None:
+        module = trace.tb_frame.f_globals.get("__name__", "")
+        if module.startswith("clusckpt"):
+            location = f"{module}:{trace.tb_lineno}"
+        trace = trace.tb_next
+    return location
