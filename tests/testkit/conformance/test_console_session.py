@@ -125,3 +125,12 @@ def test_another_program_is_not_resumed(sit: Sit) -> None:
     assert done.status == 2
     assert "hint: use the options that the session was started with, or choose a new" in done.read
     assert "Traceback" not in done.read
+
+
+def test_a_resumed_session_says_so(sit: Sit) -> None:
+    """Only a report that uses saved answers is marked as resumed."""
+    first = sit(Human(ModelSystem(MSCS_PAGE)), *BUDGET, "--format", "json")
+    second = sit(Human(ModelSystem(MSCS_PAGE)), *BUDGET, "--format", "json")
+
+    assert "resumed" not in json.loads(first.report)
+    assert json.loads(second.report)["resumed"] is True

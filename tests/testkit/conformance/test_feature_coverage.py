@@ -70,7 +70,7 @@ def test_an_interrupt_gives_what_was_seen_so_far() -> None:
 
     system = ModelSystem(WINDOWS_OBSERVED)
     result = run(system, system.initialize(), Plan(), interrupted)
-    lines = text(report(result))
+    lines = text(report(result), coverage=True)
 
     assert (result.programs, result.verdict) == (8, VerdictKind.UNDECIDED)
     assert result.consistent == ("windows-observed",)

@@ -116,7 +116,9 @@ def test_adapters_in_other_languages_conform(language: str, start: Start, tmp_pa
     document = report(result)
     exercised = {one.rule for one in document.rules if one.verdict == "conforms"}
     left_out = [
-        line for line in text(document) if line.startswith("skipped as unsupported or refused")
+        line
+        for line in text(document, coverage=True)
+        if line.startswith("skipped as unsupported or refused")
     ]
 
     assert (result.faults, result.findings) == ((), ())
