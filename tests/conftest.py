@@ -1,17 +1,37 @@
 """Configure Hypothesis, test collection and the marking of slow tests."""
 
 import gc
+import os
+from contextlib import suppress
 
 import pytest
-from hypothesis import settings
+from hypothesis import HealthCheck, settings
 
 from tests.programs import perl
 from tests.thorough import THOROUGH
 
-# Inherit from the profile that Hypothesis chose, so that CI stays derandomized. Deadlines are off,
-# because a loaded machine is not a bug.
-settings.register_profile("untimed", parent=settings.default, deadline=None)
-settings.load_profile("untimed")
+# Deadlines are off, because a loaded machine is not a bug.
+_COMMON = {
+    "database": None,
+    "deadline": None,
+    "print_blob": True,
+    "suppress_health_check": [HealthCheck.too_slow],
+}
+settings.register_profile("seeded", derandomize=True, **_COMMON)
+settings.register_profile("random", derandomize=False, **_COMMON)
+settings.load_profile("seeded")
+
+# A pytest subprocess does not read this file. With CI set, Hypothesis seeds its tests too.
+os.environ.setdefault("CI", "true")
+
+# Hypothesis also draws literals from every project module that is imported, so the examples of a
+# seeded test would depend on the tests that ran before it in the same worker. There is no setting
+# for this. Old releases of Hypothesis lack the feature.
+with suppress(ImportError, AttributeError):
+    from hypothesis.internal.conjecture import providers
+
+    _NO_CONSTANTS = providers.Constants()
+    providers._get_local_constants = lambda: _NO_CONSTANTS  # noqa: SLF001 - see above
 
 collect_ignore = [
     "data/other_project",  # it has tests of its own, which tests/test_other_project.py runs
