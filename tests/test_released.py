@@ -38,7 +38,7 @@ from clusckpt_spec.formats.trace import Observation, TraceLine
 from clusckpt_spec.readings import Product, UnknownReading, departures, reading
 
 RELEASED = Path(__file__).parent / "data" / "released"
-RELEASES = (RELEASED, RELEASED / "0.2.0")
+RELEASES = (RELEASED, RELEASED / "0.2.0", RELEASED / "0.3.0")
 NAMES = [
     line
     for release in RELEASES
@@ -53,6 +53,8 @@ COMMANDS = [
 MODULES = (
     "clusckpt.parties",
     "clusckpt.predictions",
+    "clusckpt.testkit.predictions",
+    "clusckpt.testkit.systems",
     "clusckpt_proofs.exactness",
     "clusckpt_proofs.mutation",
     "clusckpt_proofs.recheck",
@@ -65,10 +67,15 @@ MODULES = (
     "tests.benchmarks.oracle",
     "tests.benchmarks.proofs",
     "tests.benchmarks.review",
+    "tests.benchmarks.start",
     "tests.campaign",
     "tests.hives",
     "tests.hives.against_hivex",
+    "tests.installations",
+    "tests.powershell",
+    "tests.quick_gallery",
     "tests.rule_links",
+    "tests.slips",
 )
 """What `python -m` runs; many write files, or take long."""
 
@@ -81,6 +88,9 @@ DOCUMENTS = {
     "0.2.0/review.json": "clusckpt_spec.formats.review:ReviewDocument",
     "0.2.0/stand-ins.json": "clusckpt_spec.formats.stand_ins:StandInFile",
     "0.2.0/vectors.json": "clusckpt_spec.formats.vectors:VectorFile",
+    "0.3.0/cluster.yaml": "clusckpt_spec.formats.cluster:Cluster",
+    "0.3.0/conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
+    "0.3.0/review.json": "clusckpt_spec.formats.review:ReviewDocument",
     "baseline.yaml": "clusckpt_spec.formats.baseline:Baseline",
     "cluster.json": "clusckpt_spec.formats.cluster:Cluster",
     "conformance.json": "clusckpt_spec.formats.conformance:ConformanceReport",
@@ -99,7 +109,7 @@ DATA = sorted(
     path.relative_to(RELEASED).as_posix()
     for path in (*RELEASED.glob("*"), *RELEASED.glob("fleet/*"), *RELEASED.glob("0.2.0/*"))
     if path.suffix in {".json", ".jsonl", ".toml", ".yaml"} and path.stem != "explain"
-)
+) + [name for name in DOCUMENTS if name.startswith("0.3.0/")]
 """Every file of the release that a schema describes; its name begins with that of the schema."""
 
 ROOT = "Software\\Acme"
