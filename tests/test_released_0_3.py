@@ -94,11 +94,12 @@ def test_printed_steps_still_run():
     state.wait()
     state.crash(node="N1")
     state.join(node="N1")
-    state.fail(resource="R1")
     state.offline(resource="R1")
+    running = set(state.system.running)
     state.remove_checkpoint(resource="R1", root=ROOT)
     state.add_checkpoint(resource="R1", root=ROOT)
-    running = state.system.running
+    state.online(resource="R1")
+    state.fail(resource="R1")
     state.teardown()
 
     assert (moved, running) == ({"port": 2, "mode": "text"}, set())
@@ -108,9 +109,9 @@ def test_printed_steps_still_run():
         ("wait",),
         ("crash", "N1"),
         ("join", "N1"),
-        ("fail", "R1"),
         ("remove_checkpoint", "R1", ROOT),
         ("add_checkpoint", "R1", ROOT),
+        ("fail", "R1"),
     ]
 
 
