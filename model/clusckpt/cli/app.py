@@ -125,7 +125,7 @@ class Command(_HelpMixin, TyperCommand):
     def invoke(self, ctx: Any) -> Any:  # noqa: ANN401 - typer's own types
         """Run the command. If a requested output is missing, only a violation keeps its status."""
         reject_path_conflicts(ctx.params)
-        reject_unwritable_files(ctx.params)
+        reject_unwritable_files(self.name, ctx.params)
         with missing_outputs() as missing:
             try:
                 return super().invoke(ctx)

@@ -43,13 +43,13 @@ def reject_path_conflicts(parameters: Mapping[str, object]) -> None:
                 _raise_conflict(path, name, used, other)
 
 
-def reject_unwritable_files(parameters: Mapping[str, object]) -> None:
+def reject_unwritable_files(command: str | None, parameters: Mapping[str, object]) -> None:
     """Reject an unusable output file before the command starts its work.
 
     Raises:
         UnusableInput: The file cannot be written.
     """
-    is_folder = parameters.get("fleet") is not None
+    is_folder = command == "vectors" or parameters.get("fleet") is not None
     for name in () if is_folder else ("output", "reg"):
         if isinstance(path := parameters.get(name), str | Path):
             check_writable(Path(path), OUTPUT_PARAMETERS[name])

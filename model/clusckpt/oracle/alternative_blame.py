@@ -12,12 +12,13 @@ from typing import Final
 from clusckpt.core.names import fold, fold_path, lies_under, parse_path
 from clusckpt.core.registry import RegistryKey, canonical, find, observed_matches, value_of
 from clusckpt.core.rules import Part
-from clusckpt.oracle.blame import Mismatch
+from clusckpt.oracle.blame import Mismatch, rule_of_removal
 from clusckpt.oracle.candidates import Candidate
 from clusckpt_spec.formats.trace import Observation, ObservedKey
 from clusckpt_spec.register import RuleID
 
 _CAPTURE_RULES: Final = (RuleID.CAPTURE_ONLINE, RuleID.KB_SAVE_AT_OFFLINE, RuleID.KB_CAPTURE_AT_ADD)
+_START_RULES: Final = (RuleID.ONLINE_STATES, RuleID.MOVE_GROUP, RuleID.FAILOVER)
 
 
 @dataclass(frozen=True, slots=True)
@@ -42,6 +43,9 @@ def capture_or_restore(
         mismatch: the mismatching key in a node's registry.
         seen: the line's whole observation.
     """
+    is_start = after.outcome is not None and after.outcome.rule in _START_RULES
+    if is_start and (removal := rule_of_removal(after.provenance, mismatch)):
+        return removal, None
     _, node, key = mismatch.place
     path, values = canonical(parse_path(key)), seen.registry[node][key]
     shown = {(fold(name), fold(root)) for name, roots in seen.stored.items() for root in roots}

@@ -10,7 +10,9 @@ from dataclasses import dataclass
 from types import MappingProxyType
 from typing import Final
 
-from clusckpt.core.names import Folded, fold, overlap
+from clusckpt.core.containers import container_id
+from clusckpt.core.names import Folded, fold, fold_path, lies_under, overlap, parse_path
+from clusckpt.core.registry import canonical
 from clusckpt.core.rules import Part
 from clusckpt.core.rules.clause import Where
 from clusckpt.core.state import CheckpointName, ClusterState
@@ -94,6 +96,12 @@ _REQUEST_RULES: dict[type, RuleID] = {
 """The rule for the resource states after each request. A control code changes no state."""
 
 
+_REMOVAL_RULES: Final = {
+    Part.REGISTRY: RuleID.DELETE_REGISTRY,
+    Part.CONTAINER: RuleID.DELETE_CRYPTO,
+}
+
+
 def rule_of_impossible_event(event: events.Event) -> RuleID:
     """Return the rule to blame for an event that cannot happen in any possible state."""
     return _IMPOSSIBLE_EVENT_RULES.get(type(event), RuleID.ONLINE_STATES)
@@ -114,6 +122,8 @@ def rule_of_mismatch(
     request_rule = _REQUEST_RULES.get(type(event))
     if mismatch.part is Part.STATE and mismatch.got != _ONLINE and request_rule is not None:
         return request_rule
+    if isinstance(event, ONLINE_TRIGGERS) and (removal := rule_of_removal(provenance, mismatch)):
+        return removal
     relevant = sorted(
         (moment, rule)
         for moment, where, rule in provenance.rules(mismatch.part, mismatch.subject)
@@ -127,6 +137,38 @@ def rule_of_mismatch(
     if restored_over and RuleID.OFFLINE_OVERWRITTEN in rules[-2:]:
         return RuleID.OFFLINE_OVERWRITTEN
     return rules[-1]
+
+
+def rule_of_removal(provenance: Provenance, mismatch: Mismatch) -> RuleID | None:
+    """Return the rule of a delete code, if it removed the checkpoint of a node's key or container.
+
+    If such data is wrong after a start, the removed checkpoint was still restored. That does not
+    follow if the checkpoint was added again, or another one has been restored there since.
+    """
+    removals = [
+        (moment, rule)
+        for (part, _, name), entries in provenance.latest.items()
+        for moment, rule in entries[-1:]
+        if part is Part.COPY and _REMOVAL_RULES.get(mismatch.part) is rule
+        if isinstance(name, CheckpointName) and _covers(name, mismatch.where)
+    ]
+    if not removals:
+        return None
+    removed, removal = max(removals)
+    is_restored = any(
+        moment > removed
+        and rule is RuleID.RESTORE_BEFORE_ONLINE
+        and can_affect(where, mismatch.where)
+        for moment, where, rule in provenance.rules(mismatch.part, mismatch.subject)
+    )
+    return None if is_restored else removal
+
+
+def _covers(checkpoint: CheckpointName, where: Where) -> bool:
+    if isinstance(where, tuple):
+        root = canonical(parse_path(checkpoint.folded), "32" if checkpoint.alternate else "native")
+        return lies_under(fold_path(root), where)
+    return container_id(checkpoint.folded) == where
 
 
 def was_observed(seen: Observation | None, mismatch: Mismatch) -> bool:

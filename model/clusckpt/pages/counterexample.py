@@ -50,14 +50,22 @@ def describe_setup(start: ResetParams) -> tuple[str, ...]:
         )
         if resource.possible_owners is not None:
             details += f", possible owners {', '.join(resource.possible_owners)}"
+        if resource.crypto_checkpoints:
+            roots += f"; crypto checkpoints {', '.join(resource.crypto_checkpoints)}"
         lines.append(f"{resource.name} in group {group.name} on {owner}{details}: {roots}.")
+    lines += [
+        f"Group {group.name} prefers {', '.join(group.preferred_owners)}."
+        for group in cluster.groups
+        if group.preferred_owners
+    ]
     for node, tree in start.registry.items():
-        values = ", ".join(
+        values = [
             f"{key}\\{name or '(Default)'} = {describe_value(value)}"
             for key, contents in tree.items()
             for name, value in contents.items()
-        )
-        lines.append(f"On {node}: {values or ', '.join(tree)}.")
+        ]
+        empty = [key for key, contents in tree.items() if not contents]
+        lines.append(f"On {node}: {', '.join((*values, *empty))}.")
     for node, contents in start.containers.items():
         lines.append(f"Key containers on {node}: {', '.join(contents)}.")
     return tuple(lines)

@@ -42,7 +42,7 @@ def write_slice(folder: Path, name: str, found: Slice, rules: Rulebook) -> Writt
     trace, vector = (folder / file for file in slice_file_names(name))
     make_folder(folder, "--slice")
     write_file(trace, dump_trace(found.trace).encode(), "--slice")
-    with secondary_output(f"write the test vector {vector}"):
+    with secondary_output(f"write the test vector {vector}") as writing:
         vector.unlink(missing_ok=True)  # An old vector would not belong to the new slice.
         try:
             file = regression_vector(found, rules, name)
@@ -50,5 +50,6 @@ def write_slice(folder: Path, name: str, found: Slice, rules: Rulebook) -> Writt
             return WrittenSlice(trace, None, str(reason))
         content = msgspec.json.format(msgspec.json.encode(file), indent=1) + b"\n"
         write_file(vector, content, "--slice")
-        return WrittenSlice(trace, vector)
-    return WrittenSlice(trace, None, "no vector: see the warning above")
+    if writing.failed:
+        return WrittenSlice(trace, None, "no vector: see the warning above")
+    return WrittenSlice(trace, vector)

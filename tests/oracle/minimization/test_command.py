@@ -8,7 +8,6 @@ import pytest
 from typer.testing import CliRunner, Result
 
 from clusckpt.cli.app import app
-from clusckpt.files.errors import UnusableInput
 from clusckpt.oracle import minimization
 from clusckpt.oracle.minimization import NotViolated
 
@@ -88,9 +87,10 @@ def test_windows_minds_no_case(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) 
 
 
 def test_a_folder_that_cannot_be_written_to(tmp_path: Path) -> None:
-    """A file where the folder should be is refused as input that cannot be used."""
+    """A file where the folder should be gives a warning, and the violation keeps its status."""
     (tmp_path / "file").write_text("", encoding="utf-8")
     result = _run("check", "--reading", "mscs-page", BREAKING, "--slice", tmp_path / "file")
 
-    assert isinstance(result.exception, UnusableInput)
-    assert result.exception.advice == "choose another --slice"
+    assert result.exit_code == 1
+    assert "violates" in result.stdout
+    assert "a folder that cannot be written" in result.stderr

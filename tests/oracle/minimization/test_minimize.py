@@ -78,7 +78,7 @@ def test_a_fault_at_the_end_of_many_lines() -> None:
     whole = trace(header(), *steps, (MoveClusterGroup("G0", "N2"), _seen("N2", 0, 3)))
     found = _slice(whole)
 
-    assert found.lines == (2, 502, 503)
+    assert found.lines == (2, 6, 502, 503)  # Line 6 wrote the value that was seen.
     assert found.trials < 100
 
 
@@ -105,8 +105,10 @@ def test_a_fault_among_a_thousand_lines() -> None:
     assert [type(line.event).__name__ for line in found.trace.lines] == [
         "OnlineClusterResource",
         "RegSetValueEx",
+        "RegSetValueEx",
         "MoveClusterGroup",
     ]
+    assert found.trace.lines[1].event == RegSetValueEx("N1", key_of(3), "v", 2)
     assert [one.name for one in found.trace.header.cluster.resources] == ["R3"]
     assert found.lines[-1] == len(steps)
 

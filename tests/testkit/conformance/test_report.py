@@ -131,12 +131,12 @@ def test_artifacts_show_the_violation_again(tmp_path: Path) -> None:
     assert '"error"' not in done.stdout
 
 
-def test_artifacts_need_a_directory(tmp_path: Path) -> None:
-    """A directory that cannot be made is refused with its name."""
+def test_artifacts_need_a_directory(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    """A directory that cannot be made is named in a warning."""
     (tmp_path / "file").write_text("", encoding="utf-8")
 
-    with pytest.raises(UnusableInput, match="choose another --artifacts"):
-        write_artifacts(broken(), tmp_path / "file")
+    assert write_artifacts(broken(), tmp_path / "file") == ()
+    assert f"{tmp_path / 'file'}: a folder that cannot be written" in capsys.readouterr().err
 
 
 def test_junit_has_a_case_for_each_rule() -> None:

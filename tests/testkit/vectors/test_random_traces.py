@@ -135,6 +135,7 @@ def _assert_vector_is_right(found: Slice) -> None:
 
 @pytest.mark.parametrize("kind", EVENT_TYPES, ids=lambda kind: kind.__name__)
 def test_a_violating_trace_and_its_slice_give_correct_vectors(kind: type) -> None:
+    """The oracle accepts the vector's chosen result and rejects its near miss."""
     random, checked = Random(kind.__name__), 0  # noqa: S311 - the same traces in every run
     while checked < 3:
         trace = _random_trace(random, kind)

@@ -6,6 +6,9 @@ the write that explains a value, that value becomes a new violation. So the mini
 as many results as it can while keeping every event. It then removes an event only if every
 remaining result is still needed in the same way as before.
 
+A slice also keeps the origin of a wrong value (see `origins`). Reports print its lines without its
+simplified header, so the lines must reproduce the violation under the original header as well.
+
 In a long trace, removing all lifecycle results (statuses, resource states and owners) would leave
 too many possible states to track. Those results are removed together with their events.
 
@@ -28,6 +31,7 @@ from clusckpt.core.rules import Rulebook
 from clusckpt.oracle import VerdictKind, Violation, replay
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.minimization.dependencies import Subtrace, connected_subtraces
+from clusckpt.oracle.minimization.origins import sighting_of
 from clusckpt.oracle.minimization.shrinking import minimal_subsequence, simpler_starts
 from clusckpt.oracle.minimization.trials import (
     MAX_WORK,
@@ -70,7 +74,7 @@ RECENT_OCCURRENCES: Final = GROWTH_FACTOR * GROWTH_FACTOR
 
 
 def coarse_subtraces(
-    header: Header, trace: Iterable[TraceLine], violation: Violation
+    header: Header, trace: Iterable[TraceLine], violation: Violation, lines: Lines
 ) -> Iterator[Subtrace]:
     """Yield subtraces that may violate the same rule, shortest first.
 
@@ -78,8 +82,8 @@ def coarse_subtraces(
         header: the cluster at the start.
         trace: the lines, which must be iterable twice.
         violation: the first violation of the trace.
+        lines: the last `RECENT_OCCURRENCES` occurrences of each event up to the violation.
     """
-    lines = latest_occurrences(_lines_through(trace, violation.line), RECENT_OCCURRENCES)
     violating, occurrences = violating_part(lines[-1], violation), 1
     while len(lines) > MAX_SHORT_TRACE_LINES and len(
         kept := latest_occurrences(lines, occurrences)
@@ -194,11 +198,17 @@ def minimize_trace(
     """
     trials = TrialRunner(rules, violation, max_work, progress)
     trace = tuple(_lines_through(lines, violation.line)) if isinstance(lines, Iterator) else lines
+    start, whole = header, trace
     if related := _related_trace(header, trace, rules, violation):
         header, trace = related.header, related.lines
     slicer = _Slicer(trials, *_coarse_pass(trials, header, trace))
-    slicer.reduce_last_line()
     is_shortest = slicer.shrink()
+    if slicer.header != start and replay(start, slicer.lines, rules).violation != violation:
+        # A line became unnecessary only because the header was simplified.
+        trials, count = TrialRunner(rules, violation, max_work, progress), trials.count
+        trials.count = count
+        slicer = _Slicer(trials, *_coarse_pass(trials, start, whole, keeps_header=True))
+        is_shortest = slicer.shrink()
     renumbered = tuple(
         msgspec.structs.replace(line, number=number)
         for number, line in enumerate(slicer.lines, start=FIRST_LINE)
@@ -234,14 +244,42 @@ def _related_trace(
     return None
 
 
-def _coarse_pass(trials: TrialRunner, header: Header, trace: Iterable[TraceLine]) -> Subtrace:
-    """Return the first coarse subtrace with the same violation, or else the trace up to it."""
-    trials.last_work = trials.wanted.line
+def _coarse_pass(
+    trials: TrialRunner, header: Header, trace: Iterable[TraceLine], *, keeps_header: bool = False
+) -> Subtrace:
+    """Return the first coarse subtrace with the same violation, or else the trace up to it.
+
+    This also sets the origin that all trials must keep and, with `keeps_header`, their header.
+    """
+    wanted, platform = trials.wanted, header.cluster.platform
+    recent = latest_occurrences(_lines_through(trace, wanted.line), RECENT_OCCURRENCES)
+    sighting = sighting_of(violating_part(recent[-1], wanted), platform)
+    write = origin = None
+    if sighting is not None:
+        write = sighting.last_write(recent, platform)
+        write = write or sighting.last_write(_lines_through(trace, wanted.line), platform)
+        origin = sighting.origin(header, _with_line(recent, write), write)
+    trials.is_faithful = lambda smaller, lines: (
+        (smaller == header or not keeps_header)
+        and (sighting is None or sighting.origin(smaller, lines, write) == origin)
+    )
+    trials.last_work = wanted.line
+    subtraces = (
+        (header if keeps_header else smaller, _with_line(lines, write))
+        for smaller, lines in coarse_subtraces(header, trace, wanted, recent)
+    )
     with suppress(BudgetExhausted):
-        for subtrace, _ in groupby(coarse_subtraces(header, trace, trials.wanted)):  # skip repeats
+        for subtrace, _ in groupby(subtraces):  # skip repeats
             if trials.reproduces(*subtrace):
                 return subtrace
-    return header, tuple(_lines_through(trace, trials.wanted.line))
+    return header, tuple(_lines_through(trace, wanted.line))
+
+
+def _with_line(lines: Lines, needed: TraceLine | None) -> Lines:
+    """Return the lines with one more, without its results, unless they include it."""
+    if needed is None or any(line.number == needed.number for line in lines):
+        return lines
+    return tuple(sorted((*lines, keep_results(needed, ())), key=lambda line: line.number))
 
 
 def _lines_through(lines: Iterable[TraceLine], number: int) -> Iterator[TraceLine]:
@@ -265,6 +303,7 @@ class _Slicer:
 
     def shrink(self) -> bool:
         """Shrink the slice to a fixed point. Return False if the budget ran out first."""
+        self._reduce_last_line()
         try:
             before: tuple[Header, Lines] | None = None
             while before != (self.header, self.lines):
@@ -283,7 +322,7 @@ class _Slicer:
             return False
         return True
 
-    def reduce_last_line(self) -> None:
+    def _reduce_last_line(self) -> None:
         """Remove as much as possible of the contents observed in the last line."""
         *earlier, last = self.lines
         follower = FactoredFollower(self.header, self._trials.rules)

@@ -139,7 +139,8 @@ class TrialResult:
 class TrialRunner:
     """Runs and counts trials under one rulebook, and compares them with the target violation.
 
-    `last_work` is the work that the last successful trial used.
+    `last_work` is the work that the last successful trial used. A trace reproduces the violation
+    only if it also satisfies `is_faithful`.
     """
 
     def __init__(
@@ -152,6 +153,7 @@ class TrialRunner:
         """Set the rulebook, the violation to reproduce and the work budget."""
         self.rules, self.wanted = rules, wanted
         self.count = 0
+        self.is_faithful: Callable[[Header, Lines], bool] = lambda _header, _lines: True
         self._budget = max_work
         self.last_work = 0
         self._progress = progress
@@ -163,7 +165,7 @@ class TrialRunner:
         Raises:
             BudgetExhausted: if the budget has run out.
         """
-        if not is_well_formed(header, lines):
+        if not (self.is_faithful(header, lines) and is_well_formed(header, lines)):
             return False
         budget = self._budget
         is_same = self.outcome(header, lines).violation == self.wanted
