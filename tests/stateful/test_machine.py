@@ -18,9 +18,8 @@ from clusckpt_spec.formats.events import RegDeleteTree, RegSetValueEx
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
 from tests.machines import bounded
 
-Replicator = runpy.run_path(str(Path(__file__).parents[2] / "docs/examples/replicator.py"))[
-    "Replicator"
-]
+EXAMPLE = runpy.run_path(str(Path(__file__).parents[2] / "docs/examples/replicator.py"))
+Replicator, is_under = EXAMPLE["Replicator"], EXAMPLE["is_under"]
 ADAPTER = (
     sys.executable,
     str(Path(clusckpt.__file__).parent / "data/examples/small_cluster/adapter.py"),
@@ -78,18 +77,22 @@ class Complete(Replicator):
 
     def add_checkpoint(self, resource, key):
         """Take the first copy."""
-        self.resources[resource] = replace(
-            self.resources[resource], registry_checkpoints=(RegistryCheckpoint(key),)
-        )
+        entry = self.resources[resource]
+        self.resources[resource] = replace(entry, registry_checkpoints=(RegistryCheckpoint(key),))
         self.save(resource)
+        roots = (*entry.registry_checkpoints, RegistryCheckpoint(key))
+        self.resources[resource] = replace(entry, registry_checkpoints=roots)
 
-    def remove_checkpoint(self, resource, _key):
-        """There is only one."""
-        self.resources[resource] = replace(self.resources[resource], registry_checkpoints=())
+    def remove_checkpoint(self, resource, key):
+        """Keep the other roots."""
+        entry = self.resources[resource]
+        roots = [root for root in entry.registry_checkpoints if root.key.lower() != key.lower()]
+        self.resources[resource] = replace(entry, registry_checkpoints=tuple(roots))
 
     def delete_key(self, node, key):
-        """It has no subkeys."""
-        self.keys[node].pop(key.lower(), None)
+        """Delete its subkeys too."""
+        for below in [name for name in self.keys[node] if is_under(name, key.lower())]:
+            del self.keys[node][below]
 
     def state(self, resource):
         """Never failed."""

@@ -19,6 +19,7 @@ uses only long-standing pytest names at run time; newer names appear only in ann
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Sequence
 from importlib import import_module
 from typing import TYPE_CHECKING, Final
@@ -115,6 +116,11 @@ def pytest_runtest_makereport(item: pytest.Item, call: pytest.CallInfo[None]) ->
     """Attach the oracle's verdicts to a test before pytest creates its report."""
     if call.when == "call" and item in _ORACLES:
         _record_verdicts(item, _ORACLES[item])
+    # Not imported, because it is loaded already if the test ran a `CheckpointMachine`.
+    if call.when == "call" and (machines := sys.modules.get("clusckpt.stateful.coverage")):
+        from clusckpt.pytest_plugin.summary import MACHINE_PROPERTY
+
+        item.user_properties += [(MACHINE_PROPERTY, line) for line in machines.take_reports()]
 
 
 def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:

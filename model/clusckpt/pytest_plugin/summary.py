@@ -7,6 +7,9 @@ from typing import Final
 PROPERTY_NAME: Final = "clusckpt"
 """The name of the user property that holds the verdict on a test's trace."""
 
+MACHINE_PROPERTY: Final = "clusckpt_machine"
+"""The name of the user property that holds what a run of a `CheckpointMachine` covered."""
+
 
 def verdict_property(verdict: str, rules: Iterable[str]) -> tuple[str, str]:
     """Return the user property for one trace: its verdict and the rules that it exercised.
@@ -18,7 +21,7 @@ def verdict_property(verdict: str, rules: Iterable[str]) -> tuple[str, str]:
 
 
 def summary_lines(properties: Iterable[tuple[str, object]]) -> list[str]:
-    """Return the lines of the summary, or none if no test recorded a trace.
+    """Return the lines of the summary, or none if no test recorded a trace or ran a machine.
 
     Args:
         properties: the user properties of all tests.
@@ -29,11 +32,13 @@ def summary_lines(properties: Iterable[tuple[str, object]]) -> list[str]:
     2 traces checked: 1 conforms, 1 violates
     2 rules exercised: CKPT-A, CKPT-B
     """
+    properties = list(properties)
+    machines = [str(value) for name, value in properties if name == MACHINE_PROPERTY]
     texts = [
         value for name, value in properties if name == PROPERTY_NAME and isinstance(value, str)
     ]
     if not texts:
-        return []
+        return machines
     split = [text.partition(": ") for text in texts]
     verdicts = Counter(verdict for verdict, _, _ in split)
     rules = {rule for _, _, listed in split for rule in listed.split(", ") if rule}
@@ -42,6 +47,7 @@ def summary_lines(properties: Iterable[tuple[str, object]]) -> list[str]:
     return [
         f"{_count(len(texts), 'trace')} checked: {counts}",
         f"{_count(len(rules), 'rule')} exercised{names}",
+        *machines,
     ]
 
 

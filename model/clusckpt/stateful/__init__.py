@@ -5,6 +5,7 @@ names in `__all__` are public; docs/how-to/test-with-hypothesis.md shows how to 
 """
 
 from clusckpt.oracle.verdict import RuleBroken
+from clusckpt.stateful.coverage import CoverageWarning
 from clusckpt.stateful.machine import CheckpointMachine
 from clusckpt.stateful.strategies import clusters, events, registry_trees, registry_values
 from clusckpt.testkit.systems.objects import CheckpointSystem
@@ -12,6 +13,7 @@ from clusckpt.testkit.systems.objects import CheckpointSystem
 __all__ = [
     "CheckpointMachine",
     "CheckpointSystem",
+    "CoverageWarning",
     "RuleBroken",
     "clusters",
     "events",

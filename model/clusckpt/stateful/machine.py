@@ -1,25 +1,36 @@
-"""The state machine: Hypothesis chooses operations, and the oracle checks each result."""
+"""The state machine: Hypothesis draws the steps of a walk, and the oracle checks each result."""
 
-from collections.abc import Callable, Sequence
+import re
+import sys
+from collections.abc import Mapping, Sequence
 from inspect import signature
-from typing import Any, Final, cast
+from typing import Any, Final
 
 import hypothesis
+import msgspec
 from hypothesis import strategies as st
-from hypothesis.stateful import RuleBasedStateMachine, precondition, rule
+from hypothesis.stateful import RuleBasedStateMachine, initialize, rule
 
 from clusckpt.files.trace_checks import ClusterNames, event_faults
 from clusckpt.oracle.api import checked_header, named_reading, require_iterable
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pages.counterexample import counterexample_lines
-from clusckpt.stateful.strategies import roots_of
+from clusckpt.stateful.coverage import missing_for_capture
+from clusckpt.stateful.examples import Examples, current_examples
+from clusckpt.stateful.strategies import registry_values, roots_of
 from clusckpt.testkit.conformance.checked_run import CheckedRun
-from clusckpt.testkit.conformance.execution import is_black_box, make_calls
-from clusckpt.testkit.conformance.observations import observation_request
+from clusckpt.testkit.conformance.execution import extend_run, is_black_box
 from clusckpt.testkit.conformance.program import Program
 from clusckpt.testkit.conformance.sandbox import Sandbox
 from clusckpt.testkit.conformance.tolerances import tolerant_rulebook
-from clusckpt.testkit.systems.objects import OPERATIONS, CheckpointSystem, ObjectSystem
+from clusckpt.testkit.conformance.walk import DEFAULT_ROOT, STEP_BYTES, SWARM_BYTES, Walk
+from clusckpt.testkit.systems.objects import (
+    OPERATIONS,
+    CheckpointSystem,
+    ObjectSystem,
+    method_of,
+    operations_of,
+)
 from clusckpt.testkit.systems.process import ProcessSystem
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.adapter import ResetParams
@@ -31,32 +42,16 @@ from clusckpt_spec.formats.cluster import (
     Resource,
 )
 from clusckpt_spec.formats.events import AnyEvent
-from clusckpt_spec.formats.values import WrittenTree, WrittenValue
+from clusckpt_spec.formats.values import RawValue, WrittenTree, WrittenValue
 from clusckpt_spec.readings import WINDOWS_OBSERVED, Reading
 
-
-def _drawn_from(attribute: str) -> st.SearchStrategy[str]:
-    return st.runner().flatmap(lambda machine: st.sampled_from(getattr(machine, attribute)))
-
-
-_ARGUMENTS: Final[dict[str, st.SearchStrategy[Any]]] = {
-    **{
-        name: _drawn_from(f"{name}s")
-        for name in ("node", "group", "resource", "key", "subkey", "root")
-    },
-    "name": st.sampled_from(("Port", "Mode")),
-    "value": st.runner().flatmap(lambda machine: machine.values),
-}
+_OWN_VALUES: Final = st.runner().flatmap(
+    lambda machine: st.none() if machine.values is registry_values() else machine.values
+)
 
 
-def _operation(method: Callable[..., None]) -> Callable[..., None]:
-    """Make a rule that is enabled unless left out. Arguments are drawn by parameter name."""
-    arguments: dict[str, Any] = {
-        name: _ARGUMENTS[name] for name in list(signature(method).parameters)[1:]
-    }
-    enabled: Any = precondition(lambda machine: method.__name__ not in machine.left_out)
-    as_rule: Any = rule(**arguments)
-    return cast("Callable[..., None]", enabled(as_rule(method)))
+def _random_bytes(size: int) -> st.SearchStrategy[bytes]:
+    return st.binary(min_size=size, max_size=size)
 
 
 class CheckpointMachine(RuleBasedStateMachine):
@@ -65,7 +60,7 @@ class CheckpointMachine(RuleBasedStateMachine):
     Attributes:
         cluster: the cluster that every example starts with.
         reading: the reading that the oracle applies.
-        values: the strategy for values to write.
+        values: the strategy for values to write. The default also allows near-copies of them.
         command: an adapter command to test instead of an object.
         key_prefix: as `clusckpt conform --key-prefix`.
         timeout: seconds for each answer of the adapter.
@@ -80,7 +75,7 @@ class CheckpointMachine(RuleBasedStateMachine):
         (Resource("R1", "G1", registry_checkpoints=(RegistryCheckpoint("Software\\App"),)),),
     )
     reading: str | Reading = WINDOWS_OBSERVED
-    values: st.SearchStrategy[WrittenValue] = st.sampled_from((1, 2, "text", ""))
+    values: st.SearchStrategy[WrittenValue] = registry_values()
     command: Sequence[str] = ()
     key_prefix: str | None = None
     timeout: float = 60.0
@@ -90,6 +85,10 @@ class CheckpointMachine(RuleBasedStateMachine):
     def __init__(self) -> None:
         """Set up the cluster."""
         super().__init__()
+        self._examples: Examples | None = None  # set if Hypothesis drives the machine
+        self._failure: Exception | None = None
+        self._swarm = bytes(SWARM_BYTES)
+        self._printed: list[tuple[str, list[Any]]] = []
         require_iterable(
             "command", self.command, "a list of arguments", 'use ["python", "adapter.py"]'
         )
@@ -122,134 +121,181 @@ class CheckpointMachine(RuleBasedStateMachine):
         header = checked_header(
             type(self).__name__, Program(ResetParams(cluster, registry), ()).header
         )
-        self._program = self._confined(Program(ResetParams(header.cluster, header.registry), ()))
-        self.cluster, adapter = self._program.start.cluster, self._adapter
+        program = self._confined(Program(ResetParams(header.cluster, header.registry), ()))
+        self.cluster, adapter = program.start.cluster, self._adapter
         if isinstance(adapter, ObjectSystem):
-            adapter.reset(self._program.start)
+            adapter.reset(program.start)
             self._capabilities, self.system = adapter.initialize(), adapter.target
             self.left_out = tuple(name for name in OPERATIONS if not adapter.has(name))
         else:
             adapter.close()
             self._capabilities = adapter.initialize()
-            adapter.reset(self._program.start)
-            self.left_out = tuple(
-                name
-                for name, (kind, _) in OPERATIONS.items()
-                if kind.__name__ not in self._capabilities.calls
-            )
+            adapter.reset(program.start)
+            supported = operations_of(self._capabilities)
+            self.left_out = tuple(name for name in OPERATIONS if name not in supported)
         self.left_out = tuple(dict.fromkeys((*type(self).left_out, *self.left_out)))
         if not {"registry", "stored"} & set(self._capabilities.observes):
             message = (
                 'the adapter must observe "registry" or "stored"; otherwise no data is checked'
             )
             raise TypeError(message)
-        rules = tolerant_rulebook(named_reading("reading", self.reading))
-        self._run = CheckedRun(self._program, [rules], settled=is_black_box(self._capabilities))
+        self._rules = tolerant_rulebook(named_reading("reading", self.reading))
+        self._run = CheckedRun(program, [self._rules], settled=is_black_box(self._capabilities))
+        self._walk: Walk | None = None
         self._names = ClusterNames.of(self.cluster)
         self.nodes = self.cluster.nodes
         self.groups = tuple(group.name for group in self.cluster.groups)
         self.resources = tuple(resource.name for resource in self.cluster.resources)
-        self.roots = roots_of(self.cluster) or ("Software\\App",)
+        self.roots = roots_of(self.cluster) or (DEFAULT_ROOT,)
         self.subkeys = tuple(f"{root}\\Sub" for root in self.roots)
-        # Nothing may happen to a key that only begins like the default root.
         self.keys = (*self.roots, *self.subkeys, "Software\\App2")
 
     def perform(self, event: AnyEvent) -> None:
         """Make a call and check the result. An impossible or unsupported call is skipped.
 
         Raises:
-            RuleBroken: if the reading does not allow what is observed after it.
+            RuleBroken: if the reading does not allow what is observed after it. While
+                Hypothesis drives the machine, `teardown` raises it instead.
             ValueError: if it has an unknown name, or an adapter would leave the test keys.
         """
         __tracebackhide__ = True
-        run, start = self._run, self._program.start
         for _, fault in event_faults(event, self._names):
             raise ValueError(fault.came)
-        calls = self._confined(Program(start, (event,))).events
+        run = self._run
+        calls = self._confined(Program(run.program.start, (event,))).events
         if not calls:
             message = f"{event} is outside the test keys; clusckpt conform --dry-run lists them"
             raise ValueError(message)
-        self._program = Program(start, (*self._program.events, *calls))
-        asked = observation_request(self._program, self._capabilities.observes)
-        for line in make_calls(self._adapter, run, calls, asked, self._names):
-            run.follow(line)
-        if not run.has_ended:
+        if not run.has_ended and self._failure is None:
+            extend_run(self._adapter, self._capabilities, run, calls, self._names)
+        if not run.has_ended or self._failure is not None:
             return
         execution = run.execution(None)
         if execution.violation and (broken := execution.violation.violation):
-            raise RuleBroken(
-                broken.rule,
-                "\n".join(
-                    (f"{broken.rule} is violated", *counterexample_lines(execution.trace, broken))
-                ),
-            )
-        # Undecided is not a pass: the example does not count.
-        hypothesis.reject()
+            lines = (f"{broken.rule} is violated", *counterexample_lines(execution.trace, broken))
+            error = RuleBroken(broken.rule, "\n".join(lines))
+            if self._examples is None:
+                raise error
+            self._failure = error
+        elif self._examples is None:
+            hypothesis.reject()
+
+    @initialize(swarm=_random_bytes(SWARM_BYTES))
+    def _begin_example(self, swarm: bytes) -> None:
+        self._swarm, self._examples = swarm, current_examples(type(self))
+        missing = missing_for_capture(
+            self.left_out,
+            needs_wait=self._rules.delays_captures,
+            needs_exit="stored" not in self._capabilities.observes,
+        )
+        if missing:
+            self._examples.coverage.warn("capture", f"the system needs {missing}")
+
+    @rule(choices=_random_bytes(STEP_BYTES), value=_OWN_VALUES)
+    def _take_step(self, choices: bytes, value: WrittenValue | None) -> None:
+        """Make the calls of one step of the walk, through the named operations.
+
+        Hypothesis requires an example to draw the same every time, whenever a failure shows. A
+        failure therefore only turns the remaining steps into no-ops, and `teardown` raises it.
+        """
+        self._printed, run = [], self._run
+        if self._failure or len(run.lines) >= hypothesis.settings().stateful_step_count:
+            return
+        operations = [name for name in OPERATIONS if name not in self.left_out]
+        self._walk = self._walk or Walk(run, operations, self._swarm)
+        try:
+            for burst in self._walk.step(choices, value):
+                for event in self._confined(Program(run.program.start, tuple(burst))).events:
+                    if self._failure or run.has_ended:
+                        return
+                    name = method_of(event)
+                    arguments = [getattr(event, field) for field in OPERATIONS[name][1]]
+                    self._printed.append((name, arguments))
+                    getattr(self, name)(*arguments)
+        except Exception as error:  # noqa: BLE001 - raised again in `teardown`
+            self._failure = error
+
+    def _repr_step(self, rule: Any, data: Any, result: Any) -> str:  # noqa: ANN401 - private types
+        """Print a step as the calls that it made, in place of the bytes that chose them."""
+        if rule.function.__name__ == "_begin_example":
+            return f"# skipped operations: {', '.join(self.left_out) or 'none'}"
+        if rule.function.__name__ != "_take_step":
+            return super()._repr_step(rule, data, result)
+        *first, last = [_call_text(*call) for call in self._printed] or ["# no call"]
+        for line in first:
+            hypothesis.note(line)
+        return last
 
     def teardown(self) -> None:
-        """Report what was left out, and close the system."""
-        if self.left_out and hypothesis.currently_in_test_context():
-            message = f"skipped operations: {', '.join(self.left_out)}"
-            hypothesis.event(message)
-            hypothesis.note(f"# {message}")
+        """Close the system, record what the example covered, and raise its failure, if any."""
+        __tracebackhide__ = True
+        raised = sys.exception()
         self._adapter.close()
+        if self._examples is None or not isinstance(raised, Exception | None):
+            return
+        coverage, failure = self._examples.coverage, self._examples.failure(self._failure)
+        coverage.has_failed |= bool(failure or raised)
+        if failure is not None:
+            raise failure
+        if self._run.has_ended and raised is None:
+            hypothesis.reject()  # undecided is not a pass: the example does not count
+        coverage.examples += 1
+        coverage.calls += len(self._run.lines)
+        coverage.rules |= self._run.tested
+        for tested in self._run.tested:
+            hypothesis.event(f"could have refuted {tested}")
+        if self.left_out:
+            hypothesis.event(f"skipped operations: {', '.join(self.left_out)}")
 
     def _confined(self, program: Program) -> Program:
         if self.command or self.key_prefix:
             return Sandbox.under(self.key_prefix).confine(program, type(self).__name__)
         return program
 
-    @_operation
-    def set_value(self, node: str, key: str, name: str, value: WrittenValue) -> None:
-        """Set a registry value."""
+    def set_value(
+        self, node: str, key: str, name: str, value: WrittenValue | Mapping[str, str]
+    ) -> None:
+        """Set a registry value. A mapping has the fields of a `RawValue`."""
+        if isinstance(value, Mapping):
+            value = msgspec.convert(value, RawValue)
         self.perform(events.RegSetValueEx(node, key, name, value))
 
-    @_operation
     def delete_value(self, node: str, key: str, name: str) -> None:
         """Delete a registry value."""
         self.perform(events.RegDeleteValue(node, key, name))
 
-    @_operation
     def delete_key(self, node: str, subkey: str) -> None:
         """Delete a key below a root."""
         self.perform(events.RegDeleteTree(node, subkey))
 
-    @_operation
     def online(self, resource: str) -> None:
         """Bring a resource online."""
         self.perform(events.OnlineClusterResource(resource))
 
-    @_operation
     def offline(self, resource: str) -> None:
         """Take a resource offline."""
         self.perform(events.OfflineClusterResource(resource))
 
-    @_operation
     def move(self, group: str, node: str) -> None:
         """Move a group."""
         self.perform(events.MoveClusterGroup(group, node))
 
-    @_operation
     def wait(self) -> None:
         """Wait until every change has been captured."""
         self.perform(events.CaptureDelayPasses())
 
-    @_operation
     def fail(self, resource: str) -> None:
         """Fail a resource."""
         self.perform(events.FailClusterResource(resource))
 
-    @_operation
     def crash(self, node: str) -> None:
         """Crash a node."""
         self.perform(events.NodeCrash(node))
 
-    @_operation
     def join(self, node: str) -> None:
         """Restart a crashed node."""
         self.perform(events.NodeJoin(node))
 
-    @_operation
     def add_checkpoint(self, resource: str, root: str) -> None:
         """Add a registry checkpoint."""
         self.perform(
@@ -258,7 +304,6 @@ class CheckpointMachine(RuleBasedStateMachine):
             )
         )
 
-    @_operation
     def remove_checkpoint(self, resource: str, root: str) -> None:
         """Remove a registry checkpoint."""
         self.perform(
@@ -266,3 +311,27 @@ class CheckpointMachine(RuleBasedStateMachine):
                 resource, "CLUSCTL_RESOURCE_DELETE_REGISTRY_CHECKPOINT", root
             )
         )
+
+
+def _call_text(name: str, arguments: Sequence[object]) -> str:
+    """Return a call as Python source that needs no import."""
+    parameters = list(signature(getattr(CheckpointMachine, name)).parameters)[1:]
+    pairs = zip(parameters, msgspec.to_builtins(arguments), strict=True)
+    text = ", ".join(f"{parameter}={_literal(value)}" for parameter, value in pairs)
+    return f"state.{name}({text})"
+
+
+def _literal(value: object) -> str:
+    """Return `repr(value)`, with long runs of one character written as products.
+
+    >>> _literal({"hex": "1" * 100 + "0"})
+    "{'hex': '1' * 100 + '0'}"
+    """
+    if isinstance(value, dict):
+        return f"{{{', '.join(f'{name!r}: {_literal(item)}' for name, item in value.items())}}}"
+    if not isinstance(value, str) or not value:
+        return repr(value)
+    parts = re.findall(r"((.)\2{40,})|((?:(?!(.)\4{40}).)+)", value, re.DOTALL)
+    return " + ".join(
+        f"{char!r} * {len(run)}" if run else repr(rest) for run, char, rest, _ in parts
+    )

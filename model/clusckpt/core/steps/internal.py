@@ -307,7 +307,8 @@ def _resource_events(
         yield events.DllOnline(resource.name)
     if may_complete_offline(rules, state, name):
         yield events.DllOffline(resource.name)
-    if resource.state is ResourceState.OFFLINE_PENDING:
+    # A test resource stops when asked. Assuming that it hung would excuse a missing save.
+    if resource.state is ResourceState.OFFLINE_PENDING and not rules.of_product:
         yield events.DllTerminate(resource.name)
 
 

@@ -103,6 +103,11 @@ class CheckedRun:
         """Whether every reading has reached its final verdict."""
         return all(follower.has_ended for follower in self.followers.values())
 
+    @property
+    def tested(self) -> frozenset[RuleID]:
+        """The rules that a different result of some call would have violated."""
+        return frozenset(self._refutable.rules)
+
     def can_happen(self, event: AnyEvent) -> bool:
         """Return whether an event can be checked in every possible state, under every reading.
 
@@ -182,5 +187,5 @@ class CheckedRun:
             actions=actions,
             skipped=self.skipped,
             unsupported=self.unsupported,
-            tested=frozenset(self._refutable.rules),
+            tested=self.tested,
         )

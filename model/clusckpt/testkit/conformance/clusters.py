@@ -1,5 +1,6 @@
 """Hypothesis strategies for initial states: small clusters with overlapping roots."""
 
+from random import Random
 from typing import Final
 
 from hypothesis import strategies as st
@@ -117,6 +118,39 @@ def starts(
     key_sets = {names.nodes[0]: dict.fromkeys(containers, "first")} if containers else {}
     filled = {node: tree for node, tree in registry.items() if tree}
     return ResetParams(cluster, filled, key_sets), names
+
+
+_MAIN: Final = "Software\\App"
+_WALK_LAYOUTS: Final = (
+    *[[("G1", [_MAIN])]] * 6,
+    [("G1", [_MAIN, f"{_MAIN}2"])],
+    [("G1", [_MAIN, "Software\\Other\\App"])],
+    [("G1", [_MAIN]), ("G1", [f"{_MAIN}2"])],
+    [("G1", [_MAIN]), ("G2", ["Software\\Other\\App"])],
+    [("G1", [_MAIN]), ("G2", [_MAIN])],
+    [("G1", [_MAIN]), ("G2", [f"{_MAIN}\\Sub"])],
+)
+"""The group and the roots of each resource."""
+
+
+def walk_start(random: Random, nodes: int | None, platform: Platform | None) -> ResetParams:
+    """Choose the cluster of a random walk. Its trees are small, so that calls are cheap."""
+    names = node_names(nodes or random.choice((2, 3, 3, 3)))
+    layout = random.choice(_WALK_LAYOUTS)
+    owners = {group: "N1" if group == "G1" else random.choice(names) for group, _ in layout}
+    resources = tuple(
+        Resource(name, group, registry_checkpoints=tuple(map(RegistryCheckpoint, roots)))
+        for name, (group, roots) in zip(RESOURCES, layout, strict=False)
+    )
+    is_everywhere = random.getrandbits(1)
+    registry: dict[str, WrittenTree] = {}
+    for group, roots in layout:
+        for node in names if is_everywhere else [owners[group]]:
+            for root in roots:
+                registry.setdefault(node, {})[root] = {"Port": f"first on {node}"}
+    groups = tuple(Group(name, owner) for name, owner in owners.items())
+    cluster = Cluster(CLUSTER_FORMAT, names, groups, resources, platform=platform or "x64")
+    return ResetParams(cluster, registry)
 
 
 def _resources(draw: st.DrawFn, names: ProgramNames) -> tuple[Resource, ...]:

@@ -94,9 +94,11 @@ _LARGE_KEYS: Final[dict[str, WrittenKey]] = {
 }
 """Large keys and values. They are slow to observe, so few programs include them."""
 
-_VALUE_POOL: Final[tuple[WrittenValue, ...]] = (
+VALUE_POOL: Final[tuple[WrittenValue, ...]] = (
     *VALUES,
     *(value for key in _SAMPLE_TREE.values() for value in key.values()),
+    "before\0after",
+    "123",
     _long_text(256),
     _long_text(33_000),
     raw(RegistryType.REG_BINARY, bytes(range(256)) * 8),
@@ -105,11 +107,11 @@ _VALUE_POOL: Final[tuple[WrittenValue, ...]] = (
     raw(RegistryType.REG_LINK, _multi_sz_bytes("\\Registry\\Machine")),
     raw(RegistryType.REG_FULL_RESOURCE_DESCRIPTOR, b"\0" * 16),
 )
-_NAMES: Final = (*VALUE_NAMES, "V", *(name for key in _SAMPLE_TREE.values() for name in key))
+NAME_POOL: Final = (*VALUE_NAMES, "V", *(name for key in _SAMPLE_TREE.values() for name in key))
 
 values = st.one_of(
     st.sampled_from(VALUES[::-1]),
-    st.sampled_from(_VALUE_POOL),
+    st.sampled_from(VALUE_POOL),
     st.integers(0, 0xFFFFFFFF),
     st.text("aZ09 .,;%\\/\"'<&>=#\t\r\n\x7fÄßéЖ日\u2028𝄞", max_size=40),
     st.binary(max_size=40).map(_binary_value),
@@ -118,7 +120,7 @@ values = st.one_of(
 
 value_names = st.one_of(
     st.sampled_from(VALUE_NAMES),
-    st.sampled_from(_NAMES),
+    st.sampled_from(NAME_POOL),
     st.text("aB9 .,;=%[]\\/Äé日Ж𝄞", min_size=1, max_size=12),
 )
 

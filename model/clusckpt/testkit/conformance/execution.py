@@ -1,7 +1,7 @@
 """Run one program on a system under test, and check the result of each call."""
 
 from collections import Counter
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from functools import partial
 
@@ -23,8 +23,11 @@ from clusckpt_spec.formats.adapter import Answer, Capabilities, ObserveParams, R
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Observation, TraceLine
 
+MoreCalls = Callable[[CheckedRun], Iterable[Sequence[AnyEvent]]]
+"""Yields bursts of calls for a run. Each burst is made before the next one is requested."""
 
-def execute(
+
+def execute(  # noqa: PLR0913 - all but four are optional keywords
     system: SystemUnderTest,
     capabilities: Capabilities,
     program: Program,
@@ -34,6 +37,7 @@ def execute(
     sandbox: Sandbox = DEFAULT_SANDBOX,
     reset: bool = True,
     reconsider: Reconsider | None = None,
+    more: MoreCalls = lambda _: (),
 ) -> Execution:
     """Run a program until it ends, the system faults, or every reading is violated.
 
@@ -46,6 +50,7 @@ def execute(
         sandbox: the keys that it may change. Other calls are not sent.
         reset: whether to set the cluster up first; if not, `set_up` must have done so.
         reconsider: called to get a replacement when a rulebook rejects a line.
+        more: generates calls after those of the program, from the results so far.
 
     Raises:
         UnusableInput: if the initial state is outside the sandbox; nothing is sent.
@@ -58,16 +63,14 @@ def execute(
     try:
         for start in _fallback_starts(confined.start, capabilities):
             if not reset or set_up(system, start, sandbox):
-                run = judged(Program(start, confined.events))
+                run = judged(Program(start, ()))
                 break
             refused += 1
         if run is not None:
-            asked, names = (
-                observation_request(run.program, capabilities.observes),
-                ClusterNames.of(start.cluster),
-            )
-            for line in make_calls(system, run, run.program.events, asked, names, sparing=sparing):
-                run.follow(line)
+            names = ClusterNames.of(start.cluster)
+            extend_run(system, capabilities, run, confined.events, names, sparing=sparing)
+            for calls in () if run.has_ended else more(run):
+                extend_run(system, capabilities, run, sandbox.calls(calls), names)
                 if run.has_ended:
                     break
     except SystemFault as error:
@@ -80,6 +83,24 @@ def execute(
         }
     )
     return run.execution(fault)
+
+
+def extend_run(
+    system: SystemUnderTest,
+    capabilities: Capabilities,
+    run: CheckedRun,
+    calls: Sequence[AnyEvent],
+    names: ClusterNames,
+    *,
+    sparing: bool = False,
+) -> None:
+    """Append confined calls to a run's program, and make them until the run ends."""
+    run.program = Program(run.program.start, (*run.program.events, *calls))
+    asked = observation_request(run.program, capabilities.observes)
+    for line in _make_calls(system, run, calls, asked, names, sparing=sparing):
+        run.follow(line)
+        if run.has_ended:
+            break
 
 
 def is_black_box(capabilities: Capabilities) -> bool:
@@ -134,7 +155,7 @@ def _catch_unsupported() -> Iterator[list[Fault]]:
         refusals.append(error.fault)
 
 
-def make_calls(
+def _make_calls(
     system: SystemUnderTest,
     run: CheckedRun,
     calls: Sequence[AnyEvent],

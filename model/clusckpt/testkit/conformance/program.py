@@ -2,14 +2,21 @@
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from dataclasses import dataclass
-from itertools import chain
+from itertools import chain, combinations
+from typing import Final
 
 import msgspec
 
 from clusckpt.oracle.minimization.shrinking import minimal_subsequence, simpler_starts
 from clusckpt_spec.formats.adapter import ResetParams
 from clusckpt_spec.formats.cluster import RegistryCheckpoint
-from clusckpt_spec.formats.events import AnyEvent, RegCreateKeyEx, RegSetValueEx
+from clusckpt_spec.formats.events import (
+    AnyEvent,
+    MoveClusterGroup,
+    NodeCrash,
+    RegCreateKeyEx,
+    RegSetValueEx,
+)
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header
 from clusckpt_spec.formats.values import WrittenTree
 
@@ -55,7 +62,8 @@ def shrink_program(program: Program, still_fails: Callable[[Program], bool]) -> 
 
     Args:
         program: a program that fails.
-        still_fails: returns whether a smaller program still fails in the same way.
+        still_fails: returns whether a smaller program still fails in the same way. A program is
+            accepted if it fails twice, so that the result rarely depends on a race.
 
     >>> from clusckpt_spec.formats.adapter import ResetParams
     >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster
@@ -65,6 +73,10 @@ def shrink_program(program: Program, still_fails: Callable[[Program], bool]) -> 
     >>> len(shrink_program(whole, lambda item: NodeCrash("N1") in item.events).events)
     1
     """
+    return _shrink(program, lambda smaller: still_fails(smaller) and still_fails(smaller))
+
+
+def _shrink(program: Program, still_fails: Callable[[Program], bool]) -> Program:
     first = program.start
     events = minimal_subsequence(
         program.events, lambda fewer: bool(fewer) and still_fails(Program(first, fewer))
@@ -83,9 +95,11 @@ def shrink_program(program: Program, still_fails: Callable[[Program], bool]) -> 
         lambda fewer: still_fails(Program(_with_registry_items(start, fewer), events)),
     )
     shorter = Program(_with_registry_items(start, written), events)
-    plainer = chain(_with_plain_values(shorter), _with_simpler_start(shorter))
+    plainer = chain(
+        _without_detours(shorter), _with_plain_values(shorter), _with_simpler_start(shorter)
+    )
     simpler = next((candidate for candidate in plainer if still_fails(candidate)), None)
-    return shorter if simpler is None else shrink_program(simpler, still_fails)
+    return shorter if simpler is None else _shrink(simpler, still_fails)
 
 
 def _with_roots(start: ResetParams, roots: Sequence[tuple[str, RegistryCheckpoint]]) -> ResetParams:
@@ -122,6 +136,32 @@ def _with_registry_items(start: ResetParams, written: Iterable[_RegistryItem]) -
         if name is not None:
             values[name] = start.registry[node][key][name]
     return msgspec.structs.replace(start, registry=registry)
+
+
+_MAX_DETOUR: Final = 4
+_MAX_CALLS_LEFT_ALONE: Final = 5
+
+
+def _without_detours(program: Program) -> Iterator[Program]:
+    """Yield variants of a program without a few calls that can only be removed together.
+
+    Examples are a crash with its join, or a move. After those the group is on another node, so the
+    later calls are also tried with two nodes exchanged.
+    """
+    events, nodes = program.events, program.start.cluster.nodes
+    for index, event in enumerate(events if len(events) > _MAX_CALLS_LEFT_ALONE else ()):
+        before, is_move = events[:index], isinstance(event, MoveClusterGroup | NodeCrash)
+        for end in range(index + 1, min(index + _MAX_DETOUR + 1, len(events))):
+            if end > index + 1:
+                yield Program(program.start, (*before, *events[end:]))
+            for pair in combinations(nodes, 2) if is_move else ():
+                later = (_with_nodes_exchanged(call, *pair) for call in events[end:])
+                yield Program(program.start, (*before, *later))
+
+
+def _with_nodes_exchanged(event: AnyEvent, first: str, second: str) -> AnyEvent:
+    other = {first: second, second: first}.get(getattr(event, "node", ""))
+    return event if other is None else msgspec.structs.replace(event, node=other)
 
 
 def _with_plain_values(program: Program) -> Iterator[Program]:

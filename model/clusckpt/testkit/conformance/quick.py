@@ -23,7 +23,7 @@ from clusckpt.pages.counterexample import counterexample_lines
 from clusckpt.testkit.conformance.checked_run import Execution
 from clusckpt.testkit.conformance.clusters import node_names
 from clusckpt.testkit.conformance.program import Program, shrink_program
-from clusckpt.testkit.conformance.quick_cases import CASES, SUITE, Case
+from clusckpt.testkit.conformance.quick_cases import CASES, EARLIER_SUITES, SUITE, Case
 from clusckpt.testkit.conformance.result import Finding, Plan, Result, result_of, session_for
 from clusckpt.testkit.conformance.saved_traces import session_header
 from clusckpt.testkit.conformance.session import Session, SystemLost, broken_rule
@@ -144,7 +144,9 @@ class _QuickRun:
             raise UnusableInput(
                 str(path), None, f"an unreadable file ({error})", "saved progress", advice
             ) from error
-        if saved.run != fresh.run:
+        if saved.run not in {
+            fresh.run.replace(SUITE, name, 1) for name in (SUITE, *EARLIER_SUITES)
+        }:
             raise UnusableInput(
                 str(path),
                 None,
@@ -190,7 +192,7 @@ class _QuickRun:
         return dataclasses.replace(
             result,
             interrupted=interrupted,
-            suite=SUITE,
+            suite=self._progress.run.split()[0],  # a resumed run claims the suite that it began
             cases=records,
             decided=tuple(self._decided()),
             resumed=self._resumed,

@@ -6,10 +6,10 @@ depends on another.
 
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
-from functools import partial
 from typing import Final
 
 from clusckpt.testkit.conformance.contents import sample_tree
+from clusckpt.testkit.conformance.near_copies import NEAR_COPIES
 from clusckpt.testkit.conformance.sandbox import BACKUP, TEST_CONTAINERS
 from clusckpt.testkit.conformance.scenarios import LARGE_BUFFER
 from clusckpt.testkit.conformance.swarm import MANY_ROOTS
@@ -24,7 +24,10 @@ from clusckpt_spec.formats.events import (
 )
 from clusckpt_spec.formats.values import WrittenTree
 
-SUITE: Final = "quick/1"
+SUITE: Final = "quick/2"
+EARLIER_SUITES: Final = ("quick/1",)
+"""Suites whose runs this one resumes. It has the same cases, each with at least the same tests."""
+
 WAIT: Final = CaptureDelayPasses()
 
 
@@ -82,6 +85,15 @@ class Case:
         """Write a new value into each key."""
         for key in keys:
             self.do(events.RegSetValueEx(node, key, name, len(self.events), view))
+
+    def probe(self, resource: str, group: str, target: str) -> None:
+        """Test online capture, then move. A failure saves nothing, whereas a move does."""
+        self.do(
+            WAIT,
+            events.FailClusterResource(resource),
+            OnlineClusterResource(resource),
+            MoveClusterGroup(group, target),
+        )
 
     def code(self, resource: str, code: str, text: str | None = None) -> None:
         """Send a control code."""
@@ -152,10 +164,13 @@ def _move_right_after_a_change(case: Case) -> None:
 
 @_case(Case("offline-change-overwritten", ("OfflineClusterResource",), ("A30",)))
 def _offline_change(case: Case) -> None:
-    resource, group = case.resource(roots := case.keys(4))
+    resource, group = case.resource(roots := case.keys(7))
     for calls in ((), (WAIT,), (MoveClusterGroup(group, "N2"),)):
-        case.write("N1", [*roots[:2], f"{roots[2]}\\New"])
-        case.write("N1", roots[1:], "Offline")
+        case.write("N1", [*roots[:2], f"{roots[2]}\\New\\Deep"])
+        case.write("N1", roots[1:4], "Offline")
+        case.do(events.RegDeleteValue("N1", roots[4], "Port"))
+        for root, near in zip(roots[5:], NEAR_COPIES, strict=False):
+            case.do(events.RegSetValueEx("N1", root, "Port", near.change("first on N1")))
         case.do(*calls, OnlineClusterResource(resource), OfflineClusterResource(resource))
 
 
@@ -183,22 +198,49 @@ def _nested_roots(case: Case) -> None:
     case.do(WAIT, MoveClusterGroup(group, "N2"))
 
 
-def _watcher(case: Case, count: int) -> None:
-    """Test online capture: a failure saves nothing, so what is restored was captured online."""
-    resource, group = case.resource(roots := case.keys(count))
+_CAPTURES: Final = 11
+"""More captures of one root than a one-digit generation number can count."""
+
+
+@_case(Case("captured-while-online", ("CaptureDelayPasses",), ("A1",)))
+def _captured_while_online(case: Case) -> None:
+    """Give each kind of change a root of its own, so that no other change gets it captured."""
+    pairs = [(value, near.change(value)) for near in NEAR_COPIES for value in near.originals[:3]]
+    resource, group = case.resource(roots := case.keys(8 + len(pairs)))
+    often, burst, nested, deleted, pruned, emptied, hollow, reverted, *near_roots = roots
+    case.do(OnlineClusterResource(resource))
+    for side, (node, target) in enumerate((("N1", "N2"), ("N2", "N1"))):
+        writes = [
+            [
+                events.RegSetValueEx(node, root, "Port", pair[index])
+                for root, pair in zip(near_roots, pairs, strict=True)
+            ]
+            for index in (side, 1 - side)
+        ]
+        case.do(*writes[0])
+        case.write(node, [deleted, f"{pruned}\\Sub\\Deep", emptied, reverted])
+        for _ in range(1 if side else _CAPTURES - 1):
+            case.write(node, [often])
+            case.do(WAIT)
+        case.do(*writes[1], events.RegSetValueEx(node, reverted, "Port", "first on N1"))
+        case.write(node, [often, *[burst] * 4, f"{nested}\\Sub", f"{hollow}\\{node}"])
+        case.write(node, [deleted], "Gone")
+        case.do(
+            events.RegDeleteValue(node, deleted, "Gone"),
+            events.RegDeleteValue(node, emptied, "Port"),
+            events.RegDeleteValue(node, f"{hollow}\\{node}", "Port"),
+            events.RegDeleteTree(node, f"{pruned}\\Sub" + "\\Deep" * side),
+        )
+        case.probe(resource, group, target)
+
+
+@_case(Case("many-roots", (_MOVE,), optional=True))
+def _many_roots(case: Case) -> None:
+    resource, group = case.resource(roots := case.keys(MANY_ROOTS))
     case.do(OnlineClusterResource(resource))
     for node, target in (("N1", "N2"), ("N2", "N1")):
         case.write(node, [f"{roots[0]}\\Sub", *roots[1:], *[roots[1]] * 4])
-        case.do(
-            WAIT,
-            events.FailClusterResource(resource),
-            OnlineClusterResource(resource),
-            MoveClusterGroup(group, target),
-        )
-
-
-_case(Case("captured-while-online", ("CaptureDelayPasses",), ("A1",)))(partial(_watcher, count=4))
-_case(Case("many-roots", (_MOVE,), optional=True))(partial(_watcher, count=MANY_ROOTS))
+        case.probe(resource, group, target)
 
 
 @_case(Case("add-list-delete", (_CODE,), ("A4", "A5", "A9", "A33")))
@@ -219,7 +261,7 @@ def _add_list_delete(case: Case) -> None:
         case.code(resource, code, root)
     case.code(resource, "GET_REGISTRY_CHECKPOINTS")
     case.write("N1", roots)
-    case.do(WAIT, MoveClusterGroup(group, "N2"))
+    case.probe(resource, group, "N2")
 
 
 @_case(Case("add-a-missing-key", (_CODE,), ("A6",)))
@@ -298,7 +340,16 @@ def _outage(case: Case, *calls: AnyEvent) -> None:
 # An outage affects every group, so each of these is the last case before a reset.
 @_case(Case("node-crash", ("NodeCrash", "NodeJoin"), ("A1",), "crashes"))
 def _crash(case: Case) -> None:
-    _outage(case, events.NodeCrash("N1"), events.NodeJoin("N1"))
+    """Crash each owner in turn. A node that was down must restore, and then capture again."""
+    resource, group = case.resource(roots := case.keys(8))
+    case.do(OnlineClusterResource(resource))
+    for owner, other in (("N1", "N2"), ("N2", "N1"), ("N1", "N2")):
+        case.write(owner, [*roots[1:], f"{roots[0]}\\{len(case.events)}"])
+        case.do(WAIT, events.NodeJoin(other), events.NodeCrash(owner))
+    case.write("N2", roots)
+    case.do(WAIT, events.NodeJoin("N1"), MoveClusterGroup(group, "N1"))
+    case.write("N1", roots)
+    case.do(WAIT, MoveClusterGroup(group, "N2"))
 
 
 @_case(Case("quorum-loss", ("QuorumChange", "NodeJoin"), (), "quorum-loss", stage=2))

@@ -5,12 +5,15 @@ from collections.abc import Callable
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
+from random import Random
 from typing import Final
 
 import msgspec
 
 from clusckpt.oracle.blame import blame_substitutes, reportable_rules
 from clusckpt.testkit.conformance.checked_run import Execution
+from clusckpt.testkit.conformance.clusters import walk_start
+from clusckpt.testkit.conformance.execution import MoreCalls
 from clusckpt.testkit.conformance.manual_programs import select_manual_programs
 from clusckpt.testkit.conformance.program import Program, shrink_program
 from clusckpt.testkit.conformance.programs import callable_events, scenarios_for
@@ -24,6 +27,8 @@ from clusckpt.testkit.conformance.session import (
     saved_programs,
 )
 from clusckpt.testkit.conformance.swarm import Swarm
+from clusckpt.testkit.conformance.walk import WALK_RULES, random_walk
+from clusckpt.testkit.systems.objects import operations_of
 from clusckpt.testkit.systems.system import ShowsProgress, SystemUnderTest
 from clusckpt_spec.formats.adapter import Capabilities
 from clusckpt_spec.register import RuleID
@@ -87,6 +92,12 @@ class _SearchLoop:
         self.shortest: tuple[RuleID, Execution] | None = None
         kinds = callable_events(session.capabilities.calls)
         self.scenarios = scenarios_for(kinds, plan.rules)
+        self._operations = operations_of(session.capabilities)
+        self._can_walk = {"set_value", "online"} <= {*self._operations} and (
+            not plan.rules or not WALK_RULES.isdisjoint(plan.rules)
+        )
+        self._walks = 0
+        self._random = Random(plan.seed)  # noqa: S311 - not used for security
         seconds = plan.budget.seconds
         self.deadline = None if seconds is None else time.monotonic() + seconds
 
@@ -106,7 +117,13 @@ class _SearchLoop:
         self.findings += self._findings_of_saved()
         while not self._is_over(idle_batches) and (not self.findings or self.plan.keep_going):
             # The simplest program of each scenario comes first: it gives the clearest failure.
-            if batch >= len(self.scenarios) and self.swarm.has_untried_pairs:
+            # After that, half of the programs are random walks.
+            is_first_round = batch < len(self.scenarios)
+            is_due = 2 * self._walks <= self.programs - len(self.scenarios)
+            if not is_first_round and is_due and self._can_walk:
+                self._search_walk()
+                continue
+            if not is_first_round and self.swarm.has_untried_pairs:
                 self._search_swarm()
                 continue
             if batch % _BATCHES_PER_SWARM == 0:
@@ -116,6 +133,13 @@ class _SearchLoop:
             self.findings += self._findings_of_batch()
             batch += 1
             idle_batches = 0 if self.programs > made else idle_batches + 1
+
+    def _search_walk(self) -> None:
+        self._walks += 1
+        capabilities = self.session.capabilities
+        start = walk_start(self._random, capabilities.nodes, capabilities.platform)
+        walk = partial(random_walk, operations=self._operations, random=self._random)
+        self.findings += self._findings_of(Program(start, ()), walk)
 
     def _search_swarm(self) -> None:
         self._latest = None
@@ -146,11 +170,11 @@ class _SearchLoop:
         )
         return [finding for program in programs for finding in self._findings_of(program)]
 
-    def _findings_of(self, program: Program) -> list[Finding]:
+    def _findings_of(self, program: Program, walk: MoreCalls | None = None) -> list[Finding]:
         """Run a program and return its finding, unless that rule is already known to fail."""
         self.shortest = None
         with suppress(StopSearch):
-            self._check_program(program)
+            self._check_program(program, walk)
         return self._findings_of_batch()
 
     def _search_by_hand(self) -> None:
@@ -194,14 +218,15 @@ class _SearchLoop:
     def _is_late(self) -> bool:
         return self.deadline is not None and time.monotonic() >= self.deadline
 
-    def _check_program(self, program: Program) -> RuleID | None:
+    def _check_program(self, program: Program, walk: MoreCalls | None = None) -> RuleID | None:
         """Run and count a program, and return the rule that it violates if that is new."""
         if self.shortest is None and self._is_over():
             raise StopSearch
         digest = hash(msgspec.json.encode(program))
-        if digest in self.seen_programs:  # each batch starts with its scenario's simplest program
+        # Each batch starts with its scenario's simplest program.
+        if walk is None and digest in self.seen_programs:
             return None
-        execution = self._execute(program)
+        execution = self._execute(program, walk or (lambda _: ()))
         self.seen_programs.add(digest)
         self._latest = execution
         if self.shortest is None:
@@ -224,9 +249,9 @@ class _SearchLoop:
         known, shortest = self.shortest
         return rule is known and len(execution.trace.lines) < len(shortest.trace.lines)
 
-    def _execute(self, program: Program) -> Execution:
+    def _execute(self, program: Program, more: MoreCalls) -> Execution:
         try:
-            return self.session.run_program(program)
+            return self.session.run_program(program, more=more)
         except SystemLost:
             self.lost = True
             raise StopSearch from None

@@ -5,6 +5,7 @@ it is sent, whether it was generated, shrunk or loaded.
 """
 
 import re
+from collections.abc import Iterable
 from dataclasses import dataclass
 from functools import cached_property
 from itertools import chain, filterfalse
@@ -135,7 +136,11 @@ class Sandbox:
                 "only the keys and containers that --dry-run lists",
                 "use the --key-prefix that the program was saved with, or delete the file",
             )
-        return Program(start, tuple(filter(self.allows, map(self._moved, program.events))))
+        return Program(start, self.calls(program.events))
+
+    def calls(self, calls: Iterable[AnyEvent]) -> tuple[AnyEvent, ...]:
+        """Move calls under the prefix, and drop those that could change anything else."""
+        return tuple(filter(self.allows, map(self._moved, calls)))
 
     def allows(self, event: AnyEvent) -> bool:
         """Whether a call changes nothing outside the sandbox."""

@@ -18,7 +18,13 @@ from clusckpt.files.trace_line import CALLS
 from clusckpt.oracle import Judgement, Report, VerdictKind, for_products
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.testkit.conformance.checked_run import CheckedRun, Execution, is_undecided
-from clusckpt.testkit.conformance.execution import MoreCalls, call_name, execute, is_black_box, set_up
+from clusckpt.testkit.conformance.execution import (
+    MoreCalls,
+    call_name,
+    execute,
+    is_black_box,
+    set_up,
+)
 from clusckpt.testkit.conformance.feature_coverage import CoverageItem, covered_items
 from clusckpt.testkit.conformance.observations import observation_request
 from clusckpt.testkit.conformance.program import Program
@@ -231,7 +237,12 @@ class Session:
         return execution
 
     def _execute(
-        self, program: Program, rulebooks: Sequence[Rulebook], *, reset: bool = True, more: MoreCalls = lambda _: ()
+        self,
+        program: Program,
+        rulebooks: Sequence[Rulebook],
+        *,
+        reset: bool = True,
+        more: MoreCalls = lambda _: (),
     ) -> Execution:
         return execute(
             self.system,

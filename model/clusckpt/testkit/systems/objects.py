@@ -74,6 +74,18 @@ _OBSERVERS: Final[Mapping[Observable, str]] = {
 _PROBE: Final = Cluster(CLUSTER_FORMAT, ("N1", "N2"), (Group("G1", "N1"),), (Resource("R1", "G1"),))
 
 
+def method_of(event: AnyEvent) -> str:
+    """Return the name of the method for an event, or an empty string if there is none."""
+    if isinstance(event, events.ClusterResourceControl):
+        return _CODES.get(control_code(event.code), "")
+    return _METHODS.get(type(event), "")
+
+
+def operations_of(capabilities: Capabilities) -> list[str]:
+    """Return the names of the methods whose events an adapter supports."""
+    return [name for name, (kind, _) in OPERATIONS.items() if kind.__name__ in capabilities.calls]
+
+
 class ObjectSystem:
     """Translates events to method calls. Requests that would have to fail are not passed on.
 
@@ -86,6 +98,8 @@ class ObjectSystem:
         self.target: Any = None
         self._nodes: tuple[str, ...] = ()
         self._down: set[str] = set()
+        self._failed: set[str] = set()
+        self._groups: dict[str, str] = {}
         self._roots: set[tuple[str, Folded]] = set()
 
     def has(self, method: str) -> bool:
@@ -118,7 +132,8 @@ class ObjectSystem:
         ):
             _refuse("reset")
         self.close()
-        self._nodes, self._down = start.cluster.nodes, set()
+        self._nodes, self._down, self._failed = start.cluster.nodes, set(), set()
+        self._groups = {resource.name: resource.group for resource in resources}
         self._roots = {
             (resource.name, fold(root.key))
             for resource in resources
@@ -140,9 +155,7 @@ class ObjectSystem:
 
     def call(self, event: AnyEvent) -> Answer:
         """Call the event's method. Its result is ignored, and its exceptions propagate."""
-        name = _METHODS.get(type(event), "")
-        if isinstance(event, events.ClusterResourceControl):
-            name = _CODES.get(control_code(event.code), "")
+        name = method_of(event)
         if not self.has(name) or not self._is_valid(event, name):
             _refuse(type(event).__name__)
         getattr(self.target, name)(*(getattr(event, field) for field in OPERATIONS[name][1]))
@@ -150,6 +163,10 @@ class ObjectSystem:
             self._down ^= {event.node}
         if isinstance(event, events.ClusterResourceControl):
             self._roots ^= {(event.resource, fold(event.input or ""))}
+        if isinstance(event, events.FailClusterResource):
+            self._failed.add(event.resource)
+        if isinstance(event, events.OnlineClusterResource):
+            self._failed.discard(event.resource)
         return Answer()
 
     def _is_valid(self, event: AnyEvent, method: str) -> bool:
@@ -158,6 +175,8 @@ class ObjectSystem:
                 return node in self._down
             case events.NodeCrash(node=node):
                 return node not in self._down and len(self._down) + 1 < len(self._nodes)
+            case events.OfflineClusterResource(resource=resource):
+                return not self._may_have_failed(resource)
             case events.ClusterResourceControl(resource=resource, code=code, input=key):
                 if (
                     not key
@@ -168,14 +187,23 @@ class ObjectSystem:
                 is_listed = (resource, fold(key)) in self._roots
                 exists = all(
                     self.target.read_key(node, key) is not None
-                    for node in self._nodes
-                    if node not in self._down
+                    for node in self._possible_owners(resource)
                 )
                 return is_listed if method == "remove_checkpoint" else exists and not is_listed
             case _:
                 return getattr(event, "view", "native") == "native" and getattr(
                     event, "node", ""
                 ) not in {None, *self._down}
+
+    def _may_have_failed(self, resource: str) -> bool:
+        if self.has("state"):
+            return bool(self.target.state(resource) == "Failed")
+        return resource in self._failed
+
+    def _possible_owners(self, resource: str) -> list[str]:
+        if self.has("owner") and resource in self._groups:
+            return [self.target.owner(self._groups[resource])]
+        return [node for node in self._nodes if node not in self._down]
 
     def observe(self, wanted: ObserveParams) -> Observation:
         """Read the wanted keys on the nodes that are up."""

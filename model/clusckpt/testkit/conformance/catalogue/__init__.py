@@ -1,4 +1,8 @@
-"""The catalogue of test scenarios, with one module per topic. See `scenarios` for the types."""
+"""The catalogue of test scenarios, with one module per topic. See `scenarios` for the types.
+
+Sequences of writes, moves and failures belong to `walk`. The few that remain here are the short
+programs that a person runs in a console session.
+"""
 
 from typing import Final
 

@@ -40,26 +40,6 @@ def _change_then_crash(cast: ScenarioParams) -> list[AnyEvent]:
     ]
 
 
-@scenario({OnlineClusterResource, RegSetValueEx}, CAPTURE_RULES)
-def _changes_with_delays(cast: ScenarioParams) -> list[AnyEvent]:
-    later = 7 if cast.value != 7 else 8  # noqa: PLR2004 - any value that is not the first one
-    passes = CaptureDelayPasses()
-    return [
-        OnlineClusterResource(cast.resource),
-        write(cast),
-        passes,
-        write(cast, value=later),
-        passes,
-    ]
-
-
-@scenario({OnlineClusterResource, RegDeleteValue}, CAPTURE_RULES)
-def _deletion_with_delay(cast: ScenarioParams) -> list[AnyEvent]:
-    passes = CaptureDelayPasses()
-    deleted = RegDeleteValue(cast.node, cast.key, cast.name)
-    return [OnlineClusterResource(cast.resource), write(cast), passes, deleted, passes]
-
-
 @scenario(
     {OnlineClusterResource, ClusterResourceControl}, {RuleID.INSTANCES, RuleID.KB_CAPTURE_AT_ADD}
 )
@@ -157,8 +137,6 @@ def _no_copy_at_first(cast: ScenarioParams) -> list[AnyEvent]:
 
 CHANGES: Final[tuple[Scenario, ...]] = (
     _change_then_crash,
-    _changes_with_delays,
-    _deletion_with_delay,
     _shared_key,
     _moved_before_the_capture,
     _deletions_follow_a_move,
@@ -188,16 +166,6 @@ def _offline_edit(cast: ScenarioParams) -> list[AnyEvent]:
 )
 def _edit_before_online(cast: ScenarioParams) -> list[AnyEvent]:
     return [write(cast), OnlineClusterResource(cast.resource)]
-
-
-@scenario({OnlineClusterResource, RegSetValueEx, FailClusterResource}, RESTORE_RULES)
-def _edit_while_failed(cast: ScenarioParams) -> list[AnyEvent]:
-    return [
-        OnlineClusterResource(cast.resource),
-        FailClusterResource(cast.resource),
-        write(cast),
-        OnlineClusterResource(cast.resource),
-    ]
 
 
 @scenario(
@@ -241,7 +209,6 @@ def _failed_without_its_root(cast: ScenarioParams) -> list[AnyEvent]:
 RESTORES: Final[tuple[Scenario, ...]] = (
     _offline_edit,
     _edit_before_online,
-    _edit_while_failed,
     _move_and_move_back,
     _root_deleted,
     _failed_without_its_root,

@@ -22,7 +22,6 @@ from clusckpt_spec.formats.events import (
     DeleteClusterResource,
     FailClusterResource,
     LoseStoredCopy,
-    MoveClusterGroup,
     NodeCrash,
     NodeJoin,
     OfflineClusterResource,
@@ -154,36 +153,6 @@ def _removed_edited_added_again(cast: ScenarioParams) -> list[AnyEvent]:
     ]
 
 
-@scenario(
-    {OnlineClusterResource, NodeCrash, NodeJoin, MoveClusterGroup},
-    {RuleID.RESTORE_BEFORE_ONLINE, RuleID.MOVE_GROUP},
-)
-def _node_joins_later(cast: ScenarioParams) -> list[AnyEvent]:
-    """Move a group to a node that was down while the settings changed."""
-    return [
-        NodeCrash(cast.second),
-        OnlineClusterResource(cast.resource),
-        write(cast),
-        CaptureDelayPasses(),
-        NodeJoin(cast.second),
-        MoveClusterGroup(cast.group, cast.second),
-    ]
-
-
-@scenario({OnlineClusterResource, FailClusterResource}, {*CAPTURE_RULES, *RESTORE_RULES})
-def _repeated_failures(cast: ScenarioParams) -> list[AnyEvent]:
-    return [
-        OnlineClusterResource(cast.resource),
-        write(cast),
-        CaptureDelayPasses(),
-        FailClusterResource(cast.resource),
-        write(cast, value="between failures"),
-        CaptureDelayPasses(),
-        FailClusterResource(cast.resource),
-        OnlineClusterResource(cast.resource),
-    ]
-
-
 @scenario({BackupClusterDatabase, RestoreClusterDatabase}, {RuleID.RESTORE_DATABASE})
 def _restore_refused(cast: ScenarioParams) -> list[AnyEvent]:
     """Restore the database without `force` while other nodes are up.
@@ -200,8 +169,6 @@ def _restore_refused(cast: ScenarioParams) -> list[AnyEvent]:
 LIFECYCLE: Final[tuple[Scenario, ...]] = (
     _restore_refused,
     _removed_edited_added_again,
-    _node_joins_later,
-    _repeated_failures,
     _resource_deleted,
     _resource_created,
     _backed_up,

@@ -1,0 +1,47 @@
+"""What the examples of one Hypothesis run share: their coverage and their failures."""
+
+from dataclasses import dataclass, field
+from typing import Final
+
+from hypothesis.control import current_build_context
+
+from clusckpt.stateful.coverage import UNREPORTED, Coverage
+
+
+@dataclass
+class Examples:
+    """The record of a run. `failures` has the error of each failed example, by what it drew."""
+
+    coverage: Coverage
+    failures: dict[object, Exception] = field(default_factory=dict)
+
+    def failure(self, error: Exception | None) -> Exception | None:
+        """Return the error of the present example, or that of an earlier one with the same draws.
+
+        A background thread can make a bug show in one execution and not in the next. Hypothesis
+        would stop shrinking and report a flaky test, although the violation was really observed.
+        """
+        draws = getattr(current_build_context().data, "choices", None)
+        if draws is None:  # an old release of Hypothesis
+            return error
+        if error is not None:
+            self.failures[draws] = error
+        return self.failures.get(draws)
+
+
+_LATEST: Final[dict[object, Examples]] = {}
+"""The latest run only, because a failure keeps its whole example alive."""
+
+
+def current_examples(machine: type) -> Examples:
+    """Return the record of the run in progress. Hypothesis makes a new test function for each."""
+    test = getattr(current_build_context(), "wrapped_test", None)
+    examples = _LATEST.get(test or machine)
+    if examples is None or examples.coverage not in UNREPORTED:
+        examples = Examples(Coverage(machine.__name__))
+        UNREPORTED.append(examples.coverage)
+        _LATEST.clear()
+        _LATEST[test or machine] = examples
+    if test is None:  # an old release, in which one run cannot be told from the next
+        examples.failures.clear()
+    return examples
