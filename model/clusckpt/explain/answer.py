@@ -14,6 +14,7 @@ from clusckpt.explain.free_text import read_report
 from clusckpt.explain.lookalikes import OTHER_WRITER, Lookalike, find_lookalike
 from clusckpt.explain.repair import export_step, find_plan
 from clusckpt.explain.scenarios import Setting
+from clusckpt.files.secondary_output import secondary_output
 from clusckpt_spec.register import RuleID
 
 
@@ -164,12 +165,10 @@ def _decided(incident: Incident, diagnosis: Diagnosis, *, confirmed: bool) -> An
             "The setting was changed while the resource was pending, between offline and online. "
             "Such a change need not be captured, and a restore overwrote it."
         )
-    if cause is Cause.PASSIVE_NODE:
-        now: tuple[Instruction, ...] = (_DO_NOTHING,)
-    elif confirmed:
-        now = _repair(cause, diagnosis.facts, setting, states)
-    else:
-        now = _read_only(setting)
+    now = (_DO_NOTHING,) if cause is Cause.PASSIVE_NODE else _read_only(setting)
+    if confirmed and cause is not Cause.PASSIVE_NODE:
+        with secondary_output("compute a repair", requested=False):
+            now = _repair(cause, diagnosis.facts, setting, states)
     good = _good_value(setting, states)
     if cause is Cause.MACHINE_BOUND:
         good = "In the backup file of the secret. Put a copy of it in a safe place first."

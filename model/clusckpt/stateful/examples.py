@@ -7,6 +7,9 @@ from hypothesis.control import current_build_context
 
 from clusckpt.stateful.coverage import UNREPORTED, Coverage
 
+_MUTATIONS: Final = 6
+"""The most mutations that Hypothesis makes of one example."""
+
 
 @dataclass
 class Examples:
@@ -14,6 +17,18 @@ class Examples:
 
     coverage: Coverage
     failures: dict[object, Exception] = field(default_factory=dict)
+    _latest_swarm: bytes = b""
+    _repeats: int = 0
+
+    def is_mutation(self, swarm: bytes) -> bool:
+        """Return whether an example is a mutation of the previous one, before any has failed.
+
+        Hypothesis follows each new example with several that differ from it in one step. Running
+        those would spend most of the budget on the same calls.
+        """
+        is_repeat = any(swarm) and swarm == self._latest_swarm and not self.coverage.has_failed
+        self._latest_swarm, self._repeats = swarm, self._repeats + 1 if is_repeat else 0
+        return 0 < self._repeats <= _MUTATIONS
 
     def failure(self, error: Exception | None) -> Exception | None:
         """Return the error of the present example, or that of an earlier one with the same draws.

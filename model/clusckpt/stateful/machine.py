@@ -3,13 +3,13 @@
 import re
 import sys
 from collections.abc import Mapping, Sequence
-from inspect import signature
+from inspect import getmembers, signature
 from typing import Any, Final
 
 import hypothesis
 import msgspec
 from hypothesis import strategies as st
-from hypothesis.stateful import RuleBasedStateMachine, initialize, rule
+from hypothesis.stateful import RULE_MARKER, RuleBasedStateMachine, initialize, rule
 
 from clusckpt.files.trace_checks import ClusterNames, event_faults
 from clusckpt.oracle.api import checked_header, named_reading, require_iterable
@@ -87,7 +87,7 @@ class CheckpointMachine(RuleBasedStateMachine):
         super().__init__()
         self._examples: Examples | None = None  # set if Hypothesis drives the machine
         self._failure: Exception | None = None
-        self._swarm = bytes(SWARM_BYTES)
+        self._swarm, self._is_skipped = bytes(SWARM_BYTES), False
         self._printed: list[tuple[str, list[Any]]] = []
         require_iterable(
             "command", self.command, "a list of arguments", 'use ["python", "adapter.py"]'
@@ -183,6 +183,8 @@ class CheckpointMachine(RuleBasedStateMachine):
     @initialize(swarm=_random_bytes(SWARM_BYTES))
     def _begin_example(self, swarm: bytes) -> None:
         self._swarm, self._examples = swarm, current_examples(type(self))
+        # The effects of a subclass's own rules cannot be skipped.
+        self._is_skipped = self._examples.is_mutation(swarm) and not _has_own_rules(type(self))
         missing = missing_for_capture(
             self.left_out,
             needs_wait=self._rules.delays_captures,
@@ -199,7 +201,8 @@ class CheckpointMachine(RuleBasedStateMachine):
         failure therefore only turns the remaining steps into no-ops, and `teardown` raises it.
         """
         self._printed, run = [], self._run
-        if self._failure or len(run.lines) >= hypothesis.settings().stateful_step_count:
+        is_long = len(run.lines) >= hypothesis.settings().stateful_step_count
+        if self._failure or self._is_skipped or is_long:
             return
         operations = [name for name in OPERATIONS if name not in self.left_out]
         self._walk = self._walk or Walk(run, operations, self._swarm)
@@ -237,8 +240,8 @@ class CheckpointMachine(RuleBasedStateMachine):
         coverage.has_failed |= bool(failure or raised)
         if failure is not None:
             raise failure
-        if self._run.has_ended and raised is None:
-            hypothesis.reject()  # undecided is not a pass: the example does not count
+        if raised is None and (self._run.has_ended or self._is_skipped):
+            hypothesis.reject()  # undecided or skipped is not a pass: the example does not count
         coverage.examples += 1
         coverage.calls += len(self._run.lines)
         coverage.rules |= self._run.tested
@@ -311,6 +314,11 @@ class CheckpointMachine(RuleBasedStateMachine):
                 resource, "CLUSCTL_RESOURCE_DELETE_REGISTRY_CHECKPOINT", root
             )
         )
+
+
+def _has_own_rules(machine: type[CheckpointMachine]) -> bool:
+    rules = getmembers(machine, lambda member: hasattr(member, RULE_MARKER))
+    return len(rules) > 1
 
 
 def _call_text(name: str, arguments: Sequence[object]) -> str:

@@ -22,6 +22,7 @@ from clusckpt.design.review.descriptions import natural_key
 from clusckpt.design.review.evidence import evidence_warnings
 from clusckpt.design.review.inputs import ReviewInput
 from clusckpt.design.review.options import ReviewOptions
+from clusckpt.files.secondary_output import secondary_output
 from clusckpt_spec.formats.cluster import Cluster
 from clusckpt_spec.formats.review import SEVERITIES, Acceptance, Failover, Severity
 from clusckpt_spec.register import RuleID
@@ -72,10 +73,12 @@ def find_findings(
     cluster: Cluster, analysis: Analysis, terms: ReviewOptions
 ) -> tuple[Finding, ...]:
     """Return all findings of a design, most severe first."""
-    if len(analysis.causes) <= MAX_REPAIRS:
-        repairs = repair_design(cluster, analysis, terms.means)
-    else:
-        repairs = (Repair(refusal=TOO_MANY),) * len(analysis.causes)
+    is_small = len(analysis.causes) <= MAX_REPAIRS
+    refusal = "the search for a repair failed" if is_small else TOO_MANY
+    repairs = (Repair(refusal=refusal),) * len(analysis.causes)
+    if is_small:
+        with secondary_output("compute repairs", requested=False):
+            repairs = repair_design(cluster, analysis, terms.means)
     owners = owners_of_groups(cluster)
     findings = [
         _finding(cause, repair, owners, terms)

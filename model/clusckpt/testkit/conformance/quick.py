@@ -258,7 +258,10 @@ class _QuickRun:
                 smallest[0] = execution
             return fails
 
-        with suppress(SystemLost, KeyboardInterrupt):
+        with (
+            secondary_output("shrink a violation", requested=False),
+            suppress(SystemLost, KeyboardInterrupt),
+        ):
             shrink_program(finding.execution.program, still_fails)
         return dataclasses.replace(finding, execution=smallest[0])
 

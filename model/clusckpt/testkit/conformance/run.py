@@ -10,6 +10,7 @@ from typing import Final
 
 import msgspec
 
+from clusckpt.files.secondary_output import secondary_output
 from clusckpt.oracle.blame import blame_substitutes, reportable_rules
 from clusckpt.testkit.conformance.checked_run import Execution
 from clusckpt.testkit.conformance.clusters import walk_start
@@ -310,9 +311,10 @@ class _SearchLoop:
 
         try:
             steady = still(program)
-            if steady:
-                shorter = shrink_program(program, still)
-                steady = self._is_late or still(shorter)
+            with secondary_output("shrink a violation", requested=False, reraise=(SystemLost,)):
+                if steady:
+                    shorter = shrink_program(program, still)
+                    steady = self._is_late or still(shorter)
         except SystemLost:
             self.lost, steady = True, False
         except KeyboardInterrupt:  # still report what was found so far

@@ -227,7 +227,10 @@ class Editor:
             existing = [f"{self._root}\\Sub"]
             below = pick(("", "\\Deep"), self._choices.detail)
             yield from self._captured((existing[0] + below, self._name))
-        yield [RegDeleteTree(self._node, self._spelled(pick(existing, self._choices.detail)))]
+        key = pick(existing, self._choices.detail)
+        if one_in(4, self._choices.value):  # a sibling whose name begins alike must stay
+            yield from self._captured((f"{key}2", self._name))
+        yield [RegDeleteTree(self._node, self._spelled(key))]
 
     def recreate_key(self) -> Bursts:
         """Delete a subkey, and create it again with another value."""
