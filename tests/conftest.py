@@ -42,7 +42,7 @@ collect_ignore = [
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     """Mark the slow tests as `thorough`."""
     for item in items:
-        if item.name in THOROUGH:
+        if item.name in THOROUGH or item.name.partition("[")[0] in THOROUGH:
             item.add_marker("thorough")
 
 

@@ -32,6 +32,8 @@ THOROUGH: Final = (
     # Full versions of checks that the default run samples.
     "test_demo_shows_all_three",
     "test_the_whole_suite",
+    "test_the_machine_finds_each_bug",
+    "test_conform_finds_and_shrinks_each_bug",
     "test_examples_run_from_the_wheel[conform]",
     "test_examples_run_from_the_wheel[stateful]",
     "test_examples_run_from_the_wheel[queries]",
@@ -40,4 +42,4 @@ THOROUGH: Final = (
     "test_what_is_in_memory_does_not_matter",
     "test_hashing_makes_no_difference",
 )
-"""Names of tests, with their parameters."""
+"""Names of tests. A name with parameters selects that case only."""

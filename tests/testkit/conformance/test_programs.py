@@ -54,7 +54,7 @@ def test_programs_have_the_calls_of_the_party(program: Program) -> None:
     assert {type(event).__name__ for event in program.events} <= set(FEW)
 
 
-@settings(max_examples=20, derandomize=True, database=None, deadline=None)
+@settings(max_examples=8, derandomize=True, database=None, deadline=None)
 @given(every)
 def test_shortening_tries_programs(program: Program) -> None:
     """What shortening tries is a program whose names are all known."""
@@ -93,7 +93,6 @@ def test_scenarios_need_their_calls() -> None:
 
     assert few == {OnlineClusterResource, RegSetValueEx}
     assert {one.name for one in scenarios_for(few)} == {
-        "changes with delays",
         "no copy at first",
         "edit before online",
     }

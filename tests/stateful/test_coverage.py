@@ -1,0 +1,86 @@
+"""A passing machine reports what it could have refuted, and warns about what it did not test."""
+
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from hypothesis import strategies as st
+from hypothesis.stateful import run_state_machine_as_test
+from msgspec.structs import replace
+
+from clusckpt.stateful import CheckpointMachine, CoverageWarning
+from clusckpt.stateful.coverage import take_reports
+from tests.machines import bounded
+from tests.stateful.journal_replicator import Replicator
+
+
+def run_machine(factory=Replicator, **attributes):
+    """Run a few examples."""
+    members = {"create_system": staticmethod(factory), **attributes}
+    run_state_machine_as_test(type("Few", (CheckpointMachine,), members), settings=bounded(8, 30))
+
+
+def test_a_complete_system_tests_capture_and_restore():
+    """There is no warning."""
+    run_machine()
+    (report,) = take_reports()
+
+    assert report.startswith("Few: 8 examples with ")
+    assert "CKPT-CAPTURE-ONLINE, CKPT-OFFLINE-OVERWRITTEN, CKPT-RESTORE-BEFORE-ONLINE" in report
+    assert "Not tested" not in report
+
+
+@pytest.mark.parametrize(
+    ("left_out", "missing"),
+    [(("wait",), r"needs wait\(\)$"), (("crash", "fail"), r"needs crash\(\) or fail\(\)$")],
+)
+def test_the_warning_names_the_missing_method(left_out, missing):
+    """An orderly move saves the tree, so it does not test capture."""
+    with pytest.warns(CoverageWarning, match=missing):
+        run_machine(left_out=left_out)
+
+    assert take_reports()[0].endswith("Not tested: capture")
+
+
+def test_the_warning_names_the_cluster():
+    """A cluster without a checkpoint tests neither rule."""
+    cluster = CheckpointMachine.cluster
+    bare = replace(cluster, resources=(replace(cluster.resources[0], registry_checkpoints=()),))
+    run_machine(cluster=bare, left_out=("add_checkpoint",))
+
+    with pytest.warns(CoverageWarning, match="use a `cluster` with") as caught:
+        (report,) = take_reports()
+    assert len(caught) == 2
+    assert report.endswith("Not tested: capture and restore")
+
+
+def test_own_values_are_the_only_ones_written():
+    """A system that supports two numbers gets no near-copy of them."""
+    written = set()
+
+    class Recording(Replicator):
+        def set_value(self, node, key, name, value):
+            written.add(value)
+            super().set_value(node, key, name, value)
+
+    run_machine(Recording, values=st.sampled_from((1, 2)))
+
+    assert {1, 2} <= written <= {1, 2, "first on N1"}
+
+
+def test_pytest_prints_the_report_and_the_warning(tmp_path):
+    """The example replicator has no `wait`."""
+    examples = Path(__file__).parents[2] / "docs" / "examples"
+    (tmp_path / "replicator.py").write_bytes((examples / "replicator.py").read_bytes())
+    (tmp_path / "test_it.py").write_text(
+        (examples / "test_replicator.py").read_text()
+        + "from hypothesis import settings\n"
+        + "TestReplicator.settings = settings(TestReplicator.settings, max_examples=3)\n"
+    )
+    command = [sys.executable, "-m", "pytest", "-q", "test_it.py"]
+    done = subprocess.run(command, cwd=tmp_path, capture_output=True, text=True, check=False)  # noqa: S603
+
+    assert done.returncode == 0
+    assert "ReplicatorMachine: 3 examples with " in done.stdout
+    assert "CoverageWarning: ReplicatorMachine does not test capture" in done.stdout
