@@ -3,7 +3,7 @@
 import pytest
 
 from clusckpt.core.rules import KB174070_RULES, MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
-from clusckpt.oracle import search_mode
+from clusckpt.oracle import line as line_module
 from clusckpt.oracle.candidates import TooManyCandidates
 from clusckpt.oracle.rule_coverage import UnreadTree, VerdictBasis, rules_tested, verdict_basis
 from clusckpt.testkit.predictions import bundled_trace
@@ -107,7 +107,7 @@ def test_what_no_rule_decides_shows_nothing(event: AnyEvent, seen: Observation) 
 
 def test_a_trace_that_cannot_be_followed_has_no_grounds(monkeypatch: pytest.MonkeyPatch) -> None:
     """Where too many states remain possible, nothing is said."""
-    monkeypatch.setattr(search_mode, "closure", _too_many)
+    monkeypatch.setattr(line_module, "closure", _too_many)
     seen = Observation(registry={"N2": {KEY: {"v": 3}}})
 
     assert _grounds((ONLINE, None), (MOVE, seen)) is None

@@ -24,7 +24,6 @@ from clusckpt.files.trace_checks import ClusterNames
 from clusckpt.files.trace_file import header_of
 from clusckpt.files.trace_line import CALLS, event_of, line_of
 from clusckpt.oracle.factored import replay as unchecked_replay
-from clusckpt.oracle.search_mode import SearchMode
 from clusckpt.oracle.verdict import Report
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Header, TraceLine
@@ -98,7 +97,7 @@ def replay(
     header: Header,
     lines: Iterable[TraceLine],
     rules: Rulebook,
-    extent: SearchMode = SearchMode.EVERY,
+    extent: object = None,  # noqa: ARG001
 ) -> Report:
     """Check a trace until its end, its first violation, or a limit that leaves it undecided.
 
@@ -106,8 +105,7 @@ def replay(
         header: the cluster at the start.
         lines: the events with their statuses and observations, read one at a time.
         rules: the rulebook of the reading to apply.
-        extent: whether to track all possible states or only likely ones. With likely states
-            only, the verdict is either conforms or undecided.
+        extent: ignored; accepted for compatibility with earlier releases.
 
     Raises:
         UnusableInput: if an argument has the wrong type, or a line is not valid in a trace.
@@ -117,9 +115,7 @@ def replay(
         _require_rulebook("replay", rules)
         require_iterable("replay", lines, "a list of TraceLine", _LINES_ADVICE)
         names = _cluster_names(header.cluster.nodes)
-        return unchecked_replay(
-            header, (_checked_line(line, names) for line in lines), rules, extent
-        )
+        return unchecked_replay(header, (_checked_line(line, names) for line in lines), rules)
 
 
 def rulebook(reading: Reading) -> Rulebook:

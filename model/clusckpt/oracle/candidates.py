@@ -28,6 +28,10 @@ class TooManyCandidates(Exception):
     """The number of possible states exceeds the oracle's limit."""
 
 
+class NoLikelyState(Exception):
+    """No tracked state matches a line, but a state that was not tracked might."""
+
+
 @dataclass(frozen=True, slots=True)
 class Provenance:
     """The last two rules that changed each part of a state, with logical timestamps."""

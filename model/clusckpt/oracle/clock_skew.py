@@ -11,8 +11,7 @@ search enumerates the subsets of a window's lines that may have happened, not th
 from collections.abc import Iterable, Iterator, Sequence
 from typing import Final
 
-from clusckpt.oracle.candidates import MAX_CANDIDATES, TooManyCandidates
-from clusckpt.oracle.search_mode import NoLikelyState
+from clusckpt.oracle.candidates import MAX_CANDIDATES, NoLikelyState, TooManyCandidates
 from clusckpt.oracle.state_set import States
 from clusckpt_spec.formats.trace import TraceLine
 

@@ -23,10 +23,9 @@ from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import CheckpointKind, CheckpointName, ClusterState, Container
 from clusckpt.core.steps.elementary import enter_state
 from clusckpt.files.trace_line import status_number
-from clusckpt.oracle.candidates import Candidate, apply_event
+from clusckpt.oracle.candidates import Candidate, apply_event, closure
 from clusckpt.oracle.observation import ObservationComparer
 from clusckpt.oracle.partial_order import observed_online
-from clusckpt.oracle.search_mode import NoLikelyState, SearchMode, reachable_candidates
 from clusckpt.oracle.verdict import (
     Violation,
     impossible_event,
@@ -159,7 +158,6 @@ def apply_line(
     candidates: list[Candidate],
     line: TraceLine,
     rules: Rulebook,
-    mode: SearchMode = SearchMode.EVERY,
     earlier: Observation | None = None,
 ) -> tuple[list[Candidate], Violation | None]:
     """Return the candidates after a line, and the violation if no candidate matches it.
@@ -170,11 +168,9 @@ def apply_line(
         candidates: the states that are possible before the line.
         line: the event, with its status and the observation made right after it.
         rules: the rulebook of the reading to apply.
-        mode: whether to track all possible states or only likely ones.
         earlier: the observation right before the line, which shows what the event changed.
 
     Raises:
-        NoLikelyState: if only likely states are tracked and none of them matches.
         TooManyCandidates: if the number of possible states exceeds the limit.
         TooManyOrders: if bringing a resource online has too many possible outcomes.
     """
@@ -183,12 +179,10 @@ def apply_line(
         replace(candidate, logged=frozenset(), began=candidate.provenance.clock)
         for candidate in candidates
     ]
-    before = reachable_candidates(begun, rules, mode, with_log=log_observed)
+    before = closure(begun, rules, with_log=log_observed)
     results = apply_event(before, line.event, rules)
     returned = [candidate for candidate in results if status_matches(candidate, line)]
-    possible = reachable_candidates(
-        returned, rules, mode, with_log=log_observed, online=observed_online(line)
-    )
+    possible = closure(returned, rules, with_log=log_observed, online=observed_online(line))
     comparer = ObservationComparer(line, rules.reading)
     mismatches_by_candidate = [list(comparer.mismatches(candidate)) for candidate in possible]
     matching = [
@@ -198,8 +192,6 @@ def apply_line(
     ]
     if matching:
         return matching, None
-    if mode is SearchMode.LIKELY:
-        raise NoLikelyState
     if not results:
         return repair_candidates(force_event(before, line.event), line.observed), impossible_event(
             line

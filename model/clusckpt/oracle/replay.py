@@ -16,7 +16,13 @@ from msgspec.structs import replace
 from clusckpt.core.initial import initial_state
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.steps.restore import TooManyOrders
-from clusckpt.oracle.candidates import MAX_CANDIDATES, NO_PROVENANCE, Candidate, TooManyCandidates
+from clusckpt.oracle.candidates import (
+    MAX_CANDIDATES,
+    NO_PROVENANCE,
+    Candidate,
+    NoLikelyState,
+    TooManyCandidates,
+)
 from clusckpt.oracle.clock_skew import (
     MAX_WINDOW_LINES,
     Window,
@@ -25,7 +31,6 @@ from clusckpt.oracle.clock_skew import (
     skew_windows,
 )
 from clusckpt.oracle.partial_order import ONLINE
-from clusckpt.oracle.search_mode import NoLikelyState, SearchMode
 from clusckpt.oracle.state_set import ExplicitStates, States
 from clusckpt.oracle.unlogged_events import assume_missing_events
 from clusckpt.oracle.verdict import Assumption, Report, VerdictKind, Violation
@@ -145,7 +150,7 @@ class BaseFollower(ABC, Generic[States]):
         return operation(self._states)
 
     @abstractmethod
-    def _would_decide(self, reason: Exception, line: TraceLine) -> str:
+    def _would_decide(self, reason: Exception, line: TraceLine, /) -> str:
         """Return advice on how to get a verdict for a trace that is undecided at a line."""
 
     def report(self) -> Report:
@@ -164,16 +169,9 @@ class BaseFollower(ABC, Generic[States]):
 class Follower(BaseFollower[ExplicitStates]):
     """The reference follower. It lists every state, so its cost is exponential in the roots."""
 
-    def __init__(
-        self,
-        header: Header,
-        rules: Rulebook,
-        *,
-        goes_on: bool = False,
-        mode: SearchMode = SearchMode.EVERY,
-    ) -> None:
+    def __init__(self, header: Header, rules: Rulebook, *, goes_on: bool = False) -> None:
         """Start with the cluster of the header."""
-        states = ExplicitStates([Candidate(initial_state(header), NO_PROVENANCE)], rules, mode)
+        states = ExplicitStates([Candidate(initial_state(header), NO_PROVENANCE)], rules)
         super().__init__(header, rules, states, goes_on=goes_on)
 
     @property
@@ -181,10 +179,8 @@ class Follower(BaseFollower[ExplicitStates]):
         """The states that remain possible."""
         return self._states.candidates
 
-    def _would_decide(self, reason: Exception, line: TraceLine) -> str:
+    def _would_decide(self, _reason: Exception, line: TraceLine, /) -> str:
         """Return advice on how to get a verdict for a trace that is undecided at a line."""
-        if isinstance(reason, NoLikelyState):
-            return f"no likely run matches line {line.number}; a verdict needs an exhaustive search"
         seen = line.observed or Observation()
         unseen = [
             resource.name

@@ -6,7 +6,6 @@ from typing import Protocol, Self, TypeVar
 from clusckpt.core.rules import Rulebook
 from clusckpt.oracle.candidates import Candidate
 from clusckpt.oracle.line import apply_line
-from clusckpt.oracle.search_mode import SearchMode
 from clusckpt.oracle.verdict import Violation
 from clusckpt_spec.formats.trace import Observation, TraceLine
 
@@ -39,7 +38,6 @@ class ExplicitStates:
 
     candidates: list[Candidate]
     rules: Rulebook
-    mode: SearchMode
 
     @property
     def breadth(self) -> int:
@@ -50,7 +48,7 @@ class ExplicitStates:
         self, line: TraceLine, earlier: Observation | None = None
     ) -> tuple[Self, Violation | None]:
         """Return the states after a line; if there are none, the nearest ones and the violation."""
-        candidates, violation = apply_line(self.candidates, line, self.rules, self.mode, earlier)
+        candidates, violation = apply_line(self.candidates, line, self.rules, earlier)
         return replace(self, candidates=candidates), violation
 
     def union(self, other: Self) -> Self:

@@ -69,7 +69,8 @@ class Report:
     `explained` counts the lines accepted before the first violation or the end. `violations` are in
     trace order; after each, the oracle accepts the observation as a fact and continues. For an
     undecided verdict, `decisive` describes the further observation that would decide it. `assumed`
-    lists the unlogged events that were needed to explain the trace.
+    lists the unlogged events that were needed to explain the trace. `order` has the line numbers,
+    in an accepted order, of each window of clock skew whose file order was not accepted.
     """
 
     reading: str
@@ -78,6 +79,7 @@ class Report:
     violations: tuple[Violation, ...] = ()
     decisive: str = ""
     assumed: tuple[Assumption, ...] = ()
+    order: tuple[tuple[int, ...], ...] = ()
 
     @property
     def violation(self) -> Violation | None:

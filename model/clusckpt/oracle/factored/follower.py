@@ -19,7 +19,6 @@ from clusckpt.oracle.factored.routing import Router
 from clusckpt.oracle.factored.states import FactoredStates, Inexact, Overflow
 from clusckpt.oracle.factored.transitions import Precision, transitions_for
 from clusckpt.oracle.replay import MAX_NAMED_RESOURCES, BaseFollower, Follower
-from clusckpt.oracle.search_mode import SearchMode
 from clusckpt.oracle.verdict import Report
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import AnyEvent
@@ -258,15 +257,13 @@ def _format_names(names: Collection[str]) -> str:
     return ", ".join(sorted(names)[:MAX_NAMED_RESOURCES]) + more
 
 
-def replay(
-    header: Header, lines: Iterable[TraceLine], rules: Rulebook, mode: SearchMode = SearchMode.EVERY
-) -> Report:
+def replay(header: Header, lines: Iterable[TraceLine], rules: Rulebook) -> Report:
     """Check a trace until its end, its first violation, or a limit that leaves it undecided.
 
-    Factoring is valid for the clauses of readings. A rulebook with clauses of its own, or a search
-    of fewer than all states, uses the reference follower.
+    Factoring is valid for the clauses of readings. A rulebook with clauses of its own uses the
+    reference follower.
     """
     is_standard = dataclasses.replace(rules, of_product=False) == rulebook(rules.reading)
-    if mode is not SearchMode.EVERY or not is_standard:
-        return Follower(header, rules, mode=mode).follow_all(lines)
+    if not is_standard:
+        return Follower(header, rules).follow_all(lines)
     return FactoredFollower(header, rules).follow_all(lines)

@@ -14,7 +14,7 @@ from clusckpt.core.registry import EMPTY_KEY, find, put_key
 from clusckpt.core.state import ClusterState
 from clusckpt.core.steps.internal import CaptureStep
 from clusckpt.files.trace_line import status_number
-from clusckpt.oracle.candidates import Candidate, TooManyCandidates
+from clusckpt.oracle.candidates import Candidate, NoLikelyState, TooManyCandidates
 from clusckpt.oracle.factored.cell import CellStates, observed_keys, place_of
 from clusckpt.oracle.factored.component import Component, Product
 from clusckpt.oracle.factored.diagnosis import Diagnosis, with_control
@@ -28,7 +28,6 @@ from clusckpt.oracle.factored.transitions import Precision
 from clusckpt.oracle.line import call_failed, force_event
 from clusckpt.oracle.observation import ObservationComparer
 from clusckpt.oracle.partial_order import observed_online
-from clusckpt.oracle.search_mode import NoLikelyState
 from clusckpt.oracle.verdict import Violation, impossible_event, wrong_status
 from clusckpt_spec.api.control_codes import control_code
 from clusckpt_spec.formats import events

@@ -1,13 +1,10 @@
-"""Tracking a few likely states can show that a trace conforms, and each of them is reachable."""
+"""At the state limit, a sample of the states can show that a trace conforms."""
 
 import pytest
 
-from clusckpt.core.rules import MSCS_PAGE_RULES, WINDOWS_OBSERVED_RULES
-from clusckpt.oracle import JudgementKind, VerdictKind, candidates, judge, replay
-from clusckpt.oracle.candidates import candidate_key
+from clusckpt.core.rules import MSCS_PAGE_RULES
+from clusckpt.oracle import JudgementKind, VerdictKind, candidates, judge
 from clusckpt.oracle.replay import Follower
-from clusckpt.oracle.search_mode import MAX_LIKELY_STATES, SearchMode
-from clusckpt.testkit.predictions.bundled import bundled_names, bundled_trace
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
     Cluster,
@@ -18,7 +15,6 @@ from clusckpt_spec.formats.cluster import (
 from clusckpt_spec.formats.events import (
     AnyEvent,
     MoveClusterGroup,
-    NodeCrash,
     OnlineClusterResource,
 )
 from clusckpt_spec.formats.trace import TRACE_FORMAT, Header, Observation, TraceLine
@@ -62,34 +58,4 @@ def test_a_violation_needs_every_state(monkeypatch: pytest.MonkeyPatch) -> None:
     last = Observation(states={"A": "Failed"})
     header, lines = _header(), _lines(*ONLINE, (MoveClusterGroup("G", "N2"), last))
 
-    assert replay(header, lines, MSCS_PAGE_RULES, SearchMode.LIKELY).decisive == (
-        "no likely run matches line 6; a verdict needs an exhaustive search"
-    )
     assert judge(header, lines, [MSCS_PAGE], [MSCS_PAGE]).kind is JudgementKind.UNDECIDED
-
-
-@pytest.mark.parametrize("node", ["N2", "N3"])
-def test_a_group_may_fail_over_to_any_node(node: str) -> None:
-    """Whichever node the group is seen on after a crash, a likely run has it there."""
-    crash = (NodeCrash("N1"), Observation(owners={"G": node}))
-    lines = _lines(*ONLINE, crash)
-
-    found = replay(_header(("N1", "N2", "N3")), lines, MSCS_PAGE_RULES, SearchMode.LIKELY)
-    assert found.kind is VerdictKind.CONFORMS
-
-
-def test_likely_states_are_possible() -> None:
-    """Along every bundled trace the likely states are few, and among those that are possible."""
-    for name in bundled_names():
-        trace = bundled_trace(name)
-        every = Follower(trace.header, WINDOWS_OBSERVED_RULES)
-        few = Follower(trace.header, WINDOWS_OBSERVED_RULES, mode=SearchMode.LIKELY)
-        for line in trace.lines:
-            every.follow(line)
-            few.follow(line)
-            if few.has_ended:
-                break
-            possible = set(map(candidate_key, every.candidates))
-
-            assert set(map(candidate_key, few.candidates)) <= possible, (name, line.number)
-            assert len(few.candidates) <= MAX_LIKELY_STATES
