@@ -8,7 +8,17 @@ from operator import attrgetter
 from typing import Final
 
 from clusckpt.core.names import Folded, FoldedPath, fold, parse_path
-from clusckpt.core.registry import RegistryKey, canonical, find, observed_matches
+from clusckpt.core.registry import (
+    EMPTY_KEY,
+    MAX_LEVELS_PER_CALL,
+    RegistryKey,
+    canonical,
+    delete_key,
+    find,
+    key_fits,
+    observed_matches,
+    put_key,
+)
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import ClusterState
 from clusckpt.oracle.factored.cell import key_path, place_of, valid_value, with_value
@@ -17,8 +27,9 @@ from clusckpt.oracle.factored.layout import Cell
 from clusckpt.oracle.factored.provenance import MAX_REGISTRY_CHANGES
 from clusckpt.oracle.factored.shapes import Place
 from clusckpt.oracle.factored.states import FactoredStates
-from clusckpt.oracle.factored.versions import summarized
+from clusckpt.oracle.factored.versions import Tree, summarized, summarized_apart
 from clusckpt_spec.api.states import ResourceState, state_label
+from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
 from clusckpt_spec.formats.cluster import View
 from clusckpt_spec.formats.trace import Observation, TraceLine
@@ -31,6 +42,7 @@ class _Burst:
     top: Place
     control: ClusterState
     trees: list[RegistryKey]
+    is_blocked: bool
     keys: dict[FoldedPath, None] = field(default_factory=dict)
     paths: dict[tuple[str, str, View], tuple[str, ...]] = field(default_factory=dict)
 
@@ -46,28 +58,33 @@ class Bursts:
     def defer(self, states: FactoredStates, line: TraceLine) -> bool:
         """Take over a line if it is a write that agrees with every state; return whether it is."""
         event, seen = line.event, line.observed
-        if not isinstance(event, events.RegSetValueEx) or line.returned not in {
-            None,
-            0,
-            "ERROR_SUCCESS",
-        }:
+        if not isinstance(event, events.RegistryWrite) or (
+            seen is not None and any(_other_parts(seen))
+        ):
             return False
-        if seen is not None and any(_other_parts(seen)):
+        if not isinstance(event, events.RegSetValueEx) and (
+            place_of(event, states.router.platform).path in states.layout.roots_below
+        ):
             return False
         name = event.node, event.key, event.view
         burst = self._by_key.get(name) or self._start(states, event)
-        if burst is None or (value := valid_value(event)) is None:
+        if burst is None:
             return False
-        path = burst.paths[name]
-        tree = with_value(burst.trees[-1], path, value)
-        if seen is not None and not _agrees(seen, event, find(tree, path), burst.control):
+        path, tree = burst.paths[name], None
+        if not isinstance(event, events.RegSetValueEx):
+            tree = _after_other_write(burst, event, path, line.returned)
+        elif line.returned in _SUCCESS and (value := valid_value(event)):
+            tree = with_value(burst.trees[-1], path, value)
+        if tree is None or (
+            seen is not None and not _agrees(seen, event, find(tree, path), burst.control)
+        ):
             return False
         if tree is not burst.trees[-1]:
             burst.trees.append(tree)
             burst.keys[key_path(event.key, event.view, burst.control.platform)] = None
         return True
 
-    def _start(self, states: FactoredStates, event: events.RegSetValueEx) -> _Burst | None:
+    def _start(self, states: FactoredStates, event: events.RegistryWrite) -> _Burst | None:
         place = place_of(event, states.router.platform)
         cell = states.layout.cell_of_key(place.path)
         number = states.layout.cells[cell]
@@ -83,7 +100,8 @@ class Bursts:
         ):
             return None
         top, tree = target
-        burst = self._bursts[number].setdefault(cell, _Burst(top, control, [tree]))
+        is_blocked = any(shape.is_blocked for shape, _ in rows.rows)
+        burst = self._bursts[number].setdefault(cell, _Burst(top, control, [tree], is_blocked))
         if burst.top != top:
             return None
         name = event.node, event.key, event.view
@@ -111,6 +129,36 @@ class Bursts:
         return states
 
 
+_SUCCESS: Final = frozenset({None, 0, "ERROR_SUCCESS"})
+_NOT_FOUND: Final = frozenset({None, Status.ERROR_FILE_NOT_FOUND.value, "ERROR_FILE_NOT_FOUND"})
+
+
+def _after_other_write(
+    burst: _Burst,
+    event: events.RegCreateKeyEx | events.RegDeleteValue | events.RegDeleteTree,
+    path: tuple[str, ...],
+    returned: int | str | None,
+) -> RegistryKey | None:
+    """Return the tree after a call, or None if the call needs the model or has a wrong status."""
+    tree = burst.trees[-1]
+    key = find(tree, path)
+    if isinstance(event, events.RegCreateKeyEx):
+        whole = canonical(parse_path(event.key), event.view, platform=burst.control.platform)
+        if returned not in _SUCCESS or not key_fits(whole) or len(path) > MAX_LEVELS_PER_CALL:
+            return None
+        return put_key(tree, path, EMPTY_KEY) if key is None else tree
+    if key is None or (
+        isinstance(event, events.RegDeleteValue) and fold(event.name) not in key.values
+    ):
+        return tree if returned in _NOT_FOUND else None
+    if returned not in _SUCCESS:
+        return None
+    if isinstance(event, events.RegDeleteValue):
+        return put_key(tree, path, key.without_value(event.name))
+    # Deleting the top key changes the shape, and so does deleting an open or denied key.
+    return delete_key(tree, path) if path and not burst.is_blocked else None
+
+
 _other_parts: Final = attrgetter(
     *set(Observation.__struct_fields__) - {"registry", "states", "owners"}
 )
@@ -118,7 +166,7 @@ _other_parts: Final = attrgetter(
 
 def _agrees(
     seen: Observation,
-    event: events.RegSetValueEx,
+    event: events.RegistryWrite,
     written: RegistryKey | None,
     control: ClusterState,
 ) -> bool:
@@ -127,7 +175,8 @@ def _agrees(
         for text, key in tree.items():
             if node != event.node or text != event.key or event.view == "32":
                 return False
-            if key != {event.name: event.value} and not observed_matches(written, key):
+            is_echo = isinstance(event, events.RegSetValueEx) and key == {event.name: event.value}
+            if not is_echo and not observed_matches(written, key):
                 return False
     for name, label in seen.states.items():
         resource = control.resources.get(fold(name))
@@ -158,7 +207,12 @@ def _apply_bursts(bursts: Mapping[Cell, _Burst], component: Component) -> Compon
         for cell, burst in bursts.items():
             states, context = product.cells[cell], component.context(product, cell)
             keys = tuple(burst.keys)[-MAX_REGISTRY_CHANGES:]
-            for tree in summarized(burst.trees[1:]):
+            writes: Iterable[Tree] = summarized(burst.trees[1:])
+            if component.model.rules.spreads_copies:
+                # Replication compares each new copy with the previous one.
+                known = {tree for _, trees in states.rows for tree in trees}
+                writes = summarized_apart(burst.trees[1:], known)
+            for tree in writes:
                 states = states.closed(context).written(context, burst.top, tree, keys)
             changed[cell] = states
         products.append(product.updated(changed))

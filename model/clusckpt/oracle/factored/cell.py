@@ -23,8 +23,8 @@ from clusckpt.core.registry import (
 )
 from clusckpt.core.state import ClusterState
 from clusckpt.oracle.candidates import TooManyCandidates
-from clusckpt.oracle.factored.projection import cell_data, join
-from clusckpt.oracle.factored.provenance import History
+from clusckpt.oracle.factored.projection import cell_data, in_context
+from clusckpt.oracle.factored.provenance import NO_HISTORY, History
 from clusckpt.oracle.factored.shapes import Place, Shape, parents
 from clusckpt.oracle.factored.transitions import Context, Label, Precision, Row, Transitions
 from clusckpt.oracle.factored.versions import Tree, Version
@@ -157,7 +157,11 @@ class CellStates:
     ) -> Iterable[tuple[Row, History, Label]]:
         shape, trees = row
         if isinstance(event, KeyEvent):
-            return self._key_outcomes(row, context, event)
+            return [
+                (case, changes, label)
+                for after, changes, label in self._key_outcomes(row, context, event)
+                for case in self._all_apart(after)
+            ]
         if (
             isinstance(event, events.ClusterResourceControl)
             and self.model.rules.keeps_removed_copies
@@ -172,6 +176,13 @@ class CellStates:
             ((edge.shape, edge.select(trees)), edge.changes, edge.label)
             for edge in self.model.edges(shape, context, event)
         ]
+
+    def _all_apart(self, row: Row) -> Iterable[Row]:
+        rows = {row: NO_HISTORY}
+        for tree in row[1] if self._compared(row) else ():
+            if isinstance(tree, RegistryKey):
+                rows = self._apart(rows, tree)
+        return rows
 
     def _key_outcomes(
         self, row: Row, context: Context, event: KeyEvent
@@ -219,14 +230,46 @@ class CellStates:
         for row, history in self.rows.items():
             after, changes, _ = self._write(row, context, top, tree, keys)
             rows[after] = self.model.extended(history, changes)
-        return self.with_rows(rows)
+        if isinstance(tree, Version):
+            return self.with_rows(rows)
+        if any(len(shape.cell.checkpoints) > 1 for shape, _ in islice(rows, 1)):
+            # The restore of another checkpoint can bring back any tree of the row.
+            return self.with_rows(
+                {case: history for row, history in rows.items() for case in self._all_apart(row)}
+            )
+        return self.with_rows(self._apart(rows, tree))
+
+    def _apart(self, rows: Rows, tree: RegistryKey) -> Rows:
+        """Split the rows in which the rules may compare a new tree with an equal variable."""
+        splits = {
+            variable: cases
+            for variable in {variable for row in rows for variable in self._compared(row)}
+            if (cases := variable.split(tree))
+        }
+        if not splits:
+            return rows
+        result: Rows = {}
+        for row, history in rows.items():
+            cases = next((splits[key] for key in self._compared(row) if key in splits), [{}])
+            for case in cases:
+                result.setdefault(self.model.substituted(row, case), history)
+        return self._apart(result, tree)
+
+    def _compared(self, row: Row) -> list[Version]:
+        """Return the variables for which it matters whether they equal the owner's tree.
+
+        Storing a snapshot that equals it ends the capture. Only a changed copy is replicated.
+        """
+        shape, trees = row
+        numbers = range(len(trees)) if self.model.rules.spreads_copies else shape.snapshots
+        return [tree for number in numbers if isinstance(tree := trees[number], Version)]
 
     def _uncached(
         self, row: Row, context: Context, event: AnyEvent
     ) -> Iterator[tuple[Row, History, Label]]:
         data, variables = opaque_state(row)
         for shape, trees, changes, label in self.model.outcomes(
-            join(context.state, data), row[0].cell, context, event
+            in_context(context.state, data), row[0].cell, context, event
         ):
             yield self.model.substituted((shape, trees), variables), changes, label
 

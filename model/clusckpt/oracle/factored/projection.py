@@ -2,7 +2,8 @@
 
 from collections.abc import Callable, Collection, Iterable
 from dataclasses import replace
-from functools import reduce
+from functools import lru_cache, reduce
+from operator import attrgetter
 from typing import Any, Final, TypeAlias, TypeVar
 
 from rpds import HashTrieMap
@@ -27,6 +28,7 @@ Resources: TypeAlias = "HashTrieMap[Folded, Resource]"
 
 _EMPTY: Final["HashTrieMap[Any, Any]"] = HashTrieMap()
 _NO_GROUP: Final = fold("")
+_progress: Final = attrgetter(*PROGRESS_FIELDS)
 
 
 def control_state(state: ClusterState, names: Iterable[Folded]) -> ClusterState:
@@ -37,9 +39,7 @@ def control_state(state: ClusterState, names: Iterable[Folded]) -> ClusterState:
             {name: _without_checkpoint_data(resources[name]) for name in names if name in resources}
         )
 
-    nodes = {
-        name: Node(node.name, node.up, EMPTY_KEY, _EMPTY) for name, node in state.nodes.items()
-    }
+    nodes = {name: _bare_node(node.name, up=node.up) for name, node in state.nodes.items()}
     backups = {path: Backup(control(old.resources), _EMPTY) for path, old in state.backups.items()}
     current = control(state.resources)
     versions = (current, *(backup.resources for backup in backups.values()))
@@ -60,6 +60,8 @@ def control_state(state: ClusterState, names: Iterable[Folded]) -> ClusterState:
 
 
 def _without_checkpoint_data(resource: Resource) -> Resource:
+    if not (resource.checkpoints or resource.snapshots or any(_progress(resource))):
+        return resource
     return Resource(
         resource.name,
         resource.group,
@@ -77,12 +79,28 @@ def cell_data(state: ClusterState, cell: Cell) -> ClusterState:
 
     The data includes the empty keys above the cell's roots. Such a key exists if any cell has it.
     """
-    nodes = {name: _node_data(node, cell) for name, node in state.nodes.items()}
+    return _cell_data(state, cell, _node_data)
+
+
+def data_after_step(state: ClusterState, cell: Cell) -> ClusterState:
+    """Like `cell_data`, but faster on a state that `in_context` returned, or on its successor."""
+    return _cell_data(state, cell, _cached_node_data)
+
+
+def _cell_data(
+    state: ClusterState, cell: Cell, node_data: Callable[[Node, Cell], Node]
+) -> ClusterState:
+    nodes = {name: node_data(node, cell) for name, node in state.nodes.items()}
     current = _database(state, cell)
     backups = {path: _database(backup, cell) for path, backup in state.backups.items()}
     return ClusterState(
         HashTrieMap(nodes), _EMPTY, current.resources, current.copies, HashTrieMap(backups)
     )
+
+
+@lru_cache(maxsize=1024)
+def _bare_node(name: str, *, up: bool) -> Node:
+    return Node(name, up, EMPTY_KEY, _EMPTY)
 
 
 def _node_data(node: Node, cell: Cell) -> Node:
@@ -168,8 +186,19 @@ def without_cell(state: ClusterState, cell: Cell) -> ClusterState:
 
 def join(state: ClusterState, data: ClusterState) -> ClusterState:
     """Add another part's data to a state. Where both have control state, the first one wins."""
+    return _join(state, data, _join_nodes)
+
+
+def in_context(control: ClusterState, data: ClusterState) -> ClusterState:
+    """Like `join`, but faster for the data of one cell."""
+    return _join(control, data, _cached_join_nodes)
+
+
+def _join(
+    state: ClusterState, data: ClusterState, join_nodes: Callable[[Node, Node], Node]
+) -> ClusterState:
     return ClusterState(
-        _merged(state.nodes, data.nodes, _join_nodes),
+        _merged(state.nodes, data.nodes, join_nodes),
         state.groups.update(data.groups),
         _merged(state.resources, data.resources, _join_resources),
         state.copies.update(data.copies),
@@ -204,6 +233,11 @@ def _join_nodes(node: Node, data: Node) -> Node:
         node.denied | data.denied,
         node.locked | data.locked,
     )
+
+
+# Most steps leave most nodes as they are. Whole registries are too large to be cache keys.
+_cached_join_nodes: Final = lru_cache(maxsize=4096)(_join_nodes)
+_cached_node_data: Final = lru_cache(maxsize=4096)(_node_data)
 
 
 def _join_trees(first: RegistryKey, second: RegistryKey) -> RegistryKey:

@@ -3,7 +3,8 @@
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain
-from typing import Any, TypeGuard
+from operator import attrgetter
+from typing import Any, TypeGuard, assert_never
 
 from msgspec import Struct
 
@@ -12,9 +13,7 @@ from clusckpt.core.names import FoldedPath, fold, fold_path
 from clusckpt.core.registry import canonical
 from clusckpt.core.rules import Rulebook
 from clusckpt.core.steps.codes.call import container_text, input_bytes, registry_path
-from clusckpt.core.steps.internal import CaptureStep
 from clusckpt.oracle.factored.cell import KeyEvent, key_path, place_of
-from clusckpt.oracle.factored.component import ClusterEvent
 from clusckpt.oracle.factored.layout import (
     UNCOVERED,
     Cell,
@@ -24,6 +23,13 @@ from clusckpt.oracle.factored.layout import (
     couples_roots,
     single_cell,
     union_of,
+)
+from clusckpt.oracle.factored.reach import (
+    CheckpointEvent,
+    ClusterEvent,
+    ContainerEvent,
+    GroupEvent,
+    ResourceEvent,
 )
 from clusckpt_spec.api.control_codes import ControlCode, control_code
 from clusckpt_spec.formats import events
@@ -91,12 +97,14 @@ class Router:
         layout = self._layout
         if isinstance(event, KeyEvent):
             return layout.cell_of_key(key_path(event.key, event.view, self.platform))
-        if isinstance(event, events.CryptGenKey | events.CryptSetProvParam):
+        if isinstance(event, ContainerEvent):
             return layout.by_container.get(container_id(event.container), UNCOVERED)
-        if isinstance(event, _NAMES_A_CHECKPOINT):
+        if isinstance(event, CheckpointEvent):
             return layout.by_checkpoint.get(checkpoint_id(event.resource, event.checkpoint))
         if isinstance(event, events.ClusterResourceControl):
             return self._cell_of_code(event)
+        if not isinstance(event, ResourceEvent | GroupEvent | ClusterEvent):
+            assert_never(event)
         if (
             isinstance(event, events.DeleteClusterResource)
             and self._rules.reading.deletes_in_two_steps
@@ -142,8 +150,9 @@ class Router:
         layout = self._layout
         if cell is not None:
             return layout.cells[cell]
-        if not hasattr(event, "group"):
-            return layout.component_of(getattr(event, "resource", ""))
+        if not isinstance(event, GroupEvent | events.CreateClusterResource):
+            # Every other event without a cell names a resource; `_cell` has checked its type.
+            return layout.component_of(attrgetter("resource")(event))
         number = layout.groups.get(fold(event.group), 0)
         if isinstance(event, events.CreateClusterResource):
             name = fold(event.resource)
@@ -230,4 +239,3 @@ _Part = tuple[Cell | int, tuple[str, ...], object]
 _NEEDS_ITS_KEY = (
     events.RegDeleteTree | events.RegOpenKeyEx | events.RegSetKeySecurity | events.RegCreateKeyEx
 )
-_NAMES_A_CHECKPOINT = CaptureStep | events.RestoreCheckpoint | events.LoseStoredCopy

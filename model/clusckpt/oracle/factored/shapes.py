@@ -6,16 +6,17 @@ valid for all contents. A key above a nested root keeps its structure; only its 
 
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
-from functools import lru_cache
+from functools import cached_property, lru_cache
 from typing import Final
 
 from msgspec import Struct
 from rpds import HashTrieMap
 
-from clusckpt.core.names import Folded, FoldedPath, fold
-from clusckpt.core.registry import EMPTY_KEY, RegistryKey, value_of
-from clusckpt.core.state import Backup, CheckpointName, ClusterState, Copy
+from clusckpt.core.names import Folded, FoldedPath, fold, lies_under
+from clusckpt.core.registry import EMPTY_KEY, RegistryKey, value_of, walk
+from clusckpt.core.state import Backup, CheckpointName, ClusterState, Copy, Node
 from clusckpt.oracle.factored.layout import Cell
+from clusckpt.oracle.factored.symmetry import Naming, placeholders, renamed_data
 from clusckpt.oracle.observation import copy_of
 
 _NUMBER: Final = fold("")
@@ -47,13 +48,47 @@ class Place(Struct, frozen=True, cache_hash=True):
 
 @dataclass(eq=False)
 class Shape:
-    """A numbered state of a cell. Shapes are interned, so they compare by identity."""
+    """A numbered state of a cell. Shapes are interned, so they compare by identity.
+
+    With a `naming`, `source` is the shape with placeholders in place of those names.
+    """
 
     cell: Cell
-    state: ClusterState
+    source: "ClusterState | Shape"
+    naming: Naming | None = None
+
+    @cached_property
+    def state(self) -> ClusterState:
+        """The numbered data. Most shapes with a naming never need it."""
+        if isinstance(self.source, ClusterState):
+            return self.source
+        data, naming = self.source.state, self.naming
+        return renamed_data(data, placeholders(naming), naming) if naming else data
+
+    @cached_property
+    def is_blocked(self) -> bool:
+        """Whether a key is open or denied on some node."""
+        nodes = () if self.naming else self.state.nodes.values()
+        return any(node.opened or node.denied for node in nodes)
+
+    @cached_property
+    def snapshots(self) -> list[int]:
+        """The numbers of the trees that a capture has read but not yet stored."""
+        if isinstance(self.source, Shape):
+            return self.source.snapshots
+        copies = (
+            copy for owner in self.source.resources.values() for copy in owner.snapshots.values()
+        )
+        keys = (key for copy in copies if isinstance(copy, RegistryKey) for _, key in walk(copy))
+        return [number for key in keys if (number := number_in(key)) is not None]
 
     def locate(self, place: Place) -> tuple[int | None, int] | None:
         """Return the tree number and depth where a path leaves the shape; None without a copy."""
+        if self.naming and isinstance(self.source, Shape) and place.root is None:
+            root = self.naming.checkpoint.folded_root
+            if lies_under(root, place.path):
+                anonymous = placeholders(self.naming).checkpoint.folded_root
+                return self.source.locate(Place(place.owner, None, anonymous))
         tree = (
             self.state.nodes[place.owner].registry
             if place.root is None
@@ -73,9 +108,27 @@ class Shape:
 
 def numbered(state: ClusterState, cell: Cell) -> tuple[ClusterState, tuple[RegistryKey, ...]]:
     """Number the trees of a state in order of appearance; return the result and the trees."""
-    numbers: dict[RegistryKey, int] = {}
-    mapper = _TreeMapper(cell, lambda tree: as_tree(numbers.setdefault(tree, len(numbers))))
-    return mapper.state(state), tuple(numbers)
+    nodes, trees = {}, tuple[RegistryKey, ...]()
+    for name, node in sorted(state.nodes.items()):
+        nodes[name], trees = _numbered_node(node, cell, trees)
+    mapper, numbers = _numbering(cell, trees)
+    return mapper.with_nodes(state, nodes), tuple(numbers)
+
+
+@lru_cache(maxsize=4096)
+def _numbered_node(
+    node: Node, cell: Cell, known: tuple[RegistryKey, ...]
+) -> tuple[Node, tuple[RegistryKey, ...]]:
+    """Continue a numbering on one node. Most steps leave most nodes as they are."""
+    mapper, numbers = _numbering(cell, known)
+    return mapper.node(node), tuple(numbers)
+
+
+def _numbering(
+    cell: Cell, known: Sequence[RegistryKey]
+) -> tuple["_TreeMapper", dict[RegistryKey, int]]:
+    numbers = {tree: number for number, tree in enumerate(known)}
+    return _TreeMapper(cell, lambda tree: as_tree(numbers.setdefault(tree, len(numbers)))), numbers
 
 
 @lru_cache(maxsize=4096)
@@ -91,10 +144,13 @@ class _TreeMapper:
         self._parents, self._change = parents(cell), change
 
     def state(self, state: ClusterState) -> ClusterState:
-        nodes = {
-            name: replace(node, registry=self._tree(node.registry, ()))
-            for name, node in sorted(state.nodes.items())
-        }
+        nodes = {name: self.node(node) for name, node in sorted(state.nodes.items())}
+        return self.with_nodes(state, nodes)
+
+    def node(self, node: Node) -> Node:
+        return replace(node, registry=self._tree(node.registry, ()))
+
+    def with_nodes(self, state: ClusterState, nodes: dict[Folded, Node]) -> ClusterState:
         current = self._database(state)
         backups = {path: self._database(backup) for path, backup in sorted(state.backups.items())}
         return ClusterState(

@@ -20,9 +20,18 @@ from clusckpt.core.steps import Outcome, internal_events
 from clusckpt.core.steps.internal import CaptureStep
 from clusckpt.oracle.candidates import MAX_CANDIDATES, sorted_outcomes
 from clusckpt.oracle.factored.layout import Cell, LayoutTooFine, checkpoint_id
-from clusckpt.oracle.factored.projection import cell_data, control_state, join
+from clusckpt.oracle.factored.projection import control_state, data_after_step, in_context
 from clusckpt.oracle.factored.provenance import DATA, History, extended
 from clusckpt.oracle.factored.shapes import Place, Shape, as_tree, number_in, numbered
+from clusckpt.oracle.factored.symmetry import (
+    ControlNaming,
+    Naming,
+    control_naming,
+    named_change,
+    naming_of,
+    placeholders,
+    renamed_data,
+)
 from clusckpt.oracle.factored.versions import Tree
 from clusckpt_spec.api.status import Status
 from clusckpt_spec.formats import events
@@ -42,8 +51,10 @@ class Precision(IntEnum):
     EXACT = 0
     NO_SNAPSHOTS = 1
     """Captures take one step. This is still exact if no line depends on when a copy was stored."""
-    SAMPLED = 2
-    """A few states. They can show that a trace conforms, but not that it violates a rule."""
+    FEW_CONTROLS = 2
+    """A few control states. They can show that a trace conforms, but not a violation."""
+    SAMPLED = 3
+    """A few control states, with a few states of each cell."""
 
 
 @dataclass(eq=False)
@@ -96,12 +107,68 @@ class Transitions:
         self.relaxed = lru_cache(CACHE_SIZE)(self._relaxed)
         self.locate = lru_cache(CACHE_SIZE)(Shape.locate)
         self._renumbered = lru_cache(CACHE_SIZE)(self._renumber)
-        self._joined = lru_cache(16)(lambda context, shape: join(context.state, shape.state))
+        self._named_shape = lru_cache(CACHE_SIZE)(self._name_shape)
+        self._named_history = lru_cache(CACHE_SIZE)(self._name_history)
+        self._named_label = lru_cache(CACHE_SIZE)(self._name_label)
+        self._anonymous = lru_cache(MAX_CANDIDATES)(self._anonymize)
+        self._anonymous_event = lru_cache(MAX_CANDIDATES)(ControlNaming.anonymous_event)
+        self._own = lru_cache(MAX_CANDIDATES)(self._own_context)
+        self._joined = lru_cache(16)(lambda context, shape: in_context(context.state, shape.state))
 
     def row(self, data: ClusterState, cell: Cell) -> tuple[Shape, tuple[RegistryKey, ...]]:
         """Convert the data of a cell to a row."""
         state, trees = numbered(data, cell)
-        return self._shapes.setdefault((cell, state), Shape(cell, state)), trees
+        # The placeholders of a root would defeat the filters of a product.
+        naming = None if self.rules.leaves_keys_out else naming_of(state, cell)
+        if naming is None or naming == (anonymous := placeholders(naming)):
+            return self._interned_shape(cell, state), trees
+        source = self._interned_shape(anonymous.cell, renamed_data(state, naming, anonymous))
+        return self._named_shape(source, self._intern(naming)), trees
+
+    def _interned_shape(self, cell: Cell, state: ClusterState) -> Shape:
+        return self._shapes.setdefault((cell, state), Shape(cell, state))
+
+    def _name_shape(self, source: Shape, naming: Naming) -> Shape:
+        return self._shapes.setdefault((source, naming), Shape(naming.cell, source, naming))
+
+    def _name_history(self, history: History, naming: Naming) -> History:
+        named: History = self._intern(
+            History(tuple(named_change(change, naming) for change in history.changes))
+        )
+        return named
+
+    def _name_label(self, label: Label, names: ControlNaming, context: Context) -> Label:
+        control = self._interned_context(names.named(label.control.state), context.resources)
+        named: Label = self._intern(structs.replace(label, control=control))
+        return named
+
+    def _anonymize(
+        self, context: Context, resource: Folded
+    ) -> tuple[Context, ControlNaming] | None:
+        """Return a context with placeholders, unless it has backups or coupled data."""
+        state = context.state
+        is_plain = not state.backups and self.control(state, context.resources) is context
+        if not is_plain or resource not in state.resources:
+            return None
+        names = control_naming(state, resource)
+        anonymous = names.anonymous()
+        return self._interned_context(anonymous, frozenset(anonymous.resources)), names
+
+    def _own_context(self, context: Context, resource: Folded) -> Context | None:
+        """Return what a write, restore or capture reads of a context, with placeholders."""
+        if self._anonymous(context, resource) is None:
+            return None
+        # They depend on no other resource, and only replication asks which nodes are up.
+        alone = replace(
+            context.state.resources[resource], dependencies=frozenset(), persistent_online=False
+        )
+        names = frozenset({resource})
+        state = context.state.with_resource(resource, alone)
+        for name, node in () if self.rules.spreads_copies else state.nodes.items():
+            state = state.with_node(name, replace(node, up=True))
+        own = self._control(state, names)
+        shared = self._anonymous(own, resource)
+        return shared[0] if shared else None
 
     def substituted(self, row: Row, substitution: Mapping[Tree, Tree]) -> Row:
         """Replace trees in a row. Trees that become equal get one number."""
@@ -163,7 +230,7 @@ class Transitions:
             )
             label = Label(outcome.status, control, outcome.rule, lists)
             yield (
-                *self.row(cell_data(outcome.state, cell), cell),
+                *self.row(data_after_step(outcome.state, cell), cell),
                 self._intern(History(data)),
                 self._intern(label),
             )
@@ -178,24 +245,59 @@ class Transitions:
 
     def _edges(self, shape: Shape, context: Context, event: AnyEvent) -> list[Edge]:
         """Return the outcomes of an event that does not look inside trees."""
+        source, naming = shape.source, shape.naming
+        if (
+            naming
+            and isinstance(source, Shape)
+            and (shared := self._anonymous(context, naming.resource))
+            and (anonymous_event := self._anonymous_event(shared[1], event))
+        ):
+            try:
+                edges = self.edges(source, shared[0], anonymous_event)
+            except LayoutTooFine:
+                raise LayoutTooFine(couple=[shape.cell]) from None
+            return [
+                self._named_edge(edge, naming, self._named_label(edge.label, shared[1], context))
+                for edge in edges
+            ]
         results = self.outcomes(self._joined(context, shape), shape.cell, context, event)
         return [
             Edge(after, _selector(trees), changes, label)
             for after, trees, changes, label in results
         ]
 
+    def _named_edge(self, edge: Edge, naming: Naming, label: Label) -> Edge:
+        shape = self._named_shape(edge.shape, naming)
+        return Edge(shape, edge.select, self._named_history(edge.changes, naming), label)
+
     def _write_edges(
         self, shape: Shape, context: Context, top: Place, number: int, keys: tuple[FoldedPath, ...]
     ) -> Edge:
         """Return the outcome of writes to `keys` that give the tree at `top` another number."""
-        event = events.RegSetValueEx(top.owner, join_path(top.path), "", number)
-        (edge,) = self.edges(shape, context, event)
+        source, naming = shape.source, shape.naming
+        if naming and isinstance(source, Shape) and (own := self._own(context, naming.resource)):
+            root = placeholders(naming).checkpoint.given
+            (edge,) = self.edges(source, own, events.RegSetValueEx(top.owner, root, "", number))
+            edge = self._named_edge(edge, naming, structs.replace(edge.label, control=context))
+        else:
+            event = events.RegSetValueEx(top.owner, join_path(top.path), "", number)
+            (edge,) = self.edges(shape, context, event)
         changes = edge.changes.changes
         written = [structs.replace(change, where=key) for change in changes[:1] for key in keys]
         return structs.replace(edge, changes=self._intern(History((*written, *changes[1:]))))
 
     def _internal_edges(self, shape: Shape, context: Context, precision: Precision) -> list[Edge]:
-        """Return the restores and captures that the cluster service can do next in a cell."""
+        """Return the restores and captures that the cluster service can do next in a cell.
+
+        Their labels have no meaning, because the control state takes no part.
+        """
+        source, naming = shape.source, shape.naming
+        if naming and isinstance(source, Shape) and (own := self._own(context, naming.resource)):
+            try:
+                shared = self.internal_edges(source, own, precision)
+            except LayoutTooFine:
+                raise LayoutTooFine(couple=[shape.cell]) from None
+            return [self._named_edge(edge, naming, edge.label) for edge in shared]
         edges = (
             edge
             for event in internal_events(self._joined(context, shape), self.rules)
@@ -210,6 +312,8 @@ class Transitions:
 
     def _relaxed(self, shape: Shape) -> Shape:
         """Return the shape with required captures made optional; it can do all that `shape` can."""
+        if shape.naming and isinstance(shape.source, Shape):
+            return self._named_shape(self.relaxed(shape.source), shape.naming)
         state = shape.state
         for name, resource in shape.state.resources.items():
             optional = resource.dirty | resource.doubtful

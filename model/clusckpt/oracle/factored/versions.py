@@ -2,12 +2,16 @@
 
 After n unobserved writes, the stored copy can be any version of the tree and the snapshot any later
 one. Two variables, `earlier < later`, stand for all those pairs until an observation narrows them.
+
+A shape treats trees with different numbers as different, but a tree can return to an earlier
+version. Where the rules compare a variable, `Version.split` first separates the equal case.
 """
 
 from bisect import bisect_left, bisect_right
 from collections import defaultdict
-from collections.abc import Sequence
+from collections.abc import Iterable, Iterator, Sequence
 from dataclasses import dataclass
+from functools import cached_property
 from typing import Final
 
 from msgspec import Struct
@@ -15,11 +19,15 @@ from msgspec import Struct
 from clusckpt.core.registry import RegistryKey
 
 
-@dataclass(frozen=True, eq=False, slots=True)
+@dataclass(frozen=True, eq=False)
 class _Versions:
     """The successive versions of one tree; compared by identity, which takes constant time."""
 
     trees: Sequence[RegistryKey]
+
+    @cached_property
+    def distinct(self) -> frozenset[RegistryKey]:
+        return frozenset(self.trees[:-1])
 
 
 class Version(Struct, frozen=True, cache_hash=True):
@@ -53,6 +61,16 @@ class Version(Struct, frozen=True, cache_hash=True):
             substitution[self] = first
         return substitution
 
+    def split(self, tree: RegistryKey) -> "list[dict[Tree, Tree]]":
+        """Return substitutions for being `tree` and for not being it; none if it cannot be."""
+        if tree not in self.versions.distinct:
+            return []
+        equal: list[int] = []
+        other: list[int] = []
+        for index, option in self.options():
+            (equal if hash(option) == hash(tree) and option == tree else other).append(index)
+        return [self.narrowed(tuple(part)) for part in (other, equal) if equal and part]
+
     def cases(self) -> "list[dict[Tree, Tree]]":
         """Return one substitution for each distinct tree that this variable can be."""
         by_tree = defaultdict(list)
@@ -72,3 +90,16 @@ def summarized(trees: Sequence[RegistryKey]) -> Sequence[Tree]:
         return trees
     pair = _Versions(trees), range(len(trees) - 2), range(1, len(trees) - 1)
     return Version(*pair, is_later=False), Version(*pair, is_later=True), trees[-1]
+
+
+def summarized_apart(trees: Sequence[RegistryKey], known: Iterable[Tree]) -> Iterator[Tree]:
+    """Like `summarized`, but no variable can equal another one, or one of the `known` trees."""
+    seen: set[RegistryKey] = set()
+    for tree in known:
+        seen |= tree.versions.distinct if isinstance(tree, Version) else {tree}
+    start = 0
+    for end, tree in enumerate(trees, 1):
+        if tree in seen or end == len(trees):
+            yield from summarized(trees[start:end])
+            start = end
+        seen.add(tree)
