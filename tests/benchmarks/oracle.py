@@ -6,6 +6,7 @@ process and must agree. The result is the ratio of their CPU times.
 """
 
 import argparse
+import gc
 import io
 import json
 import random
@@ -22,13 +23,17 @@ from time import process_time
 from rich.console import Console
 from rich.table import Table
 
+from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind, load_trace
 from clusckpt.cli.app import app
+from clusckpt.oracle import replay
 from clusckpt.oracle.factored.transitions import transitions_for
 from clusckpt_spec.readings import MSCS_PAGE, WINDOWS_OBSERVED, Reading
 from tests.benchmarks.width import width_table
 
 WIDTH = 150
 """The table width when the output is not a terminal."""
+
+REALISTIC = Path(__file__).parents[1] / "data" / "realistic"
 
 NODES = ("N1", "N2")
 NAMES = ("A", "B")
@@ -50,6 +55,9 @@ def main(arguments: Sequence[str] | None = None) -> int:
     """Run the benchmark and print the results. The exit status is always 0."""
     chosen = _parser().parse_args(arguments)
     console = Console(highlight=False, width=None if sys.stdout.isatty() else WIDTH)
+    if chosen.shapes:
+        console.print(shapes_table(chosen.rounds))
+        return 0
     title = "CPU time ratios of `clusckpt check`: median (min to max)"
     ratios = "legal : plain replay", "last change lost : legal"
     table = Table("trace", "reading", "events", *ratios, title=title)
@@ -67,6 +75,50 @@ def main(arguments: Sequence[str] | None = None) -> int:
             table.add_row(kind, reading.name, f"{events:,}", *measured)
     console.print(table)
     return 0
+
+
+def shapes_table(rounds: int) -> Table:
+    """Compare realistic traces in pairs, and `check` with the library's `replay`."""
+
+    def command(name: str) -> Callable[[], int]:
+        return partial(checked, REALISTIC / f"{name}.jsonl", WINDOWS_OBSERVED)
+
+    def library() -> int:
+        trace = load_trace(REALISTIC / "fci-sparse.jsonl")
+        report = replay(trace.header, trace.lines, WINDOWS_OBSERVED_RULES)
+        return int(report.kind is not VerdictKind.CONFORMS)
+
+    shapes = (
+        ("sparse / dense FCI, 70 events", command("fci-sparse"), command("fci-dense"), 3),
+        (
+            "400 / 100 events with subkey deletions",
+            command("deletes-400"),
+            command("deletes-100"),
+            5,
+        ),
+        ("ten FCIs / one, 600 events", command("ten-fci"), command("one-fci"), 3),
+        ("check / replay on the sparse FCI", command("fci-sparse"), library, 1.5),
+    )
+    title = "CPU time ratios on realistic traces: median (min to max)"
+    table = Table("comparison", "ratio", "target", "median seconds", title=title)
+    for name, first, second, target in shapes:
+        pairs = [(_conforming(first), _conforming(second)) for _ in range(rounds + 1)][1:]
+        seconds = " / ".join(f"{median(times):.2f}" for times in zip(*pairs, strict=True))
+        table.add_row(name, _spread([ours / other for ours, other in pairs]), str(target), seconds)
+    return table
+
+
+def _conforming(work: Callable[[], int]) -> float:
+    """Return the CPU time of a check that must find its trace conforming."""
+    seconds, status = timed(work)
+    if status:
+        message = f"{work}: status {status} for a trace that conforms"
+        raise RuntimeError(message)
+    return seconds
+
+
+def _spread(ratios: Sequence[float]) -> str:
+    return f"{median(ratios):.1f} ({min(ratios):.1f} to {max(ratios):.1f})"
 
 
 def is_later(reading: Reading) -> bool:
@@ -87,8 +139,7 @@ def compared(legal: Path, lost: Path, reading: Reading, rounds: int) -> list[str
     for _ in range(rounds + 1):
         ours, peer = _seconds(legal, reading, is_legal=True)
         ratios.append((ours / peer, _seconds(lost, reading, is_legal=False)[0] / ours))
-    columns = zip(*ratios[1:], strict=True)
-    return [f"{median(one):.1f} ({min(one):.1f} to {max(one):.1f})" for one in columns]
+    return [_spread(column) for column in zip(*ratios[1:], strict=True)]
 
 
 def _seconds(path: Path, reading: Reading, *, is_legal: bool) -> tuple[float, float]:
@@ -104,6 +155,7 @@ def _seconds(path: Path, reading: Reading, *, is_legal: bool) -> tuple[float, fl
 def timed(work: Callable[[], int]) -> tuple[float, int]:
     """Call a function, and return its CPU time and its result."""
     transitions_for.cache_clear()
+    gc.collect()
     began = process_time()
     answer = work()
     return process_time() - began, answer
@@ -272,6 +324,9 @@ def _parser() -> argparse.ArgumentParser:
         "--rounds", type=int, default=5, help="number of measured rounds; default: %(default)s"
     )
     parser.add_argument("--width", action="store_true", help="measure wide traces, not long ones")
+    parser.add_argument(
+        "--shapes", action="store_true", help="measure realistic traces, not long ones"
+    )
     return parser
 
 

@@ -51,3 +51,22 @@ def test_the_table_is_printed(
     told = capsys.readouterr().out
     for part in ("windows-observed", "every value new", "last change lost", "1,000", "3.5"):
         assert part in told
+
+
+def test_the_table_of_shapes_is_printed(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """Each row divides its first time by its second, and leaves out the warm-up round."""
+    seconds = iter([9.0, 1.0, 5.0, 2.0] * 4)
+    monkeypatch.setattr(oracle, "timed", lambda _: (next(seconds), 0))
+
+    assert oracle.main(["--shapes", "--rounds", "1"]) == 0
+    assert capsys.readouterr().out.count("2.5 (2.5 to 2.5)") == 4
+
+
+def test_a_shape_that_does_not_conform_is_not_measured(monkeypatch: pytest.MonkeyPatch) -> None:
+    """An undecided check would be faster than a complete one."""
+    monkeypatch.setattr(oracle, "checked", lambda *_: 3)
+
+    with pytest.raises(RuntimeError, match="status 3"):
+        oracle.shapes_table(1)

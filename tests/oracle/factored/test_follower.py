@@ -2,6 +2,9 @@
 
 from dataclasses import replace
 from itertools import product
+from pathlib import Path
+from random import Random
+from typing import get_args
 from unittest.mock import patch
 
 import pytest
@@ -10,19 +13,28 @@ from hypothesis import strategies as st
 from msgspec import structs
 from rpds import HashTrieMap
 
-from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind
+from clusckpt import WINDOWS_OBSERVED_RULES, VerdictKind, load_trace
+from clusckpt.core.initial import initial_state
 from clusckpt.core.rules import rulebook
+from clusckpt.core.steps import Outcome
 from clusckpt.core.steps.elementary import enter_state
 from clusckpt.oracle import candidates
 from clusckpt.oracle.evidence import with_choice
 from clusckpt.oracle.factored import FactoredFollower, cell
+from clusckpt.oracle.factored.layout import initial_layout
+from clusckpt.oracle.factored.reach import affected_cells
 from clusckpt.oracle.factored.regrouping import merged, with_data
+from clusckpt.oracle.factored.routing import Router
 from clusckpt.oracle.replay import Follower
 from clusckpt.testkit.conformance.tolerances import tolerant_rulebook
-from clusckpt_spec.ambiguities import AMBIGUITIES
+from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
+from clusckpt_spec.api.status import Status
+from clusckpt_spec.formats import events
 from clusckpt_spec.formats.events import CaptureDelayPasses
 from clusckpt_spec.formats.trace import TraceLine
 from clusckpt_spec.readings import READINGS
+from clusckpt_spec.register.record import RuleID
+from tests.oracle.factored import clusters
 from tests.oracle.factored.traces import random_trace
 
 randoms = st.randoms(use_true_random=True)
@@ -92,6 +104,62 @@ def test_same_states_and_verdict(name, random):
     """Factoring neither loses a state nor adds one."""
     rules = random_rules(random, name)
     compare(*random_trace(random, rules), rules)
+
+
+def test_every_event_type_is_drawn_and_compared():
+    """Each type occurs in an accepted line, so the states after it are compared."""
+    missing = set(get_args(events.AnyEvent))
+    assert missing == set(events.Event.__subclasses__())
+    rules = rulebook(with_choice(WINDOWS_OBSERVED_RULES.reading, AmbiguityID.A42, "two-steps"))
+    for seed in range(2000):
+        header, lines = random_trace(Random(seed), rules)  # noqa: S311 - repeatable
+        if any(type(line.event) in missing for line in lines):
+            reference, _ = compare(header, lines, rules)
+            if reference.kind is not VerdictKind.UNDECIDED:
+                missing -= {type(line.event) for line in lines[: reference.explained]}
+        if not missing:
+            break
+
+    assert not missing
+
+
+def test_an_unlisted_event_type_is_an_error():
+    """Neither the router nor the cells assume that it changes nothing."""
+    state = initial_state(clusters.header())
+    event = events.Event()
+    router = Router(initial_layout(state), WINDOWS_OBSERVED_RULES, state.platform)
+    outcome = Outcome(Status.ERROR_SUCCESS, state, RuleID.FAILOVER)
+
+    with pytest.raises(AssertionError, match="unreachable"):
+        router.route(TraceLine(2, event), [0])
+    with pytest.raises(AssertionError, match="unreachable"):
+        affected_cells(state, {}, event, outcome)
+
+
+def test_a_burst_that_repeats_a_value_under_live_replication():
+    """`Random(829695890)` drew this trace; storing the first 1 must end the capture of the last."""
+    trace = load_trace(Path(__file__).parents[2] / "data" / "followers" / "repeated-value.jsonl")
+
+    for length in (6, len(trace.lines)):
+        compare(trace.header, trace.lines[:length], rulebook(READINGS["live-pair"]))
+
+
+@pytest.mark.parametrize("name", ["windows-observed", "live-pair"])
+@pytest.mark.parametrize("values", [(2, 1, 6, 9, 1), (2, 0, 3, 4, 5), (1, 2, 1, 2, 1, 3)])
+@pytest.mark.parametrize("last", [(), (2,)])
+def test_a_tree_returns_to_an_earlier_version(name, values, last):
+    """The repetition can be in the burst, or in a later write."""
+    writes = [events.RegSetValueEx("N1", "S\\A", "v", value) for value in values]
+    lines = [
+        clusters.line(events.OnlineClusterResource("A"), 0),
+        *map(clusters.line, writes[:-1]),
+        clusters.line(writes[-1], stored={"A": {"S\\A": {"S\\A": {"v": 0}}}}),
+        *(clusters.line(events.RegSetValueEx("N1", "S\\A", "v", value)) for value in last),
+    ]
+
+    reference, _ = compare(clusters.header(nodes=["N1"]), lines, rulebook(READINGS[name]))
+
+    assert reference.kind is VerdictKind.CONFORMS
 
 
 @settings(max_examples=25)

@@ -44,22 +44,44 @@ def random_header(random):
     )
     groups = Group("GA", "N1", preferred_owners=pick(((), (), (), NODES))), Group("GB", "N1")
     tree = {key: {"v": 0} for key in KEYS if random.random() < 0.8}
+    lower_case = {key.lower(): values for key, values in tree.items()}
     return Header(
         TRACE_FORMAT,
         Cluster(CLUSTER_FORMAT, NODES, groups, resources),
-        registry={"N1": tree, "N2": pick((tree, {}))},
+        registry={"N1": tree, "N2": pick((tree, lower_case, {}, {}))},
         containers={"N1": {BOX: "one"}},
+    )
+
+
+def _write(random, node, key, values):
+    """Return one write of a burst. Some of them bring back an earlier version of the tree."""
+    pick, subkey = random.choice, key + "\\X"
+    if random.random() < 0.8:
+        return events.RegSetValueEx(
+            node, key, pick("vvvw"), pick((0, 1, next(values), next(values)))
+        )
+    return pick(
+        [
+            events.RegSetValueEx(node, subkey, "v", 0),
+            events.RegCreateKeyEx(node, subkey),
+            events.RegDeleteTree(node, subkey),
+            events.RegDeleteValue(node, key, pick("vw")),
+        ]
     )
 
 
 def _events(random, state, rules, values):
     pick = random.choice
     node, key, name = pick((*NODES, state.groups["GA"].owner)), pick(KEYS), pick("AAB")
+    if (enabled := list(internal_events(state, rules))) and random.random() < 0.25:
+        return [pick(enabled)]
+    if random.random() < 0.08:
+        # Single events rarely reach the steps that follow an offline or a deletion.
+        deletion = [events.DeleteClusterResource("A"), events.DropStoredCopies("A")]
+        later = pick(([events.DllOffline("A")], [events.DllTerminate("A")], deletion))
+        return [events.OfflineClusterResource("A"), *later]
     if random.random() < 0.3:
-        return [
-            events.RegSetValueEx(node, key, pick("vvw"), pick((1, next(values), next(values))))
-            for _ in range(pick((1, 1, 2, 5)))
-        ]
+        return [_write(random, node, key, values) for _ in range(pick((1, 1, 2, 5, 6)))]
     usual = [
         events.OnlineClusterResource(name),
         events.OfflineClusterResource(name),
@@ -92,10 +114,21 @@ def _events(random, state, rules, values):
         events.QuorumChange(pick(("online", "full", "lost"))),
         events.LoseStoredCopy(name, key),
         events.RecreateCheckpoints(name),
-        events.DllOnline(name),
-        *internal_events(state, rules),
     ]
-    return [pick(pick((usual, rare)))]
+    internal = [
+        events.FailoverClusterGroup(f"G{name}", node),
+        events.FailbackClusterGroup(f"G{name}"),
+        events.BringOnline(name),
+        events.RestoreCheckpoint(name, key),
+        events.DllOnline(name),
+        events.DllOffline(name),
+        events.DllTerminate(name),
+        events.CaptureCheckpoint(name, key),
+        events.TakeSnapshot(name, key),
+        events.StoreSnapshot(name, key),
+        events.DropStoredCopies(name),
+    ]
+    return [pick(pick((usual, usual, usual, rare, rare, rare, internal)))]
 
 
 def _observation(random, view, rules):
