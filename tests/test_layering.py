@@ -50,6 +50,7 @@ MODEL_LAYERS = (
     "design",
     "explain",
     "testkit",
+    "checking",
     "stateful",
     "pytest_plugin",
     "cli",
@@ -88,8 +89,8 @@ PACKAGES = {
 FORBIDDEN = {
     "oracle": {"importers"},
     "testkit": {"design", "explain"},
-    "stateful": {"design", "explain"},
-    "pytest_plugin": {"design", "explain", "testkit", "stateful"},
+    "stateful": {"design", "explain", "checking"},
+    "pytest_plugin": {"design", "explain", "testkit", "checking", "stateful"},
 }
 """Lower layers of the model that a layer must not import either."""
 

@@ -36,6 +36,7 @@ from typing import TYPE_CHECKING
 from clusckpt.moved import keep_old_names as _keep_old_names
 
 if TYPE_CHECKING:
+    from clusckpt.checking.api import check
     from clusckpt.core.rules import (
         KB174070_RULES,
         MS_CMRP_RULES,
@@ -62,6 +63,7 @@ __all__ = [
     "Report",
     "Rulebook",
     "VerdictKind",
+    "check",
     "collision_graph",
     "conform",
     "initial_state",
@@ -74,6 +76,7 @@ __all__ = [
 ]
 
 _MODULE_EXPORTS = {
+    "checking.api": ("check",),
     "core.state": ("ClusterState",),
     "core.steps": ("Outcome",),
     "design.api": ("collision_graph", "review"),

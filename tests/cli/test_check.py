@@ -235,7 +235,7 @@ def test_what_did_not_come_online_has_failed_by_itself(tmp_path: Path) -> None:
 
     assert result.exit_code == 0
     assert (
-        "  Probe App was Failed after line 2; this is treated as an unrelated resource failure"
+        " Probe App was Failed after line 2; this is treated as an unrelated resource failure"
         in (result.stdout)
     )
 

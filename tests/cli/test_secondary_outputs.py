@@ -87,8 +87,8 @@ def test_the_verdict_survives_a_full_disk(command, status, verdict):
     [
         (CHECK, "oracle.minimization.minimize_trace", "violates"),
         (CHECK, "explain.answer.explain", "violates"),
-        (CHECK, "cli.check._with_other_readings", "violates"),
-        ((*CHECK, "--evidence"), "cli.check._collect_evidence", "violates"),
+        (CHECK, "checking.additions.with_other_readings", "violates"),
+        ((*CHECK, "--evidence"), "checking.additions.collect_evidence", "violates"),
         (SLICE, "testkit.regression_files.regression_vector", "violates"),
         (SLICE, "testkit.regression_files.dump_trace", "violates"),
         (ARTIFACTS, "testkit.conformance.artifacts.replay_script", "violates"),
@@ -112,7 +112,7 @@ def test_a_violation_survives_an_internal_error(monkeypatch, command, target, ve
 @pytest.mark.parametrize(
     ("command", "target", "verdict"),
     [
-        ((*CHECK, "--format", "html"), "cli.check_html.html_report", "violates"),
+        ((*CHECK, "--format", "html"), "checking.html.html_report", "violates"),
         ((*REVIEW, "--format", "powershell"), "cli.review._render", "1 finding"),
         ((*CONFORM, "--format", "junit"), "cli.conform_runner.junit", "violates"),
     ],

@@ -21,7 +21,7 @@ LIST_MODULES = (
     ("arguments", "status", "unwanted"),
     [
         (["--help"], 0, ("clusckpt.core", "clusckpt.design", "clusckpt.oracle")),
-        (["check", VIOLATING_TRACE], 1, ("clusckpt.cli.check_html",)),
+        (["check", VIOLATING_TRACE], 1, ("clusckpt.checking.html",)),
         (["review", DESIGN], 1, ("clusckpt.cli.review_fleet",)),
         (["conform", "--help"], 0, ("clusckpt.cli.conform_runner",)),
     ],

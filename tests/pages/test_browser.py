@@ -8,9 +8,8 @@ from selenium import webdriver
 from selenium.webdriver.common.by import By
 from selenium.webdriver.common.keys import Keys
 
-from clusckpt.pages.trace_page import render_page
 from tests.browsing import chromium, logged
-from tests.pages.traces import subject, unrestored
+from tests.pages.traces import judged, render_page, unrestored
 
 
 @pytest.fixture(scope="module")
@@ -24,7 +23,7 @@ def browser() -> Iterator[webdriver.Chrome]:
 def opened(browser: webdriver.Chrome, tmp_path: Path) -> webdriver.Chrome:
     """The page about a violation, opened from a file."""
     file = tmp_path / "report.html"
-    file.write_text(render_page([subject(unrestored())]), encoding="utf-8")
+    file.write_text(render_page([judged(unrestored())]), encoding="utf-8")
     browser.get(file.as_uri())
     return browser
 

@@ -5,9 +5,9 @@ from xml.etree import ElementTree as ET
 
 import pytest
 
+from clusckpt.checking import CheckedTrace, document_of
+from clusckpt.checking.junit import junit
 from clusckpt.oracle import JudgementKind
-from clusckpt.pages.junit import junit
-from clusckpt.pages.results import CheckedTrace
 from tests.pages.traces import (
     HOSTILE,
     MOVE,
@@ -22,7 +22,7 @@ from tests.pages.traces import (
 
 def suite(*found: CheckedTrace) -> ET.Element:
     """The suite, parsed."""
-    return ET.fromstring(junit(found))  # noqa: S314 - our own
+    return ET.fromstring(junit(document_of(found)))  # noqa: S314 - our own
 
 
 def test_a_violation_fails_and_says_why() -> None:

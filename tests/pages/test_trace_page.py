@@ -7,8 +7,9 @@ from functools import cache
 import msgspec
 import pytest
 
+from clusckpt.checking import CheckOptions, check_trace
+from clusckpt.files.trace_file import TraceFile
 from clusckpt.oracle import JudgementKind
-from clusckpt.pages.trace_page import render_page
 from clusckpt.testkit.predictions.bundled import bundled_names, bundled_trace
 from clusckpt_spec.formats.events import RegSetValueEx
 from clusckpt_spec.formats.trace import Observation, Trace, TraceLine
@@ -19,8 +20,9 @@ from tests.pages.traces import (
     explained,
     header,
     holding,
+    judged,
     not_judged,
-    subject,
+    render_page,
     trace,
     unrestored,
     write,
@@ -30,7 +32,7 @@ from tests.pages.traces import (
 @cache
 def violating() -> HtmlReader:
     """The page about a trace that breaks a rule."""
-    return HtmlReader(render_page([subject(unrestored())]))
+    return HtmlReader(render_page([judged(unrestored())]))
 
 
 def hostile() -> Trace:
@@ -105,7 +107,7 @@ def test_the_page_stands_alone() -> None:
 
 def test_ids_are_unique_and_elements_closed() -> None:
     """Two traces on one page do not share an id, and every reference has its target."""
-    reader = HtmlReader(render_page([subject(unrestored()), subject(unrestored())]))
+    reader = HtmlReader(render_page([judged(unrestored()), judged(unrestored())]))
     ids = [one["id"] for _, one in reader.elements if "id" in one]
     labels = [one["aria-labelledby"] for _, one in reader.elements if "aria-labelledby" in one]
 
@@ -117,7 +119,7 @@ def test_ids_are_unique_and_elements_closed() -> None:
 def test_hostile_names_are_text() -> None:
     """Names that look like markup, script or template come out as the text that they are."""
     path = f"{HOSTILE}.jsonl"
-    reader = HtmlReader(render_page([subject(hostile(), path)]))
+    reader = HtmlReader(render_page([judged(hostile(), path)]))
 
     assert len(reader.all("script")) == len(violating().all("script")) == 1
     assert reader.all("img") == []
@@ -129,7 +131,7 @@ def test_hostile_names_are_text() -> None:
 
 def test_nothing_unprintable_is_left() -> None:
     """No control or format character, such as a bidi override, is left on the page."""
-    text = render_page([subject(hostile())])
+    text = render_page([judged(hostile())])
     hidden = {letter for letter in text if unicodedata.category(letter) in ("Cc", "Cf", "Cs")}
 
     assert hidden == {"\n"}
@@ -144,18 +146,16 @@ def test_nothing_unprintable_is_left() -> None:
 )
 def test_what_cannot_be_judged_is_said(kind: JudgementKind, told: str) -> None:
     """The verdict says that the documents are silent, or what would decide."""
-    found = subject(unrestored())
-    reader = HtmlReader(
-        render_page([replace(found, judged=replace(found.judged, judgement=not_judged(kind)))])
-    )
+    found = judged(unrestored())
+    reader = HtmlReader(render_page([replace(found, judgement=not_judged(kind))]))
 
     assert told in reader.text
 
 
 def test_the_fewest_lines_are_told() -> None:
     """Below the reasons stand the lines that explain the violation, with their numbers."""
-    found = subject(unrestored())
-    text = HtmlReader(render_page([replace(found, judged=explained(unrestored()))])).text
+    found = judged(unrestored())
+    text = HtmlReader(render_page([explained(unrestored())])).text
 
     assert "Minimal set of lines showing the violation" in text
     assert text[text.index("line 2") + 1] == "R is asked to come online (OnlineClusterResource)"
@@ -166,25 +166,23 @@ def test_what_is_assumed_is_said() -> None:
     """Events that the trace lacks and that explain it stand beside the verdict, in words."""
     told = trace((ONLINE, holding("N1", "newer")))
     lacking = msgspec.structs.replace(told.header, missing=("registry",))
-    text = render_page([subject(Trace(lacking, told.lines))])
+    text = render_page([check_trace(TraceFile("t", lacking, told.lines), CheckOptions())])
 
-    assert (
-        "assumed unlogged event, just after line 2: On N1 a process writes Software\\App\\v" in text
-    )
+    assert "an unlogged event, just after line 2: On N1 a process writes Software\\App\\v" in text
 
 
 def test_several_traces_are_taken_together() -> None:
     """Above several traces stand the readings that explain every one; above one nothing does."""
-    text = render_page([subject(trace(ONLINE)), subject(unrestored())])
+    text = render_page([judged(trace(ONLINE)), judged(unrestored())])
 
     assert "All 2 traces together are consistent with <b>live-pair</b>." in text
-    assert "together are consistent" not in render_page([subject(unrestored())])
+    assert "together are consistent" not in render_page([judged(unrestored())])
 
 
 def test_long_values_do_not_make_a_long_page() -> None:
     """A value of a million characters is told by its beginning and end, wherever it stands."""
     event, seen = write("x" * 10**6), holding("N1", "y" * 10**6)
-    text = render_page([subject(trace((event, seen)))])
+    text = render_page([judged(trace((event, seen)))])
 
     assert "xxx...xxx" in text
     assert "yyy...yyy" in text
@@ -196,15 +194,15 @@ def test_what_is_not_drawn_is_said() -> None:
     """A long trace has a note of how many steps are left out."""
     long = trace(*(write(str(number)) for number in range(210)))
 
-    assert "Not drawn: 10 steps." in render_page([subject(long)])
-    assert "Not drawn:" not in render_page([subject(unrestored())])
+    assert "Not drawn: 10 steps." in render_page([judged(long)])
+    assert "Not drawn:" not in render_page([judged(unrestored())])
 
 
 @pytest.mark.parametrize("name", bundled_names())
 def test_every_bundled_trace_has_a_page(name: str) -> None:
     """Each bundled trace makes a page with a button a step."""
     told = bundled_trace(name)
-    reader = HtmlReader(render_page([subject(told, name)]))
+    reader = HtmlReader(render_page([judged(told, name)]))
 
     assert len(reader.with_class("step")) == len(told.lines)
     assert reader.open == []

@@ -3,6 +3,8 @@
 from dataclasses import replace
 from functools import cache
 
+from clusckpt.checking import CheckedTrace, CheckOptions, document_of
+from clusckpt.checking.html import draw_trace, html_report
 from clusckpt.core.rules import MSCS_PAGE_RULES, Rulebook, rulebook
 from clusckpt.oracle import (
     WINDOWS_READINGS,
@@ -16,8 +18,6 @@ from clusckpt.oracle import (
 from clusckpt.oracle.minimization import minimize_trace
 from clusckpt.pages.diagram import Diagram, DiagramStep
 from clusckpt.pages.diagram_builder import build_diagram
-from clusckpt.pages.results import CheckedTrace
-from clusckpt.pages.trace_page import TraceSection
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.cluster import (
     CLUSTER_FORMAT,
@@ -103,7 +103,7 @@ def not_judged(kind: JudgementKind) -> Judgement:
 def judged(example: Trace, path: str = "trace.jsonl") -> CheckedTrace:
     """A trace with the judgement by every reading."""
     judgement = judge(example.header, example.lines, tuple(READINGS.values()), WINDOWS_READINGS)
-    return CheckedTrace(path, example.header, example.lines, judgement)
+    return CheckedTrace(path, example.header, example.lines, judgement, CheckOptions(by_all=True))
 
 
 def explained(example: Trace) -> CheckedTrace:
@@ -117,8 +117,6 @@ def explained(example: Trace) -> CheckedTrace:
     )
 
 
-def subject(example: Trace, path: str = "trace.jsonl") -> TraceSection:
-    """A trace as it stands on the page, judged by every reading."""
-    found = judged(example, path)
-    by = READINGS[found.judgement.deciding_report.reading]
-    return TraceSection(found, diagram(example, rulebook(by)))
+def render_page(checked: list[CheckedTrace]) -> str:
+    """Return the HTML report on some traces."""
+    return html_report(document_of(checked), [draw_trace(result) for result in checked])

@@ -240,3 +240,44 @@ def test_the_summary_adds_up() -> None:
     assert oracle.verdicts() == []
     assert summary_lines(properties) == ["1 trace checked: 1 conforms", "0 rules exercised"]
     assert summary_lines([]) == []
+
+
+UNDECIDED = """
+from clusckpt.oracle import Report, VerdictKind
+from clusckpt.oracle.factored import FactoredFollower
+
+def test_undecided(checkpoint_cluster, checkpoint_oracle, monkeypatch):
+    checkpoint_oracle.begin(checkpoint_cluster)
+    checkpoint_oracle.saw("OnlineClusterResource", resource="SQL", returned=0)
+    report = Report("windows-observed", VerdictKind.UNDECIDED, 0, decisive="observe more")
+    with monkeypatch.context() as patch:
+        patch.setattr(FactoredFollower, "report", lambda _: report)
+        checkpoint_oracle.begin(checkpoint_cluster)
+    checkpoint_oracle.saw("OnlineClusterResource", resource="SQL", returned=0)
+
+def test_without_results(checkpoint_cluster, checkpoint_oracle):
+    checkpoint_oracle.begin(checkpoint_cluster)
+
+def test_failure(checkpoint_cluster, checkpoint_oracle):
+    checkpoint_oracle.begin(checkpoint_cluster)
+    checkpoint_oracle.saw("OnlineClusterResource", resource="SQL", states={"SQL": "Failed"})
+"""
+"""Tests with an undecided first trace, with no result, and with an unlogged failure."""
+
+
+@pytest.mark.parametrize(
+    ("options", "failed"),
+    [
+        ((), 0),
+        (("--clusckpt-fail-undecided",), 2),
+        (("-o", "clusckpt_fail_undecided=true"), 2),
+    ],
+)
+def test_undecided_tests_fail_on_request(pytester, options, failed):
+    """The summary names the assumed failure."""
+    pytester.makepyfile(UNDECIDED)
+    result = pytester.runpytest("--clusckpt-assume-failures", "-W", "default", *options)
+
+    result.assert_outcomes(passed=3 - failed, failed=failed)
+    assert "undecided: observe more" in result.stdout.str()
+    assert "test_failure: assumed SQL was Failed after line 2" in result.stdout.str()

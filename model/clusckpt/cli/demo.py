@@ -8,13 +8,13 @@ from typing import Annotated
 import typer
 from rich.console import Console
 
-from clusckpt.cli import check, prove
-from clusckpt.cli.check_report import print_verdict
+from clusckpt.checking.api import check
+from clusckpt.checking.text import show_verdict
+from clusckpt.cli import prove
 from clusckpt.cli.options import OutputOption
 from clusckpt.cli.output import open_output
 from clusckpt.cli.prove_report import print_totals
 from clusckpt.design.review import document_of, read_design, review_design, show_review
-from clusckpt.files.trace_file import trace_file
 from clusckpt_spec.readings import WINDOWS_OBSERVED
 
 DESIGN = "page-example.yaml"
@@ -54,16 +54,12 @@ def _review(console: Console, data: Path) -> bool:
 
 def _check(console: Console, data: Path) -> bool:
     console.rule("2. clusckpt check: check traces of published incidents against the rules")
-    results = {
-        path.name: check.check_trace(trace_file(path))
-        for path in sorted((data / "incidents").glob("*.jsonl"))
-    }
-    statuses = {name: check.exit_status([result]) for name, result in results.items()}
-    failed = {name: status for name, status in statuses.items() if status}
-    console.print(f"{len(results) - len(failed)} of {len(results)} traces conform.")
-    for name in failed:
-        print_verdict(console, results[name])
-    return failed == {VIOLATING_TRACE: 1}
+    report = check(sorted((data / "incidents").glob("*.jsonl")), other_readings=False)
+    failed = [trace for trace in report.traces if trace.verdict != "conforms"]
+    console.print(f"{len(report.traces) - len(failed)} of {len(report.traces)} traces conform.")
+    for trace in failed:
+        show_verdict(console, trace)
+    return report.status == 1 and [Path(trace.trace).name for trace in failed] == [VIOLATING_TRACE]
 
 
 def _prove(console: Console) -> bool:

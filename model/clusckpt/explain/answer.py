@@ -95,7 +95,15 @@ def explain(incident: Incident) -> Answer:
         return _outside_model(lookalike, understood, confirmed=confirmed)
     answer = _open(incident, diagnosis) if diagnosis.cause is None else None
     answer = answer or _decided(incident, diagnosis, confirmed=confirmed)
-    return replace(answer, confirmed=confirmed, understood=understood)
+    assumed = (*_inferred(incident, diagnosis.facts), *answer.assumed)
+    return replace(answer, confirmed=confirmed, understood=understood, assumed=assumed)
+
+
+def _inferred(incident: Incident, facts: Facts) -> Iterator[str]:
+    """Yield the facts that the model's run of a trace has, but that the trace does not observe."""
+    for field, value in facts.known().items():
+        if incident.observed and field in incident.observed.assumed:
+            yield f"{QUESTIONS[field].text} {'yes' if value else 'no'} (not in the trace)"
 
 
 def _outside_model(found: Lookalike, understood: tuple[str, ...], *, confirmed: bool) -> Answer:
@@ -165,6 +173,8 @@ def _decided(incident: Incident, diagnosis: Diagnosis, *, confirmed: bool) -> An
             "The setting was changed while the resource was pending, between offline and online. "
             "Such a change need not be captured, and a restore overwrote it."
         )
+    if observed and ("online" in observed.assumed or diagnosis.facts.restore_failed):
+        happened = f"If the assumptions below hold: {happened}" if observed.assumed else happened
     now = (_DO_NOTHING,) if cause is Cause.PASSIVE_NODE else _read_only(setting)
     if confirmed and cause is not Cause.PASSIVE_NODE:
         with secondary_output("compute a repair", requested=False):
@@ -275,7 +285,8 @@ def _understood(incident: Incident, facts: Facts) -> Iterator[str]:
     if subject := incident.names.setting or incident.names.key:
         yield f"It is about {subject}."
     for field, value in facts.known().items():
-        if question := QUESTIONS.get(field):
+        is_assumed = incident.observed is not None and field in incident.observed.assumed
+        if not is_assumed and (question := QUESTIONS.get(field)):
             answer = value.value if isinstance(value, Then) else "yes" if value else "no"
             source = "" if field in incident.facts.known() else " (from your text, not confirmed)"
             yield f"{question.text} {answer}{source}"

@@ -24,6 +24,7 @@ class Observed:
         states: the states possible at the end; empty if a later line rewrites the value.
         pending: the write came while the resource was starting or stopping.
         violated: the rule that the trace violates.
+        assumed: the fields of the facts that come from the model's run, not from an observation.
     """
 
     setting: Setting
@@ -31,6 +32,7 @@ class Observed:
     states: frozenset[ClusterState] = frozenset()
     pending: bool = False
     violated: RuleID | None = None
+    assumed: frozenset[str] = frozenset()
 
 
 @dataclass(frozen=True, slots=True)

@@ -2,19 +2,21 @@
 
 import textwrap
 from collections.abc import Iterable, Iterator, Sequence
-from typing import Final
+from typing import TYPE_CHECKING, Final
 
 from clusckpt.explain.answer import Answer
-from clusckpt.explain.evidence import Comparison
 from clusckpt.files.messages import escaped
 from clusckpt_spec.register import Grade, rule
+
+if TYPE_CHECKING:  # It imports the whole review, which `check` does not need.
+    from clusckpt.explain.evidence import Comparison
 
 WIDTH: Final = 88
 MAX_ROWS: Final = 20
 
 
 def format_answer(
-    answer: Answer, logs: Sequence[str] = (), compared: Sequence[Comparison] = ()
+    answer: Answer, logs: Sequence[str] = (), compared: Sequence["Comparison"] = ()
 ) -> str:
     """Return the whole answer. Commands are never wrapped."""
     happened = [
@@ -56,7 +58,7 @@ def _instructions(answer: Answer) -> Iterator[str]:
         yield from _wrap("Replace each <...> placeholder before you run the commands.")
 
 
-def _differences(comparison: Comparison) -> Iterator[str]:
+def _differences(comparison: "Comparison") -> Iterator[str]:
     first, second = map(escaped, comparison.titles)
     for key, value, here, there in comparison.rows[:MAX_ROWS]:
         yield f"  {escaped(key)}  {escaped(value)}".rstrip()

@@ -6,7 +6,6 @@ setting: by the rules, an offline edit is overwritten.
 
 from collections import defaultdict
 from collections.abc import Container, Iterable, Iterator, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, replace
 from itertools import islice, takewhile
 
@@ -22,16 +21,18 @@ from clusckpt.core.names import (
     parse_path,
 )
 from clusckpt.core.registry import canonical, find, observed_matches, value_of
-from clusckpt.core.rules import WINDOWS_OBSERVED_RULES
+from clusckpt.core.rules import Rulebook
 from clusckpt.core.state import STOPPED, ClusterState
 from clusckpt.design.plans import physical_key
 from clusckpt.explain.diagnosis import Incident, Observed
 from clusckpt.explain.facts import Facts, Names, Then
 from clusckpt.explain.scenarios import setting_of
 from clusckpt.explain.topology import locate
-from clusckpt.oracle import VerdictKind, replay
+from clusckpt.oracle import Report, VerdictKind
+from clusckpt.oracle.accepted_run import accepted_lines, exact_header, is_exact
 from clusckpt.oracle.factored import FactoredFollower
-from clusckpt.oracle.replay import UNDECIDED_ERRORS
+from clusckpt.oracle.followers import Position, follow_watched, follower_for
+from clusckpt.oracle.saved_by_conform import rulebook_for
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.formats.cluster import Cluster, RegistryCheckpoint, Resource
 from clusckpt_spec.formats.events import (
@@ -46,10 +47,12 @@ from clusckpt_spec.formats.events import (
     RegSetValueEx,
 )
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
+from clusckpt_spec.readings import WINDOWS_OBSERVED
 from clusckpt_spec.register import RuleID
 
 MAX_LINES = 10_000
 _PENDING = (ResourceState.ONLINE_PENDING, ResourceState.OFFLINE_PENDING)
+_STABLE = (ResourceState.ONLINE, ResourceState.OFFLINE)
 
 
 @dataclass(frozen=True, slots=True)
@@ -64,8 +67,8 @@ class _Write:
     before: ClusterState
     line: TraceLine | None = None
     """None for a value that the header gives."""
-    is_ambiguous: bool = False
-    """Whether the resource could have been in several states at the write."""
+    possible: frozenset[ResourceState] = frozenset()
+    """The states that the resource could have had at the write, if there are several."""
 
     @property
     def is_elsewhere(self) -> bool:
@@ -95,24 +98,96 @@ def incident_in_trace(
 
     The facts come from a run that the oracle accepts, in view of the later lines too.
     """
-    rest = iter(lines)
-    first = list(islice(rest, limit))
-    is_whole = next(rest, None) is None
-    follower = FactoredFollower(header, WINDOWS_OBSERVED_RULES, goes_on=True)
-    losses = _Losses(follower, header)
-    states: list[ClusterState] = []
-    with suppress(*UNDECIDED_ERRORS):
-        for line in takewhile(lambda _: not follower.has_ended, first):
-            losses.follow(line)
-        if losses.last and is_whole and not losses.rewritten and not follower.has_ended:
-            states = _settled(follower.states_for(losses.last.write.event))
-    loss = losses.last
-    if loss is None:
-        return None
-    write, facts, state = loss.write, loss.facts, None
-    if write.is_ambiguous:
-        state = _state_at_write(header, first[: follower.report().explained], write)
+    rules, first = rulebook_for(header, WINDOWS_OBSERVED), list(islice(lines, limit + 1))
+    report = None
+    if not is_exact(header):
+        report = follower_for(header, rules, goes_on=True).follow_all(first)
+    return incident_in_run(header, first, rules, report, limit)
+
+
+def incident_in_run(
+    header: Header, lines: Iterable[TraceLine], rules: Rulebook, report: Report | None, limit: int
+) -> Incident | None:
+    """Return the last loss in the run that a report accepted, unless it contradicts the report."""
+    header, recorded = exact_header(header), list(islice(lines, limit + 1))
+    run = recorded if report is None else accepted_lines(recorded, report)
+    assumed = (
+        {(item.line, event) for item in report.assumed for event in item.events}
+        if report
+        else set()
+    )
+    watcher = LossWatcher(header, rules, limit, assumed)
+    watched = takewhile(lambda _: not watcher.is_done, run)
+    found = follow_watched(follower_for(header, rules, goes_on=True), watched, [watcher]).violation
+    if report is not None and found is not None:
+        reported = {(violation.line, violation.rule) for violation in report.violations}
+        if (found.line, found.rule) not in reported:
+            return None
+    return watcher.incident()
+
+
+class LossWatcher:
+    """Looks for a lost setting in the first lines of a trace, during the oracle's pass."""
+
+    def __init__(
+        self,
+        header: Header,
+        rules: Rulebook,
+        limit: int,
+        assumed: Container[tuple[int, AnyEvent]] = (),
+    ) -> None:
+        """`assumed` has the events that the trace does not record, by line. They lose nothing."""
+        self.is_done = False
+        self._header, self._rules, self._limit, self._assumed = header, rules, limit, assumed
+        self._losses: _Losses | None = None
+        self._lines: list[TraceLine] = []
+        self._accepted = 0
+        self._states: list[ClusterState] = []
+
+    def before(self, position: Position) -> None:
+        """Record a write, or the state before another event."""
+        self.is_done = len(self._lines) >= self._limit
+        if not self.is_done:
+            line = position.line
+            self._lines.append(line)
+            self._losses = self._losses or _Losses(position.follower, self._header)
+            self._losses.before(position, is_assumed=(line.number, line.event) in self._assumed)
+
+    def after(self, position: Position) -> None:
+        """Find the values that are gone."""
+        self._accepted += not position.follower.has_violations
+        if self._losses is not None:
+            self._losses.after(position)
+
+    def finish(self, follower: FactoredFollower) -> None:
+        """Keep the final states of the lost value, from which a repair must work."""
+        if self._losses and self._losses.last and not self._losses.rewritten:
+            self._states = _settled(follower.states_for(self._losses.last.write.event))
+
+    def incident(self) -> Incident | None:
+        """Return the last loss, if there is one."""
+        if self._losses is None or self._losses.last is None:
+            return None
+        loss, state = self._losses.last, None
+        if loss.write.possible:
+            accepted = self._lines[: self._accepted]
+            state = _state_at_write(self._header, accepted, self._rules, loss.write)
+        return _incident(self._header, self._losses, loss, state, self._states)
+
+
+def _incident(
+    header: Header,
+    losses: "_Losses",
+    loss: _Loss,
+    state: ResourceState | None,
+    states: Sequence[ClusterState],
+) -> Incident:
+    """Describe a loss. `state` is that of the resource at the write, if it had to be inferred."""
+    write, facts = loss.write, loss.facts
+    assumed = set() if losses.has_log else {"restore_failed"}
+    if write.possible:
         facts = replace(facts, online=None if state is None else state is ResourceState.ONLINE)
+        assumed.add("online")
     running = [end.resources.get(write.resource) for end in states]
     if write.resource in losses.failed:
         facts = replace(facts, starts=False)
@@ -128,7 +203,7 @@ def incident_in_trace(
         setting = replace(setting, second=loss.owner)
     steps = _steps(loss, names, facts, state)
     ends = frozenset(end for end in states if write.resource in end.resources)
-    observed = Observed(setting, steps, ends, state in _PENDING, loss.violated)
+    observed = Observed(setting, steps, ends, state in _PENDING, loss.violated, frozenset(assumed))
     return Incident(facts, names, topology, observed=observed)
 
 
@@ -150,19 +225,20 @@ def _steps(loss: _Loss, names: Names, facts: Facts, state: ResourceState | None)
     written = f"At the start, {names.changed_on} has {names.setting}."
     if line is not None:
         label = {True: "Online", False: "not online", None: "in an unknown state"}[facts.online]
+        label = f"assumed to be {state_label(state)}" if state else label
         written = (
             f"Line {line.number}: {names.setting} is set on {names.changed_on}, while "
-            f"{names.service} is {state_label(state) if state else label} on {names.running_on}."
+            f"{names.service} is {label} on {names.running_on}."
         )
     call = type(loss.line.event).__name__
     return written, f"Line {loss.line.number}: after {call}, {loss.owner} does not have that value."
 
 
 def _state_at_write(
-    header: Header, lines: Sequence[TraceLine], write: _Write
+    header: Header, lines: Sequence[TraceLine], rules: Rulebook, write: _Write
 ) -> ResourceState | None:
     """Return a state that the resource had at a write in some run that explains all the lines."""
-    for state in (ResourceState.ONLINE, *STOPPED, *_PENDING):
+    for state in filter(write.possible.__contains__, (ResourceState.ONLINE, *STOPPED, *_PENDING)):
         pinned: list[TraceLine] = []
         for line in lines:
             if line is write.line:
@@ -178,7 +254,7 @@ def _state_at_write(
                 )
             else:
                 pinned.append(line)
-        if replay(header, pinned, WINDOWS_OBSERVED_RULES).kind is VerdictKind.CONFORMS:
+        if follower_for(header, rules).follow_all(pinned).kind is VerdictKind.CONFORMS:
             return state
     return None
 
@@ -193,28 +269,29 @@ class _Losses:
         self._crashed = False
         self.failed: set[Folded] = set()
         self.last: _Loss | None = None
-        self.rewritten = False
+        self.rewritten = self.has_log = False
+        self._before: ClusterState | None = None
         for place, write in _at_the_start(header, follower):
             self._written[place[2:]][place] = write
 
-    def follow(self, line: TraceLine) -> None:
-        event = line.event
+    def before(self, position: Position, *, is_assumed: bool) -> None:
+        line, event = position.line, position.line.event
+        self.has_log |= line.observed is not None and line.observed.logged is not None
         self._crashed = isinstance(event, NodeCrash) or (
             self._crashed and _continues_failover(event)
         )
         if isinstance(event, RegSetValueEx):
-            self._record(event, line)
-        if isinstance(event, RegSetValueEx | CaptureDelayPasses):
-            self._follower.follow(line)
-            return
-        before = self._follower.sample(line)
-        self._follower.follow(line)
-        if not self._follower.has_ended:
-            self._find_losses(before, line)
-        if isinstance(event, RegDeleteTree):
-            self._deleted.add(fold(event.key))
+            self._record(event, line, is_assumed=is_assumed)
+        is_harmless = isinstance(event, RegSetValueEx | CaptureDelayPasses)
+        self._before = None if is_harmless else position.sample()
 
-    def _record(self, event: RegSetValueEx, line: TraceLine) -> None:
+    def after(self, position: Position) -> None:
+        if self._before is not None:
+            self._find_losses(self._before, position.sample(), position.line)
+        if isinstance(position.line.event, RegDeleteTree):
+            self._deleted.add(fold(position.line.event.key))
+
+    def _record(self, event: RegSetValueEx, line: TraceLine, *, is_assumed: bool) -> None:
         possible = self._follower.outlines(event)
         before = _settled(possible)[0]
         new = dict(_writes(before, event, self._deleted))
@@ -229,20 +306,31 @@ class _Losses:
             written.clear()
             new = {place: write for place, write in new.items() if not write.is_elsewhere}
         for place, write in new.items():
-            written[place] = replace(write, line=line, is_ambiguous=len(possible) > 1)
+            found = (state.resources.get(write.resource) for state in possible)
+            states = frozenset(resource.state for resource in found if resource)
+            if not is_assumed:
+                several = states if len(states) > 1 else frozenset()
+                written[place] = replace(write, line=line, possible=several)
 
-    def _find_losses(self, before: ClusterState, line: TraceLine) -> None:
+    def _find_losses(self, before: ClusterState, sample: ClusterState, line: TraceLine) -> None:
+        is_write = isinstance(line.event, RegistryWrite)
+        if not is_write and line.observed is None and _holders(before) == _holders(sample):
+            return
+        by_root: dict[tuple[Folded, str, str], list[ClusterState]] = {}
         for writes in self._written.values():
             for place, write in list(writes.items()):
-                if write.resource not in before.resources:
+                if write.resource not in before.resources or _is_safe(sample, write):
                     continue
-                possible = _settled(self._follower.states_for(write.event))
+                root = write.resource, write.root, write.event.view
+                if root not in by_root:
+                    by_root[root] = _settled(self._follower.states_for(write.event))
+                possible = by_root[root]
                 resources = [state.resources.get(write.resource) for state in possible]
                 if all(found and found.state is ResourceState.FAILED for found in resources):
                     self.failed.add(write.resource)
                 if not _is_kept(possible, write):
                     del writes[place]
-                    if not isinstance(line.event, RegistryWrite):
+                    if not is_write:
                         self._report(write, before, _likeliest(possible, write), line)
 
     def _report(
@@ -306,6 +394,22 @@ def _settled(possible: list[ClusterState]) -> list[ClusterState]:
         if not any(resource.state in _PENDING for resource in state.resources.values())
     ]
     return settled or possible
+
+
+def _holders(state: ClusterState) -> object:
+    """Return what changes if a restore happens: the registries, and who restores them where."""
+    registries = {name: node.registry for name, node in state.nodes.items()}
+    return registries, {
+        name: (resource.state, state.owner_of(name))
+        for name, resource in state.resources.items()
+        if resource.checkpoints
+    }
+
+
+def _is_safe(sample: ClusterState, write: _Write) -> bool:
+    """Return whether one state shows that a value is kept, so that the others need no look."""
+    resource = sample.resources.get(write.resource)
+    return resource is None or (resource.state in _STABLE and _has(sample, write))
 
 
 def _is_kept(possible: Iterable[ClusterState], write: _Write) -> bool:

@@ -26,7 +26,7 @@ from clusckpt.files.trace_line import CALLS, event_of, line_of
 from clusckpt.oracle.factored import replay as unchecked_replay
 from clusckpt.oracle.verdict import Report
 from clusckpt_spec.formats.events import AnyEvent
-from clusckpt_spec.formats.trace import Header, TraceLine
+from clusckpt_spec.formats.trace import Header, Trace, TraceLine
 from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
 
 
@@ -159,6 +159,18 @@ def checked_header(place: str, header: object) -> Header:
     return header_of(plain(header, source), source)
 
 
+def checked_trace(place: str, trace: Trace) -> Trace:
+    """Validate a trace that a caller built, as if it were read from a file.
+
+    Raises:
+        UnusableInput: if its header or a line is not valid.
+    """
+    header = checked_header(place, trace.header)
+    require_iterable(place, trace.lines, "a list of TraceLine", _LINES_ADVICE)
+    names = ClusterNames.of(header.cluster)
+    return Trace(header, tuple(_checked_line(line, names, place) for line in trace.lines))
+
+
 def require_iterable(place: str, given: object, allowed: str, advice: str) -> None:
     """Check that an argument is an iterable other than a string.
 
@@ -187,13 +199,13 @@ def _cluster_names(nodes: Iterable[str]) -> ClusterNames:
     return ClusterNames(KnownNames("node", nodes), _AnyName("group", ()), _AnyName("resource", ()))
 
 
-def _checked_line(line: TraceLine, names: ClusterNames) -> TraceLine:
-    _require_type("replay", line, TraceLine, "a TraceLine", _LINES_ADVICE)
-    _require_event("replay", line.event)
-    given = cast("dict[str, Any]", plain(line, FileLine("replay", line.number)))
+def _checked_line(line: TraceLine, names: ClusterNames, place: str = "replay") -> TraceLine:
+    _require_type(place, line, TraceLine, "a TraceLine", _LINES_ADVICE)
+    _require_event(place, line.event)
+    given = cast("dict[str, Any]", plain(line, FileLine(place, line.number)))
     fields, number = given.pop("event"), given.pop("number")
     results = {name: value for name, value in given.items() if value is not None}
-    return line_of(fields | results, "replay", number, names)
+    return line_of(fields | results, place, number, names)
 
 
 def _require_type(place: str, given: object, kind: type, allowed: str, advice: str) -> None:

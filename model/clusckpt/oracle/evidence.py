@@ -10,7 +10,7 @@ from dataclasses import dataclass, replace
 from types import MappingProxyType
 
 from clusckpt.core.rules import Rulebook, rulebook
-from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.oracle.followers import follower_for
 from clusckpt.oracle.verdict import VerdictKind
 from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
 from clusckpt_spec.formats.trace import Trace
@@ -46,12 +46,15 @@ def consistent_readings(
     return tuple(reading for reading in readings if explains(reading, trace))
 
 
-def evidence(trace: Trace, reading: Reading) -> Iterator[Evidence]:
+def evidence(
+    trace: Trace, reading: Reading, built_in: Sequence[Reading] = tuple(READINGS.values())
+) -> Iterator[Evidence]:
     """Yield the evidence about each ambiguity, relative to a reading that explains the trace.
 
     Args:
         trace: the whole trace. Nothing is yielded if the reading does not explain it.
         reading: the reading to vary, one choice at a time.
+        built_in: the readings whose choices are not refuted if they explain the trace.
 
     >>> from clusckpt_spec.api.status import Status
     >>> from clusckpt_spec.formats.cluster import CLUSTER_FORMAT, Cluster, Group, Resource
@@ -67,7 +70,7 @@ def evidence(trace: Trace, reading: Reading) -> Iterator[Evidence]:
     is_explained, asked = record_ambiguities(lambda rules: _conforms(trace, rules), reading)
     if not is_explained:
         return
-    explaining = [reading, *consistent_readings(trace)]
+    explaining = [reading, *consistent_readings(trace, built_in)]
     for ambiguity, record in AMBIGUITIES.items():
         if ambiguity not in asked:
             continue
@@ -124,6 +127,6 @@ def explains(reading: Reading, trace: Trace) -> bool:
 
 
 def _conforms(trace: Trace, rules: Rulebook) -> bool:
-    return (
-        FactoredFollower(trace.header, rules).follow_all(trace.lines).kind is VerdictKind.CONFORMS
-    )
+    if trace.header.conform is not None:
+        rules = replace(rules, of_product=True)
+    return follower_for(trace.header, rules).follow_all(trace.lines).kind is VerdictKind.CONFORMS

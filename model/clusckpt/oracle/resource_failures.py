@@ -6,14 +6,17 @@ state `Failed`.
 """
 
 from collections.abc import Iterable, Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from itertools import islice
 
 import msgspec
 
 from clusckpt.files.trace_line import status_number
 from clusckpt.oracle.blame import ONLINE_TRIGGERS
+from clusckpt.oracle.verdict import Report
 from clusckpt_spec.api.states import ResourceState, state_label
 from clusckpt_spec.api.status import Status
+from clusckpt_spec.formats.check import AssumptionRecord
 from clusckpt_spec.formats.events import FailClusterResource
 from clusckpt_spec.formats.trace import TraceLine
 
@@ -44,6 +47,32 @@ class WithImpliedFailures:
             *others, last = failed
             yield from (_failure_line(line, name) for name in others)
             yield msgspec.structs.replace(_failure_line(line, last), observed=line.observed)
+
+    def recounted(self, report: Report) -> Report:
+        """Return a report on these lines, with only the recorded ones counted as explained."""
+        numbers = (line.number for line in self)
+        explained = set(islice(numbers, report.explained))
+        return replace(report, explained=len(explained - {next(numbers, None)}))
+
+
+def assumed_failures(implied: WithImpliedFailures, strict: Report) -> list[AssumptionRecord]:
+    """Describe the inserted failures, given the report on the lines without them."""
+    records = []
+    for name, line in implied.failures.items():
+        # The strict run explains the earlier failures, for example by a failed restore.
+        violation = next((found for found in strict.violations if found.line == line), None)
+        if violation is None and strict.violation is not None and line < strict.violation.line:
+            continue
+        otherwise = "" if violation is None else f"; otherwise it violates {violation.rule}"
+        text = (
+            f"{name} was Failed after line {line}; this is treated as an unrelated resource "
+            f"failure (option assume-failures){otherwise}"
+        )
+        decisive = (
+            f"why {name} failed: FailClusterResource, or the event log entries at line {line}"
+        )
+        records.append(AssumptionRecord("resource failure", line, text, decisive))
+    return records
 
 
 def _observed_failures(line: TraceLine) -> list[str]:

@@ -8,7 +8,7 @@ trace never read.
 
 from collections.abc import Iterable, Iterator
 from dataclasses import dataclass
-from itertools import islice
+from itertools import islice, takewhile
 from typing import Final
 
 from clusckpt.core.containers import container_id
@@ -19,10 +19,11 @@ from clusckpt.core.rules.clause import Where
 from clusckpt.core.state import CheckpointKind, CheckpointName, ClusterState
 from clusckpt.oracle.blame import Mismatch, can_affect, rule_of_mismatch
 from clusckpt.oracle.candidates import Candidate
-from clusckpt.oracle.clock_skew import skew_windows
 from clusckpt.oracle.factored import FactoredFollower
 from clusckpt.oracle.factored.cell import key_path
+from clusckpt.oracle.followers import Position, follow_watched, follower_for
 from clusckpt.oracle.log_observations import RULES_BY_EVENT_ID
+from clusckpt.oracle.verdict import VerdictKind
 from clusckpt_spec.api.states import ResourceState
 from clusckpt_spec.formats.events import CryptGenKey, Hindrance, RegistryWrite
 from clusckpt_spec.formats.trace import Header, Observation, Trace, TraceLine
@@ -31,7 +32,7 @@ from clusckpt_spec.register import RuleID
 
 def rules_tested(trace: Trace, rules: Rulebook) -> frozenset[RuleID]:
     """Return the rules that a trace tests, up to and including its first violation."""
-    follower = FactoredFollower(trace.header, rules)
+    follower = follower_for(trace.header, rules)
     tested: set[RuleID] = set()
     for line in trace.lines:
         follower.follow(line)
@@ -145,13 +146,13 @@ def verdict_basis(
 
     Args:
         header: the cluster at the start.
-        lines: the events with their statuses and observations.
+        lines: the events with their statuses and observations, in the order that they happened.
         rules: the rulebook of a reading that explains them.
     """
-    basis = _collect_basis(FactoredFollower(header, rules), lines, header.skew)
-    if basis is None or basis.rules or basis.is_whole:
-        return basis
-    return _extend_empty_basis(basis, lines)
+    watcher = BasisWatcher()
+    watched = takewhile(lambda _: not watcher.is_done, lines)
+    report = follow_watched(follower_for(header, rules), watched, [watcher])
+    return watcher.basis(lines) if report.kind is VerdictKind.CONFORMS else None
 
 
 def _extend_empty_basis(basis: VerdictBasis, lines: Iterable[TraceLine]) -> VerdictBasis:
@@ -170,34 +171,49 @@ def has_service_status(line: TraceLine) -> bool:
     return line.returned is not None and not is_windows_call
 
 
-def _collect_basis(
-    follower: FactoredFollower, lines: Iterable[TraceLine], skew: float | None
-) -> VerdictBasis | None:
-    """Collect the basis from the first lines, or return None if the follower rejects them."""
-    states = number = 0
-    decided: set[RuleID] = set()
-    unread: dict[tuple[Folded, FoldedPath], UnreadTree] = {}
-    for window in skew_windows(lines, skew):
-        if states > MAX_BASIS_STATES or (decided and number >= MAX_BASIS_LINES):
-            # Report no unread trees: a later line may still read them.
-            return VerdictBasis(tuple(sorted(decided)), (), number, is_whole=False)
-        before = [
-            None if isinstance(line.event, RegistryWrite) else follower.sample(line)
-            for line in window
-        ]
-        follower.follow_window(window)
-        if follower.has_ended:
-            return None
-        states += follower.breadth
-        number += len(window)
-        for line, state in zip(window, before, strict=True):
-            if state is not None:
-                unread |= _changed_trees(state, follower.sample(line), line.number)
-            if line.observed is not None:
-                unread = _still_unread(unread, line.observed)
-            for candidates, part in follower.witnesses(line):
-                decided.update(_determining_rules(candidates[-1], part))
-    return VerdictBasis(tuple(sorted(decided)), tuple(unread.values()), number)
+class BasisWatcher:
+    """Collects the basis of a verdict from the first lines, during the pass that decides it."""
+
+    def __init__(self) -> None:
+        """Start with no rule tested."""
+        self.is_done = self._is_whole = False
+        self._states = self._lines = 0
+        self._decided: set[RuleID] = set()
+        self._unread: dict[tuple[Folded, FoldedPath], UnreadTree] = {}
+        self._before: ClusterState | None = None
+
+    def before(self, position: Position) -> None:
+        """Stop at a cost limit, or remember the trees that the line can change."""
+        is_enough = bool(self._decided) and self._lines >= MAX_BASIS_LINES
+        self.is_done = is_enough or self._states > MAX_BASIS_STATES
+        is_write = isinstance(position.line.event, RegistryWrite)
+        self._before = None if self.is_done or is_write else position.sample()
+
+    def after(self, position: Position) -> None:
+        """Record the rules that determined the line's results, and the trees left unread."""
+        follower, line = position.follower, position.line
+        self._states += follower.breadth
+        self._lines += 1
+        if self._before is not None:
+            self._unread |= _changed_trees(self._before, position.sample(), line.number)
+        if line.observed is not None:
+            self._unread = _still_unread(self._unread, line.observed)
+        for candidates, part in follower.witnesses(line):
+            self._decided.update(_determining_rules(candidates[-1], part))
+        self.is_done = follower.has_violations
+
+    def finish(self, follower: FactoredFollower) -> None:
+        """Note that every line was examined."""
+        self._is_whole = not follower.has_ended
+
+    def basis(self, lines: Iterable[TraceLine]) -> VerdictBasis:
+        """Return the basis. The lines are read again only if no rule was tested so far."""
+        rules = tuple(sorted(self._decided))
+        if self._is_whole:
+            return VerdictBasis(rules, tuple(self._unread.values()), self._lines)
+        # Report no unread trees: a later line may still read them.
+        basis = VerdictBasis(rules, (), self._lines, is_whole=False)
+        return basis if rules else _extend_empty_basis(basis, lines)
 
 
 def _determining_rules(candidate: Candidate, line: TraceLine) -> Iterator[RuleID]:

@@ -8,7 +8,7 @@ from dataclasses import replace
 
 from clusckpt.core.rules import Rulebook, rulebook
 from clusckpt.oracle.evidence import with_choice
-from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.oracle.followers import follower_for
 from clusckpt.oracle.judgement import WINDOWS_READINGS, Judgement, for_products, judge
 from clusckpt_spec.ambiguities import AmbiguityID
 from clusckpt_spec.formats.trace import Header, TraceLine
@@ -43,8 +43,8 @@ def judge_as_saved(
     if header.conform is None:
         return judge(header, lines, readings, deciding, goes_on=goes_on)
     reports = {
-        reading.name: FactoredFollower(
-            header, rulebook_for(header, reading), goes_on=goes_on, settled=header.conform.settled
+        reading.name: follower_for(
+            header, rulebook_for(header, reading), goes_on=goes_on
         ).follow_all(lines)
         for reading in readings
     }

@@ -8,14 +8,15 @@ import msgspec
 from clusckpt.core.registry import describe_value
 from clusckpt.files.trace_line import status_number
 from clusckpt.importers.logs.findings import KEEP_KEY_ADVICE
-from clusckpt.oracle import WINDOWS_READINGS, Judgement, JudgementKind, Report, Violation
+from clusckpt.oracle import Report, Violation
+from clusckpt.oracle.alternative_blame import OtherRule
 from clusckpt.oracle.observation_text import describe_observation
-from clusckpt.oracle.rule_coverage import VerdictBasis
 from clusckpt.oracle.verdict import Slice, status_name
 from clusckpt_spec.formats import events
+from clusckpt_spec.formats.check import AssumptionRecord, OtherRuleRecord, ViolationRecord
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import TraceLine
-from clusckpt_spec.register import rule
+from clusckpt_spec.register import RuleID, rule
 
 _EVENT_SENTENCES: Final[dict[type[AnyEvent], Callable[[Any], str]]] = {
     events.RegCreateKeyEx: lambda event: f"On {event.node} a process creates {event.key}",
@@ -122,7 +123,7 @@ def _describe_line(line: TraceLine) -> str:
     return f"{describe_event(line.event)}{returned}{seen}"
 
 
-def describe_violation(violation: Violation) -> tuple[str, ...]:
+def describe_violation(violation: Violation | ViolationRecord) -> tuple[str, ...]:
     r"""Return lines that show what happened, what was allowed, and the violated rule.
 
     >>> from clusckpt_spec.register import RuleID
@@ -141,77 +142,34 @@ def describe_violation(violation: Violation) -> tuple[str, ...]:
         *allowed,
         f"   because  {broken.id} {broken.title}: “{broken.sentence}”",
         f"            {broken.source}",
-        *([f"   or else  {violation.or_else}"] if violation.or_else else []),
+        *([f"   or else  {describe_other_rule(violation.or_else)}"] if violation.or_else else []),
     )
 
 
-def allowing_readings(judgement: Judgement) -> str:
-    """List the deciding readings that allow a trace, then the undecided ones.
-
-    >>> from clusckpt.oracle import Report, VerdictKind
-    >>> kinds = {"a": VerdictKind.CONFORMS, "b": VerdictKind.UNDECIDED, "c": VerdictKind.VIOLATES}
-    >>> reports = {name: Report(name, kind, 1) for name, kind in kinds.items()}
-    >>> allowing_readings(Judgement(reports, ("a", "b", "c")))
-    'a, perhaps b'
-    """
-    allowed = [name for name in judgement.deciding if name in judgement.consistent]
-    perhaps = [f"perhaps {name}" for name in judgement.deciding if name in judgement.undecided]
-    return ", ".join((*allowed, *perhaps))
+def describe_other_rule(other: OtherRule | OtherRuleRecord) -> str:
+    """Name the second rule that could be the violated one, and how to find out."""
+    return str(OtherRule(RuleID(other.rule), other.decisive))
 
 
-def other_readings_note(judgement: Judgement) -> str:
-    """Name other Windows readings that allow a trace which the deciding reading rejects.
-
-    >>> from clusckpt.oracle import Report, VerdictKind
-    >>> kinds = {"ms-cmrp": VerdictKind.CONFORMS, "windows-observed": VerdictKind.VIOLATES}
-    >>> reports = {name: Report(name, kind, 1) for name, kind in kinds.items()}
-    >>> other_readings_note(Judgement(reports, ("windows-observed",)))
-    'ms-cmrp would allow it, but observed Windows behaviour differs'
-    """
-    names = {reading.name for reading in WINDOWS_READINGS} - set(judgement.deciding)
-    others = [name for name in judgement.consistent if name in names]
-    if not others or judgement.kind is not JudgementKind.VIOLATES:
-        return ""
-    return f"{', '.join(others)} would allow it, but observed Windows behaviour differs"
-
-
-MAX_UNOBSERVED: Final = 3
-"""The maximum number of unobserved roots that a report names."""
-
-
-def describe_coverage(grounds: VerdictBasis | None) -> Iterator[tuple[str, str]]:
-    """Yield (heading, text) pairs for the rules that a trace tested and what it did not observe.
-
-    >>> from clusckpt.oracle.rule_coverage import UnreadTree
-    >>> basis = VerdictBasis((), (UnreadTree(4, "Software", "N2"),), 3)
-    >>> for heading, text in describe_coverage(basis):
-    ...     print(f"{heading}: {text}")
-    rules tested: none; no line has a return value or observation that a rule constrains
-    not observed: Software on N2, which the cluster service wrote at line 4
-    """
-    if grounds is None:
-        return
-    if not grounds.tested_nothing:
-        part = "" if grounds.is_whole else f" (the first {grounds.lines} lines)"
-        yield "rules tested", f"{', '.join(grounds.rules) or 'none'}{part}"
-    else:
-        text = "none; no line has a return value or observation that a rule constrains"
-        yield "rules tested", text
-    places = [
-        f"{unread.root} on {unread.node}, which the cluster service wrote at line {unread.line}"
-        for unread in grounds.unread[:MAX_UNOBSERVED]
-    ]
-    more = len(grounds.unread) - MAX_UNOBSERVED
-    if places:
-        yield "not observed", "; ".join([*places, *([f"and {more} more"] if more > 0 else [])])
-
-
-def assumptions(report: Report) -> Iterator[str]:
-    """Yield a sentence for each unlogged event that a report assumes."""
+def log_assumptions(report: Report) -> Iterator[AssumptionRecord]:
+    """Yield the unlogged events and the order of lines that a report assumes."""
     for assumed in report.assumed:
-        place = "before" if assumed.before else "after"
-        events = "; ".join(map(describe_event, assumed.events))
-        yield f"assumed unlogged event, just {place} line {assumed.line}: {events}"
+        place = f"just {'before' if assumed.before else 'after'} line {assumed.line}"
+        described = "; ".join(map(describe_event, assumed.events))
+        calls = ", ".join(dict.fromkeys(type(event).__name__ for event in assumed.events))
+        yield AssumptionRecord(
+            "unlogged events",
+            assumed.line,
+            f"an unlogged event, {place}: {described}",
+            f'the {calls} calls up to line {assumed.line}, and remove their kind from "missing"',
+        )
+    for window in report.order:
+        yield AssumptionRecord(
+            "order",
+            min(window),
+            f"the lines happened in the order {', '.join(map(str, window))}, within the clock skew",
+            f"the times of lines {min(window)} to {max(window)} with one clock",
+        )
 
 
 RECREATED_KEY_ADVICE: Final = (
@@ -219,9 +177,3 @@ RECREATED_KEY_ADVICE: Final = (
     "watch the new key, so changes to it are lost when the resource next comes online (A45). "
     f"{KEEP_KEY_ADVICE}"
 )
-
-
-def describe_counterexample(minimized: Slice) -> Iterator[str]:
-    """Yield a heading that says whether a slice is minimal, followed by its lines."""
-    yield f"{'minimal set of lines' if minimized.is_shortest else 'lines'} showing the violation:"
-    yield from (f"line {number}: {sentence}" for number, sentence in describe_slice(minimized))

@@ -14,6 +14,7 @@ from clusckpt.files.messages import shortened
 from clusckpt.oracle import Violation
 from clusckpt.oracle.candidates import Candidate, TooManyCandidates, apply_event, closure
 from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.oracle.followers import follower_for
 from clusckpt.oracle.line import status_matches
 from clusckpt.oracle.observation import mismatches
 from clusckpt.oracle.observation_text import describe_observation
@@ -71,7 +72,7 @@ def replay_lines(
     >>> [line.violation is None for line in lines]
     [True, False]
     """
-    follower = FactoredFollower(header, rules, goes_on=True)
+    follower = follower_for(header, rules, goes_on=True)
     possible, is_sample = _possible_states(follower)
     for line in lines:
         if _has_ended(follower):

@@ -39,6 +39,14 @@ DEFAULT_READING: Final = "windows-observed"
 
 _OPTION = "--clusckpt-reading"
 _INI = "clusckpt_reading"
+_SWITCHES: Final = {
+    "clusckpt_fail_undecided": "fail a test that checkpoint_oracle cannot decide, or that gives it "
+    "no result to check (default: warn)",
+    "clusckpt_assume_failures": "let checkpoint_oracle assume that a resource that is observed as "
+    "Failed may have failed for a reason of its own",
+}
+"""The help for each switch, by its ini name. Its command-line option has hyphens."""
+
 _MARKER = (
     "checkpoint_cluster(nodes=..., resources=..., groups=..., owners=..., registry=..., "
     "containers=...): override fields of the checkpoint_cluster fixture for this test"
@@ -61,7 +69,7 @@ def __getattr__(name: str) -> object:
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:
-    """Add the command-line and ini options that select the readings."""
+    """Add the command-line and ini options."""
     text = (
         "reading (interpretation of the rules) that checkpoint_oracle uses; if repeated, a test "
         f"fails only when every reading rejects its trace (default: {DEFAULT_READING})"
@@ -69,6 +77,9 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     group = parser.getgroup("clusckpt")
     group.addoption(_OPTION, action="append", default=[], metavar="NAME", help=text)
     parser.addini(_INI, f"default readings for {_OPTION}", type="args", default=[])
+    for name, description in _SWITCHES.items():
+        group.addoption(f"--{name.replace('_', '-')}", action="store_true", help=description)
+        parser.addini(name, description, type="bool", default=False)
 
 
 def pytest_configure(config: pytest.Config) -> None:
@@ -98,7 +109,10 @@ def checkpoint_oracle(request: pytest.FixtureRequest) -> CheckpointOracle:
     """A test oracle. Call begin(cluster), then saw(...) per event; a violation fails the test."""
     from clusckpt.pytest_plugin.oracle import CheckpointOracle
 
-    oracle = CheckpointOracle(_selected_readings(request.config))
+    oracle = CheckpointOracle(
+        _selected_readings(request.config),
+        assume_failures=_is_on(request.config, "clusckpt_assume_failures"),
+    )
     _ORACLES[request.node] = oracle
     return oracle
 
@@ -106,9 +120,10 @@ def checkpoint_oracle(request: pytest.FixtureRequest) -> CheckpointOracle:
 @pytest.hookimpl(trylast=True)
 def pytest_runtest_call(item: pytest.Item) -> None:
     """Check the verdict again after a test passes, in case it caught the oracle's exception."""
+    __tracebackhide__ = True
     if item in _ORACLES:
         _ORACLES[item].check()
-        _ORACLES[item].warn()
+        _ORACLES[item].warn(fail=_is_on(item.config, "clusckpt_fail_undecided"))
 
 
 @pytest.hookimpl(tryfirst=True)
@@ -142,14 +157,23 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
 
 def _record_verdicts(item: pytest.Item, oracle: CheckpointOracle) -> None:
     from clusckpt.files.secondary_output import secondary_output
-    from clusckpt.pytest_plugin.summary import verdict_property
+    from clusckpt.pytest_plugin.summary import ASSUMPTION_PROPERTY, verdict_property
 
     item.user_properties += [
         verdict_property(kind.value, rules) for kind, rules in oracle.verdicts()
     ]
+    with secondary_output("list the assumptions of the trace", requested=False):
+        item.user_properties += [
+            (ASSUMPTION_PROPERTY, f"{item.nodeid}: assumed {found.text}; record {found.decisive}")
+            for found in oracle.assumptions
+        ]
     if oracle.is_broken:
         with secondary_output("attach the trace to the test report"):
             item.add_report_section("call", "trace for clusckpt check", oracle.text())
+
+
+def _is_on(config: pytest.Config, name: str) -> bool:
+    return bool(config.getoption(name) or config.getini(name))
 
 
 def _selected_names(config: pytest.Config) -> Sequence[str]:

@@ -10,14 +10,21 @@ from clusckpt.files.trace_checks import ClusterNames
 from clusckpt.files.trace_file import dump_trace
 from clusckpt.files.trace_line import line_of
 from clusckpt.oracle import Judgement, JudgementKind, Report
+from clusckpt.oracle.accepted_run import accepted_lines, exact_header
 from clusckpt.oracle.api import checked_header, require_iterable, rulebook
+from clusckpt.oracle.conditions import MAX_CONDITION_LINES, conditions
 from clusckpt.oracle.evidence import consistent_readings
 from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.oracle.followers import follower_for
+from clusckpt.oracle.resource_failures import WithImpliedFailures, assumed_failures
 from clusckpt.oracle.rule_coverage import rules_of_line
+from clusckpt.oracle.saved_by_conform import rulebook_for
 from clusckpt.oracle.verdict import RuleBroken
 from clusckpt.pages.counterexample import counterexample_lines
+from clusckpt.pages.descriptions import log_assumptions
 from clusckpt.pytest_plugin.arguments import line_fields
 from clusckpt.pytest_plugin.clusters import SmallCluster
+from clusckpt_spec.formats.check import AssumptionRecord
 from clusckpt_spec.formats.events import AnyEvent
 from clusckpt_spec.formats.trace import Header, Observation, Trace, TraceLine
 from clusckpt_spec.readings import Reading
@@ -42,6 +49,8 @@ class CheckpointOracle:
 
     Args:
         readings: the readings to apply. A trace is a violation only if all of them reject it.
+        assume_failures: whether a resource that is observed as Failed may have failed for a reason
+            of its own, without a `FailClusterResource` event.
 
     >>> from clusckpt_spec.readings import MSCS_PAGE
     >>> oracle = CheckpointOracle([MSCS_PAGE])
@@ -56,18 +65,21 @@ class CheckpointOracle:
     ...
     """
 
-    def __init__(self, readings: Sequence[Reading]) -> None:
+    def __init__(self, readings: Sequence[Reading], *, assume_failures: bool = False) -> None:
         """Set the readings. Call `begin` before recording any event."""
         require_iterable(
             _FIXTURE_NAME, readings or None, "a list of readings", "use [WINDOWS_OBSERVED]"
         )
-        self._rulebooks = [rulebook(reading) for reading in readings]
+        self._readings = [rulebook(reading).reading for reading in readings]
+        self._assumes_failures = assume_failures
+        self._strict: Report | None = None
         self._followers: dict[str, FactoredFollower] = {}
         self._header: Header | None = None
         self._names: ClusterNames | None = None
         self._lines: list[TraceLine] = []
         self._expected: RuleID | None = None
         self._earlier: list[Verdict] = []
+        self._earlier_undecided = ""
         self._has_results = False
         self._tested: set[RuleID] = set()
 
@@ -81,15 +93,20 @@ class CheckpointOracle:
         __tracebackhide__ = True
         self.check()
         self._earlier = self.verdicts()
+        self._earlier_undecided = self._earlier_undecided or self._why_undecided()
         header = (
             cluster.header
             if isinstance(cluster, SmallCluster)
             else checked_header(_FIXTURE_NAME, cluster)
         )
         self._header, self._names, self._lines = header, ClusterNames.of(header.cluster), []
-        self._expected, self._tested = None, set()
+        self._expected, self._tested, self._strict = None, set(), None
+        self._start_followers(header)
+
+    def _start_followers(self, header: Header) -> None:
         self._followers = {
-            rules.reading.name: FactoredFollower(header, rules) for rules in self._rulebooks
+            reading.name: follower_for(header, rulebook_for(header, reading))
+            for reading in self._readings
         }
 
     def saw(
@@ -120,6 +137,23 @@ class CheckpointOracle:
         line = line_of(fields | {"returned": returned}, _FIXTURE_NAME, number, names)
         self._lines.append(line)
         self._has_results |= line.returned is not None or line.observed is not None
+        for step in [line] if self._strict is None else WithImpliedFailures([line]):
+            self._follow(step)
+        if self._assumes_failures and self._strict is None and self.is_broken:
+            self._retry_with_failures()
+        self.check()
+
+    def _retry_with_failures(self) -> None:
+        """Check the lines again with the failures that they imply. `check` does the same."""
+        implied = WithImpliedFailures(self._lines)
+        steps = list(implied)
+        if self._header is not None and implied.failures:
+            self._strict, self._tested = self.judgement.deciding_report, set()
+            self._start_followers(self._header)
+            for step in steps:
+                self._follow(step)
+
+    def _follow(self, line: TraceLine) -> None:
         for follower in self._followers.values():
             follower.follow(line)
         first = next(iter(self._followers.values()))
@@ -127,7 +161,6 @@ class CheckpointOracle:
             self._tested.update(rules_of_line(first, line))
         elif violation := first.report().violation:
             self._tested.add(violation.rule)
-        self.check()
 
     def check(self) -> None:
         """Assert that the events recorded so far violate no rule.
@@ -179,15 +212,45 @@ class CheckpointOracle:
             follower.has_violations for follower in self._followers.values()
         )
 
-    def warn(self) -> None:
-        """Issue an `UndecidedWarning`, with advice, if the trace is undecided or tests nothing."""
+    @property
+    def assumptions(self) -> tuple[AssumptionRecord, ...]:
+        """What the recorded trace needs in order to conform, but does not show."""
+        consistent = self.judgement.consistent
+        reading = next((entry for entry in self._readings if entry.name in consistent), None)
+        if self._header is None or reading is None:
+            return ()
+        report, lines, failures = self.judgement.reports[reading.name], self._lines, []
+        if self._strict is not None:
+            implied = WithImpliedFailures(lines)
+            lines = list(implied)
+            failures = assumed_failures(implied, self._strict)
+        run = list(accepted_lines(lines[:MAX_CONDITION_LINES], report))
+        rules = rulebook_for(self._header, reading)
+        found = conditions(exact_header(self._header), run, rules)
+        return (*failures, *log_assumptions(report), *found)
+
+    def warn(self, *, fail: bool = False) -> None:
+        """Issue an `UndecidedWarning`, with advice, if the trace is undecided or tests nothing.
+
+        Raises:
+            AssertionError: instead of the warning, if `fail` is set.
+        """
+        __tracebackhide__ = True
         message = ""
-        if self._lines and self.judgement.kind is JudgementKind.UNDECIDED:
-            message = f"undecided: {self.judgement.deciding_report.decisive}"
+        if undecided := self._earlier_undecided or self._why_undecided():
+            message = f"undecided: {undecided}"
         elif not self._has_results:
             message = _NOTHING_TESTED
-        if message:
-            warnings.warn(f"{_FIXTURE_NAME}: {message}", UndecidedWarning, stacklevel=2)
+        if not message:
+            return
+        message = f"{_FIXTURE_NAME}: {message}"
+        if fail:
+            raise AssertionError(message)
+        warnings.warn(message, UndecidedWarning, stacklevel=2)
+
+    def _why_undecided(self) -> str:
+        is_undecided = self._lines and self.judgement.kind is JudgementKind.UNDECIDED
+        return self.judgement.deciding_report.decisive if is_undecided else ""
 
     @property
     def trace(self) -> Trace | None:

@@ -10,6 +10,9 @@ PROPERTY_NAME: Final = "clusckpt"
 MACHINE_PROPERTY: Final = "clusckpt_machine"
 """The name of the user property that holds what a run of a `CheckpointMachine` covered."""
 
+ASSUMPTION_PROPERTY: Final = "clusckpt_assumption"
+"""The name of the user property that holds one assumption under which a trace conforms."""
+
 
 def verdict_property(verdict: str, rules: Iterable[str]) -> tuple[str, str]:
     """Return the user property for one trace: its verdict and the rules that it exercised.
@@ -47,6 +50,7 @@ def summary_lines(properties: Iterable[tuple[str, object]]) -> list[str]:
     return [
         f"{_count(len(texts), 'trace')} checked: {counts}",
         f"{_count(len(rules), 'rule')} exercised{names}",
+        *(str(value) for name, value in properties if name == ASSUMPTION_PROPERTY),
         *machines,
     ]
 

@@ -48,10 +48,20 @@ class AssumedEvents(_Part, frozen=True):
     events: tuple[dict[str, Any], ...]
 
 
+class AssumptionRecord(_Part, frozen=True):
+    """Something that a passing trace needs but does not show, and the observation that decides."""
+
+    kind: Literal["pending", "failed restore", "resource failure", "unlogged events", "order"]
+    line: int
+    text: str
+    decisive: str
+
+
 class ReadingReport(_Part, frozen=True):
     """The verdict under one reading.
 
     `explained` is the number of lines accepted before the first violation or the end of the trace.
+    `order` has the line numbers, in the accepted order, of each window that had to be reordered.
     """
 
     reading: str
@@ -60,6 +70,7 @@ class ReadingReport(_Part, frozen=True):
     violations: tuple[ViolationRecord, ...] = ()
     assumed: tuple[AssumedEvents, ...] = ()
     decisive: str = ""
+    order: tuple[tuple[int, ...], ...] = ()
 
 
 class SilenceRecord(_Part, frozen=True):
@@ -79,10 +90,14 @@ class TreeNotRead(_Part, frozen=True):
 
 
 class RestsOn(_Part, frozen=True):
-    """The basis of a `conforms` verdict: the rules exercised and the trees never observed."""
+    """The basis of a `conforms` verdict: the rules exercised and the trees never observed.
+
+    `first_lines` is set if only that many lines of a long trace were examined.
+    """
 
     rules: tuple[str, ...]
     not_looked_at: tuple[TreeNotRead, ...]
+    first_lines: int | None = None
 
 
 class ToldLine(_Part, frozen=True):
@@ -119,7 +134,7 @@ class EvidenceRecord(_Part, frozen=True):
 class TraceReport(_Part, frozen=True, kw_only=True):
     """The verdict on one trace.
 
-    If a single reading was selected, the fields from `reading` to `decisive` contain its report.
+    If a single reading was selected, the fields from `reading` to `order` contain its report.
     Otherwise `readings` contains one report per reading, and `consistent_with` and `silences` are
     set. `again` is the command that reproduces the verdict.
     """
@@ -127,16 +142,22 @@ class TraceReport(_Part, frozen=True, kw_only=True):
     trace: str
     verdict: TraceVerdict
     again: str
+    assumptions: tuple[AssumptionRecord, ...] = ()
     reading: str = ""
     explained: int | UnsetType = UNSET
     violations: tuple[ViolationRecord, ...] = ()
     assumed: tuple[AssumedEvents, ...] = ()
     decisive: str = ""
+    order: tuple[tuple[int, ...], ...] = ()
+    deciding: tuple[str, ...] = ()
     consistent_with: tuple[str, ...] | UnsetType = UNSET
     silences: tuple[SilenceRecord, ...] | UnsetType = UNSET
     readings: tuple[ReadingReport, ...] | UnsetType = UNSET
+    all_choices_tried: bool = True
     rests_on: RestsOn | None = None
     advice: tuple[str, ...] = ()
+    lost_setting: tuple[str, ...] = ()
+    recovery: tuple[str, ...] = ()
     slice: SliceRecord | None = None
     evidence: EvidenceRecord | None = None
 
@@ -164,6 +185,7 @@ class UnreadableTrace(_Part, frozen=True):
     allowed: str
     next: str
     line: int | None = None
+    summary: str = ""
 
 
 class CheckReport(_Part, frozen=True):
@@ -173,3 +195,13 @@ class CheckReport(_Part, frozen=True):
     traces: tuple[TraceReport, ...]
     together: TogetherReport | None = None
     unreadable: tuple[UnreadableTrace, ...] = ()
+
+    @property
+    def status(self) -> int:
+        """The exit status: 2 unreadable, else 1 violation, else 3 without a verdict, else 0."""
+        verdicts = {trace.verdict for trace in self.traces}
+        if self.unreadable:
+            return 2
+        if "violates" in verdicts:
+            return 1
+        return 3 if verdicts & {"undecided", "unspecified"} else 0

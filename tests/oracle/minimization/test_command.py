@@ -78,7 +78,7 @@ def test_files_of_one_name_do_not_meet(tmp_path: Path) -> None:
 
 def test_windows_minds_no_case(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """Two names that are one on this system give two slices as well."""
-    monkeypatch.setattr("clusckpt.cli.check.normcase", str.lower)
+    monkeypatch.setattr("clusckpt.checking.slices.normcase", str.lower)
     louder = tmp_path / BREAKING.name.upper()
     louder.write_bytes(BREAKING.read_bytes())
     _run("check", "--reading", "mscs-page", louder, BREAKING, "--slice", tmp_path / "slices")

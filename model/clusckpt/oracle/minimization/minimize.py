@@ -28,8 +28,8 @@ import msgspec
 
 from clusckpt.core.names import fold
 from clusckpt.core.rules import Rulebook
-from clusckpt.oracle import VerdictKind, Violation, replay
-from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.oracle import VerdictKind, Violation
+from clusckpt.oracle.followers import follower_for
 from clusckpt.oracle.minimization.dependencies import Subtrace, connected_subtraces
 from clusckpt.oracle.minimization.origins import sighting_of
 from clusckpt.oracle.minimization.shrinking import minimal_subsequence, simpler_starts
@@ -203,7 +203,7 @@ def minimize_trace(
         header, trace = related.header, related.lines
     slicer = _Slicer(trials, *_coarse_pass(trials, header, trace))
     is_shortest = slicer.shrink()
-    if slicer.header != start and replay(start, slicer.lines, rules).violation != violation:
+    if slicer.header != start and _violation(start, slicer.lines, rules) != violation:
         # A line became unnecessary only because the header was simplified.
         trials, count = TrialRunner(rules, violation, max_work, progress), trials.count
         trials.count = count
@@ -223,6 +223,10 @@ def minimize_trace(
     )
 
 
+def _violation(header: Header, lines: Lines, rules: Rulebook) -> Violation | None:
+    return follower_for(header, rules).follow_all(lines).violation
+
+
 def _related_trace(
     header: Header, trace: Iterable[TraceLine], rules: Rulebook, wanted: Violation
 ) -> Trace | None:
@@ -238,7 +242,7 @@ def _related_trace(
     ):
         if (
             is_well_formed(smaller_header, fewer)
-            and replay(smaller_header, fewer, rules).violation == wanted
+            and _violation(smaller_header, fewer, rules) == wanted
         ):
             return Trace(smaller_header, fewer)
     return None
@@ -325,7 +329,7 @@ class _Slicer:
     def _reduce_last_line(self) -> None:
         """Remove as much as possible of the contents observed in the last line."""
         *earlier, last = self.lines
-        follower = FactoredFollower(self.header, self._trials.rules)
+        follower = follower_for(self.header, self._trials.rules)
         for line in earlier:
             self._trials.last_work += follower.breadth
             follower.follow(line)

@@ -19,7 +19,7 @@ from clusckpt.files.trace_checks import (
     observation_faults,
 )
 from clusckpt.oracle import VerdictKind, Violation
-from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.oracle.followers import follower_for
 from clusckpt.oracle.underspecified import count_checkpoints
 from clusckpt_spec.formats.events import RegistryWrite
 from clusckpt_spec.formats.trace import Header, Observation, TraceLine
@@ -197,7 +197,7 @@ class TrialRunner:
 
     def _replay(self, header: Header, lines: Lines, work: int) -> TrialResult:
         roots = count_checkpoints(header, lines)
-        follower = FactoredFollower(header, self.rules)
+        follower = follower_for(header, self.rules)
         for line in lines:
             used = follower.breadth + (0 if isinstance(line.event, RegistryWrite) else roots)
             self._budget, work = self._budget - used, work - used

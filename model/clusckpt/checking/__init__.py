@@ -1,0 +1,14 @@
+"""The verdict on traces, its `clusckpt-check/1` document, and the formats of that document.
+
+`check_trace` is the one function that decides a verdict, under the policy in `CheckOptions`.
+`document_of` converts its results to a `CheckReport`, from which `text`, `junit` and `html` render
+every output. `api` has the public `clusckpt.check`. Start with `verdict`.
+"""
+
+from clusckpt.checking.document import document_of
+from clusckpt.checking.inputs import read_trace
+from clusckpt.checking.options import CheckOptions
+from clusckpt.checking.results import CheckedTrace
+from clusckpt.checking.verdict import check_trace
+
+__all__ = ["CheckOptions", "CheckedTrace", "check_trace", "document_of", "read_trace"]

@@ -1,0 +1,118 @@
+"""The parts of a report that need replays of their own: slice, evidence and other readings."""
+
+from collections.abc import Callable, Sequence
+from dataclasses import replace
+from itertools import islice
+from typing import Final
+
+from clusckpt.checking.results import CheckedTrace, TraceEvidence
+from clusckpt.core.names import fold_path, parse_path
+from clusckpt.files.trace_file import TraceFile
+from clusckpt.oracle import WINDOWS_READINGS, JudgementKind, evidence
+from clusckpt.oracle.evidence import with_choice
+from clusckpt.oracle.saved_by_conform import judge_as_saved, rulebook_for
+from clusckpt.oracle.underspecified import count_checkpoints
+from clusckpt_spec.ambiguities import AmbiguityID
+from clusckpt_spec.formats.events import ClusterResourceControl, RegDeleteTree
+from clusckpt_spec.formats.trace import Trace
+from clusckpt_spec.readings import MSCS_PAGE, READINGS, WINDOWS_OBSERVED, Reading
+
+SLICEABLE: Final = (JudgementKind.VIOLATES, JudgementKind.UNSPECIFIED)
+"""The verdicts for which a slice is computed: no built-in reading allows the trace."""
+
+MAX_SMALL_TRACE: Final = 20
+"""If a trace has more lines or checkpoints, the other readings check only its slice."""
+
+QUICK_SLICE_WORK: Final = 3_000
+"""The minimization budget, in lines times states, for a slice that is only printed."""
+
+
+def with_slice(checked: CheckedTrace, progress: Callable[[int, int], None] | None) -> CheckedTrace:
+    """Add the slice of the first violation, if the trace has one."""
+    violation = checked.judgement.deciding_report.violation
+    if checked.judgement.kind not in SLICEABLE or violation is None:
+        return checked
+    from clusckpt.oracle.minimization import NotViolated, minimize_trace  # noqa: PLC0415 - for violations only
+    from clusckpt.oracle.minimization.trials import MAX_WORK  # noqa: PLC0415 - as above
+
+    try:
+        minimized = minimize_trace(
+            checked.header,
+            checked.lines,
+            checked.rules,
+            violation,
+            max_work=MAX_WORK if checked.options.writes_slice else QUICK_SLICE_WORK,
+            progress=progress,
+        )
+    except NotViolated:
+        # The violation depends on unlogged events, or on lines whose order is unknown.
+        return checked
+    return replace(checked, slice=minimized)
+
+
+def with_other_readings(checked: CheckedTrace) -> CheckedTrace:
+    """Add the results of the other Windows readings to a violation."""
+    judgement = checked.judgement
+    if judgement.kind is not JudgementKind.VIOLATES:
+        return checked
+    others = [other for other in WINDOWS_READINGS if other.name not in judgement.reports]
+    if checked.slice is not None:
+        short = checked.slice.trace
+        allowing = judge_as_saved(short.header, short.lines, others, goes_on=False).consistent
+        others = [reading for reading in others if reading.name in allowing]
+        is_long = next(islice(checked.lines, MAX_SMALL_TRACE, None), None) is not None
+        if allowing and (is_long or count_checkpoints(checked.header) > MAX_SMALL_TRACE):
+            names = ", ".join(allowing)
+            note = f"{names} would allow these lines, but observed Windows behaviour differs"
+            return replace(checked, advice=(note, *checked.advice))
+    reports = judge_as_saved(checked.header, checked.lines, others, goes_on=False).reports
+    return replace(checked, judgement=replace(judgement, reports={**reports, **judgement.reports}))
+
+
+def loses_recreated_key(file: TraceFile, checked: CheckedTrace) -> bool:
+    """Return whether a trace conforms only because changes to a recreated key are not captured."""
+    if WINDOWS_OBSERVED.name not in checked.judgement.consistent or not _may_delete_root(file):
+        return False
+    followed = [with_choice(WINDOWS_OBSERVED, AmbiguityID.A45, "followed")]
+    judgement = judge_as_saved(checked.header, checked.lines, followed, followed, goes_on=False)
+    return judgement.kind is JudgementKind.VIOLATES
+
+
+def _may_delete_root(file: TraceFile) -> bool:
+    """Compare the last name of each deleted key with the roots, whatever the registry view."""
+    if not file.has(RegDeleteTree):
+        return False
+    resources = file.header.cluster.resources
+    roots = {root.key for resource in resources for root in resource.registry_checkpoints}
+    deleted = set()
+    for line in file.lines:
+        if isinstance(line.event, RegDeleteTree):
+            deleted.add(line.event.key)
+        elif isinstance(line.event, ClusterResourceControl):
+            if line.event.input is None:
+                return True  # The root can be in a raw buffer.
+            roots.add(line.event.input)
+    aliases = "Wow6432Node\\CurrentControlSet\\ControlSet001"
+    names = {name for root in (*roots, aliases) for name in fold_path(parse_path(root))}
+    return any(names.issuperset(fold_path(parse_path(key))[-1:]) for key in deleted)
+
+
+def collect_evidence(checked: CheckedTrace) -> TraceEvidence:
+    """Return the ambiguity choices that a trace supports or refutes, relative to a base reading."""
+    header = checked.header
+    inferred = header.outcome == "inferred"
+    base = _base_reading(checked.options.readings, checked.judgement.consistent)
+    if base is None:
+        return TraceEvidence(inferred=inferred)
+    first, *built_in = (
+        rulebook_for(header, reading).reading for reading in (base, *READINGS.values())
+    )
+    found = evidence(Trace(header, tuple(checked.lines)), first, built_in)
+    return TraceEvidence(tuple(found), base.name, inferred)
+
+
+def _base_reading(readings: Sequence[Reading], consistent: Sequence[str]) -> Reading | None:
+    """Return a reading that allows the trace, preferring windows-observed, then mscs-page."""
+    by_name = {reading.name: reading for reading in readings}
+    preferred = [WINDOWS_OBSERVED.name, MSCS_PAGE.name, *consistent]
+    return next((by_name[name] for name in preferred if name in consistent), None)

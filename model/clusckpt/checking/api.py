@@ -1,0 +1,75 @@
+"""The public function `clusckpt.check`."""
+
+from collections.abc import Iterable, Mapping
+from pathlib import Path
+
+from clusckpt.checking.document import document_of
+from clusckpt.checking.inputs import read_trace
+from clusckpt.checking.options import ALL, CheckOptions
+from clusckpt.checking.verdict import check_trace
+from clusckpt.files.errors import UnusableInput
+from clusckpt.files.messages import invalid
+from clusckpt.files.trace_file import TraceFile
+from clusckpt.oracle.api import checked_trace, named_reading
+from clusckpt_spec.formats.check import CheckReport
+from clusckpt_spec.formats.trace import Trace
+from clusckpt_spec.readings import Reading
+
+Source = Trace | str | Path
+
+
+def check(
+    trace: Source | Iterable[Source],
+    *more: Source,
+    reading: str | Reading | None = None,
+    assume_failures: bool | None = None,
+    evidence: bool = False,
+    other_readings: bool = True,
+) -> CheckReport:
+    """Check traces or trace files, and return the document of `clusckpt check --format json`.
+
+    The keyword arguments are the options of the command, and `status` is its exit status. A file
+    that cannot be read is listed in `unreadable`. With `other_readings=False`, the readings that
+    do not decide check violations only, as for the text report; that is several times faster.
+
+    >>> from clusckpt.testkit.predictions.bundled import bundled_trace
+    >>> report = check(bundled_trace("rc11-login-mode-flips"), reading="mscs-page")
+    >>> report.status, report.traces[0].verdict
+    (1, 'violates')
+
+    Raises:
+        UnusableInput: if an argument cannot be used.
+    """
+    is_many = isinstance(trace, Iterable) and not isinstance(trace, str | Mapping)
+    given: list[object] = [*trace, *more] if is_many else [trace, *more]  # type: ignore[misc]
+    sources = [source for source in given if isinstance(source, Source)]
+    if not sources or len(sources) != len(given):
+        wrong = next((source for source in given if not isinstance(source, Source)), given)
+        place, allowed = "check", "Trace objects or file paths"
+        raise UnusableInput(place, None, invalid(wrong), allowed, 'use check("trace.jsonl")')
+    flags: tuple[object, ...] = (assume_failures, evidence, other_readings)
+    for flag in flags:
+        if not isinstance(flag, bool | None):
+            place, allowed = "check", "True or False"
+            raise UnusableInput(place, None, invalid(flag), allowed, "pass a bool")
+    chosen = None if reading is None or reading == ALL else named_reading("check", reading)
+    options = CheckOptions(
+        chosen,
+        chosen.name if chosen else None,
+        by_all=reading == ALL,
+        assume_failures=assume_failures,
+        other_readings=other_readings,
+        evidence=evidence,
+    )
+    checked, unreadable = [], []
+    for number, source in enumerate(sources, 1):
+        if isinstance(source, Trace):
+            valid = checked_trace("check", source)
+            file = TraceFile(f"<trace {number}>", valid.header, valid.lines)
+            checked.append(check_trace(file, options))
+            continue
+        try:
+            checked.append(check_trace(read_trace(Path(source)), options))
+        except UnusableInput as error:
+            unreadable.append(error)
+    return document_of(checked, unreadable)

@@ -1,0 +1,126 @@
+"""Read a `TraceReport`, and phrase the parts that the text, JUnit and HTML formats share."""
+
+from collections.abc import Iterator
+from typing import Final
+
+from clusckpt.oracle import WINDOWS_READINGS
+from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
+from clusckpt_spec.formats.check import (
+    ReadingReport,
+    RestsOn,
+    SilenceRecord,
+    SliceRecord,
+    TraceReport,
+)
+
+MAX_UNOBSERVED: Final = 3
+"""The maximum number of unobserved roots that a report names."""
+
+MAX_ASSUMPTIONS: Final = 10
+"""The maximum number of assumptions that a report describes. The JSON report has all."""
+
+
+def reading_reports(trace: TraceReport) -> tuple[ReadingReport, ...]:
+    """Return the report under each reading, also if there is only one."""
+    if trace.readings:
+        return trace.readings
+    return (
+        ReadingReport(
+            trace.reading,
+            "violates" if trace.violations else "undecided" if trace.decisive else "conforms",
+            trace.explained or 0,
+            trace.violations,
+            trace.assumed,
+            trace.decisive,
+            trace.order,
+        ),
+    )
+
+
+def deciding_reports(trace: TraceReport) -> list[ReadingReport]:
+    """Return the reports under the readings that determine the verdict."""
+    by_name = {report.reading: report for report in reading_reports(trace)}
+    return [by_name[name] for name in trace.deciding or by_name]
+
+
+def deciding_report(trace: TraceReport) -> ReadingReport:
+    """Return the deciding report that explains the most lines; an undecided one comes first."""
+    return max(
+        deciding_reports(trace),
+        key=lambda report: (report.verdict == "undecided", report.explained),
+    )
+
+
+def allowing_readings(trace: TraceReport) -> str:
+    """List the deciding readings that allow a trace, then the undecided ones."""
+    reports = deciding_reports(trace)
+    allowed = [report.reading for report in reports if report.verdict == "conforms"]
+    perhaps = [f"perhaps {report.reading}" for report in reports if report.verdict == "undecided"]
+    return ", ".join((*allowed, *perhaps))
+
+
+def other_readings_note(trace: TraceReport) -> str:
+    """Name other Windows readings that allow a trace which the deciding reading rejects."""
+    names = {reading.name for reading in WINDOWS_READINGS} - set(trace.deciding)
+    others = [name for name in trace.consistent_with or () if name in names]
+    if not others or trace.verdict != "violates":
+        return ""
+    return f"{', '.join(others)} would allow it, but observed Windows behaviour differs"
+
+
+def qualification(trace: TraceReport) -> str:
+    """Return what limits a passing verdict, to follow it on the first line."""
+    limits = []
+    if count := len(trace.assumptions):
+        limits.append(f"only under {'an assumption' if count == 1 else f'{count} assumptions'}")
+    if trace.rests_on is not None and _tested_nothing(trace.rests_on):
+        limits.append("no rule was tested")
+    return f", but {', and '.join(limits)}" if limits else ""
+
+
+def _tested_nothing(basis: RestsOn) -> bool:
+    return not basis.rules and basis.first_lines is None
+
+
+def describe_assumptions(trace: TraceReport) -> Iterator[tuple[str, str]]:
+    """Yield (heading, text) pairs for each assumption and the observation that would decide it."""
+    for assumption in trace.assumptions[:MAX_ASSUMPTIONS]:
+        yield "assumed", assumption.text
+        yield "to decide", f"record {assumption.decisive}"
+    if (more := len(trace.assumptions) - MAX_ASSUMPTIONS) > 0:
+        yield "assumed", f"{more} more; use --format json to list all"
+
+
+def describe_coverage(basis: RestsOn | None) -> Iterator[tuple[str, str]]:
+    """Yield (heading, text) pairs for the rules that a trace tested and what it did not observe.
+
+    >>> from clusckpt_spec.formats.check import TreeNotRead
+    >>> for heading, text in describe_coverage(RestsOn((), (TreeNotRead(4, "Software", "N2"),))):
+    ...     print(f"{heading}: {text}")
+    rules tested: none; no line has a return value or observation that a rule constrains
+    not observed: Software on N2, which the cluster service wrote at line 4
+    """
+    if basis is None:
+        return
+    part = "" if basis.first_lines is None else f" (the first {basis.first_lines} lines)"
+    nothing = "none; no line has a return value or observation that a rule constrains"
+    tested = f"{', '.join(basis.rules) or 'none'}{part}"
+    yield "rules tested", nothing if _tested_nothing(basis) else tested
+    places = [
+        f"{tree.root} on {tree.node}, which the cluster service wrote at line {tree.line}"
+        for tree in basis.not_looked_at[:MAX_UNOBSERVED]
+    ]
+    more = len(basis.not_looked_at) - MAX_UNOBSERVED
+    if places:
+        yield "not observed", "; ".join([*places, *([f"and {more} more"] if more > 0 else [])])
+
+
+def question_of(silence: SilenceRecord) -> str:
+    """Return the question that the documents leave open."""
+    return AMBIGUITIES[AmbiguityID(silence.ambiguity)].question
+
+
+def describe_counterexample(minimized: SliceRecord) -> Iterator[str]:
+    """Yield a heading that says whether a slice is minimal, followed by its lines."""
+    yield f"{'minimal set of lines' if minimized.is_shortest else 'lines'} showing the violation:"
+    yield from (f"line {line.line}: {line.told}" for line in minimized.lines)

@@ -1,0 +1,170 @@
+"""Convert the results of checking traces to `clusckpt-check/1`."""
+
+from collections.abc import Sequence
+from typing import Final
+
+import msgspec
+from msgspec import UNSET
+
+from clusckpt.checking.results import CheckedTrace, TraceEvidence
+from clusckpt.files.errors import UnusableInput
+from clusckpt.files.secondary_output import secondary_output
+from clusckpt.oracle import JudgementKind, Report, VerdictKind, Violation
+from clusckpt.oracle.rule_coverage import VerdictBasis
+from clusckpt.oracle.verdict import Slice
+from clusckpt.pages.descriptions import describe_slice
+from clusckpt_spec.ambiguities import AMBIGUITIES
+from clusckpt_spec.formats import check as doc
+from clusckpt_spec.register import rule
+
+_VERDICTS: Final[dict[JudgementKind, doc.TraceVerdict]] = {
+    JudgementKind.CONFORMS: "conforms",
+    JudgementKind.ALLOWED_ONLY_UNDER: "allowed only under readings",
+    JudgementKind.VIOLATES: "violates",
+    JudgementKind.UNSPECIFIED: "unspecified",
+    JudgementKind.UNDECIDED: "undecided",
+}
+_READING_VERDICTS: Final[dict[VerdictKind, doc.ReadingVerdict]] = {
+    VerdictKind.CONFORMS: "conforms",
+    VerdictKind.VIOLATES: "violates",
+    VerdictKind.UNDECIDED: "undecided",
+}
+
+
+def document_of(
+    checked: Sequence[CheckedTrace], unreadable: Sequence[UnusableInput] = ()
+) -> doc.CheckReport:
+    """Return the report. It has recovery steps only if it is about a single trace."""
+    return doc.CheckReport(
+        doc.CHECK_FORMAT,
+        tuple(_trace_report(result, with_recovery=len(checked) == 1) for result in checked),
+        _together(checked),
+        tuple(
+            doc.UnreadableTrace(
+                error.path, error.came, error.allowed, error.advice, error.line, error.summary
+            )
+            for error in unreadable
+        ),
+    )
+
+
+def _together(checked: Sequence[CheckedTrace]) -> doc.TogetherReport | None:
+    """Combine several traces of one implementation, if several readings checked all of them."""
+    if len(checked) <= 1 or len(checked[0].options.readings) <= 1:
+        return None
+    names = [reading.name for reading in checked[0].options.readings]
+    against = []
+    for name in names:
+        kinds = [(result.path, result.judgement.reports[name].kind) for result in checked]
+        if rejected := [pair for pair in kinds if pair[1] is not VerdictKind.CONFORMS]:
+            # Prefer a violation, which is more informative than an undecided trace.
+            path, kind = max(rejected, key=lambda pair: pair[1] is VerdictKind.VIOLATES)
+            against.append(doc.AgainstReading(name, path, _READING_VERDICTS[kind]))
+    refuted = {entry.reading for entry in against}
+    return doc.TogetherReport(tuple(name for name in names if name not in refuted), tuple(against))
+
+
+def _trace_report(checked: CheckedTrace, *, with_recovery: bool) -> doc.TraceReport:
+    judgement, incident = checked.judgement, checked.incident
+    silences = tuple(
+        doc.SilenceRecord(item.reading, item.ambiguity.value, item.choice)
+        for item in judgement.open_choices
+    )
+    report = doc.TraceReport(
+        trace=checked.path,
+        verdict=_VERDICTS[judgement.kind],
+        again=checked.again,
+        assumptions=checked.assumptions,
+        silences=silences or UNSET,
+        all_choices_tried=judgement.all_tried,
+        rests_on=_rests_on(checked.grounds),
+        advice=checked.advice,
+        lost_setting=incident.observed.steps if incident and incident.observed else (),
+        recovery=_recovery(checked) if with_recovery else (),
+        slice=_slice(checked.slice),
+        evidence=_evidence(checked.weighed),
+    )
+    if len(judgement.reports) == 1:
+        fields = msgspec.structs.asdict(_reading_report(judgement.deciding_report))
+        return msgspec.structs.replace(report, **fields | {"verdict": report.verdict})
+    return msgspec.structs.replace(
+        report,
+        deciding=judgement.deciding,
+        consistent_with=judgement.consistent,
+        silences=silences,
+        readings=tuple(map(_reading_report, judgement.reports.values())),
+    )
+
+
+def _reading_report(report: Report) -> doc.ReadingReport:
+    return doc.ReadingReport(
+        report.reading,
+        _READING_VERDICTS[report.kind],
+        report.explained,
+        tuple(map(_violation, report.violations)),
+        tuple(
+            doc.AssumedEvents(item.line, item.before, tuple(map(msgspec.to_builtins, item.events)))
+            for item in report.assumed
+        ),
+        report.decisive,
+        report.order,
+    )
+
+
+def _violation(violation: Violation) -> doc.ViolationRecord:
+    broken, other = rule(violation.rule), violation.or_else
+    return doc.ViolationRecord(
+        violation.rule.value,
+        violation.line,
+        violation.event,
+        violation.got,
+        violation.allowed,
+        broken.sentence,
+        broken.source,
+        doc.OtherRuleRecord(other.rule.value, other.decisive) if other else None,
+    )
+
+
+def _rests_on(basis: VerdictBasis | None) -> doc.RestsOn | None:
+    if basis is None:
+        return None
+    return doc.RestsOn(
+        tuple(tested.value for tested in basis.rules),
+        tuple(doc.TreeNotRead(tree.line, tree.root, tree.node) for tree in basis.unread),
+        None if basis.is_whole else basis.lines,
+    )
+
+
+def _recovery(checked: CheckedTrace) -> tuple[str, ...]:
+    if checked.incident is None:
+        return ()
+    from clusckpt.explain.answer import explain  # noqa: PLC0415 - for a lost setting only
+    from clusckpt.explain.output import format_answer  # noqa: PLC0415 - as above
+
+    steps = ""
+    with secondary_output(f"build recovery steps for {checked.path}", requested=False):
+        steps = format_answer(explain(checked.incident))
+    return tuple(steps.splitlines())
+
+
+def _slice(minimized: Slice | None) -> doc.SliceRecord | None:
+    if minimized is None:
+        return None
+    lines = tuple(doc.ToldLine(number, text) for number, text in describe_slice(minimized))
+    return doc.SliceRecord(minimized.is_shortest, lines)
+
+
+def _evidence(weighed: TraceEvidence | None) -> doc.EvidenceRecord | None:
+    if weighed is None:
+        return None
+    choices = tuple(
+        doc.ChoiceEvidence(
+            item.ambiguity.value,
+            AMBIGUITIES[item.ambiguity].question,
+            tuple(sorted(item.supported)),
+            tuple(sorted(item.refuted)),
+        )
+        for item in weighed.evidence
+    )
+    outcome: Final = "inferred" if weighed.inferred else "reported"
+    return doc.EvidenceRecord(weighed.next_to, outcome, choices)

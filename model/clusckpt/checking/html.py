@@ -1,0 +1,87 @@
+"""Render a `CheckReport` as one HTML file, with a space-time diagram of each trace."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, replace
+from itertools import islice
+from typing import Final
+
+from clusckpt.checking import descriptions
+from clusckpt.checking.results import CheckedTrace
+from clusckpt.oracle.accepted_run import accepted_lines
+from clusckpt.oracle.underspecified import count_checkpoints
+from clusckpt.pages.descriptions import describe_other_rule
+from clusckpt.pages.diagram import Diagram
+from clusckpt.pages.diagram_builder import MAX_ROOTS, MAX_STEPS, build_diagram
+from clusckpt.pages.figure import SCRIPT, STYLE, figure
+from clusckpt.pages.html_frame import PAGE_STYLES, render_template
+from clusckpt_spec.formats.check import CheckReport, TraceReport
+from clusckpt_spec.formats.trace import Header
+from clusckpt_spec.register import rule
+
+SYMBOLS: Final = {
+    "conforms": "✔",
+    "allowed only under readings": "◐",
+    "violates": "✖",
+    "unspecified": "?",
+    "undecided": "?",
+}
+
+
+@dataclass(frozen=True, slots=True)
+class Drawing:
+    """What the HTML report shows of a trace itself, next to the report on it.
+
+    Attributes:
+        header: the first line of the trace, for its title and source.
+        diagram: the diagram of the trace under the reading of the deciding report.
+        is_slice: whether the diagram shows only the slice that reproduces the violation.
+    """
+
+    header: Header
+    diagram: Diagram
+    is_slice: bool = False
+
+
+def draw_trace(checked: CheckedTrace) -> Drawing:
+    """Draw the run that the oracle accepted. If it is too large, draw its slice or first steps."""
+    header, report = checked.header, checked.judgement.deciding_report
+    first = tuple(islice(accepted_lines(checked.lines, report), MAX_STEPS + 1))
+    is_large = len(first) > MAX_STEPS or count_checkpoints(header) > MAX_ROOTS
+    if checked.slice is None or not is_large:
+        diagram = build_diagram(header, first[:MAX_STEPS], checked.rules)
+        if checked.slice is None or all(step.cells is not None for step in diagram.steps):
+            rest = max(0, report.explained - len(diagram.steps))
+            return Drawing(header, replace(diagram, steps_left_out=rest))
+    diagram = build_diagram(checked.slice.trace.header, checked.numbered_slice(), checked.rules)
+    return Drawing(header, diagram, is_slice=True)
+
+
+def html_report(report: CheckReport, drawings: Sequence[Drawing]) -> str:
+    """Return the HTML report. `drawings` has one entry for each trace of the report."""
+    pairs = enumerate(zip(report.traces, drawings, strict=True), start=1)
+    return render_template(
+        "page.html.j2",
+        styles=[*PAGE_STYLES, STYLE],
+        scripts=[SCRIPT],
+        subjects=[_template_context(f"t{number}", *pair) for number, pair in pairs],
+        together=report.together,
+        symbols=SYMBOLS,
+        rule=rule,
+        describe_other_rule=describe_other_rule,
+        words=descriptions,
+    )
+
+
+def _template_context(name: str, trace: TraceReport, drawing: Drawing) -> Mapping[str, object]:
+    deciding, readings = descriptions.deciding_report(trace), descriptions.reading_reports(trace)
+    return {
+        "id": name,
+        "report": trace,
+        "header": drawing.header,
+        "deciding_report": deciding,
+        "readings": readings,
+        "is_slice": drawing.is_slice,
+        "others": [report for report in readings if report != deciding and report.violations],
+        "figure": figure(name, drawing.diagram),
+        "steps": {step.line: step.number for step in drawing.diagram.steps},
+    }

@@ -1,0 +1,83 @@
+"""Render a `CheckReport` as JUnit XML, with one test case for each trace."""
+
+from collections.abc import Iterator
+from typing import Final
+from xml.etree import ElementTree as ET
+
+from clusckpt.checking.descriptions import (
+    deciding_report,
+    describe_assumptions,
+    describe_counterexample,
+    describe_coverage,
+    reading_reports,
+)
+from clusckpt.checking.inputs import unreadable_error
+from clusckpt.pages.descriptions import describe_violation
+from clusckpt.pages.junit import DECLARATION, replace_invalid_xml
+from clusckpt_spec.formats.check import CheckReport, TraceReport
+
+INCONCLUSIVE: Final = ("unspecified", "undecided")
+"""The verdicts that are neither a pass nor a failure. They are reported as errors."""
+
+
+def junit(report: CheckReport) -> str:
+    """Return a suite in which a violation is a failure, and a trace without a verdict an error."""
+    verdicts = [trace.verdict for trace in report.traces]
+    suite = ET.Element(
+        "testsuite",
+        name="clusckpt check",
+        tests=str(len(verdicts) + len(report.unreadable)),
+        failures=str(verdicts.count("violates")),
+        errors=str(sum(verdict in INCONCLUSIVE for verdict in verdicts) + len(report.unreadable)),
+        skipped="0",
+    )
+    if report.together is not None:
+        names = ", ".join(report.together.consistent_with) or "none of the readings"
+        properties = ET.SubElement(suite, "properties")
+        ET.SubElement(properties, "property", name="together consistent with", value=names)
+    for trace in report.traces:
+        _add_result(_add_case(suite, trace.trace), trace)
+    for entry in report.unreadable:
+        message = replace_invalid_xml(unreadable_error(entry).message)
+        ET.SubElement(_add_case(suite, entry.trace), "error", type="unreadable", message=message)
+    ET.indent(suite)
+    return f"{DECLARATION}\n{ET.tostring(suite, encoding='unicode')}\n"
+
+
+def _add_case(suite: ET.Element, path: str) -> ET.Element:
+    name = replace_invalid_xml(path)
+    return ET.SubElement(suite, "testcase", classname="clusckpt check", name=name)
+
+
+def _add_result(case: ET.Element, trace: TraceReport) -> None:
+    deciding = deciding_report(trace)
+    details = replace_invalid_xml("\n".join(_details(trace)))
+    if trace.verdict == "violates":
+        first = deciding.violations[0]
+        message = f"{first.rule} at line {first.line} ({deciding.reading}): {first.got}"
+        failure = ET.SubElement(
+            case, "failure", type=first.rule, message=replace_invalid_xml(message)
+        )
+        failure.text = details
+    if trace.verdict in INCONCLUSIVE:
+        message = replace_invalid_xml(deciding.decisive or "the sources do not rule it out")
+        ET.SubElement(case, "error", type=trace.verdict, message=message).text = details
+    ET.SubElement(case, "system-out").text = replace_invalid_xml("\n".join(_output(trace)))
+
+
+def _details(trace: TraceReport) -> Iterator[str]:
+    for violation in deciding_report(trace).violations:
+        yield f"{trace.trace}:{violation.line} {violation.event} violates {violation.rule}"
+        yield from describe_violation(violation)
+    if trace.slice is not None:
+        yield from describe_counterexample(trace.slice)
+    yield f"rerun: {trace.again}"
+
+
+def _output(trace: TraceReport) -> Iterator[str]:
+    yield from (f"{heading}: {text}" for heading, text in describe_assumptions(trace))
+    for report in reading_reports(trace):
+        where = "".join(f" {first.rule} at line {first.line}" for first in report.violations[:1])
+        yield f"{report.reading}: {report.verdict}{where}"
+    yield from (f"{heading}: {text}" for heading, text in describe_coverage(trace.rests_on))
+    yield from trace.advice

@@ -1,0 +1,74 @@
+"""The options that decide how a trace is checked."""
+
+from dataclasses import dataclass
+from typing import Final
+
+from clusckpt.files.messages import shell_command
+from clusckpt.oracle import WINDOWS_READINGS
+from clusckpt_spec.formats.trace import Header
+from clusckpt_spec.readings import READINGS, WINDOWS_OBSERVED, Reading
+
+ALL: Final = "all"
+"""The name that selects every built-in reading."""
+
+
+@dataclass(frozen=True, slots=True)
+class CheckOptions:
+    """The options of `clusckpt check` and `clusckpt.check`.
+
+    Attributes:
+        reading: the only reading to use, if the user selected one.
+        reading_argument: the value of `--reading` that selects it.
+        by_all: whether the trace passes if any Windows reading allows it.
+        assume_failures: whether a resource that is observed as Failed may have failed for a reason
+            of its own. None selects the default, see `assumes_failures`.
+        other_readings: whether to replay every trace under the readings that do not decide. If
+            false, they check violations only.
+        evidence: whether to report which ambiguity choices the trace supports or refutes.
+        writes_slice: whether the slice will be written, which gives it a larger budget.
+    """
+
+    reading: Reading | None = None
+    reading_argument: str | None = None
+    by_all: bool = False
+    assume_failures: bool | None = None
+    other_readings: bool = True
+    evidence: bool = False
+    writes_slice: bool = False
+
+    @property
+    def deciding(self) -> tuple[Reading, ...]:
+        """The readings that determine the verdict."""
+        if self.reading is not None:
+            return (self.reading,)
+        return WINDOWS_READINGS if self.by_all else (WINDOWS_OBSERVED,)
+
+    @property
+    def readings(self) -> tuple[Reading, ...]:
+        """The readings under which every trace is replayed."""
+        is_every = self.by_all or self.other_readings or self.evidence
+        return tuple(READINGS.values()) if is_every and self.reading is None else self.deciding
+
+    def assumes_failures(self, header: Header) -> bool:
+        """Return whether unlogged resource failures are assumed in the trace with this header.
+
+        By default they are under `windows-observed`, named or not, which describes real clusters.
+        `conform` records every failure that it causes, so its traces need no assumption.
+        """
+        if self.assume_failures is not None:
+            return self.assume_failures
+        return header.conform is None and self.deciding == (WINDOWS_OBSERVED,)
+
+    def named(self, name: str) -> Reading:
+        """Return the reading that a report names."""
+        return self.reading or READINGS[name]
+
+    def command(self, path: str, reading: str | None = None) -> str:
+        """Return the command that checks a trace with these options, under one reading if given."""
+        reading = self.reading_argument or reading
+        flags = {None: (), True: ("--assume-failures",), False: ("--no-assume-failures",)}
+        # With `all`, the default is off, but it would be on under the reading that is named here.
+        is_flipped = self.by_all and reading == WINDOWS_OBSERVED.name
+        failures = bool(self.assume_failures) if is_flipped else self.assume_failures
+        chosen = ("--reading", reading) if reading else ()
+        return shell_command(("clusckpt", "check", *chosen, *flags[failures], path))

@@ -1,0 +1,88 @@
+"""The result of checking one trace, with the lines that its slice and diagram need."""
+
+from collections.abc import Iterable
+from dataclasses import dataclass, field
+
+from msgspec.structs import replace
+
+from clusckpt.checking.options import CheckOptions
+from clusckpt.core.rules import Rulebook
+from clusckpt.explain.diagnosis import Incident
+from clusckpt.oracle import Evidence, Judgement
+from clusckpt.oracle.accepted_run import accepted_lines
+from clusckpt.oracle.rule_coverage import VerdictBasis
+from clusckpt.oracle.saved_by_conform import rulebook_for
+from clusckpt.oracle.verdict import Slice
+from clusckpt_spec.formats.check import AssumptionRecord
+from clusckpt_spec.formats.trace import Header, TraceLine
+
+
+@dataclass(frozen=True, slots=True)
+class TraceEvidence:
+    """The evidence that a trace gives about ambiguities, relative to the reading `next_to`.
+
+    There is no evidence if no reading allows the trace (`next_to` is None), or if the trace was
+    `inferred` and not observed.
+    """
+
+    evidence: tuple[Evidence, ...] = ()
+    next_to: str | None = None
+    inferred: bool = False
+
+
+@dataclass(frozen=True, slots=True)
+class CheckedTrace:
+    """A trace with the result of checking it.
+
+    Attributes:
+        path: the trace file.
+        header: the first line of the trace.
+        lines: the other lines; they can be iterated more than once.
+        judgement: the overall result and the report for each reading.
+        options: the options with which it was checked.
+        weighed: the evidence about ambiguities, if it was requested.
+        slice: the lines that reproduce the first violation in the deciding report, if any.
+        advice: data that was lost although no rule was violated, and how to prevent that.
+        grounds: the rules that a conforming trace tested, if known.
+        assumptions: what a passing trace needs but does not show.
+        incident: the last setting that the trace loses, if any.
+    """
+
+    path: str
+    header: Header
+    lines: Iterable[TraceLine]
+    judgement: Judgement
+    options: CheckOptions = field(default_factory=CheckOptions)
+    weighed: TraceEvidence | None = None
+    slice: Slice | None = None
+    advice: tuple[str, ...] = ()
+    grounds: VerdictBasis | None = None
+    assumptions: tuple[AssumptionRecord, ...] = ()
+    incident: Incident | None = None
+
+    @property
+    def again(self) -> str:
+        """The command that reproduces the deciding report."""
+        by_several = len(self.judgement.deciding) > 1
+        reading = self.judgement.deciding_report.reading if by_several else None
+        return self.options.command(self.path, reading)
+
+    @property
+    def rules(self) -> Rulebook:
+        """The rulebook of the deciding report, relaxed as the header says."""
+        return rulebook_for(self.header, self.options.named(self.judgement.deciding_report.reading))
+
+    @property
+    def run(self) -> Iterable[TraceLine]:
+        """The lines in the order that the deciding report accepted, with its assumed events."""
+        report = self.judgement.deciding_report
+        if not (report.order or report.assumed):
+            return self.lines
+        return tuple(accepted_lines(self.lines, report))
+
+    def numbered_slice(self) -> list[TraceLine]:
+        """Return the lines of the slice, with their numbers in the whole trace."""
+        if self.slice is None:
+            return []
+        pairs = zip(self.slice.trace.lines, self.slice.lines, strict=True)
+        return [replace(line, number=number) for line, number in pairs]

@@ -1,0 +1,62 @@
+"""Write the slice of each violation as a trace and as a test vector."""
+
+from collections.abc import Iterator, Sequence
+from os.path import normcase
+from pathlib import Path
+
+from clusckpt.checking.additions import SLICEABLE
+from clusckpt.checking.results import CheckedTrace
+from clusckpt.files.errors import UnusableInput
+from clusckpt.files.secondary_output import secondary_output
+from clusckpt.testkit.regression_files import slice_file_names, write_slice
+
+
+def write_slices(checked: Sequence[CheckedTrace], folder: Path) -> Iterator[str]:
+    """Write the slices, and yield lines with their paths and rerun commands."""
+    names = _unique_stems([result.path for result in checked])
+    for result, name in zip(checked, names, strict=True):
+        if result.judgement.kind not in SLICEABLE:
+            continue
+        if result.slice is None:
+            yield (
+                f"{result.path}: no slice: the violation depends on unlogged events or timing, "
+                "or minimization failed"
+            )
+            continue
+        with secondary_output(f"write the slice of {result.path}") as writing:
+            written = write_slice(folder, name, result.slice, result.rules)
+        if writing.failed:
+            continue
+        reading = result.judgement.deciding_report.reading
+        yield f"{result.path}:{result.slice.lines[-1]} minimized to {len(result.slice.lines)} lines"
+        yield f"   slice    {written.trace}"
+        yield f"   vector   {written.vector or written.why_no_vector}"
+        yield f"   rerun    {result.options.command(str(written.trace), reading)}"
+
+
+def reject_overwriting_traces(traces: Sequence[Path], folder: Path) -> None:
+    """Reject a slice folder in which a slice would overwrite an input trace.
+
+    Raises:
+        UnusableInput: A slice would overwrite a trace.
+    """
+    written = [folder / file for name in _unique_stems(traces) for file in slice_file_names(name)]
+    for path in filter(Path.exists, written):
+        if any(trace.exists() and trace.samefile(path) for trace in traces):
+            problem, allowed = "an input trace that a slice would overwrite", "a separate folder"
+            raise UnusableInput(
+                str(path), None, problem, allowed, "choose another folder for --slice"
+            )
+
+
+def _unique_stems(traces: Sequence[str | Path]) -> Iterator[str]:
+    """Yield the stem of each file name, with a number appended to duplicates."""
+    taken: set[str] = set()
+    for path in traces:
+        stem, number = Path(path).stem, 1
+        name = stem
+        while normcase(name) in taken:
+            number += 1
+            name = f"{stem}-{number}"
+        taken.add(normcase(name))
+        yield name

@@ -1,0 +1,167 @@
+"""Render a `CheckReport` as terminal text."""
+
+from rich.console import Console
+from rich.markup import escape
+
+from clusckpt.checking.descriptions import (
+    allowing_readings,
+    deciding_report,
+    deciding_reports,
+    describe_assumptions,
+    describe_counterexample,
+    describe_coverage,
+    other_readings_note,
+    qualification,
+    question_of,
+    reading_reports,
+)
+from clusckpt.checking.inputs import unreadable_error
+from clusckpt.files.messages import shell_command
+from clusckpt.pages.descriptions import describe_other_rule
+from clusckpt_spec.ambiguities import AMBIGUITIES, AmbiguityID
+from clusckpt_spec.formats.check import (
+    CheckReport,
+    EvidenceRecord,
+    ReadingReport,
+    TogetherReport,
+    TraceReport,
+    ViolationRecord,
+)
+from clusckpt_spec.register import rule
+
+
+def show_report(console: Console, report: CheckReport) -> None:
+    """Print each trace's verdict and, with several readings, which readings allow all traces."""
+    by_several = any(len(trace.deciding) > 1 for trace in report.traces)
+    for trace in report.traces:
+        show_verdict(console, trace)
+        for heading, text in (*describe_assumptions(trace), *describe_coverage(trace.rests_on)):
+            console.print(f"  {heading:<14} {escape(text)}")
+        for text in trace.advice:
+            console.print(f"  {escape(text)}")
+        if by_several:
+            _print_readings(console, trace)
+        if trace.evidence is not None:
+            _print_evidence(console, trace.evidence)
+        _print_recovery_steps(console, trace)
+    if by_several and report.together is not None:
+        _print_together(console, report, report.together)
+    for entry in report.unreadable:
+        console.print(f"[red]unreadable[/red] {escape(unreadable_error(entry).message)}")
+
+
+def _print_together(console: Console, report: CheckReport, together: TogetherReport) -> None:
+    names = escape(", ".join(together.consistent_with) or "none of the readings")
+    console.print(f"all {len(report.traces)} traces together are consistent with {names}")
+    reports = {
+        (trace.trace, entry.reading): entry
+        for trace in report.traces
+        for entry in reading_reports(trace)
+    }
+    for against in together.against:
+        rejection = _rejection_line(reports[against.trace, against.reading])
+        console.print(escape(f"{rejection}, {against.trace}"))
+
+
+def _print_recovery_steps(console: Console, trace: TraceReport) -> None:
+    """Print how to recover a lost setting, or only the command that prints those steps."""
+    if trace.recovery:
+        console.print()
+        console.out("\n".join(trace.recovery), highlight=False)
+    elif trace.lost_setting:
+        command = shell_command(("clusckpt", "explain", "--file", trace.trace))
+        console.print(f"  a setting was lost; for recovery steps, run: {escape(command)}")
+
+
+def show_verdict(console: Console, trace: TraceReport) -> None:
+    """Print the verdict on one trace."""
+    name, deciding, but = escape(trace.trace), deciding_report(trace), qualification(trace)
+    extent = f"{deciding.explained} {'event' if deciding.explained == 1 else 'events'}"
+    match trace.verdict:
+        case "conforms":
+            by = escape(f", {deciding.reading}") if len(deciding_reports(trace)) == 1 else ""
+            console.print(f"[green]conforms[/green] {name} ({extent}{by}){but}")
+        case "allowed only under readings":
+            listed = escape(f"{{{allowing_readings(trace)}}}")
+            console.print(f"[yellow]allowed only under readings[/yellow] {listed} {name}{but}")
+        case "unspecified":
+            _print_open_choices(console, trace)
+            _print_violations(console, trace)
+        case "undecided":
+            console.print(f"[yellow]undecided[/yellow] {name}: {escape(deciding.decisive)}")
+        case "violates":
+            _print_violations(console, trace)
+
+
+def _print_open_choices(console: Console, trace: TraceReport) -> None:
+    name = escape(trace.trace)
+    console.print(f"[yellow]unspecified[/yellow] {name}: the sources do not rule it out")
+    for option in trace.silences or ():
+        chosen = escape(f"{option.choice} (a variant of {option.reading})")
+        console.print(f"  {option.ambiguity}  {escape(question_of(option))} Allowed by: {chosen}")
+        console.print(f"       {escape(AMBIGUITIES[AmbiguityID(option.ambiguity)].evidence)}")
+    console.print("  no built-in reading makes that choice; without it:")
+
+
+def _print_violations(console: Console, trace: TraceReport) -> None:
+    report = deciding_report(trace)
+    for violation in report.violations:
+        where = f"{trace.trace}:{violation.line} ({report.reading})"
+        _print_violation(console, escape(where), violation)
+    if len(report.violations) > 1:
+        console.print(
+            f"  {len(report.violations)} violations; checking resumed from each observed state"
+        )
+    if not trace.all_choices_tried:
+        console.print("  the trace is long, so not every choice for ambiguous rules was tried")
+    if also := other_readings_note(trace):
+        console.print(f"  note     {escape(also)}")
+    if trace.slice is not None:
+        heading, *lines = describe_counterexample(trace.slice)
+        console.print(f"  slice    {heading}")
+        for line in lines:
+            console.print(f"           {escape(line)}")
+    console.print(f"  rerun    {escape(trace.again)}")
+
+
+def _print_violation(console: Console, where: str, violation: ViolationRecord) -> None:
+    broken = rule(violation.rule)
+    console.print(f"[red]violates {broken.id}[/red] {where}")
+    console.print(f"  got      {violation.event}: {escape(violation.got)}")
+    for number, allowed in enumerate(violation.allowed):
+        console.print(f"  {'allowed' if number == 0 else 'or     '}  {escape(allowed)}")
+    console.print(f"  because  {broken.title}: “{escape(violation.sentence)}”")
+    console.print(f"           {escape(violation.source)}")
+    if violation.or_else is not None:
+        console.print(f"  or else  {escape(describe_other_rule(violation.or_else))}")
+    console.print(f"  rule     clusckpt rules {broken.id}")
+
+
+def _print_readings(console: Console, trace: TraceReport) -> None:
+    names = ", ".join(trace.consistent_with or ()) or "none of the readings"
+    console.print(f"  consistent with  {escape(names)}")
+    for report in reading_reports(trace):
+        if report.verdict != "conforms":
+            console.print(escape(_rejection_line(report)))
+
+
+def _rejection_line(report: ReadingReport) -> str:
+    """Return a line that gives the reason why a reading rejects a trace or is undecided."""
+    if not report.violations:
+        return f"  undecided under  {report.reading}: {report.decisive}"
+    first = report.violations[0]
+    return f"  rejected by      {report.reading}: {first.rule} at line {first.line}"
+
+
+def _print_evidence(console: Console, evidence: EvidenceRecord) -> None:
+    if evidence.next_to is None:
+        console.print("  no evidence: no reading allows the trace")
+        return
+    if evidence.outcome == "inferred":
+        console.print("  the outcome was inferred, not reported, so this is not evidence:")
+    if not evidence.ambiguities:
+        console.print(f"  no evidence for or against any choice (base: {escape(evidence.next_to)})")
+    for item in evidence.ambiguities:
+        console.print(f"  {item.ambiguity}  {escape(item.question)}")
+        console.print(f"       supported  {', '.join(item.supported)}")
+        console.print(f"       refuted    {', '.join(item.refuted)}")

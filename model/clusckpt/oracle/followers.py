@@ -1,0 +1,91 @@
+"""Create the follower for a trace, and collect other results during its one pass."""
+
+from collections.abc import Iterable, Sequence
+from typing import Protocol
+
+from clusckpt.core.rules import Rulebook
+from clusckpt.core.state import ClusterState
+from clusckpt.files.secondary_output import secondary_output
+from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.oracle.replay import UNDECIDED_ERRORS
+from clusckpt.oracle.verdict import Report
+from clusckpt_spec.formats.trace import Header, TraceLine
+
+
+def follower_for(header: Header, rules: Rulebook, *, goes_on: bool = False) -> FactoredFollower:
+    """Return a follower that knows whether the header guarantees that no resource is pending."""
+    settled = header.conform is not None and header.conform.settled
+    return FactoredFollower(header, rules, goes_on=goes_on, settled=settled)
+
+
+class Position:
+    """A follower just before or just after a line. Its watchers share one sample state."""
+
+    def __init__(
+        self, follower: FactoredFollower, line: TraceLine, same: "Position | None" = None
+    ) -> None:
+        """Sample nothing until a watcher asks. `same` is this position, seen from another line."""
+        self.follower, self.line = follower, line
+        self._samples: dict[tuple[int, ...], ClusterState] = same._samples if same else {}  # noqa: SLF001 - same class
+        self._sample: ClusterState | None = None
+
+    def sample(self) -> ClusterState:
+        """Return the most advanced state of the components that the line involves."""
+        if self._sample is None:
+            line = self.line
+            parts = tuple(self.follower.inspect(lambda states: states.route(line).components, line))
+            if parts not in self._samples:
+                self._samples[parts] = self.follower.sample(line)
+            self._sample = self._samples[parts]
+        return self._sample
+
+
+class Watcher(Protocol):
+    """Collects something other than the verdict. `is_done` stops the calls."""
+
+    is_done: bool
+
+    def before(self, position: Position) -> None:
+        """Look at the states before a line."""
+
+    def after(self, position: Position) -> None:
+        """Look at the states after a line."""
+
+    def finish(self, follower: FactoredFollower) -> None:
+        """Look at the final states. It is called only if the watcher saw every line."""
+
+
+def follow_watched(
+    follower: FactoredFollower, lines: Iterable[TraceLine], watchers: Sequence[Watcher]
+) -> Report:
+    """Check lines whose order is known, and show each to the watchers until they are done."""
+    follower.can_reread(lines)
+    follower.can_reread(lines)
+    rest, position = iter(lines), None
+    while watchers := [watcher for watcher in watchers if not watcher.is_done]:
+        line = next(rest, None)
+        if line is None:
+            _notify(watchers, "finish", follower)
+            return follower.report()
+        _notify(watchers, "before", Position(follower, line, position))
+        follower.follow(line)
+        if follower.has_ended:
+            return follower.report()
+        if follower.is_undecided:
+            break
+        position = Position(follower, line)
+        _notify(watchers, "after", position)
+    return follower.follow_all(rest)
+
+
+def _notify(watchers: Sequence[Watcher], method: str, argument: object) -> None:
+    """Call each watcher. One that fails is done, and does not cost the verdict."""
+    for watcher in watchers:
+        if watcher.is_done:
+            continue
+        with secondary_output("collect advice or rule coverage", requested=False) as attempt:
+            try:
+                getattr(watcher, method)(argument)
+            except UNDECIDED_ERRORS:
+                watcher.is_done = True
+        watcher.is_done |= attempt.failed

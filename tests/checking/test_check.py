@@ -1,0 +1,192 @@
+"""The library, the command and the plugin give one verdict, and name what it assumes."""
+
+import json
+from pathlib import Path
+
+import msgspec
+import pytest
+
+import clusckpt
+from clusckpt.checking.api import check
+from clusckpt.files.errors import UnusableInput
+from clusckpt.files.trace_file import load_trace, parse_trace
+from clusckpt.oracle.factored import FactoredFollower
+from clusckpt.oracle.verdict import RuleBroken
+from clusckpt.pytest_plugin.oracle import CheckpointOracle
+from clusckpt_spec.formats.check import CheckReport, TraceReport
+from clusckpt_spec.formats.trace import Trace
+from clusckpt_spec.readings import WINDOWS_OBSERVED
+from tests.commands import run
+
+DATA = Path(__file__).parents[1] / "data" / "realistic"
+FAILURE = str(DATA / "unlogged-failure.jsonl")
+ROWS = {
+    "skew-two-lines": "order",
+    "missing-writes": "unlogged events",
+    "unobserved-online": "pending",
+    "unlogged-failure": "resource failure",
+}
+KEY = "Software\\Acme"
+ONLINE = {"call": "OnlineClusterResource", "resource": "Payroll"}
+STARTED = ONLINE | {"returned": 0}
+OFFLINE = {"call": "OfflineClusterResource", "resource": "Payroll"}
+WRITE = {"call": "RegSetValueEx", "node": "N1", "key": KEY, "name": "Port", "value": 2}
+DELAY = {"call": "CaptureDelayPasses"}
+OPEN = {"call": "RegOpenKeyEx", "node": "N2", "key": KEY}
+STALE = WRITE | {"node": "N2"}
+PENDING = {"observed": {"states": {"Payroll": "OnlinePending"}}}
+
+
+def _moved(port, **more):
+    seen = {"states": {"Payroll": "Online"}, "registry": {"N2": {KEY: {"Port": port}}}, **more}
+    return {"call": "MoveClusterGroup", "group": "G1", "node": "N2", "observed": seen}
+
+
+def _trace(*lines, **fields) -> Trace:
+    header = json.loads(Path(FAILURE).read_text("utf-8").splitlines()[0]) | fields
+    return parse_trace("\n".join(map(json.dumps, (header, *lines))), "trace")
+
+
+def _report(trace, **options) -> TraceReport:
+    return check(trace, other_readings=False, **options).traces[0]
+
+
+def _record(oracle: CheckpointOracle, trace: Trace) -> None:
+    oracle.begin(trace.header)
+    for line in trace.lines:
+        oracle.saw(line.event, returned=line.returned, observed=line.observed)
+
+
+@pytest.mark.parametrize(("name", "kind"), ROWS.items())
+def test_the_first_lines_name_the_assumption(name, kind):
+    """The advice that follows does not claim a violation."""
+    path = DATA / f"{name}.jsonl"
+    done = run("check", str(path))
+    first, second, third, *_ = done.stdout.splitlines()
+
+    assert (done.returncode, done.stderr) == (0, "")
+    assert ", but only under " in first
+    assert second.startswith("  assumed ")
+    assert third.startswith("  to decide      record ")
+    assert "The trace violates" not in done.stdout
+    assert {assumption.kind for assumption in _report(path).assumptions} == {kind}
+
+
+@pytest.mark.parametrize("name", ["skew-two-lines", "missing-writes"])
+def test_no_loss_is_reported_if_the_accepted_run_has_none(name):
+    """Neither `check` nor `explain` reads the lines in a way that the oracle rejected."""
+    path = DATA / f"{name}.jsonl"
+
+    assert _report(path).lost_setting == ()
+    assert "does not have that value" not in run("explain", "--file", str(path)).stdout
+
+
+def test_recovery_steps_separate_assumed_facts():
+    """The trace shows neither the state at the write nor the event log."""
+    text = "\n".join(_report(DATA / "unobserved-online.jsonl").recovery)
+    understood, assumed = text.partition("What happened\n")[0], text.partition("What I assumed")[2]
+
+    for question in ("event 1024", "Was the service running"):
+        assert question not in understood
+        assert question in assumed
+
+
+FAILED_RESTORE = {"logged": [{"id": 1024, "resource": "Payroll"}]}
+
+
+@pytest.mark.parametrize(
+    ("lines", "expected"),
+    [
+        ((ONLINE, WRITE, DELAY, _moved(2)), []),
+        ((STARTED, WRITE, DELAY, _moved(2)), []),
+        ((ONLINE, WRITE | PENDING, DELAY, _moved(1)), []),
+        ((ONLINE | {"returned": "ERROR_IO_PENDING"}, WRITE, DELAY, _moved(1)), [("pending", 2)]),
+        ((ONLINE, OFFLINE | {"returned": 0}, ONLINE, WRITE, DELAY, _moved(1)), [("pending", 4)]),
+        ((STARTED, OPEN, _moved(1)), []),
+        ((STARTED, STALE, OPEN, _moved(2)), [("failed restore", 5)]),
+        ((STARTED, STALE, OPEN, _moved(2, **FAILED_RESTORE)), []),
+    ],
+)
+def test_only_needed_and_unobserved_assumptions_are_listed(lines, expected):
+    """The plugin lists the same ones."""
+    trace, oracle = _trace(*lines), CheckpointOracle([WINDOWS_OBSERVED])
+    report = _report(trace)
+    _record(oracle, trace)
+
+    assert report.verdict == "conforms"
+    assert [(found.kind, found.line) for found in report.assumptions] == expected
+    assert oracle.assumptions == report.assumptions
+
+
+def test_the_named_observation_decides():
+    """With the state at line 2, the trace that needed a pending resource violates."""
+    online = ONLINE | {"observed": {"states": {"Payroll": "Online"}}}
+
+    assert _report(_trace(online, WRITE, DELAY, _moved(1))).verdict == "violates"
+
+
+@pytest.mark.parametrize(
+    ("flags", "options", "status"),
+    [
+        ((), {}, 0),
+        (("--reading", "windows-observed"), {"reading": "windows-observed"}, 0),
+        (("--no-assume-failures",), {"assume_failures": False}, 1),
+        (("--reading", "mscs-page"), {"reading": "mscs-page"}, 1),
+        (("--reading", "all", "--assume-failures"), {"reading": "all", "assume_failures": True}, 0),
+    ],
+)
+def test_the_library_returns_the_document_of_the_command(flags, options, status):
+    """The report names the option whenever it decides the verdict."""
+    done = run("check", FAILURE, "--format", "json", *flags)
+    report = clusckpt.check(FAILURE, **options)
+    (trace,) = report.traces
+
+    assert (done.returncode, report.status) == (status, status)
+    assert msgspec.json.decode(done.stdout, type=CheckReport) == report
+    assert "assume-failures" in (trace.advice[-1] if status else trace.assumptions[0].text)
+
+
+def test_the_plugin_assumes_failures_only_on_request():
+    """It then lists the assumption that `check` lists."""
+    trace = load_trace(FAILURE)
+    lenient = CheckpointOracle([WINDOWS_OBSERVED], assume_failures=True)
+    _record(lenient, trace)
+
+    assert _report(trace).explained == 1
+    assert lenient.assumptions == _report(trace).assumptions
+    with pytest.raises(RuleBroken):
+        _record(CheckpointOracle([WINDOWS_OBSERVED]), trace)
+
+
+def test_advice_and_coverage_need_no_second_pass(monkeypatch):
+    """Each line is followed once, although the trace loses a setting."""
+    followed, follow = [], FactoredFollower.follow
+
+    def counted(follower, line):
+        followed.append(line.number)
+        follow(follower, line)
+
+    monkeypatch.setattr(FactoredFollower, "follow", counted)
+    report = _report(_trace(STARTED, OFFLINE | {"returned": 0}, WRITE, STARTED, _moved(1)))
+
+    assert report.recovery
+    assert report.rests_on is not None
+    assert followed == [2, 3, 4, 5, 6]
+
+
+def test_an_unreadable_file_is_listed():
+    """The other traces are still checked."""
+    report = check([FAILURE, "absent.jsonl"], other_readings=False)
+
+    assert (report.status, len(report.traces)) == (2, 1)
+    assert [entry.trace for entry in report.unreadable] == ["absent.jsonl"]
+
+
+@pytest.mark.parametrize(
+    ("trace", "options"),
+    [([], {}), (7, {}), (FAILURE, {"reading": "none"}), (FAILURE, {"assume_failures": "no"})],
+)
+def test_invalid_arguments_are_rejected(trace, options):
+    """An empty list of traces does not pass."""
+    with pytest.raises(UnusableInput):
+        check(trace, **options)
